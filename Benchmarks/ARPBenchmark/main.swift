@@ -21,7 +21,7 @@ if let missing = TestNamespace.missingPrivilege {
 }
 
 /// Sends ARP requests for each address in turn from one interface in the thread's namespace.
-final class Asker {
+final class ARPRequester {
   private let socket: PacketSocket
   private let poller: Poller
   private let addresses: [IPv4Address]
@@ -31,14 +31,14 @@ final class Asker {
   private var tokens: [UInt64] = []
 
   init(interface index: Int32, addresses: [IPv4Address]) throws {
-    socket = try PacketSocket(interface: index, filter: .everything(etherType: EthernetHeader.arp))
+    socket = try PacketSocket(interface: index, filter: .allFrames(etherType: EthernetHeader.arp))
     poller = try Poller()
     try poller.add(socket.descriptor, token: 0)
     self.addresses = addresses
   }
 
   /// Sends requests from eight hosts in turn. Fewer hosts would hit the per-requester rate limit.
-  func ask(_ count: Int) throws {
+  func sendRequests(_ count: Int) throws {
     outgoing.removeAll()
     for _ in 0..<count {
       ARPPacket(
@@ -54,71 +54,73 @@ final class Asker {
   }
 
   /// Waits for replies and returns their number. The run ends if none arrives within a second.
-  func answers() throws -> Int {
+  func receiveReplies() throws -> Int {
     try poller.wait(timeout: .seconds(1), into: &tokens)
     guard !tokens.isEmpty else { return 0 }
     try socket.receive(into: &received)
     var count = 0
-    for index in 0..<received.count where received.frame(index).byteCount >= 42 {
+    for index in 0..<received.count where received.frame(at: index).byteCount >= 42 {
       // The operation field follows 14 bytes of Ethernet header and 6 bytes of ARP.
-      if received.frame(index).unsafeLoad(fromByteOffset: 21, as: UInt8.self) == 2 { count += 1 }
+      if received.frame(at: index).unsafeLoad(fromByteOffset: 21, as: UInt8.self) == 2 {
+        count += 1
+      }
     }
     return count
   }
 }
 
-struct Figures: Sendable {
+struct Measurements: Sendable {
   var perSecond = 0
   /// The CPU time of the whole process, including the requester.
-  var processorTime = Duration.zero
+  var cpuTime = Duration.zero
   var median = Duration.zero
   var percentile99 = Duration.zero
 
   /// Returns the better value of each measurement.
-  func best(_ other: Figures) -> Figures {
-    Figures(
+  func best(_ other: Measurements) -> Measurements {
+    Measurements(
       perSecond: max(perSecond, other.perSecond),
-      processorTime: min(processorTime, other.processorTime),
+      cpuTime: min(cpuTime, other.cpuTime),
       median: min(median, other.median), percentile99: min(percentile99, other.percentile99))
   }
 }
 
-func processorTime() -> Duration {
+func cpuTime() -> Duration {
   var time = timespec()
   clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time)
   return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
 }
 
-func measure(_ addresses: [IPv4Address], for time: Duration) throws -> Figures {
+func measure(_ addresses: [IPv4Address], for time: Duration) throws -> Measurements {
   guard let index = try NetworkInterface.all().first(where: { $0.name == "c0" })?.index else {
-    return Figures()
+    return Measurements()
   }
-  let asker = try Asker(interface: index, addresses: addresses)
-  var answered = 0
+  let requester = try ARPRequester(interface: index, addresses: addresses)
+  var replyCount = 0
   var outstanding = 0
   let begin = ContinuousClock.now
-  let processorBegin = processorTime()
+  let cpuTimeAtStart = cpuTime()
   while ContinuousClock.now - begin < time {
-    try asker.ask(64 - outstanding)
-    let count = try asker.answers()
-    answered += count
+    try requester.sendRequests(64 - outstanding)
+    let count = try requester.receiveReplies()
+    replyCount += count
     // Replies that did not arrive within a second count as lost.
     outstanding = count == 0 ? 0 : max(0, 64 - count)
   }
-  var figures = Figures()
-  figures.perSecond = Int(Double(answered) / ((ContinuousClock.now - begin) / .seconds(1)))
-  figures.processorTime = (processorTime() - processorBegin) / max(1, answered)
-  while try asker.answers() > 0 {}
+  var measurements = Measurements()
+  measurements.perSecond = Int(Double(replyCount) / ((ContinuousClock.now - begin) / .seconds(1)))
+  measurements.cpuTime = (cpuTime() - cpuTimeAtStart) / max(1, replyCount)
+  while try requester.receiveReplies() > 0 {}
   var delays: [Duration] = []
   while delays.count < 20_000 {
     let sent = ContinuousClock.now
-    try asker.ask(1)
-    if try asker.answers() > 0 { delays.append(ContinuousClock.now - sent) }
+    try requester.sendRequests(1)
+    if try requester.receiveReplies() > 0 { delays.append(ContinuousClock.now - sent) }
   }
   delays.sort()
-  figures.median = delays[delays.count / 2]
-  figures.percentile99 = delays[delays.count * 99 / 100]
-  return figures
+  measurements.median = delays[delays.count / 2]
+  measurements.percentile99 = delays[delays.count * 99 / 100]
+  return measurements
 }
 
 func microseconds(_ duration: Duration) -> String {
@@ -132,81 +134,82 @@ extension String {
   }
 }
 
-enum Answerer: CaseIterable {
-  case kernel, announcer, announcerWithMetrics, announcerBesidePeer
+enum ResponderKind: CaseIterable {
+  case kernel, announcer, announcerWithMetrics, announcerWithBGPPeer
 
   var name: String {
     switch self {
     case .kernel: "kernel"
     case .announcer: "announcer"
     case .announcerWithMetrics: "announcer, metrics"
-    case .announcerBesidePeer: "announcer, BGP peer"
+    case .announcerWithBGPPeer: "announcer, BGP peer"
     }
   }
 }
 
 /// Measures one row of the table.
-func measure(_ answerer: Answerer, addresses count: Int, for time: Duration) async throws {
+func measure(_ responder: ResponderKind, addresses count: Int, for time: Duration) async throws {
   let addresses = (0..<UInt32(count)).map { IPv4Address(rawValue: 0x0a63_0000 + $0) }
   try await TestNamespace.with(2) { namespaces in
     try await TestNamespace.connect(
       (namespaces[0], "eth0", "02:00:00:00:00:0d"), (namespaces[1], "c0", "02:00:00:00:00:64"))
     // Also receive the replies to simulated hosts.
     try await namespaces[1].ip("link", "set", "c0", "promisc", "on")
-    var figures: Figures?
+    var measurements: Measurements?
     let client = namespaces[1].networkNamespace
-    func takeTurns() async throws {
+    func runRounds() async throws {
       for _ in 0..<3 {
         let turn = try await NetworkThread.run(name: "asker", in: client) {
           try measure(addresses, for: time)
         }
-        figures = figures?.best(turn) ?? turn
+        measurements = measurements?.best(turn) ?? turn
       }
     }
-    if answerer == .kernel {
+    if responder == .kernel {
       // The kernel replies only to hosts that it has a route to.
       for address in addresses + [IPv4Address(rawValue: 0x0a62_0001)] {
         try await namespaces[0].ip("address", "add", "\(address)/16", "dev", "eth0")
       }
-      try await takeTurns()
+      try await runRounds()
     } else {
-      var configuration = Layer2Announcer.Configuration()
+      var configuration = Layer2Daemon.Configuration()
       configuration.namespace = namespaces[0].networkNamespace
       configuration.timing.rounds = 0
-      let announcer = try Layer2Announcer(
+      let announcer = try Layer2Daemon(
         configuration: configuration,
         logger: Logger(label: "arp-benchmark") { _ in SwiftLogNoOpLogHandler() },
-        metricsFactory: answerer == .announcer
+        metricsFactory: responder == .announcer
           ? NOOPMetricsHandler.instance : PrometheusRegistry())
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await announcer.run() }
         for await _ in announcer.interfaceChanges { break }
         for address in addresses { announcer.announce(.v4(address), interfaces: .all) }
-        if answerer == .announcerBesidePeer {
+        if responder == .announcerWithBGPPeer {
           let sessions = try await FlappingSession.with(
-            1_000, from: (namespaces[0], "eth0"), to: (namespaces[1], "c0"), takeTurns)
+            1_000, from: (namespaces[0], "eth0"), to: (namespaces[1], "c0"), runRounds)
           print("\(sessions) BGP sessions were opened and closed:")
         } else {
-          try await takeTurns()
+          try await runRounds()
         }
         announcer.stop()
         try await group.waitForAll()
       }
     }
-    guard let figures else { return }
+    guard let measurements else { return }
     print(
-      answerer.name.padded(to: 20) + "\(count)".padded(to: 11)
-        + "\(figures.perSecond)".padded(to: 11)
-        + microseconds(figures.processorTime).padded(to: 12)
-        + microseconds(figures.median).padded(to: 10) + microseconds(figures.percentile99))
+      responder.name.padded(to: 20) + "\(count)".padded(to: 11)
+        + "\(measurements.perSecond)".padded(to: 11)
+        + microseconds(measurements.cpuTime).padded(to: 12)
+        + microseconds(measurements.median).padded(to: 10) + microseconds(measurements.percentile99)
+    )
     fflush(nil)
   }
 }
 
 let seconds = CommandLine.arguments.dropFirst().first.flatMap { Int($0) } ?? 3
 print("responder           addresses  replies/s  CPU/reply   p50       p99")
-for answerer in Answerer.allCases {
-  for count in answerer == .kernel ? [1] : [1, 1_000, 10_000] {
-    try await measure(answerer, addresses: count, for: .seconds(seconds))
+for responder in ResponderKind.allCases {
+  for count in responder == .kernel ? [1] : [1, 1_000, 10_000] {
+    try await measure(responder, addresses: count, for: .seconds(seconds))
   }
 }

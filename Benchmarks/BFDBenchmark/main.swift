@@ -18,10 +18,10 @@ import Synchronization
 let sessionCount = 64
 let interval = Duration.milliseconds(50)
 
-struct Figures {
+struct Measurements {
   var packets = 0
   var worstLateness = Duration.zero
-  var downs = 0
+  var downEvents = 0
   var worstDetection = Duration.zero
 }
 
@@ -47,7 +47,7 @@ func makeSpeaker(in namespace: TestNamespace, isRealTime: Bool) throws -> BFDDae
 }
 
 /// Keeps every core busy while `body` runs.
-func beside<Result>(
+func withBusyLoops<Result>(
   _ count: Int, _ body: () async throws -> Result
 ) async throws -> Result {
   let signal = try ThreadSignal()
@@ -61,7 +61,7 @@ func beside<Result>(
 }
 
 /// Reads a classic pcap capture and computes the longest gap between two packets of one session, minus the interval.
-func read(_ capture: String, into figures: inout Figures) throws {
+func read(_ capture: String, into measurements: inout Measurements) throws {
   let bytes = try Data(contentsOf: URL(filePath: capture), options: .alwaysMapped)
   var last: [UInt32: Duration] = [:]
   func number(_ offset: Int) -> UInt32 {
@@ -75,14 +75,14 @@ func read(_ capture: String, into figures: inout Figures) throws {
     // My Discriminator follows 14 bytes of Ethernet, 20 of IPv4, 8 of UDP and 4 of BFD.
     let session = number(offset + 16 + 46)
     if let previous = last.updateValue(time, forKey: session) {
-      figures.worstLateness = max(figures.worstLateness, time - previous - interval)
+      measurements.worstLateness = max(measurements.worstLateness, time - previous - interval)
     }
-    figures.packets += 1
+    measurements.packets += 1
     offset += 16 + length
   }
 }
 
-func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Figures {
+func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Measurements {
   try await TestNamespace.with(2) { namespaces in
     let (near, far) = (namespaces[0], namespaces[1])
     try await TestNamespace.connect(
@@ -95,33 +95,34 @@ func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Fi
     routers.setSessions(peers.map { settings(peer: node, local: $0) })
     let capture = "/tmp/\(near.name).pcap"
     defer { try? FileManager.default.removeItem(atPath: capture) }
-    var figures = Figures()
+    var measurements = Measurements()
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await speaker.run() }
       group.addTask { try await routers.run() }
-      try await TestProcess.until("all sessions are up") {
-        speaker.states.count { $0.state == .up } == sessionCount
+      try await TestProcess.waitUntil("all sessions are up") {
+        speaker.statuses.count { $0.state == .up } == sessionCount
       }
       // Wait until the slow start has finished.
       try await Task.sleep(for: .seconds(2))
-      try await beside(busy) {
+      try await withBusyLoops(busy) {
         _ = try await far.run(
           "timeout", "--preserve-status", "\(time / .seconds(1))",
           "tcpdump", "-Z", "root", "-i", "b0", "-n", "-B", "8192", "-s", "64", "-w", capture,
           "udp dst port 3784 and src host \(node)")
-        figures.downs = speaker.states.reduce(0) { $0 + $1.counters.downEvents }
-        await routers.end(.silent)
+        measurements.downEvents = speaker.statuses.reduce(0) { $0 + $1.counters.downEvents }
+        await routers.shutDown(.silent)
         let end = ContinuousClock.now
-        try await TestProcess.until("all sessions are down") {
-          speaker.states.allSatisfy { $0.state != .up }
+        try await TestProcess.waitUntil("all sessions are down") {
+          speaker.statuses.allSatisfy { $0.state != .up }
         }
-        figures.worstDetection = speaker.states.map { $0.since - end }.max() ?? .zero
+        measurements.worstDetection =
+          speaker.statuses.map { $0.stateChangedAt - end }.max() ?? .zero
       }
-      await speaker.end(.silent)
+      await speaker.shutDown(.silent)
       try await group.waitForAll()
     }
-    try read(capture, into: &figures)
-    return figures
+    try read(capture, into: &measurements)
+    return measurements
   }
 }
 
@@ -138,10 +139,10 @@ let seconds = CommandLine.arguments.dropFirst().first.flatMap { Int($0) } ?? 600
 let cores = ProcessInfo.processInfo.activeProcessorCount
 print("\(sessionCount) sessions, 3 × 50 ms, \(seconds) s each")
 for (busy, isRealTime) in [(0, false), (cores, false), (cores, true)] {
-  let figures = try await measure(for: .seconds(seconds), busy: busy, isRealTime: isRealTime)
+  let measurements = try await measure(for: .seconds(seconds), busy: busy, isRealTime: isRealTime)
   print(
-    "\(busy) busy loops\(isRealTime ? ", real-time priority" : ""): \(figures.packets) packets, "
-      + "maximum delay \(milliseconds(figures.worstLateness)), \(figures.downs) false positives, "
-      + "maximum detection time \(milliseconds(figures.worstDetection))")
+    "\(busy) busy loops\(isRealTime ? ", real-time priority" : ""): \(measurements.packets) packets, "
+      + "maximum delay \(milliseconds(measurements.worstLateness)), \(measurements.downEvents) false positives, "
+      + "maximum detection time \(milliseconds(measurements.worstDetection))")
   fflush(nil)
 }

@@ -42,5 +42,6 @@ for backend in [ConfigurationSources.Backend.native, .frr] {
     continue
   }
   print(
-    "\(count) objects, \(backend): initial validation \(scratch), revalidation \(again), admission \(admission)")
+    "\(count) objects, \(backend): initial validation \(scratch), revalidation \(again), admission \(admission)"
+  )
 }

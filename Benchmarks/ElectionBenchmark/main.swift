@@ -15,20 +15,20 @@ struct Speaker {
   let node: String
   var ownership: Layer2Ownership
   var cluster: ClusterView
-  let situations: [ServiceSituation]
+  let snapshots: [ServiceSnapshot]
   /// The state that ``review()`` keeps between calls.
-  var memory = ElectionMemory()
-  let interfaces = LocalInterfaces(["eth0": .answers([.ipv4, .ipv6])])
+  var cache = ElectionCache()
+  let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
 
   init(nodes: Int, addresses count: Int, isBalanced: Bool) {
     let names = (0..<nodes).map { "worker-\($0)" }
     node = names[0]
-    ownership = Layer2Ownership(rules: Layer2Rules(node: node))
+    ownership = Layer2Ownership(policy: Layer2Policy(node: node))
     cluster = ClusterView(
       nodes: Dictionary(
         uniqueKeysWithValues: names.map {
-          ($0, NodeFacts(labels: ["kubernetes.io/hostname": $0, "zone": "a"]))
-        }), members: Set(names), extensions: .known)
+          ($0, NodeInfo(labels: ["kubernetes.io/hostname": $0, "zone": "a"]))
+        }), members: Set(names), extensions: .supported)
     cluster.interfaces = Dictionary(
       uniqueKeysWithValues: names.map { ($0, ["eth0": [.ipv4, .ipv6]]) })
     let source = ConfigurationObject(
@@ -40,37 +40,37 @@ struct Speaker {
         name: "pool", source: source, ranges: [AddressRange("10.0.0.0/8")].compactMap(\.self),
         l2Advertisements: [advertisement])
     ])
-    situations = (0..<count).map { index in
+    snapshots = (0..<count).map { index in
       let key = NamespacedName(namespace: "default", name: "service-\(index)")
       let address = IPAddress.v4(IPv4Address(rawValue: 10 << 24 | UInt32(index)))
-      return ServiceSituation(
-        key, ServiceFacts(key: key, addresses: [address]),
+      return ServiceSnapshot(
+        key, ServiceInfo(key: key, addresses: [address]),
         endpoints: UsableEndpoints(exist: true, nodes: []), configuration: configuration)
     }
     guard isBalanced else { return }
-    for (index, situation) in situations.enumerated() {
+    for (index, snapshot) in snapshots.enumerated() {
       let terms = Dictionary(
-        (situation.facts?.addresses ?? []).map { ($0, Int64(1)) }
+        (snapshot.info?.addresses ?? []).map { ($0, Int64(1)) }
       ) { first, _ in first }
       _ = ownership.setRecords(
-        [AddressOwners.Record(node: names[index % nodes], terms: terms)], for: situation.key)
+        [AddressOwners.Record(node: names[index % nodes], terms: terms)], for: snapshot.key)
     }
   }
 
   /// Evaluates all Services, as the speaker does when its view of the cluster changes.
-  mutating func look() {
+  mutating func reconcileAll() {
     _ = ownership.assignOwners(cluster)
-    for situation in situations {
+    for snapshot in snapshots {
       _ = ownership.reconcile(
-        situation, cluster: cluster, interfaces: interfaces, now: .now)
+        snapshot, cluster: cluster, interfaces: interfaces, now: .now)
     }
   }
 
   /// Runs the non-urgent review of all Services.
   mutating func review() {
-    for situation in situations {
-      _ = AnnouncementObstacle(situation, cluster: cluster, memory: &memory)
-      _ = ownership.ownerToMonitor(of: situation, cluster: cluster, now: .now)
+    for snapshot in snapshots {
+      _ = UnannouncedReason(snapshot, cluster: cluster, cache: &cache)
+      _ = ownership.ownerToMonitor(of: snapshot, cluster: cluster, now: .now)
     }
   }
 }
@@ -81,20 +81,20 @@ for nodes in arguments.first.map({ [$0] }) ?? [2_000, 5_000] {
   for isBalanced in [false, true] {
     var speaker = Speaker(nodes: nodes, addresses: count, isBalanced: isBalanced)
     let clock = ContinuousClock()
-    let first = clock.measure { speaker.look() }
+    let first = clock.measure { speaker.reconcileAll() }
     speaker.ownership.finishInitialSync()
-    speaker.look()
-    var deaths: [Duration] = []
+    speaker.reconcileAll()
+    var failovers: [Duration] = []
     var reviews: [Duration] = []
     for victim in 1...9 {
       speaker.cluster.members.remove("worker-\(victim)")
       speaker.cluster.interfaces["worker-\(victim)"] = nil
-      deaths.append(clock.measure { speaker.look() })
+      failovers.append(clock.measure { speaker.reconcileAll() })
       reviews.append(clock.measure { speaker.review() })
     }
     print(
       "\(nodes) nodes, \(count) addresses, \(isBalanced ? "balanced" : "hashed"): initial election \(first),",
-      "after a node failure \(deaths.sorted()[deaths.count / 2]), periodic review \(reviews.sorted()[reviews.count / 2]),",
+      "after a node failure \(failovers.sorted()[failovers.count / 2]), periodic review \(reviews.sorted()[reviews.count / 2]),",
       "\(speaker.ownership.announcedAddresses.count) addresses announced by this node")
   }
 }

@@ -82,7 +82,9 @@ try await TestNamespace.with(3) { namespaces in
   let now = ContinuousClock.now
   for number in 0..<count { rules.update(service(number), of: name(number), now: now) }
   let whole = table.transaction(rules.nextChange(now: now))
-  print("write the full table with \(count) addresses: \(try await commit(whole, in: node).inMilliseconds)")
+  print(
+    "write the full table with \(count) addresses: \(try await commit(whole, in: node).inMilliseconds)"
+  )
 
   var changes: [Duration] = []
   for number in count..<count + 100 {
@@ -97,7 +99,7 @@ try await TestNamespace.with(3) { namespaces in
 
   var differences: [Double] = []
   for _ in 0..<runs {
-    _ = try await commit(HostTable.removal, in: node)
+    _ = try await commit(HostTable.removalTransaction, in: node)
     let without = try await send(from: client)
     _ = try await commit(whole, in: node)
     let with = try await send(from: client)

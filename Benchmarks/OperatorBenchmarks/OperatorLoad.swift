@@ -55,7 +55,7 @@ final class OperatorLoad: Sendable {
     let (clusters, started) = AsyncThrowingStream.makeStream(of: TestCluster.self)
     let server = Task {
       do {
-        try await withTestCluster(isAlone: true) { cluster in
+        try await withTestCluster(completesImmediately: true) { cluster in
           started.yield(cluster)
           try await Task.sleep(for: .seconds(1_000_000))
         }
@@ -126,7 +126,7 @@ final class OperatorLoad: Sendable {
   ///
   /// - Returns: The time until it was recreated.
   func repair() async throws -> Duration {
-    guard let old = try await speaker() else { throw Missing() }
+    guard let old = try await speaker() else { throw MissingBinariesError() }
     let changes = try await client.watch(
       DaemonSet.resource, namespace: Self.namespace,
       options: WatchOptions(resourceVersion: old.metadata.resourceVersion))
@@ -139,12 +139,12 @@ final class OperatorLoad: Sendable {
         return ContinuousClock.now - begin
       }
     }
-    throw Missing()
+    throw MissingBinariesError()
   }
 
   private func speaker() async throws -> DaemonSet? {
     try await client.find(DaemonSet.self, ComponentName.speaker, namespace: Self.namespace)
   }
 
-  struct Missing: Error {}
+  struct MissingBinariesError: Error {}
 }

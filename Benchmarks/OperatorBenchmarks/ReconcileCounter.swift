@@ -47,10 +47,12 @@ final class ReconcileCounter: MetricsFactory {
   }
 
   func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {
-    let isAwaited =
+    let isWaitingForOwner =
       label == "metallb_operator_reconciles_total"
       && dimensions.contains { $0 == ("what", "installation") }
-    guard isAwaited else { return Self.nowhere.makeCounter(label: label, dimensions: dimensions) }
+    guard isWaitingForOwner else {
+      return Self.nowhere.makeCounter(label: label, dimensions: dimensions)
+    }
     return Handler(increase: { [self] in increment() })
   }
 

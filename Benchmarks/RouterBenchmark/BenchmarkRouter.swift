@@ -5,32 +5,32 @@ import NetworkLab
 
 /// A release of router software, either installed or unpacked in a directory.
 struct BenchmarkRouter: Sendable {
-  enum Program: String, CaseIterable {
+  enum Daemon: String, CaseIterable {
     case frr, bird, gobgp
   }
 
-  let program: Program
+  let daemon: Daemon
   /// The root of the router's files, or `/` for the installed release.
   let root: String
 
-  /// Reads `bird` or `bird=/folder`.
+  /// Reads `bird` or `bird=/directory`.
   init?(_ text: String) {
     let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
-    guard let program = Program(rawValue: parts.first ?? "") else { return nil }
-    self.program = program
+    guard let daemon = Daemon(rawValue: parts.first ?? "") else { return nil }
+    self.daemon = daemon
     root = parts.count > 1 ? parts[1] : "/"
   }
 
   /// Name and number, such as `BIRD 2.0.12`.
   func version() async throws -> String {
     let (title, command) =
-      switch program {
+      switch daemon {
       case .frr: ("FRR", ["/usr/lib/frr/bgpd", "--version"])
       case .bird: ("BIRD", ["/usr/sbin/bird", "--version"])
       case .gobgp: ("GoBGP", ["/usr/bin/gobgpd", "--version"])
       }
-    let answer = try await TestProcess.run("chroot", [root] + command)
-    let number = answer.split(whereSeparator: \.isWhitespace).first { $0.contains(".") }
+    let output = try await TestProcess.run("chroot", [root] + command)
+    let number = output.split(whereSeparator: \.isWhitespace).first { $0.contains(".") }
     return "\(title) \(number ?? "")"
   }
 
@@ -40,40 +40,40 @@ struct BenchmarkRouter: Sendable {
     _ body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
     // The directory has the same path inside and outside the router's root, apart from the root prefix.
-    let folder = "/tmp/\(namespace.name)"
-    let outside = root == "/" ? folder : root + folder
+    let directory = "/tmp/\(namespace.name)"
+    let outside = root == "/" ? directory : root + directory
     try FileManager.default.createDirectory(
       atPath: outside, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: outside) }
     try configuration(usesBFD: usesBFD).write(
       toFile: "\(outside)/conf", atomically: true, encoding: .utf8)
     let enter = ["ip", "netns", "exec", namespace.name, "chroot", root]
-    switch program {
+    switch daemon {
     case .bird:
       return try await TestProcess.run(
-        enter + ["/usr/sbin/bird", "-f", "-c", "\(folder)/conf", "-s", "\(folder)/socket"],
+        enter + ["/usr/sbin/bird", "-f", "-c", "\(directory)/conf", "-s", "\(directory)/socket"],
         while: body)
     case .gobgp:
       return try await TestProcess.run(
-        enter + ["/usr/bin/gobgpd", "-f", "\(folder)/conf", "--api-hosts", "127.0.0.1:50051"],
+        enter + ["/usr/bin/gobgpd", "-f", "\(directory)/conf", "--api-hosts", "127.0.0.1:50051"],
         while: body)
     case .frr:
       try "".write(toFile: "\(outside)/empty", atomically: true, encoding: .utf8)
       // An unpacked release runs as root.
-      if root == "/" { try await TestProcess.run("chown", "-R", "frr:frr", folder) }
+      if root == "/" { try await TestProcess.run("chown", "-R", "frr:frr", directory) }
       func command(_ daemon: String, _ more: String...) -> [String] {
         enter + [
-          "/usr/lib/frr/\(daemon)", "-A", "127.0.0.1", "-P", "0", "--vty_socket", folder, "-z",
-          "\(folder)/zserv", "-i", "\(folder)/\(daemon).pid", "-f",
-          "\(folder)/\(daemon == "bgpd" ? "conf" : "empty")",
+          "/usr/lib/frr/\(daemon)", "-A", "127.0.0.1", "-P", "0", "--vty_socket", directory, "-z",
+          "\(directory)/zserv", "-i", "\(directory)/\(daemon).pid", "-f",
+          "\(directory)/\(daemon == "bgpd" ? "conf" : "empty")",
         ] + more
       }
       // FRR 10.7 no longer has this socket, and fails to start with the option.
       let help = try await TestProcess.run("chroot", root, "/usr/lib/frr/bfdd", "--help")
-      let control = help.contains("--bfdctl") ? ["--bfdctl", "\(folder)/bfdd.sock"] : []
+      let control = help.contains("--bfdctl") ? ["--bfdctl", "\(directory)/bfdd.sock"] : []
       let (bfdd, bgpd) = (command("bfdd") + control, command("bgpd"))
       return try await TestProcess.run(command("zebra")) {
-        try await TestProcess.until("zebra's socket") {
+        try await TestProcess.waitUntil("zebra's socket") {
           FileManager.default.fileExists(atPath: "\(outside)/zserv")
         }
         return try await TestProcess.run(bgpd) { try await TestProcess.run(bfdd, while: body) }
@@ -83,7 +83,7 @@ struct BenchmarkRouter: Sendable {
 
   private func configuration(usesBFD: Bool) throws -> String {
     let software: RouterSoftware
-    switch program {
+    switch daemon {
     case .frr: software = .frr
     case .bird: software = .bird
     case .gobgp:
@@ -108,19 +108,19 @@ struct BenchmarkRouter: Sendable {
   }
 
   /// Monitors the Service's route in the kernel or, if the router installs no kernel routes, in the router's own table.
-  func follow<Result: Sendable>(
+  func monitor<Result: Sendable>(
     _ timeline: Timeline, in namespace: TestNamespace,
     while body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
-    guard program == .gobgp else {
-      return try await timeline.follow(
+    guard daemon == .gobgp else {
+      return try await timeline.monitor(
         ["ip", "-n", namespace.name, "monitor", "route"], while: body)
     }
-    let ask = ["ip", "netns", "exec", namespace.name, "chroot", root, "/usr/bin/gobgp"]
-    try await TestProcess.until("GoBGP") {
-      _ = try await TestProcess.run(ask[0], Array(ask.dropFirst()) + ["global"])
+    let cliCommand = ["ip", "netns", "exec", namespace.name, "chroot", root, "/usr/bin/gobgp"]
+    try await TestProcess.waitUntil("GoBGP") {
+      _ = try await TestProcess.run(cliCommand[0], Array(cliCommand.dropFirst()) + ["global"])
       return true
     }
-    return try await timeline.follow(ask + ["monitor", "global", "rib"], while: body)
+    return try await timeline.monitor(cliCommand + ["monitor", "global", "rib"], while: body)
   }
 }

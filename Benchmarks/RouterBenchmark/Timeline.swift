@@ -16,11 +16,11 @@ final class Timeline: Sendable {
   private let changes = Mutex<[Change]>([])
 
   /// How long a state has to last to count as settled.
-  private static let quietTime = Duration.seconds(20)
+  private static let stablePeriod = Duration.seconds(20)
 
   /// Monitors a command's output while `body` runs. Lines that mention the Service describe its route, and `Deleted` or
   /// `DELROUTE` means that the route was removed.
-  func follow<Result: Sendable>(
+  func monitor<Result: Sendable>(
     _ command: [String], while body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
     let result = try await Subprocess.run(
@@ -32,7 +32,7 @@ final class Timeline: Sendable {
         group.addTask { [self] in
           do {
             for try await line in output.strings() where line.contains("\(Topology.service)") {
-              note(isRouted: !line.contains("Deleted") && !line.contains("DELROUTE"))
+              record(isRouted: !line.contains("Deleted") && !line.contains("DELROUTE"))
             }
           } catch {
             // It was killed.
@@ -46,7 +46,7 @@ final class Timeline: Sendable {
     return try result.closureResult.get()
   }
 
-  private func note(isRouted: Bool) {
+  private func record(isRouted: Bool) {
     changes.withLock { changes in
       guard changes.last?.isRouted ?? false != isRouted else { return }
       changes.append(Change(time: .now, isRouted: isRouted))
@@ -54,26 +54,26 @@ final class Timeline: Sendable {
   }
 
   /// Waits until the route has been present, or absent, for a while.
-  func settle(_ isRouted: Bool) async throws {
+  func waitUntilStable(isRouted: Bool) async throws {
     let begin = Instant.now
-    try await TestProcess.until(isRouted ? "a route" : "no route", within: .seconds(500)) {
+    try await TestProcess.waitUntil(isRouted ? "a route" : "no route", within: .seconds(500)) {
       let last = changes.withLock { $0.last }
       return (last?.isRouted ?? false) == isRouted
-        && Instant.now - max(last?.time ?? begin, begin) > Self.quietTime
+        && Instant.now - max(last?.time ?? begin, begin) > Self.stablePeriod
     }
   }
 
   /// Returns how long the router's route disagreed with the actual state of a node.
   /// - Parameters:
-  ///   - turns: The times at which the node came up, went down, came back, and so on.
+  ///   - transitions: The times at which the node came up, went down, came back, and so on.
   ///   - span: The period to measure.
-  func wrongTime(_ turns: [Instant], in span: ClosedRange<Instant>) -> Duration {
+  func misroutedTime(_ transitions: [Instant], in span: ClosedRange<Instant>) -> Duration {
     let changes = changes.withLock { $0 }
-    let moments = (changes.map(\.time) + turns).filter(span.contains).sorted()
+    let moments = (changes.map(\.time) + transitions).filter(span.contains).sorted()
     let spans = zip([span.lowerBound] + moments, moments + [span.upperBound])
     return spans.reduce(.zero) { sum, part in
       let isRouted = changes.last { $0.time <= part.0 }?.isRouted ?? false
-      let isServing = turns.count { $0 <= part.0 } % 2 == 1
+      let isServing = transitions.count { $0 <= part.0 } % 2 == 1
       return isRouted == isServing ? sum : sum + (part.1 - part.0)
     }
   }

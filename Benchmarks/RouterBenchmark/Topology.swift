@@ -50,7 +50,7 @@ struct Topology: Sendable {
   }
 
   /// Disconnects a node from the network.
-  func cutOff(_ node: TestNamespace) async throws {
+  func disconnect(_ node: TestNamespace) async throws {
     try await network.ip("link", "set", "node", "down")
   }
 }

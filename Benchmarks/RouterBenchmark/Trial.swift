@@ -48,70 +48,72 @@ struct Trial {
     try await Topology.with { topology in
       let timeline = Timeline()
       return try await router.run(in: topology.router, usesBFD: protection.usesBFD) {
-        try await router.follow(timeline, in: topology.router) {
-          try await incur(in: topology, timeline)
+        try await router.monitor(timeline, in: topology.router) {
+          try await trigger(in: topology, timeline)
         }
       }
     }
   }
 
   /// Triggers the incident and waits until it is over.
-  private func incur(in topology: Topology, _ timeline: Timeline) async throws -> Duration {
-    let came = ContinuousClock.now
-    var turns = [came]
-    var begin = came
+  private func trigger(in topology: Topology, _ timeline: Timeline) async throws -> Duration {
+    let startTime = ContinuousClock.now
+    var transitions = [startTime]
+    var begin = startTime
     switch incident {
     case .restart:
       return try await topology.withNode { node in
-        try await speak(on: node, ending: .restart) {
-          try await timeline.settle(true)
+        try await runSpeaker(on: node, shutdown: .restart) {
+          try await timeline.waitUntilStable(isRouted: true)
           begin = .now
         }
         try await Task.sleep(for: .seconds(3))
-        return try await speak(on: node, ending: nil) {
-          try await timeline.settle(true)
-          return timeline.wrongTime(turns, in: begin...(.now))
+        return try await runSpeaker(on: node, shutdown: nil) {
+          try await timeline.waitUntilStable(isRouted: true)
+          return timeline.misroutedTime(transitions, in: begin...(.now))
         }
       }
     case .death, .powerLoss:
       begin = try await topology.withNode { node in
-        try await speak(on: node, ending: nil) {
-          try await timeline.settle(true)
-          try await topology.cutOff(node)
+        try await runSpeaker(on: node, shutdown: nil) {
+          try await timeline.waitUntilStable(isRouted: true)
+          try await topology.disconnect(node)
           return .now
         }
       }
-      turns.append(begin)
+      transitions.append(begin)
       guard incident == .powerLoss else {
-        try await timeline.settle(false)
-        return timeline.wrongTime(turns, in: begin...(.now))
+        try await timeline.waitUntilStable(isRouted: false)
+        return timeline.misroutedTime(transitions, in: begin...(.now))
       }
       try await Task.sleep(for: .seconds(5))
       return try await topology.withNode { node in
-        turns.append(.now)
-        return try await speak(on: node, ending: nil) {
-          try await timeline.settle(true)
-          return timeline.wrongTime(turns, in: begin...(.now))
+        transitions.append(.now)
+        return try await runSpeaker(on: node, shutdown: nil) {
+          try await timeline.waitUntilStable(isRouted: true)
+          return timeline.misroutedTime(transitions, in: begin...(.now))
         }
       }
     case .drain:
       return try await topology.withNode { node in
-        try await speak(on: node, ending: .drain) { try await timeline.settle(true) }
+        try await runSpeaker(on: node, shutdown: .drain) {
+          try await timeline.waitUntilStable(isRouted: true)
+        }
         // Up to this point other nodes were taking over, and the node still served traffic that had not moved yet.
         begin = .now
-        turns.append(begin)
-        try await timeline.settle(false)
-        return timeline.wrongTime(turns, in: begin...(.now))
+        transitions.append(begin)
+        try await timeline.waitUntilStable(isRouted: false)
+        return timeline.misroutedTime(transitions, in: begin...(.now))
       }
     }
   }
 
   // MARK: The speaker
 
-  /// Runs a node's BGP and BFD speakers while `body` runs, and then shuts them down gracefully. If `ending` is nil,
+  /// Runs a node's BGP and BFD speakers while `body` runs, and then shuts them down gracefully. If `shutdown` is nil,
   /// they stop without notifying the router.
-  private func speak<Result>(
-    on node: TestNamespace, ending: BGPShutdown?, _ body: () async throws -> Result
+  private func runSpeaker<Result>(
+    on node: TestNamespace, shutdown: BGPShutdownMode?, _ body: () async throws -> Result
   ) async throws -> Result {
     let logger = Logger(label: "routers") { _ in SwiftLogNoOpLogHandler() }
     var configuration = BGPDaemon.Configuration()
@@ -134,16 +136,17 @@ struct Trial {
       group.addTask { try await bgp.run() }
       group.addTask { try await bfd.run() }
       group.addTask {
-        for await report in bfd.reports where report.event != .down(.neighborAdministrativelyDown) {
+        for await report in bfd.transitions
+        where report.event != .down(.neighborAdministrativelyDown) {
           bgp.bfdChanged(peer: "router", to: report.event == .up ? .up : .down)
         }
       }
       let result = try await body()
-      if let ending {
-        await bgp.end(ending, within: .seconds(5))
-        await bfd.end(.adminDown)
+      if let shutdown {
+        await bgp.shutDown(shutdown, within: .seconds(5))
+        await bfd.shutDown(.adminDown)
       } else {
-        await bfd.end(.silent)
+        await bfd.shutDown(.silent)
       }
       group.cancelAll()
       try? await group.waitForAll()

@@ -26,7 +26,7 @@ func measure(_ incident: Incident, _ protection: Protection, _ router: Benchmark
     return "\(tenths / 10).\(tenths % 10) s"
   } catch {
     FileHandle.standardError.write(
-      Data("\(router.program.rawValue), \(incident.rawValue): \(error)\n".utf8))
+      Data("\(router.daemon.rawValue), \(incident.rawValue): \(error)\n".utf8))
     return "failed"
   }
 }
@@ -37,7 +37,8 @@ print("| Router | Node event | \(Protection.all.map(\.title).joined(separator: "
 print("|---|---|\(Protection.all.map { _ in "---|" }.joined())")
 for name in routers {
   guard let router = BenchmarkRouter(name) else {
-    print("unknown router \(name): use frr, bird or gobgp; append =DIRECTORY to run another release")
+    print(
+      "unknown router \(name): use frr, bird or gobgp; append =DIRECTORY to run another release")
     exit(2)
   }
   let version = try await router.version()

@@ -9,7 +9,7 @@ import MetalLBAPI
 struct BenchmarkCluster: Sendable {
   static let namespace = "metallb-system"
   /// The namespace in which Services wait for the controller.
-  static let waiting = "waiting"
+  static let serviceNamespace = "waiting"
   /// The node of the speaker, with the address of `eth0`.
   static let node = "node-1"
   /// Text that makes each Service larger, as the annotations of other tools do.
@@ -19,20 +19,22 @@ struct BenchmarkCluster: Sendable {
   /// The number of concurrent requests, which equals the controller's number of writers.
   static let writers = 16
 
-  var program: Program
+  var executable: Executable
   var client: APIClient
-  var kubeconfig: String { Self.kubeconfig(program) }
+  var kubeconfig: String { Self.kubeconfig(executable) }
 
-  private static func kubeconfig(_ program: Program) -> String { "\(program.folder)/kubeconfig" }
+  private static func kubeconfig(_ executable: Executable) -> String {
+    "\(executable.directory)/kubeconfig"
+  }
 
   /// Starts and populates a server, and then calls `body`.
   static func running<Result: Sendable>(
-    _ program: Program, _ body: (Self) async throws -> Result
+    _ executable: Executable, _ body: (Self) async throws -> Result
   ) async throws -> Result {
-    try await withTestCluster(isAlone: true) { own in
-      try Data(own.kubeconfig.utf8).write(to: URL(filePath: kubeconfig(program)))
+    try await withTestCluster(isExclusive: true) { own in
+      try Data(own.kubeconfig.utf8).write(to: URL(filePath: kubeconfig(executable)))
       let cluster = Self(
-        program: program,
+        executable: executable,
         client: APIClient(configuration: own.configuration, userAgent: "benchmark"))
       try await cluster.prepare()
       return try await body(cluster)
@@ -46,7 +48,7 @@ struct BenchmarkCluster: Sendable {
           document, Self.customResourceDefinitions, fieldManager: "benchmark", force: true)
       }
     }
-    for name in [Self.namespace, Self.waiting] {
+    for name in [Self.namespace, Self.serviceNamespace] {
       _ = try await client.create(Namespace(metadata: ObjectMeta(name: name)))
     }
     // A controller reads its own Pod.
@@ -78,12 +80,12 @@ struct BenchmarkCluster: Sendable {
   }
 
   var services: [Service] {
-    get async throws { try await client.list(Service.self, namespace: Self.waiting).items }
+    get async throws { try await client.list(Service.self, namespace: Self.serviceNamespace).items }
   }
 
-  var changedServices: ChangedObjects {
+  var serviceWriteWatcher: WriteWatcher {
     get async throws {
-      try await ChangedObjects(Service.resource, in: Self.waiting, client: client)
+      try await WriteWatcher(Service.resource, in: Self.serviceNamespace, client: client)
     }
   }
 
@@ -112,7 +114,7 @@ struct BenchmarkCluster: Sendable {
     spec.allocateLoadBalancerNodePorts = false
     return Service(
       metadata: ObjectMeta(
-        name: name, namespace: waiting,
+        name: name, namespace: serviceNamespace,
         labels: ["app.kubernetes.io/name": name, "app.kubernetes.io/part-of": "shop"],
         annotations: ["example.com/contact": "shop@example.com" + padding]),
       spec: spec)
@@ -161,20 +163,21 @@ struct BenchmarkCluster: Sendable {
       let name = "web-\(index)"
       var slice = EndpointSlice(
         metadata: ObjectMeta(
-          name: name, namespace: Self.waiting, labels: [EndpointSlice.serviceNameLabel: name]),
+          name: name, namespace: Self.serviceNamespace,
+          labels: [EndpointSlice.serviceNameLabel: name]),
         addressType: "IPv4")
       slice.endpoints = [
         .init(addresses: ["10.1.\(index / 250).\(index % 250 + 1)"], nodeName: node)
       ]
       _ = try await client.create(slice)
     }
-    try await serveWaiting(count)
+    try await assignAddresses(count)
   }
 
   /// Runs a controller until it has assigned addresses to `count` Services.
-  func serveWaiting(_ count: Int) async throws {
-    var written = try await changedServices
-    _ = try await runningController { _ in try await written.reach(count) }
+  func assignAddresses(_ count: Int) async throws {
+    var written = try await serviceWriteWatcher
+    _ = try await runningController { _ in try await written.waitForWrites(count) }
   }
 
   /// Calls `body` for every element, with ``writers`` concurrent calls.

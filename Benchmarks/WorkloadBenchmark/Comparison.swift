@@ -1,33 +1,34 @@
 import Glibc
 
 /// Prints a Markdown table that compares our results with those of other implementations. Lower is better in every row.
-struct Comparison<Figures> {
+struct Comparison<Measurements> {
   /// The runs of each program, ours first.
-  private let runs: [[Figures]]
+  private let runs: [[Measurements]]
 
   /// Measures the programs alternately, `rounds` times, and prints the table header.
   ///
-  /// - Parameter programs: The programs to measure, with ours first.
-  init<Program: CustomStringConvertible>(
-    _ title: String, of programs: [Program], rounds: Int = 1,
-    _ measure: (Program) async throws -> Figures
+  /// - Parameter implementations: The programs to measure, with ours first.
+  init<Executable: CustomStringConvertible>(
+    _ title: String, of implementations: [Executable], rounds: Int = 1,
+    _ measure: (Executable) async throws -> Measurements
   ) async throws {
-    var runs = programs.map { _ in [Figures]() }
+    var runs = implementations.map { _ in [Measurements]() }
     for _ in 0..<rounds {
-      for (index, program) in programs.enumerated() {
-        runs[index].append(try await measure(program))
+      for (index, executable) in implementations.enumerated() {
+        runs[index].append(try await measure(executable))
       }
     }
     self.runs = runs
     print()
-    Self.line([title + (rounds > 1 ? " (median of \(rounds))" : "")] + programs.map(\.description))
-    Self.line(Array(repeating: "---", count: programs.count + 1))
+    Self.line(
+      [title + (rounds > 1 ? " (median of \(rounds))" : "")] + implementations.map(\.description))
+    Self.line(Array(repeating: "---", count: implementations.count + 1))
   }
 
   /// Prints each program's median, and the ratio of each other program's median to ours.
   ///
   /// - Parameter value: Returns the measurement, or nil for a run that did not get that far.
-  func row(_ name: String, _ unit: String, _ value: (Figures) -> Double?) {
+  func row(_ name: String, _ unit: String, _ value: (Measurements) -> Double?) {
     let medians = runs.map { $0.map { value($0) ?? .infinity }.sorted()[$0.count / 2] }
     let cells = medians.enumerated().map { index, median in
       guard median.isFinite else { return "timed out" }
@@ -39,10 +40,10 @@ struct Comparison<Figures> {
   }
 
   /// Prints the private and the shared memory.
-  func memory(_ moment: String, _ figures: (Figures) -> ProcessFigures) {
+  func memory(_ moment: String, _ measurements: (Measurements) -> ResourceUsage) {
     let megabyte = Double(1 << 20)
-    row("Private memory \(moment)", "MB") { Double(figures($0).anonymous) / megabyte }
-    row("Resident memory", "MB") { Double(figures($0).resident) / megabyte }
+    row("Private memory \(moment)", "MB") { Double(measurements($0).anonymous) / megabyte }
+    row("Resident memory", "MB") { Double(measurements($0).resident) / megabyte }
   }
 
   /// At least two significant digits.

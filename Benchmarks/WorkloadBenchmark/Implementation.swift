@@ -2,7 +2,7 @@
 enum Implementation: Sendable, CustomStringConvertible {
   case ours
   /// Upstream MetalLB. The directory contains the `controller` and `speaker` binaries.
-  case upstream(folder: String)
+  case upstream(directory: String)
 
   var description: String {
     switch self {
@@ -39,13 +39,13 @@ extension BenchmarkCluster {
     _ command: String, of implementation: Implementation, _ arguments: [String],
     variables: [String], _ body: (Int32) async throws -> Result
   ) async throws -> Result {
-    var program = program
+    var executable = executable
     var arguments = arguments + ["--kubeconfig", kubeconfig, "--namespace", Self.namespace]
     switch implementation {
     case .ours: arguments.insert(command, at: 0)
-    case .upstream(let folder): program.binary = "\(folder)/\(command)"
+    case .upstream(let directory): executable.binary = "\(directory)/\(command)"
     }
-    return try await program.running(
+    return try await executable.running(
       arguments, log: "\(command)-\(implementation)",
       variables: ["METALLB_BGP_TYPE=native"] + variables, body)
   }

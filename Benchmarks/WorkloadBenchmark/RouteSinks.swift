@@ -24,7 +24,7 @@ final class RouteSinks: Sendable {
   private let sessions: Mutex<[Session]>
 
   private init(_ sockets: [(Int32, IPv4Address)]) throws {
-    for (socket, address) in sockets { try Self.greet(socket, as: address) }
+    for (socket, address) in sockets { try Self.sendOpen(socket, as: address) }
     sessions = Mutex(sockets.map { Session(socket: $0.0) })
   }
 
@@ -35,8 +35,8 @@ final class RouteSinks: Sendable {
   }
 
   /// Connects from each address to a speaker, which may still be starting.
-  static func dial(
-    _ speaker: IPv4Address, from addresses: [IPv4Address]
+  static func openSessions(
+    to speaker: IPv4Address, from addresses: [IPv4Address]
   ) async throws -> RouteSinks {
     var sockets: [(Int32, IPv4Address)] = []
     for address in addresses {
@@ -67,7 +67,7 @@ final class RouteSinks: Sendable {
       })
   }
 
-  private static func greet(_ socket: Int32, as address: IPv4Address) throws {
+  private static func sendOpen(_ socket: Int32, as address: IPv4Address) throws {
     var bytes: [UInt8] = []
     OpenMessage(
       asNumber: Self.asNumber, holdTime: 3600, identifier: address,
@@ -81,28 +81,30 @@ final class RouteSinks: Sendable {
   /// Blocks until every router has `count` prefixes. Returns the arrival time of the last prefix, or nil after
   /// ``timeout``.
   ///
-  /// - Parameter isTalkative: Whether to send a KEEPALIVE after every idle millisecond. An idle BIRD sends its last
+  /// - Parameter sendsKeepalives: Whether to send a KEEPALIVE after every idle millisecond. An idle BIRD sends its last
   ///   UPDATE only when it handles its next event.
-  func reach(_ count: Int, isTalkative: Bool = false) throws -> ContinuousClock.Instant? {
-    try read(isTalkative: isTalkative) { $0.count >= count }
+  func waitForRoutes(_ count: Int, sendsKeepalives: Bool = false) throws -> ContinuousClock.Instant?
+  {
+    try read(sendsKeepalives: sendsKeepalives) { $0.count >= count }
   }
 
   /// Blocks until every router has the route to an address, or until none has it. Returns the time at which the last
   /// router recorded the change.
-  func follow(_ address: IPv4Address, until isThere: Bool) throws -> ContinuousClock.Instant {
-    guard let end = try read(isTalkative: false, until: { $0.has(address.rawValue) == isThere })
-    else { throw ProgramFailure(description: "no UPDATE for \(address)") }
+  func waitForRoute(_ address: IPv4Address, isPresent: Bool) throws -> ContinuousClock.Instant {
+    guard
+      let end = try read(sendsKeepalives: false, until: { $0.has(address.rawValue) == isPresent })
+    else { throw BenchmarkError(description: "no UPDATE for \(address)") }
     return end
   }
 
   private func read(
-    isTalkative: Bool, until isDone: (Session) -> Bool
+    sendsKeepalives: Bool, until isDone: (Session) -> Bool
   ) throws -> ContinuousClock.Instant? {
     let deadline = ContinuousClock.now + Self.timeout
     return try sessions.withLock { sessions in
       while !sessions.allSatisfy(isDone) {
         guard .now < deadline else { return nil }
-        if try Self.read(&sessions, milliseconds: isTalkative ? 1 : 1000) { continue }
+        if try Self.read(&sessions, milliseconds: sendsKeepalives ? 1 : 1000) { continue }
         for session in sessions where session.isEstablished { try Self.keepAlive(session.socket) }
       }
       return .now
@@ -124,7 +126,7 @@ final class RouteSinks: Sendable {
         count = recv(sessions[index].socket, buffer.baseAddress, buffer.count, 0)
         guard count > 0 else {
           count = 0
-          throw ProgramFailure(description: "the speaker closed a BGP session")
+          throw BenchmarkError(description: "the speaker closed a BGP session")
         }
       }
       sessions[index].stream.append(bytes)
@@ -133,9 +135,10 @@ final class RouteSinks: Sendable {
         case .open, .keepalive:
           try keepAlive(sessions[index].socket)
           sessions[index].isEstablished = true
-        case .update: sessions[index].note(Array(message.body))
+        case .update: sessions[index].apply(Array(message.body))
         case .notification:
-          throw ProgramFailure(description: "the speaker rejected the session: \(Array(message.body))")
+          throw BenchmarkError(
+            description: "the speaker rejected the session: \(Array(message.body))")
         case .routeRefresh: break
         }
       }
@@ -157,7 +160,7 @@ final class RouteSinks: Sendable {
 
   private static func send(_ bytes: [UInt8], to socket: Int32) throws {
     guard Glibc.send(socket, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count else {
-      throw ProgramFailure(description: "the speaker closed a BGP session")
+      throw BenchmarkError(description: "the speaker closed a BGP session")
     }
   }
 
@@ -179,7 +182,7 @@ final class RouteSinks: Sendable {
   @discardableResult
   private static func check(_ result: Int32) throws -> Int32 {
     guard result >= 0 else {
-      throw ProgramFailure(description: "a socket: \(String(cString: strerror(errno)))")
+      throw BenchmarkError(description: "a socket: \(String(cString: strerror(errno)))")
     }
     return result
   }
@@ -188,11 +191,11 @@ final class RouteSinks: Sendable {
 extension RouteSinks.Session {
   /// Processes the body of an UPDATE (RFC 4271 §4.3): withdrawn routes, path attributes and NLRI. The first two are
   /// preceded by their length in bytes.
-  fileprivate mutating func note(_ body: [UInt8]) {
+  fileprivate mutating func apply(_ body: [UInt8]) {
     func length(at index: Int) -> Int { Int(body[index]) << 8 | Int(body[index + 1]) }
     let attributes = 2 + length(at: 0)
-    note(body[2..<attributes], isThere: false)
-    note(body[(attributes + 2 + length(at: attributes))...], isThere: true)
+    apply(body[2..<attributes], isPresent: false)
+    apply(body[(attributes + 2 + length(at: attributes))...], isPresent: true)
   }
 
   fileprivate func has(_ address: UInt32) -> Bool {
@@ -200,12 +203,12 @@ extension RouteSinks.Session {
   }
 
   /// Each host route consists of the prefix length, 32, and four address bytes.
-  private mutating func note(_ prefixes: ArraySlice<UInt8>, isThere: Bool) {
+  private mutating func apply(_ prefixes: ArraySlice<UInt8>, isPresent: Bool) {
     for start in stride(from: prefixes.startIndex, to: prefixes.endIndex, by: 5) {
       let address = (1...4).reduce(UInt32(0)) { $0 << 8 | UInt32(prefixes[start + $1]) }
-      guard has(address) != isThere else { continue }
+      guard has(address) != isPresent else { continue }
       routes[Int(address & 0xff_ffff) / 64] ^= 1 << UInt64(address % 64)
-      count += isThere ? 1 : -1
+      count += isPresent ? 1 : -1
     }
   }
 }

@@ -12,27 +12,27 @@ import Glibc
 let arguments = Array(CommandLine.arguments.dropFirst())
 let environment = ProcessInfo.processInfo.environment
 let own = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent().path
-let folder = FileManager.default.temporaryDirectory.appending(
+let directory = FileManager.default.temporaryDirectory.appending(
   path: "workload-benchmark-\(getpid())"
 ).path
-let program = Program(binary: "\(own)/metallb", folder: folder)
+let executable = Executable(binary: "\(own)/metallb", directory: directory)
 let implementations: [Implementation] =
-  [.ours] + (environment["METALLB_UPSTREAM"].map { [.upstream(folder: $0)] } ?? [])
+  [.ours] + (environment["METALLB_UPSTREAM"].map { [.upstream(directory: $0)] } ?? [])
 
 func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   let single = try await Comparison(
     "Creating one Service on an idle controller", of: implementations
-  ) { try await LatencyFigures(200, $0, cluster) }
+  ) { try await LatencyMeasurement(200, $0, cluster) }
   single.row("Time to assign the address, p50", "ms") { $0.delays.milliseconds(percentile: 50) }
   single.row("Time to assign the address, p99", "ms") { $0.delays.milliseconds(percentile: 99) }
 
   try await cluster.createServices(count)
   let table = try await Comparison(
     "Controller startup with \(count) pending Services", of: implementations, rounds: 3
-  ) { try await BacklogFigures(count, $0, cluster) }
+  ) { try await BacklogMeasurement(count, $0, cluster) }
   table.row("Time to assign all addresses", "s") { $0.time.seconds }
-  table.row("Relative to a plain loop of status writes", "×") { $0.time / $0.bareTime }
-  table.row("CPU time", "s") { $0.process.processorTime.seconds }
+  table.row("Relative to a plain loop of status writes", "×") { $0.time / $0.baselineTime }
+  table.row("CPU time", "s") { $0.process.cpuTime.seconds }
   table.memory("at the end", \.process)
 }
 
@@ -41,20 +41,20 @@ func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   try await cluster.createAnnouncedServices(count)
   let start = try await Comparison(
     "Layer 2 speaker startup with \(count) addresses", of: implementations, rounds: 5
-  ) { try await SpeakerFigures.start(count, $0, cluster) }
+  ) { try await SpeakerMeasurement.start(count, $0, cluster) }
   start.row("Time to announce all addresses", "s") { $0.time.seconds }
-  start.row("CPU time", "s") { $0.process.processorTime.seconds }
+  start.row("CPU time", "s") { $0.process.cpuTime.seconds }
   let status = try await Comparison(
     "Writing \(count) ServiceL2Status resources", of: implementations, rounds: 3
-  ) { try await SpeakerFigures.statusObjects(count, $0, cluster) }
+  ) { try await SpeakerMeasurement.statusObjects(count, $0, cluster) }
   status.row("Time to write all resources", "s") { $0.time.seconds }
-  status.row("CPU time", "s") { $0.process.processorTime.seconds }
+  status.row("CPU time", "s") { $0.process.cpuTime.seconds }
   status.memory("at the end", \.process)
 }
 
 func measureStatus(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   let table = try await Comparison("`metallb status`", of: [Implementation.ours]) { _ in
-    try await StatusFigures(count, cluster)
+    try await StatusMeasurement(count, cluster)
   }
   table.row("\(count) Services on 100 nodes, median", "s") { $0.time.seconds }
   table.row("Slowest run", "s") { $0.slowest.seconds }
@@ -62,41 +62,41 @@ func measureStatus(_ count: Int, _ cluster: BenchmarkCluster) async throws {
 
 func measureRoutes(_ count: Int) async throws {
   let table = try await Comparison(
-    "Sending \(count) routes", of: RouteFigures.Speaker.allCases, rounds: 3
+    "Sending \(count) routes", of: RouteAdvertisementMeasurement.Speaker.allCases, rounds: 3
   ) {
-    try await RouteFigures($0, count, program)
+    try await RouteAdvertisementMeasurement($0, count, executable)
   }
-  table.row("Time for one router, from `connect`", "s") { $0.toOne.seconds }
-  table.row("Time for two routers", "s") { $0.toTwo.seconds }
+  table.row("Time for one router, from `connect`", "s") { $0.timeToOneRouter.seconds }
+  table.row("Time for two routers", "s") { $0.timeToTwoRouters.seconds }
   table.memory("at the end", \.process)
 }
 
 func measureRouting(
-  _ backend: RoutingFigures.Backend, _ count: Int, _ cluster: BenchmarkCluster
+  _ backend: RoutingMeasurement.Backend, _ count: Int, _ cluster: BenchmarkCluster
 ) async throws {
-  try await RoutingFigures.prepare(count, cluster)
+  try await RoutingMeasurement.prepare(count, cluster)
   let table = try await Comparison(
     "BGP speaker startup with \(count) Services and four routers, backend `\(backend)`",
     of: backend == .native ? implementations : [.ours]
-  ) { try await RoutingFigures(count, backend, $0, cluster) }
-  table.row("Time to advertise all routes", "s") { $0.told?.seconds }
+  ) { try await RoutingMeasurement(count, backend, $0, cluster) }
+  table.row("Time to advertise all routes", "s") { $0.startupTime?.seconds }
   table.row("Route update, one change every 20 ms, p50", "ms") {
-    $0.series.map(\.told).milliseconds(percentile: 50)
+    $0.rapidChanges.map(\.propagationTime).milliseconds(percentile: 50)
   }
   table.row("Route update, one change every 20 ms, p99", "ms") {
-    $0.series.map(\.told).milliseconds(percentile: 99)
+    $0.rapidChanges.map(\.propagationTime).milliseconds(percentile: 99)
   }
   table.row("API server response, one change every 20 ms, p50", "ms") {
-    $0.series.map(\.answered).milliseconds(percentile: 50)
+    $0.rapidChanges.map(\.responseTime).milliseconds(percentile: 50)
   }
   table.row("API server response, one change every 20 ms, p99", "ms") {
-    $0.series.map(\.answered).milliseconds(percentile: 99)
+    $0.rapidChanges.map(\.responseTime).milliseconds(percentile: 99)
   }
   table.row("Route update, one change every 300 ms, p50", "ms") {
-    $0.singles.map(\.told).milliseconds(percentile: 50)
+    $0.isolatedChanges.map(\.propagationTime).milliseconds(percentile: 50)
   }
   table.row("API server response, one change every 300 ms, p50", "ms") {
-    $0.singles.map(\.answered).milliseconds(percentile: 50)
+    $0.isolatedChanges.map(\.responseTime).milliseconds(percentile: 50)
   }
   table.memory("after startup", \.process)
 }
@@ -112,15 +112,15 @@ func onClusters(_ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws
   async throws
 {
   for count in counts {
-    try await BenchmarkCluster.running(program) { try await measure(count, $0) }
+    try await BenchmarkCluster.running(executable) { try await measure(count, $0) }
   }
 }
 
 if arguments.first == "announce" {
-  try await RouteFigures.announce(counts(or: 0)[0])
+  try await RouteAdvertisementMeasurement.announce(counts(or: 0)[0])
   exit(0)
 }
-try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
 do {
   switch arguments.first {
   case "backlog": try await onClusters(counts(or: 5000, 20_000), measureBacklog)
@@ -131,10 +131,10 @@ do {
     try await onClusters(counts(or: 10_000)) { try await measureRouting(.native, $0, $1) }
   case "frr-services":
     try await onClusters(counts(or: 1000)) { try await measureRouting(.frr, $0, $1) }
-  default: throw ProgramFailure(description: "unknown benchmark: see hack/bench help")
+  default: throw BenchmarkError(description: "unknown benchmark: see hack/bench help")
   }
-  try FileManager.default.removeItem(atPath: folder)
+  try FileManager.default.removeItem(atPath: directory)
 } catch {
-  print("error: \(error); logs in \(folder)")
+  print("error: \(error); logs in \(directory)")
   exit(1)
 }

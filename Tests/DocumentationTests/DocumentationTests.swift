@@ -3,19 +3,21 @@ import Testing
 
 /// Checks the Markdown files as GitHub renders them. `hack/docs build` checks the built site, which contains only `docs/`.
 @Suite struct DocumentationTests {
-  private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
 
   private static func text(_ page: String) throws -> String {
-    try String(contentsOf: folder.appending(path: page), encoding: .utf8)
+    try String(contentsOf: directory.appending(path: page), encoding: .utf8)
   }
 
   /// Returns the paths of all published Markdown files, relative to the root of the checkout.
   private static func pages() throws -> [String] {
     try ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
       + ["docs", "bundle", "samples"].flatMap { directory in
-        try FileManager.default.subpathsOfDirectory(atPath: folder.appending(path: directory).path)
-          .filter { $0.hasSuffix(".md") }.map { "\(directory)/\($0)" }
+        try FileManager.default.subpathsOfDirectory(
+          atPath: Self.directory.appending(path: directory).path
+        )
+        .filter { $0.hasSuffix(".md") }.map { "\(directory)/\($0)" }
       }
   }
 
@@ -51,8 +53,8 @@ import Testing
         let parts = match.output.1.split(separator: "#", omittingEmptySubsequences: false)
         let target =
           parts[0].isEmpty
-          ? Self.folder.appending(path: page)
-          : Self.folder.appending(path: page).deletingLastPathComponent()
+          ? Self.directory.appending(path: page)
+          : Self.directory.appending(path: page).deletingLastPathComponent()
             .appending(path: String(parts[0])).standardizedFileURL
         guard parts.count > 1 else {
           #expect(FileManager.default.fileExists(atPath: target.path), "\(page): \(match.output.1)")

@@ -25,7 +25,7 @@ import Testing
     """
   }
 
-  @Test(.needsClusterOfItsOwn, .timeLimit(.minutes(5)))
+  @Test(.needsExclusiveCluster, .timeLimit(.minutes(5)))
   func `The API server accepts every example without an admission warning`() async throws {
     let paths =
       try ["README.md"] + Example.files(in: "docs", suffix: ".md")

@@ -69,7 +69,7 @@ struct ExampleValidator: Sendable {
   static func run(
     namespaces: Set<String>, _ body: (ExampleValidator) async throws -> Void
   ) async throws {
-    try await withTestCluster(isAlone: true) { cluster in
+    try await withTestCluster(isExclusive: true) { cluster in
       let client = cluster.client
       try await cluster.installCRDs(
         yaml: CustomResourceDefinitions.yaml.map(\.text).joined(separator: "\n---\n"))
@@ -145,7 +145,7 @@ struct ExampleValidator: Sendable {
     let kind = object["kind"]?.stringValue ?? ""
     let parts = apiVersion.split(separator: "/").map(String.init)
     let group = parts.count == 2 ? parts[0] : ""
-    let discovery = try await client.json("/\(group.isEmpty ? "api" : "apis")/\(apiVersion)")
+    let discovery = try await client.getJSON("/\(group.isEmpty ? "api" : "apis")/\(apiVersion)")
     for resource in discovery["resources"]?.arrayValue ?? []
     where resource["kind"] == object["kind"] {
       // Subresources have names such as `services/status`.

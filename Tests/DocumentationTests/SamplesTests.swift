@@ -9,13 +9,13 @@ import Testing
 /// `samples/` is what people start from: every object is taken by an API server without a warning, and
 /// our types read all of it.
 @Suite struct SamplesTests {
-  static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../samples").standardizedFileURL
 
   /// All but Helm values, which are no objects.
   static func files() throws -> [String] {
     try ["", "legacy/"].flatMap { place in
-      try FileManager.default.contentsOfDirectory(atPath: folder.appending(path: place).path)
+      try FileManager.default.contentsOfDirectory(atPath: directory.appending(path: place).path)
         .filter { $0.hasSuffix(".yaml") }.map { place + $0 }
     }.sorted()
   }
@@ -31,13 +31,15 @@ import Testing
 
   @Test(arguments: try files())
   func `A sample is valid, and its type reads all of it`(file: String) async throws {
-    let text = try String(contentsOf: Self.folder.appending(path: file), encoding: .utf8)
+    let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
     let documents = try JSONValue.documents(yaml: text)
     #expect(!documents.isEmpty)
     // Its conversion would need the webhook server. The versions differ in fields that no sample has.
     let converts = file == "legacy/bgppeer-v1beta1.yaml"
-    if converts, !TestCluster.canBeAlone { try Test.cancel("the cluster is shared with others") }
-    try await withTestCluster(isAlone: converts) { cluster in
+    if converts, !TestCluster.supportsExclusiveAccess {
+      try Test.cancel("the cluster is shared with others")
+    }
+    try await withTestCluster(isExclusive: converts) { cluster in
       for definition in CustomResourceDefinitions.yaml {
         var document = try JSONValue(yaml: definition.text)
         if converts { document[path: ["spec", "conversion"]] = nil }

@@ -7,15 +7,15 @@ enum Implementation: Sendable {
   case ours, upstream
 
   /// The directory that contains upstream's `controller` and `speaker` binaries.
-  static let upstreamFolder = ProcessInfo.processInfo.environment["METALLB_UPSTREAM"]
-  static let available: [Self] = upstreamFolder == nil ? [.ours] : [.ours, .upstream]
+  static let upstreamDirectory = ProcessInfo.processInfo.environment["METALLB_UPSTREAM"]
+  static let available: [Self] = upstreamDirectory == nil ? [.ours] : [.ours, .upstream]
 
   /// The path of the operator's manifest, as a shell word.
   var manifest: String {
     let file = Shell.defaultManifest
-    guard self == .upstream, let folder = Self.upstreamFolder else { return file }
+    guard self == .upstream, let directory = Self.upstreamDirectory else { return file }
     let changes = ["controller", "speaker"].map { component in
-      let image = ProgramImage.name(of: component, upstream: folder)
+      let image = LabImages.name(of: component, upstream: directory)
       return "/name: \(component.uppercased())_IMAGE/{n;s,value: .*,value: \(image),}"
     }
     return "<(sed '\(changes.joined(separator: ";"))' \(file))"
@@ -25,7 +25,7 @@ enum Implementation: Sendable {
 /// Tests that run upstream's binaries on the lab's nodes.
 extension SharedLabTests {
   @Suite(
-    .enabled(if: Implementation.upstreamFolder != nil, "needs METALLB_UPSTREAM"),
+    .enabled(if: Implementation.upstreamDirectory != nil, "needs METALLB_UPSTREAM"),
     .timeLimit(.minutes(10)))
   struct BesideUpstreamTests {
     @Test func `Services keep their address and node in a migration from upstream and back`()
@@ -66,13 +66,14 @@ extension SharedLabTests {
     {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
         try await shell.quickStart()
-        try await shell("nsenter --net=$CLIENT Tests/EndToEndTests/shadow.py \(try Program.path())")
+        try await shell(
+          "nsenter --net=$CLIENT Tests/EndToEndTests/shadow.py \(try MetalLBBinary.path())")
       }
     }
 
     @Test func `Upstream speakers under our operator take over from a dead node`() async throws {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
-        try await shell.reconnect(shell.cutOwnerOff(.upstream).node)
+        try await shell.reconnect(shell.disconnectOwner(.upstream).node)
       }
     }
   }

@@ -13,16 +13,16 @@ private let python = ProcessInfo.processInfo.environment["METALLB_TEST_PYTHON"].
   .enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"),
   .timeLimit(.minutes(5)))
 struct ChartTests {
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `Helm installs, upgrades and uninstalls the chart, and pools are kept`() async throws {
     let python = try #require(python)
-    let program = try Program.path()
-    try await withTestCluster(isAlone: true) { cluster in
+    let program = try MetalLBBinary.path()
+    try await withTestCluster(isExclusive: true) { cluster in
       let kubeconfig = FileManager.default.temporaryDirectory.appending(
         path: cluster.uniqueName("chart"))
       defer { try? FileManager.default.removeItem(at: kubeconfig) }
       try Data(cluster.kubeconfig.utf8).write(to: kubeconfig)
-      let files = Program.checkout
+      let files = MetalLBBinary.checkout
       let run = try await Subprocess.run(
         .name("env"),
         arguments: [

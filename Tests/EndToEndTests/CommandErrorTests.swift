@@ -3,7 +3,7 @@ import Testing
 
 /// Error messages must describe the user's input, and never print raw Swift values.
 @Suite(.timeLimit(.minutes(3))) struct CommandErrorTests {
-  struct Mistake: Sendable, CustomTestStringConvertible {
+  struct ErrorCase: Sendable, CustomTestStringConvertible {
     var name: String
     /// The arguments, in which `FILE` is replaced with the path of a file that contains `text`.
     var arguments: [String]
@@ -22,52 +22,53 @@ import Testing
     current-context: c
     """
 
-  static let mistakes = [
-    Mistake(
+  static let errorCases = [
+    ErrorCase(
       name: "plan without the file", arguments: ["plan", "-f", "/nonexistent"],
       facts: ["/nonexistent", "no such file"]),
-    Mistake(
+    ErrorCase(
       name: "convert without the file", arguments: ["convert", "-f", "/nonexistent"],
       facts: ["/nonexistent", "no such file"]),
-    Mistake(
+    ErrorCase(
       name: "convert of a folder", arguments: ["convert", "-f", "/proc"], facts: ["/proc"]),
-    Mistake(
+    ErrorCase(
       name: "render without the values",
       arguments: ["render", "install", "--values", "/nonexistent"],
       facts: ["/nonexistent", "no such file"]),
-    Mistake(
+    ErrorCase(
       name: "render of another MetalLB", arguments: ["render", "workloads", "-f", "FILE"],
       text: """
         {apiVersion: metallb.io/v1beta1, kind: MetalLB, metadata: {name: metallb}, spec: {logLevel: 5}}
         """, facts: ["spec.logLevel"]),
-    Mistake(
+    ErrorCase(
       name: "plan of a field of another type", arguments: ["plan", "-f", "FILE"],
       text: """
         {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: gold}, spec: {addresses: 10.0.0.0/24}}
         """, facts: ["gold", "spec.addresses"]),
-    Mistake(
+    ErrorCase(
       name: "convert of broken YAML", arguments: ["convert", "-f", "FILE"],
       text: "kind: ConfigMap\n\tdata: {", facts: ["line 2"]),
-    Mistake(
+    ErrorCase(
       name: "a cluster that does not answer",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
       text: kubeconfig, facts: ["127.0.0.1", "refused"]),
-    Mistake(
+    ErrorCase(
       name: "a kubeconfig of another kind",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
       text: "{kind: Config, clusters: 5}", facts: ["clusters"]),
-    Mistake(
+    ErrorCase(
       name: "a controller without its kubeconfig",
       arguments: ["controller", "--kubeconfig", "/nonexistent"],
       facts: ["/nonexistent", "no such file"]),
   ]
 
-  @Test(arguments: mistakes) func `The error message is readable`(mistake: Mistake) async throws {
+  @Test(arguments: errorCases) func `The error message is readable`(mistake: ErrorCase) async throws
+  {
     let file = FileManager.default.temporaryDirectory.appending(
       path: "metallb-error-\(UUID().uuidString).yaml")
     try mistake.text.write(to: file, atomically: true, encoding: .utf8)
     defer { try? FileManager.default.removeItem(at: file) }
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       mistake.arguments.map { $0 == "FILE" ? file.path : $0 })
     #expect(!outcome.isSuccess)
     let said = outcome.error + outcome.output

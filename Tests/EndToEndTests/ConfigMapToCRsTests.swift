@@ -29,17 +29,17 @@ struct ConfigMapToCRsTests {
 
   /// Runs the tool with these files in its directory.
   private func run(_ files: [String: String], _ arguments: [String]) async throws -> Outcome {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "configmaptocrs-\(UUID().uuidString)")
-    let input = folder.appending(path: "input")
+    let input = directory.appending(path: "input")
     try FileManager.default.createDirectory(at: input, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
+    defer { try? FileManager.default.removeItem(at: directory) }
     for (name, text) in files {
       try text.write(to: input.appending(path: name), atomically: true, encoding: .utf8)
     }
-    let tool = folder.appending(path: "configmaptocrs").path
+    let tool = directory.appending(path: "configmaptocrs").path
     try FileManager.default.createSymbolicLink(
-      atPath: tool, withDestinationPath: try Program.path())
+      atPath: tool, withDestinationPath: try MetalLBBinary.path())
     let script = """
       mount -t tmpfs none /var && mkdir /var/input && mount --bind "$1" /var/input && shift && exec "$@"
       """

@@ -16,7 +16,7 @@ import Testing
     "--metrics-cert-dir=/metrics-certs", "--config=config",
   ])
   func `Every flag is accepted`(flag: String) async throws {
-    let outcome = try await Program.run(as: "controller", [flag, Self.missing])
+    let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missing])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
     #expect(!outcome.error.contains("Usage"), "\(outcome)")
@@ -28,7 +28,7 @@ import Testing
     "--tls-curve-preferences=0",
   ])
   func `An invalid flag value makes the process exit`(flag: String) async throws {
-    let outcome = try await Program.run(as: "controller", [flag, Self.missing])
+    let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missing])
     #expect(!outcome.isSuccess)
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
@@ -42,13 +42,13 @@ import Testing
     ["TLS_CIPHER_SUITES": "AES", "TLS_MIN_VERSION": "1.2", "TLS_CURVE_PREFERENCES": "29,29"],
   ])
   func `An invalid environment variable is tolerated`(variables: [String: String]) async throws {
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       as: "controller", ["--webhook-mode=onlywebhook", Self.missing], variables: variables)
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test func `Flags are still validated when the environment is tolerated`() async throws {
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       as: "controller",
       ["--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", Self.missing],
       variables: ["TLS_MIN_VERSION": "VersionTLS13"])

@@ -6,7 +6,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct ConvertCommandTests {
   /// The binary is in the same directory as the test executable.
-  private func program() throws -> URL {
+  private func binary() throws -> URL {
     let tests = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
     return URL(filePath: tests).deletingLastPathComponent().appending(path: "metallb")
   }
@@ -22,35 +22,37 @@ struct ConvertCommandTests {
     )
   }
 
-  private func withFolder(_ body: (URL) async throws -> Void) async throws {
-    let folder = FileManager.default.temporaryDirectory.appending(
+  private func withTemporaryDirectory(_ body: (URL) async throws -> Void) async throws {
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-convert-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    try await body(folder)
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
+    try await body(directory)
   }
 
   @Test func `A valid file is converted, and an invalid one keeps the old output`() async throws {
-    try await withFolder { folder in
-      let (input, output) = (folder.appending(path: "in.yaml"), folder.appending(path: "out.yaml"))
+    try await withTemporaryDirectory { directory in
+      let (input, output) = (
+        directory.appending(path: "in.yaml"), directory.appending(path: "out.yaml")
+      )
       try """
       address-pools:
       - {name: My_Pool, protocol: layer2, addresses: [10.0.0.0/24], colour: red}
       """.write(to: input, atomically: true, encoding: .utf8)
       let arguments = ["convert", "-f", input.path, "--only-data", "--namespace", "lb"]
-      let printed = try await run(program(), arguments)
+      let printed = try await run(binary(), arguments)
       #expect(printed.isSuccess, "\(printed.errors)")
       #expect(printed.output.contains("kind: IPAddressPool"))
       #expect(printed.output.contains("namespace: lb"))
       #expect(printed.errors.contains("colour"))
       #expect(printed.errors.contains("My_Pool") && printed.errors.contains("my-pool"))
-      let written = try await run(program(), arguments + ["-o", output.path])
+      let written = try await run(binary(), arguments + ["-o", output.path])
       #expect(written.isSuccess)
       #expect(try String(contentsOf: output, encoding: .utf8) == printed.output)
 
       try "address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/33]}]".write(
         to: input, atomically: true, encoding: .utf8)
-      let failed = try await run(program(), arguments + ["-o", output.path])
+      let failed = try await run(binary(), arguments + ["-o", output.path])
       #expect(!failed.isSuccess)
       #expect(failed.errors.contains("10.0.0.0/33"))
       #expect(try String(contentsOf: output, encoding: .utf8) == printed.output)
@@ -58,7 +60,7 @@ struct ConvertCommandTests {
   }
 
   @Test func `plan requires a change`() async throws {
-    let result = try await run(program(), ["plan"])
+    let result = try await run(binary(), ["plan"])
     #expect(!result.isSuccess)
     #expect(result.errors.split(separator: "\n").first?.contains("--delete") == true)
   }

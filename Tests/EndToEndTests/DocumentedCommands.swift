@@ -18,7 +18,8 @@ struct DocumentedCommands {
   /// - Parameter page: The path of the page, relative to the root of the checkout.
   init(page: String) throws {
     self.init(
-      markdown: try String(contentsOf: Program.checkout.appending(path: page), encoding: .utf8))
+      markdown: try String(
+        contentsOf: MetalLBBinary.checkout.appending(path: page), encoding: .utf8))
   }
 
   init(markdown: String) {

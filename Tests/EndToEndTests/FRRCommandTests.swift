@@ -7,22 +7,23 @@ import Testing
 
   @Test(.enabled(if: hasShell, "needs the Debian package frr"))
   func `The reloader writes its PID file and removes it on exit`() async throws {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-reload-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
     try "hostname worker-1\n".write(
-      to: folder.appending(path: "frr.conf"), atomically: true, encoding: .utf8)
-    let pidFile = folder.appending(path: "reloader.pid").path
-    let end = try await RunningProgram.run([
-      "frr-reload", "--directory", folder.path, "--sockets", folder.path, "--tool", "/bin/true",
+      to: directory.appending(path: "frr.conf"), atomically: true, encoding: .utf8)
+    let pidFile = directory.appending(path: "reloader.pid").path
+    let end = try await RunningProcess.run([
+      "frr-reload", "--directory", directory.path, "--sockets", directory.path, "--tool",
+      "/bin/true",
     ]) { program in
       try await program.waitForLine("waiting for SIGHUP")
       let pid = try #require(Int32(try String(contentsOfFile: pidFile, encoding: .utf8)))
       #expect(kill(pid, SIGHUP) == 0)
       try await program.waitForLine("reloaded FRR configuration")
       let status = try String(
-        contentsOf: folder.appending(path: ".status"), encoding: .utf8)
+        contentsOf: directory.appending(path: ".status"), encoding: .utf8)
       #expect(status.hasSuffix(" success"))
     }
     #expect(end.isSuccess)
@@ -30,7 +31,7 @@ import Testing
   }
 
   @Test func `The exporter accepts the same arguments as the upstream exporter`() async throws {
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       as: "frr-metrics",
       [
         "--metrics-port=9121", "--metrics-bind-address=0.0.0.0",

@@ -9,7 +9,7 @@ extension SharedLabTests {
     {
       try await Shell.withInstallation { shell in
         try await shell(
-          "nsenter --net=$CLIENT Tests/EndToEndTests/handover.py \(try Program.path())")
+          "nsenter --net=$CLIENT Tests/EndToEndTests/handover.py \(try MetalLBBinary.path())")
       }
     }
   }

@@ -54,7 +54,7 @@ extension SharedLabTests {
 
         try await shell(
           """
-          \(try Program.path()) gather --output $HOME/case.tar
+          \(try MetalLBBinary.path()) gather --output $HOME/case.tar
           tar -xOf $HOME/case.tar --wildcards '*/rules/node-1.txt' | grep -x 'ports4: \(routed) protocol 6 port 80'
           """)
 

@@ -10,7 +10,7 @@ import Testing
   private func documented() throws -> [(section: Section, blocks: [String])] {
     let directory = InstallationScenario.directory
     let names = try FileManager.default.contentsOfDirectory(
-      atPath: Program.checkout.appending(path: directory).path)
+      atPath: MetalLBBinary.checkout.appending(path: directory).path)
     return try ([InstallationScenario.readme] + names.map { "\(directory)/\($0)" }).flatMap {
       page in
       try DocumentedCommands(page: page).sections.map {

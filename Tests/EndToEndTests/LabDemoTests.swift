@@ -52,7 +52,8 @@ struct LabDemoTests {
     let report = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString).json")
     defer { try? FileManager.default.removeItem(at: report) }
-    let lab = try await Program.run(executable: "metallb-lab", arguments + ["--json", report.path])
+    let lab = try await MetalLBBinary.run(
+      executable: "metallb-lab", arguments + ["--json", report.path])
     #expect(lab.isSuccess, "\(lab.output)\(lab.error)")
     return try JSONValue(parsing: String(contentsOf: report, encoding: .utf8))
   }

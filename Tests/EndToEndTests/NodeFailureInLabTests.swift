@@ -20,10 +20,10 @@ extension SharedLabTests {
           "kubectl -n metallb-system get pods -l component=controller -o jsonpath='{.items[*].spec.nodeName}'"
         )
         #expect(Set(controllers.split(separator: " ")).count == 2, "\(controllers)")
-        let (node, last) = try await shell.cutOwnerOff(.ours)
+        let (node, last) = try await shell.disconnectOwner(.ours)
         Benchmark.record("last failed connection after a node died", last, atMost: .seconds(8))
 
-        let history = try await shell.output("\(try Program.path()) explain web --history")
+        let history = try await shell.output("\(try MetalLBBinary.path()) explain web --history")
         #expect(
           history.contains("\(node) has failed: new connections are no longer sent to web-"),
           "\(history)")
@@ -37,7 +37,7 @@ extension Shell {
   /// Starts a Service with three Pods, and disconnects the node that has its address while a client opens connections.
   ///
   /// - Returns: The node, and the time until the last failed connection.
-  func cutOwnerOff(
+  func disconnectOwner(
     _ implementation: Implementation
   ) async throws -> (node: String, lastFailure: Duration) {
     try await quickStart()
@@ -49,10 +49,12 @@ extension Shell {
     // The node that has the address. In most runs it also hosts a controller.
     let node = try await output(
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
-    let connections = try await beside("nsenter --net=$CLIENT bash -c '\(Self.connections)'") {
+    let connections = try await runInBackground(
+      "nsenter --net=$CLIENT bash -c '\(Self.connections)'"
+    ) {
       try await self(
         """
-        date +%s%N >$HOME/cut; \(Self.cable) \(node) down
+        date +%s%N >$HOME/cut; \(Self.setLinkCommand) \(node) down
         kubectl wait pods -l app=web --field-selector spec.nodeName=\(node) \
           --for=condition=Ready=False --timeout=2m
         # The address has moved, and kube-proxy has removed the Pod, once many connections in a row succeed.
@@ -80,13 +82,13 @@ extension Shell {
   func reconnect(_ node: String) async throws {
     try await self(
       """
-      \(Self.cable) \(node) up
+      \(Self.setLinkCommand) \(node) up
       kubectl wait nodes --all --for=condition=Ready --timeout=2m
       kubectl wait pods -l app=web --for=condition=Ready --timeout=1m
       """)
   }
 
-  private static let cable = "nsenter --net=${CLIENT%client}switch ip link set"
+  private static let setLinkCommand = "nsenter --net=${CLIENT%client}switch ip link set"
 
   /// A script that opens 20 connections per second, and prints the time and result of each.
   private static let connections = """

@@ -15,9 +15,9 @@ import Testing
   /// run on one host.
   private func withOperator(
     _ name: String, _ cluster: TestCluster, kubeconfig: String, logLevel: String = "info",
-    _ body: @escaping @Sendable (RunningProgram) async throws -> Void
-  ) async throws -> RunningProgram.End {
-    try await RunningProgram.run(
+    _ body: @escaping @Sendable (RunningProcess) async throws -> Void
+  ) async throws -> RunningProcess.ExitStatus {
+    try await RunningProcess.run(
       [
         "operator", "--enable-leader-election", "--port", "0", "--disable-cert-rotation",
         "--cert-dir", "/nonexistent", "--log-level", logLevel, "--kubeconfig", kubeconfig,
@@ -49,7 +49,7 @@ import Testing
 
   @Test func `The leader and a follower both exit cleanly on SIGTERM`() async throws {
     try await withCluster { cluster, kubeconfig in
-      let waiting = Mutex<RunningProgram.End?>(nil)
+      let waiting = Mutex<RunningProcess.ExitStatus?>(nil)
       let leading = try await withOperator("one", cluster, kubeconfig: kubeconfig) { _ in
         try await self.awaitLeader("one", cluster)
         let end = try await self.withOperator("two", cluster, kubeconfig: kubeconfig) { two in
@@ -101,7 +101,7 @@ import Testing
     }
   }
 
-  @Test(.faultsOnRequest) func `A second signal aborts the graceful shutdown`() async throws {
+  @Test(.faultInjection) func `A second signal aborts the graceful shutdown`() async throws {
     try await withCluster { cluster, kubeconfig in
       let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { program in
         try await self.awaitLeader("one", cluster)

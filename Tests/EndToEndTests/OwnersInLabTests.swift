@@ -24,7 +24,7 @@ extension SharedLabTests {
           var owners: [String] = []
           for address in addresses {
             try await shell.fetch(address)
-            owners.append(nodes[try await shell.hardware(of: address)] ?? "nobody")
+            owners.append(nodes[try await shell.macAddress(of: address)] ?? "nobody")
           }
           return owners
         }
@@ -43,10 +43,10 @@ extension SharedLabTests {
           # The benchmark must not count requests that kube-proxy still sends to the old Pods.
           sleep \(Benchmark.isRunning ? 2 : 0)
           """)
-        let answers = try await shell.beside(
+        let answers = try await shell.runInBackground(
           "nsenter --net=$CLIENT bash -c '\(Self.stream(to: spread + single))'"
         ) {
-          let plan = try await shell.output("\(try Program.path()) plan --drain \(drained)")
+          let plan = try await shell.output("\(try MetalLBBinary.path()) plan --drain \(drained)")
           #expect(plan.contains(single[0]), "\(plan)")
           try await shell("kubectl drain \(drained) --ignore-daemonsets --timeout=2m")
           while try await owners(of: spread + single).contains(drained) {}
@@ -81,7 +81,7 @@ extension SharedLabTests {
           printf '%s\\n' '#!/bin/sh' 'ip route replace $ADDRESS via $(sed -n "s/^$NODE *//p" $HOME/nodes)' >move
           chmod +x move
           """)
-        let calls = try await shell.beside(
+        let calls = try await shell.runInBackground(
           """
           nsenter --net=$CLIENT samples/floating-ip/receiver.py --cert $HOME/tls.crt \
             --key $HOME/tls.key --token-file $HOME/token --state $HOME/state -- $HOME/move
@@ -159,13 +159,13 @@ extension Shell {
     let lines = try await output(Self.nodeAddresses)
     for line in lines.split(separator: "\n") {
       let words = line.split(separator: " ").map(String.init)
-      if words.count == 2 { nodes[try await hardware(of: words[1])] = words[0] }
+      if words.count == 2 { nodes[try await macAddress(of: words[1])] = words[0] }
     }
     return nodes
   }
 
   /// Returns the MAC address that an address resolves to on the link.
-  fileprivate func hardware(of address: String) async throws -> String {
+  fileprivate func macAddress(of address: String) async throws -> String {
     try await output(
       "nsenter --net=$CLIENT arping -c 1 -w 3 -I eth0 \(address) | grep -o '\\[.*\\]'")
   }

@@ -15,20 +15,20 @@ import Testing
   }
 
   @Test func `The manifest lists each archive with its checksum and binary`() async throws {
-    let folder = FileManager.default.temporaryDirectory
+    let directory = FileManager.default.temporaryDirectory
       .appending(path: "metallb-plugin-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    let program = folder.appending(path: "program").path
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
+    let program = directory.appending(path: "program").path
     try Data("#!/bin/sh\necho 1.2.3\n".utf8).write(to: URL(filePath: program))
     try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: program)
     // An archive for another architecture.
-    let foreign = folder.appending(path: "kubectl-metallb-linux-riscv64.tar.gz")
+    let foreign = directory.appending(path: "kubectl-metallb-linux-riscv64.tar.gz")
     try Data("other".utf8).write(to: foreign)
     let url = "https://example.org/metallb"
     let output = try await run([
-      Program.checkout.appending(path: "hack/plugin").path, "--binary", program, "--output",
-      folder.path, "--url", url,
+      MetalLBBinary.checkout.appending(path: "hack/plugin").path, "--binary", program, "--output",
+      directory.path, "--url", url,
     ])
     let path = output.split(separator: "\n").last.map(String.init) ?? ""
     let manifest = try JSONValue(yaml: String(contentsOfFile: path, encoding: .utf8))
@@ -41,11 +41,11 @@ import Testing
       let address = platform["uri"]?.stringValue ?? ""
       let name = address.split(separator: "/").last.map(String.init) ?? ""
       #expect(address == "\(url)/releases/download/v1.2.3/\(name)")
-      let sum = try await run(["sha256sum", folder.appending(path: name).path])
+      let sum = try await run(["sha256sum", directory.appending(path: name).path])
       #expect(sum.hasPrefix("\(platform["sha256"]?.stringValue ?? "-") "))
       #expect(platform["bin"] == "kubectl-metallb")
       guard name != foreign.lastPathComponent else { continue }
-      let files = try await run(["tar", "-tf", folder.appending(path: name).path])
+      let files = try await run(["tar", "-tf", directory.appending(path: name).path])
       #expect(files == "LICENSE\nkubectl-metallb\nkubectl_complete-metallb\n")
     }
   }

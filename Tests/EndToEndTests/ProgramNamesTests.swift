@@ -10,14 +10,14 @@ import Testing
     ("cp-tool", "cp-tool"), ("frr-metrics", "frr-metrics"), ("frr-reloader.sh", "frr-reload"),
   ])
   func `The name of the binary selects the command`(name: String, command: String) async throws {
-    let outcome = try await Program.run(as: name, ["--help"])
+    let outcome = try await MetalLBBinary.run(as: name, ["--help"])
     #expect(outcome.isSuccess)
     let usage = command.contains(" ") ? command : "metallb \(command)"
     #expect(outcome.output.contains("USAGE: \(usage)"), "\(outcome)")
   }
 
   /// Containers as upstream's charts and manifests start them, for which the entry point is the whole command.
-  struct BareStart: Sendable, CustomTestStringConvertible {
+  struct EntryPointCase: Sendable, CustomTestStringConvertible {
     var command: String
     var arguments: [String]
     var variables: [String: String]
@@ -28,52 +28,53 @@ import Testing
     "--port=9120", "--health-probe-port=17472", "--log-level=info",
   ]
 
-  static let bareStarts = [
-    BareStart(
+  static let entryPointCases = [
+    EntryPointCase(
       command: "speaker", arguments: common,
       variables: [
         "METALLB_NODE_NAME": "node", "METALLB_HOST": "192.0.2.1", "METALLB_POD_NAME": "speaker-x",
         "METALLB_ML_BIND_ADDR": "192.0.2.1", "METALLB_ML_LABELS": "app=metallb,component=speaker",
       ]),
     // A speaker from the releases that were configured with a ConfigMap.
-    BareStart(
+    EntryPointCase(
       command: "speaker", arguments: ["--port=7472", "--config=config", "--log-level=info"],
       variables: ["METALLB_NODE_NAME": "node", "METALLB_HOST": "192.0.2.1"]),
-    BareStart(
+    EntryPointCase(
       command: "speaker", arguments: ["--node-name=node"] + common, variables: [:]),
-    BareStart(
+    EntryPointCase(
       command: "controller", arguments: common + ["--webhook-mode=disabled"],
       variables: [
         "METALLB_POD_NAME": "controller-x", "METALLB_ML_SECRET_NAME": "metallb-memberlist",
         "METALLB_DEPLOYMENT": "controller", "METALLB_BGP_TYPE": "frr",
       ]),
-    BareStart(
+    EntryPointCase(
       command: "controller", arguments: ["--port=7472", "--config=config"],
       variables: ["METALLB_ML_SECRET_NAME": "memberlist", "METALLB_DEPLOYMENT": "controller"]),
     // The operator's webhook server.
-    BareStart(
+    EntryPointCase(
       command: "controller",
       arguments: ["--webhook-mode=onlywebhook", "--port=9120", "--log-level=info"],
       variables: ["METALLB_POD_NAME": "webhook-server-x", "METALLB_BGP_TYPE": "native"]),
-    BareStart(
+    EntryPointCase(
       command: "controller", arguments: common + ["--webhook-mode=enabled"], variables: [:]),
-    BareStart(
+    EntryPointCase(
       command: "operator", arguments: ["--enable-leader-election", "--disable-cert-rotation=true"],
       variables: ["OPERATOR_NAMESPACE": "metallb-system"]),
-    BareStart(
+    EntryPointCase(
       command: "operator", arguments: ["--metrics-addr=:8081"],
       variables: ["WATCH_NAMESPACE": "metallb-system"]),
-    BareStart(
+    EntryPointCase(
       command: "operator", arguments: ["--port=8080", "--enable-leader-election=true"],
       variables: [:]),
   ]
 
-  @Test(arguments: bareStarts)
-  func `With only flags, the component is inferred from the Pod`(start: BareStart) async throws {
-    let help = try await Program.run(start.arguments + ["--help"], variables: start.variables)
+  @Test(arguments: entryPointCases)
+  func `With only flags, the component is inferred from the Pod`(start: EntryPointCase) async throws
+  {
+    let help = try await MetalLBBinary.run(start.arguments + ["--help"], variables: start.variables)
     #expect(help.output.contains("USAGE: metallb \(start.command)"), "\(help)")
     // The arguments are accepted, and the process exits only because it has no cluster or image.
-    let ended = try await Program.run(
+    let ended = try await MetalLBBinary.run(
       start.arguments + ["--kubeconfig", "/nonexistent"], variables: start.variables)
     #expect(!ended.isSuccess)
     #expect(!ended.error.contains("Usage:"), "\(ended)")
@@ -85,7 +86,7 @@ import Testing
   /// The manifests of newer upstream releases contain additional flags.
   @Test(arguments: ["controller", "speaker", "manager", "frr-metrics"])
   func `An unknown flag is logged and does not stop the process`(name: String) async throws {
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       as: name, ["--flag-to-come=secret", "--log-level=info", "-v=4", "--kubeconfig=/nonexistent"],
       variables: ["METALLB_NODE_NAME": "node"])
     let text = outcome.output + outcome.error
@@ -98,20 +99,20 @@ import Testing
   @Test(arguments: ["--help", "-h", "--version", "help", "render"])
   func `Top-level flags do not imply a component, even in a Pod`(word: String) async throws {
     let variables = ["METALLB_NODE_NAME": "node", "METALLB_POD_NAME": "speaker-x"]
-    let outcome = try await Program.run([word], variables: variables)
+    let outcome = try await MetalLBBinary.run([word], variables: variables)
     #expect(outcome.isSuccess)
     #expect(!outcome.output.contains("USAGE: metallb speaker"), "\(outcome)")
   }
 
   @Test func `Flags that do not identify a command are rejected`() async throws {
-    let outcome = try await Program.run(["--port=9120", "--log-level=info"])
+    let outcome = try await MetalLBBinary.run(["--port=9120", "--log-level=info"])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("Unknown option"), "\(outcome)")
   }
 
   @Test func `The image has a link for each of the names`() throws {
     let script = try String(
-      contentsOf: Program.checkout.appending(path: "hack/image"), encoding: .utf8)
+      contentsOf: MetalLBBinary.checkout.appending(path: "hack/image"), encoding: .utf8)
     let line = try #require(script.split(separator: "\n").first { $0.hasPrefix("commands=(") })
     let names = line.dropFirst("commands=(".count).dropLast().split(separator: " ")
     #expect(
@@ -122,31 +123,31 @@ import Testing
   }
 
   @Test func `Boolean flags are accepted in Go syntax`() async throws {
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       as: "manager", ["--enable-leader-election=true", "--webhook-http2=false"])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("OPERATOR_NAMESPACE is not set"), "\(outcome)")
   }
 
   @Test func `Files are copied out of the image and overwrite earlier copies`() async throws {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-copy-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
     let (source, link, copy) = (
-      folder.appending(path: "source"), folder.appending(path: "link"),
-      folder.appending(path: "copy")
+      directory.appending(path: "source"), directory.appending(path: "link"),
+      directory.appending(path: "copy")
     )
     try FileManager.default.createSymbolicLink(atPath: link.path, withDestinationPath: "source")
     for text in ["first", "second"] {
       try Data(text.utf8).write(to: source)
       try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: source.path)
-      let outcome = try await Program.run(as: "cp-tool", [link.path, copy.path])
+      let outcome = try await MetalLBBinary.run(as: "cp-tool", [link.path, copy.path])
       #expect(outcome.isSuccess, "\(outcome)")
       #expect(try String(contentsOf: copy, encoding: .utf8) == text)
       #expect(FileManager.default.isExecutableFile(atPath: copy.path))
     }
-    let outcome = try await Program.run(as: "cp-tool", ["/nonexistent", copy.path])
+    let outcome = try await MetalLBBinary.run(as: "cp-tool", ["/nonexistent", copy.path])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("/nonexistent"))
   }

@@ -4,27 +4,27 @@ import Subprocess
 import Testing
 
 /// The directory that contains cosign, oras and helm.
-private let programs = ProcessInfo.processInfo.environment["METALLB_TEST_RELEASE_PROGRAMS"]
+private let toolsDirectory = ProcessInfo.processInfo.environment["METALLB_TEST_RELEASE_PROGRAMS"]
   .flatMap { $0.isEmpty ? nil : $0 }
 
 extension Trait where Self == ConditionTrait {
-  fileprivate static var needsReleasePrograms: Self {
-    .enabled(if: programs != nil, "needs METALLB_TEST_RELEASE_PROGRAMS, which hack/test sets")
+  fileprivate static var needsReleaseTools: Self {
+    .enabled(if: toolsDirectory != nil, "needs METALLB_TEST_RELEASE_PROGRAMS, which hack/test sets")
   }
 }
 
 /// Release tests that need no cluster.
-@Suite(.needsReleasePrograms, .timeLimit(.minutes(5))) struct ReleaseScriptTests {
+@Suite(.needsReleaseTools, .timeLimit(.minutes(5))) struct ReleaseScriptTests {
   private func run(_ script: String) async throws {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-release-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
     let result = try await Subprocess.run(
       .name("env"),
       arguments: [
-        "--chdir", Program.checkout.path, "bash", "-euo", "pipefail", "-c",
-        "PATH=$PATH:\(programs ?? "")\n\(script)", "bash", folder.path,
+        "--chdir", MetalLBBinary.checkout.path, "bash", "-euo", "pipefail", "-c",
+        "PATH=$PATH:\(toolsDirectory ?? "")\n\(script)", "bash", directory.path,
       ], output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
     #expect(
       result.terminationStatus.isSuccess, "\(result.standardOutput)\(result.standardError)")
@@ -54,12 +54,12 @@ extension Trait where Self == ConditionTrait {
 
 extension SharedLabTests {
   /// Makes a release, then runs the commands of the README and the installation guide as written.
-  @Suite(.needsReleasePrograms) struct ReleaseTests {
+  @Suite(.needsReleaseTools) struct ReleaseTests {
     @Test(.timeLimit(.minutes(20)))
     func `The documented commands verify, install, migrate and remove a release`() async throws {
       try await Shell.withCleanCluster { shell in
         var shell = shell
-        try await shell.release(programs: programs ?? "")
+        try await shell.release(toolsDirectory: toolsDirectory ?? "")
         for stage in InstallationScenario.stages {
           try await withThrowingDiscardingTaskGroup { [shell] group in
             for step in stage {
@@ -91,9 +91,10 @@ extension Shell {
   ///
   /// Sets `RELEASE` and `REGISTRY`, and prepares `$HOME/page`, the directory in which the documented
   /// commands run. Its sample pool has addresses of the lab's network.
-  fileprivate mutating func release(programs: String) async throws {
-    let folder = try Program.path().dropLast("/metallb".count)
-    variables["PATH"] = "\(variables["HOME"] ?? "")/bin:\(variables["PATH"] ?? ""):\(programs)"
+  fileprivate mutating func release(toolsDirectory: String) async throws {
+    let directory = try MetalLBBinary.path().dropLast("/metallb".count)
+    variables["PATH"] =
+      "\(variables["HOME"] ?? "")/bin:\(variables["PATH"] ?? ""):\(toolsDirectory)"
     variables["REGISTRY"] = "localhost:5077/lab"
     variables["RELEASE"] = "\(variables["HOME"] ?? "")/release"
     variables["COSIGN_PASSWORD"] = "secret"
@@ -109,10 +110,10 @@ extension Shell {
       cat >$HOME/bin/helm <<'END'
       #!/bin/sh
       case "$*" in *oci://*) set -- "$@" --plain-http ;; esac
-      exec \(programs)/helm "$@"
+      exec \(toolsDirectory)/helm "$@"
       END
       chmod +x $HOME/bin/helm
-      ln -s \(folder)/metallb $HOME/bin/metallb
+      ln -s \(directory)/metallb $HOME/bin/metallb
       cat >$HOME/registry.yaml <<END
       version: 0.1
       storage: {filesystem: {rootdirectory: $HOME/registry}}
@@ -135,7 +136,7 @@ extension Shell {
         """
         set -e
         cd $HOME/clone
-        METALLB_BINARY=\(folder)/metallb METALLB_PLUGIN_BINARY=\(folder)/kubectl-metallb \\
+        METALLB_BINARY=\(directory)/metallb METALLB_PLUGIN_BINARY=\(directory)/kubectl-metallb \\
           hack/release \(ProductVersion.current) --registry $REGISTRY --parts $HOME/parts-\(attempt) --output $RELEASE \(key)
         """)
     }

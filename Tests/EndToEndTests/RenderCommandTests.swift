@@ -4,11 +4,11 @@ import Testing
 /// Runs `metallb render` as users do.
 @Suite(.timeLimit(.minutes(2))) struct RenderCommandTests {
   private func sample(_ name: String) -> String {
-    Program.checkout.appending(path: "samples/\(name)").path
+    MetalLBBinary.checkout.appending(path: "samples/\(name)").path
   }
 
   @Test func `Helm values become an installation and its objects`() async throws {
-    let outcome = try await Program.run([
+    let outcome = try await MetalLBBinary.run([
       "render", "install", "--values", sample("values/pack-chart.yaml"), "--namespace", "lb",
       "--image", "example.org/metallb:1@sha256:\(String(repeating: "a", count: 64))",
     ])
@@ -25,8 +25,8 @@ import Testing
   func `Manifests use the image tag of their version, so that kubelets use the preloaded image`(
     platform: String
   ) async throws {
-    let version = try await Program.run(["--version"]).output.split(separator: "\n").joined()
-    let manifest = try await Program.run(["render", "install", "--platform", platform])
+    let version = try await MetalLBBinary.run(["--version"]).output.split(separator: "\n").joined()
+    let manifest = try await MetalLBBinary.run(["render", "install", "--platform", platform])
     let images = manifest.output.split(separator: "\n").map { $0.drop { " -".contains($0) } }
       .filter { $0.hasPrefix("image: ") }.map { $0.dropFirst("image: ".count) }
     #expect(images.count == 2)
@@ -34,7 +34,7 @@ import Testing
     #expect(!manifest.output.contains("imagePullPolicy"))
     // The archive uses the same image name as the manifests.
     let script = try String(
-      contentsOf: Program.checkout.appending(path: "hack/image"), encoding: .utf8)
+      contentsOf: MetalLBBinary.checkout.appending(path: "hack/image"), encoding: .utf8)
     #expect(script.contains("name=$(\"$binary\" render install | sed"))
     #expect(!script.contains("localhost/metallb"))
   }
@@ -46,7 +46,7 @@ import Testing
   func `The manifest contains only a namespace that MetalLB can delete`(
     options: [String], hasNamespace: Bool
   ) async throws {
-    let outcome = try await Program.run(["render", "install"] + options)
+    let outcome = try await MetalLBBinary.run(["render", "install"] + options)
     #expect(outcome.isSuccess, "\(outcome.error)")
     #expect(outcome.output.contains("\nkind: Namespace\n") == hasNamespace)
   }
@@ -60,7 +60,7 @@ import Testing
     let values = "speaker: {image: {repository: \(image), tag: v0.15.2}}\n"
     try Data((values + "controller: {tolerations: [{key: tainted}]}").utf8).write(to: file)
     let command = ["render", "install", "--values", file.path]
-    let warned = try await Program.run(command)
+    let warned = try await MetalLBBinary.run(command)
     #expect(warned.isSuccess)
     #expect(warned.error.contains("\(image):v0.15.2"))
     #expect(warned.error.contains("helm get values --all"))
@@ -68,7 +68,8 @@ import Testing
     #expect(warned.output.ranges(of: "key: tainted").count == 3)
 
     try Data((values + "frrk8s: {enabled: true}").utf8).write(to: file)
-    let silent = try await Program.run(command + ["--speaker-image", "example.org/metallb:1"])
+    let silent = try await MetalLBBinary.run(
+      command + ["--speaker-image", "example.org/metallb:1"])
     #expect(silent.isSuccess && !silent.error.contains("warning"), "\(silent.error)")
   }
 
@@ -77,12 +78,12 @@ import Testing
       path: "metallb-values-\(UUID().uuidString).yaml")
     defer { try? FileManager.default.removeItem(at: file) }
     try Data("speaker: {colour: red, tolerateMaster: false}".utf8).write(to: file)
-    let tolerated = try await Program.run(["render", "install", "--values", file.path])
+    let tolerated = try await MetalLBBinary.run(["render", "install", "--values", file.path])
     #expect(tolerated.isSuccess)
     #expect(tolerated.error.contains("warning: \(file.path): speaker.colour: "))
     #expect(tolerated.error.contains("warning: \(file.path): speaker.tolerateMaster: "))
     try Data("speaker: {frr: {enabled: true}}\nfrrk8s: {enabled: true}".utf8).write(to: file)
-    let refused = try await Program.run(["render", "install", "--values", file.path])
+    let refused = try await MetalLBBinary.run(["render", "install", "--values", file.path])
     #expect(!refused.isSuccess)
     #expect(refused.output.isEmpty)
     #expect(refused.error.contains("error: \(file.path): speaker.frr.enabled: "))
@@ -111,13 +112,13 @@ import Testing
       path: "metallb-other-\(UUID().uuidString).yaml")
     defer { try? FileManager.default.removeItem(at: file) }
     try Data(text.utf8).write(to: file)
-    let refused = try await Program.run(["render"] + command + [file.path])
+    let refused = try await MetalLBBinary.run(["render"] + command + [file.path])
     #expect(!refused.isSuccess && refused.output.isEmpty, "\(refused)")
     #expect(refused.error.contains(reason), "\(refused.error)")
   }
 
   @Test func `Workloads are rendered from the given object`() async throws {
-    let outcome = try await Program.run([
+    let outcome = try await MetalLBBinary.run([
       "render", "workloads", "-f", sample("metallb-advanced.yaml"), "--platform", "openshift",
       "--speaker-image", "example.org/speaker:2",
     ])
@@ -129,16 +130,17 @@ import Testing
   }
 
   @Test func `The bundle is printed or written to a directory`() async throws {
-    let printed = try await Program.run(["render", "bundle"])
+    let printed = try await MetalLBBinary.run(["render", "bundle"])
     #expect(printed.isSuccess)
     #expect(printed.output.contains("kind: ClusterServiceVersion"))
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-bundle-\(UUID().uuidString)")
-    defer { try? FileManager.default.removeItem(at: folder) }
-    let written = try await Program.run(["render", "bundle", "--output", folder.path])
+    defer { try? FileManager.default.removeItem(at: directory) }
+    let written = try await MetalLBBinary.run(["render", "bundle", "--output", directory.path])
     #expect(written.isSuccess && written.output.isEmpty)
     for file in ["metadata/annotations.yaml", "manifests/metallbs.yaml", "bundle.Dockerfile"] {
-      #expect(FileManager.default.fileExists(atPath: folder.appending(path: file).path), "\(file)")
+      #expect(
+        FileManager.default.fileExists(atPath: directory.appending(path: file).path), "\(file)")
     }
   }
 
@@ -148,7 +150,7 @@ import Testing
     (["render", "install", "--api-port", "0"], "65535"),
   ])
   func `Invalid input produces a one-line error`(arguments: [String], text: String) async throws {
-    let outcome = try await Program.run(arguments)
+    let outcome = try await MetalLBBinary.run(arguments)
     #expect(!outcome.isSuccess)
     #expect(outcome.output.isEmpty)
     #expect(outcome.error.contains(text), "\(outcome.error)")

@@ -104,7 +104,7 @@ import Testing
   @Test(arguments: all.filter { $0.name != "cp-tool" })
   func `It is understood`(line: CommandLine) async throws {
     // Without a cluster, the process exits after parsing its arguments.
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       as: line.name, line.arguments + ["--kubeconfig", "/nonexistent"],
       variables: line.variables.merging([
         "METALLB_NODE_NAME": "node", "OPERATOR_NAMESPACE": "metallb-system",

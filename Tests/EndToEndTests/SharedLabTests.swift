@@ -13,15 +13,18 @@ enum SharedLabTests {
 extension Trait where Self == ConditionTrait {
   /// Skips a suite, with the reason, if no cluster can run on this machine.
   static var needsLab: Self {
-    .enabled(if: Program.labObstacle == nil, "\(Program.labObstacle ?? "")")
+    .enabled(
+      if: MetalLBBinary.labUnavailableReason == nil, "\(MetalLBBinary.labUnavailableReason ?? "")")
   }
 }
 
-extension Program {
+extension MetalLBBinary {
   /// Why no cluster can run on this machine. Nil when one can.
-  fileprivate static let labObstacle: String? = {
-    if let unmet = LabSession.unmet(router: .frr) { return "\(unmet)" }
-    do throws(KubernetesPrograms.Missing) { _ = try KubernetesPrograms(folder: nil) } catch {
+  fileprivate static let labUnavailableReason: String? = {
+    if let unmet = LabSession.unmetRequirement(router: .frr) { return "\(unmet)" }
+    do throws(KubernetesBinaries.MissingBinariesError) {
+      _ = try KubernetesBinaries(directory: nil)
+    } catch {
       return "\(error)"
     }
     return nil

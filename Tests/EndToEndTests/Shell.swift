@@ -18,11 +18,11 @@ struct Shell: Sendable {
 
   /// Runs `body` with a cluster on this machine that has three nodes and a router (BIRD, or FRR for benchmarks).
   static func withLab(_ body: @escaping @Sendable (Shell) async throws -> Void) async throws {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    let kubeconfig = folder.appending(path: "kubeconfig").path
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
+    let kubeconfig = directory.appending(path: "kubeconfig").path
     var arguments = [
       "up", "--dual-stack", "--kubeconfig", kubeconfig,
       "--image", "localhost/metallb:v\(SharedLabTests.lastRelease)",
@@ -31,8 +31,8 @@ struct Shell: Sendable {
     arguments +=
       Benchmark.isRunning
       ? ["--router", "frr"] : ["--router", "bird", "--node-grace-period", "16"]
-    if let folder = Implementation.upstreamFolder { arguments += ["--upstream", folder] }
-    _ = try await RunningProgram.run(executable: "metallb-lab", arguments) { lab in
+    if let directory = Implementation.upstreamDirectory { arguments += ["--upstream", directory] }
+    _ = try await RunningProcess.run(executable: "metallb-lab", arguments) { lab in
       // Stop the cluster if the tests are killed.
       async let _ = Subprocess.run(
         .name("sh"),
@@ -40,7 +40,7 @@ struct Shell: Sendable {
           "-c", "while kill -0 $0 2>/dev/null; do sleep 1; done; kill $1", "\(getpid())",
           "\(lab.processID)",
         ], output: .discarded, error: .discarded)
-      try await body(Shell(invitedBy: lab, kubeconfig: kubeconfig, folder: folder.path))
+      try await body(Shell(invitedBy: lab, kubeconfig: kubeconfig, directory: directory.path))
     }
   }
 
@@ -50,12 +50,12 @@ struct Shell: Sendable {
   /// - `ROUTER_OBJECTS`: the file with the objects that announce to the router.
   /// - `LAB_NAME`: the lab's name, for `hack/lab env`.
   private init(
-    invitedBy lab: RunningProgram, kubeconfig: String, folder: String
+    invitedBy lab: RunningProcess, kubeconfig: String, directory: String
   ) async throws {
-    let programs = Program.checkout.appending(path: ".build/kubernetes/bin").path
+    let toolsDirectory = MetalLBBinary.checkout.appending(path: ".build/kubernetes/bin").path
     variables = [
-      "KUBECONFIG": kubeconfig, "KUBECACHEDIR": "\(folder)/cache", "HOME": folder,
-      "PATH": "\(programs):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
+      "KUBECONFIG": kubeconfig, "KUBECACHEDIR": "\(directory)/cache", "HOME": directory,
+      "PATH": "\(toolsDirectory):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
     ]
     for await line in lab.lines {
       guard let name = line.firstMatch(of: /mlab-[0-9a-f]+/)?.output else { continue }
@@ -69,13 +69,13 @@ struct Shell: Sendable {
       }
       return
     }
-    throw RunningProgram.Ended(awaited: "the name of the lab")
+    throw RunningProcess.ExitedError(awaited: "the name of the lab")
   }
 
   /// - Throws: ``Failure`` for a command that fails or takes longer than four minutes.
   func callAsFunction(_ line: String) async throws {
     let words =
-      ["--chdir", Program.checkout.path] + variables.map { "\($0.key)=\($0.value)" }
+      ["--chdir", MetalLBBinary.checkout.path] + variables.map { "\($0.key)=\($0.value)" }
       + ["timeout", "240", "bash", "-o", "pipefail", "-c", line]
     let result = try await Subprocess.run(
       .name("env"), arguments: Arguments(words), output: .string(limit: 1 << 20),
@@ -100,7 +100,7 @@ extension Shell {
   ///
   /// - Parameter line: A single command with its arguments.
   /// - Returns: The command's standard output and standard error.
-  func beside(_ line: String, _ body: () async throws -> Void) async throws -> String {
+  func runInBackground(_ line: String, _ body: () async throws -> Void) async throws -> String {
     let file = "\(variables["HOME"] ?? "")/beside-\(UUID().uuidString)"
     async let program: Void = self(
       """
@@ -249,7 +249,7 @@ extension Shell {
   func underLoad(
     _ address: String, streams: Int = 200, isSlow: Bool = false, _ body: () async throws -> Void
   ) async throws -> JSONValue {
-    let report = try await beside(
+    let report = try await runInBackground(
       "nsenter --net=$CLIENT Tests/EndToEndTests/load.py \(address) \(streams) '/stream\(isSlow ? "?slow" : "")'"
     ) {
       try await self(

@@ -11,7 +11,7 @@ import Testing
   private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
   private static let node = ["METALLB_NODE_NAME": "node-1"]
 
-  struct Start: Sendable, CustomTestStringConvertible {
+  struct StartupCase: Sendable, CustomTestStringConvertible {
     var arguments: [String] = []
     var variables: [String: String] = [:]
     var testDescription: String {
@@ -19,13 +19,13 @@ import Testing
         .joined(separator: " ")
     }
 
-    static func flag(_ arguments: String...) -> Start { Start(arguments: arguments) }
-    static func variable(_ name: String, _ value: String) -> Start {
-      Start(variables: [name: value])
+    static func flag(_ arguments: String...) -> StartupCase { StartupCase(arguments: arguments) }
+    static func variable(_ name: String, _ value: String) -> StartupCase {
+      StartupCase(variables: [name: value])
     }
   }
 
-  private static let understood: [Start] = [
+  private static let acceptedCases: [StartupCase] = [
     .flag("--port=7472"), .flag("--port=0"), .flag("--namespace=metallb-system"),
     .flag("--pod-name=speaker-1"), .flag("--host=192.0.2.1"), .flag("--config=config"),
     .flag("--log-level=all"), .flag("--log-level=none"), .flag("--health-probe-port=17472"),
@@ -46,16 +46,16 @@ import Testing
     .variable("METALLB_BGP_DEBOUNCE_TIMEOUT", "500"),
     .variable("FRRK8S_NAMESPACE", "frr-k8s-system"), .variable("METALLB_BGP_TYPE", "native"),
     .variable("METALLB_BGP_TYPE", "frr"), .variable("METALLB_BGP_TYPE", "frr-k8s"),
-    Start(
+    StartupCase(
       arguments: ["--frrk8s-secret-passthrough", "--frrk8s-namespace=frr-k8s-system"],
       variables: ["METALLB_BGP_TYPE": "frr-k8s"]),
-    Start(
+    StartupCase(
       arguments: ["--ml-bindaddr=192.0.2.1"], variables: ["METALLB_ML_BIND_ADDR": "the flag wins"]),
   ]
 
-  @Test(arguments: understood)
-  func `Every flag and variable is accepted`(start: Start) async throws {
-    let outcome = try await Program.run(
+  @Test(arguments: acceptedCases)
+  func `Every flag and variable is accepted`(start: StartupCase) async throws {
+    let outcome = try await MetalLBBinary.run(
       as: "speaker", start.arguments + [Self.missing],
       variables: start.variables.merging(Self.node) { $1 })
     #expect(outcome.exitCode == 1)
@@ -63,16 +63,16 @@ import Testing
   }
 
   @Test func `The node name can also be set with a flag`() async throws {
-    let outcome = try await Program.run(as: "speaker", ["--node-name=node-1", Self.missing])
+    let outcome = try await MetalLBBinary.run(as: "speaker", ["--node-name=node-1", Self.missing])
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
-  private static let refused: [(start: Start, word: String)] = [
+  private static let rejectedCases: [(start: StartupCase, word: String)] = [
     (.flag("--ml-bindaddr=node-1"), "--ml-bindaddr 'node-1'"),
     (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=0"), "--ml-bindport '0'"),
     (.flag("--ml-bindaddr=192.0.2.1", "--ml-bindport=x"), "--ml-bindport 'x'"),
     (
-      Start(
+      StartupCase(
         arguments: ["--ml-bindaddr=192.0.2.1"], variables: ["METALLB_ML_BIND_PORT": "65536"]),
       "--ml-bindport '65536'"
     ),
@@ -82,7 +82,7 @@ import Testing
     (.variable("METALLB_BGP_DEBOUNCE_TIMEOUT", "3s"), "--bgp-debounce-timeout '3s'"),
     (.flag("--frrk8s-secret-passthrough"), "--frrk8s-secret-passthrough"),
     (
-      Start(
+      StartupCase(
         arguments: ["--frrk8s-secret-passthrough"], variables: ["METALLB_BGP_TYPE": "frr-k8s"]),
       "--frrk8s-namespace"
     ),
@@ -92,11 +92,11 @@ import Testing
     (.flag("--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), "TLS"),
   ]
 
-  @Test(arguments: refused)
+  @Test(arguments: rejectedCases)
   func `An invalid value makes the process exit with status 1`(
-    start: Start, word: String
+    start: StartupCase, word: String
   ) async throws {
-    let outcome = try await Program.run(
+    let outcome = try await MetalLBBinary.run(
       as: "speaker", start.arguments + [Self.missing],
       variables: start.variables.merging(Self.node) { $1 })
     #expect(outcome.exitCode == 1)
@@ -105,32 +105,32 @@ import Testing
   }
 
   @Test func `Without a node name the process exits with status 1`() async throws {
-    let outcome = try await Program.run(as: "speaker", [Self.missing])
+    let outcome = try await MetalLBBinary.run(as: "speaker", [Self.missing])
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("METALLB_NODE_NAME"), "\(outcome)")
   }
 
   @Test(arguments: ["controller", "manager"])
   func `The other components also exit with status 1 on a usage error`(name: String) async throws {
-    let outcome = try await Program.run(as: name, ["--log-level=loud"])
+    let outcome = try await MetalLBBinary.run(as: name, ["--log-level=loud"])
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("--log-level"))
-    #expect(try await Program.run(["convert", "--unknown=1"]).exitCode == 64)
+    #expect(try await MetalLBBinary.run(["convert", "--unknown=1"]).exitCode == 64)
   }
 
   // MARK: The process
 
   /// Runs a speaker that handles no Services.
   private func withSpeaker(
-    _ arguments: [String], _ body: @escaping @Sendable (RunningProgram) async throws -> Void
-  ) async throws -> RunningProgram.End {
+    _ arguments: [String], _ body: @escaping @Sendable (RunningProcess) async throws -> Void
+  ) async throws -> RunningProcess.ExitStatus {
     let file = FileManager.default.temporaryDirectory.appending(
       path: "metallb-speaker-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: file) }
     return try await withTestCluster { cluster in
       for crd in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: crd.text) }
       try Data(cluster.kubeconfig.utf8).write(to: file)
-      return try await RunningProgram.run(
+      return try await RunningProcess.run(
         [
           "speaker", "--port=0", "--lb-class=example.com/nobody",
           "--namespace=\(cluster.namespace)", "--kubeconfig=\(file.path)",

@@ -9,12 +9,12 @@ import Testing
 
 /// Runs `status`, `explain` and `peers` as users and scripts do, against an API server without speakers.
 @Suite(
-  .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
+  .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct ToolsCommandTests {
   /// Runs `body` with a kubeconfig of a cluster that has a pool and a Service without an advertisement.
   private func withCluster(_ body: (TestCluster, String) async throws -> Void) async throws {
     // The commands report on the whole cluster.
-    try await withTestCluster(isAlone: true) { cluster in
+    try await withTestCluster(isExclusive: true) { cluster in
       for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
       _ = try await cluster.client.create(
         IPAddressPool(
@@ -45,8 +45,8 @@ struct ToolsCommandTests {
     try await withCluster { cluster, kubeconfig in
       for words in [["status"], ["explain", "\(cluster.namespace)/web"], ["peers"]] {
         let all = arguments(words + ["--no-probe"], cluster, kubeconfig)
-        let json = try await Program.run(all + ["-o", "json"])
-        let yaml = try await Program.run(all + ["-o", "yaml"])
+        let json = try await MetalLBBinary.run(all + ["-o", "json"])
+        let yaml = try await MetalLBBinary.run(all + ["-o", "yaml"])
         let value = try JSONValue(parsing: json.output)
         #expect(try JSONValue(yaml: yaml.output) == value, "\(words)")
         let statuses: [String: Int32] = ["works": 0, "looks right": 0, "unclear": 1, "broken": 2]
@@ -62,13 +62,13 @@ struct ToolsCommandTests {
   func `If speakers write no status, a connection from this machine proves that the Service works`(
     isBGP: Bool
   ) async throws {
-    try await withTestCluster(isAlone: true) { cluster in
+    try await withTestCluster(isExclusive: true) { cluster in
       let (client, namespace) = (cluster.client, cluster.namespace)
       let states = ["configurationstates", "servicel2statuses", "servicebgpstatuses"]
       for kind in CustomResourceDefinitions.yaml where !states.contains(kind.plural) {
         try await cluster.installCRDs(yaml: kind.text)
       }
-      try await addUpstreamsSpeaker(cluster)
+      try await addUpstreamSpeaker(cluster)
       _ = try await client.create(
         IPAddressPool(
           metadata: ObjectMeta(name: "gold", namespace: namespace),
@@ -101,7 +101,7 @@ struct ToolsCommandTests {
         .appending(path: "metallb-tools-\(UUID().uuidString)")
       try cluster.kubeconfig.write(to: file, atomically: true, encoding: .utf8)
       defer { try? FileManager.default.removeItem(at: file) }
-      let outcome = try await Program.run(
+      let outcome = try await MetalLBBinary.run(
         arguments(["explain", "\(namespace)/web", "-o", "json"], cluster, file.path))
       #expect(outcome.exitCode == 0, "\(outcome)")
       let checks = try JSONValue(parsing: outcome.output)["checks"]?.arrayValue ?? []
@@ -117,7 +117,7 @@ struct ToolsCommandTests {
   }
 
   /// Adds a ready node with a ready upstream speaker.
-  private func addUpstreamsSpeaker(_ cluster: TestCluster) async throws {
+  private func addUpstreamSpeaker(_ cluster: TestCluster) async throws {
     let labels = ["app": "metallb", "component": "speaker"]
     var node = try await cluster.client.create(Node(metadata: ObjectMeta(name: "node")))
     node.status = Node.Status()
@@ -145,14 +145,14 @@ struct ToolsCommandTests {
   @Test func `Every command that is labeled as a fix repairs its problem when pasted`() async throws
   {
     try await withCluster { cluster, kubeconfig in
-      try await addUpstreamsSpeaker(cluster)
+      try await addUpstreamSpeaker(cluster)
       let home = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
       try FileManager.default.createDirectory(at: home, withIntermediateDirectories: true)
       defer { try? FileManager.default.removeItem(at: home) }
-      let programs = Program.checkout.appending(path: ".build/kubernetes/bin").path
+      let toolsDirectory = MetalLBBinary.checkout.appending(path: ".build/kubernetes/bin").path
       let shell = Shell(variables: [
         "KUBECONFIG": kubeconfig, "HOME": home.path,
-        "PATH": "\(programs):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
+        "PATH": "\(toolsDirectory):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
       ])
       let kubectl = "kubectl -n \(cluster.namespace)"
       let web = ["explain", "\(cluster.namespace)/web"]
@@ -163,7 +163,7 @@ struct ToolsCommandTests {
       ) async throws {
         try await shell(fault)
         func finding() async throws -> JSONValue? {
-          let outcome = try await Program.run(
+          let outcome = try await MetalLBBinary.run(
             arguments(words + ["--no-probe", "-o", "json"], cluster, kubeconfig))
           let report = try JSONValue(parsing: outcome.output)
           return (report["checks"] ?? report["problems"])?.arrayValue?
@@ -232,9 +232,9 @@ struct ToolsCommandTests {
   @Test func `Suggested commands use the name under which the tool was started`() async throws {
     try await withCluster { cluster, kubeconfig in
       let words = arguments(["status"], cluster, kubeconfig)
-      let direct = try await Program.run(words)
-      #expect(direct.output.contains("\(try Program.path()) render install"), "\(direct)")
-      let plugin = try await Program.run(as: "kubectl-metallb", words)
+      let direct = try await MetalLBBinary.run(words)
+      #expect(direct.output.contains("\(try MetalLBBinary.path()) render install"), "\(direct)")
+      let plugin = try await MetalLBBinary.run(as: "kubectl-metallb", words)
       #expect(plugin.output.contains("kubectl metallb render install"), "\(plugin)")
     }
   }
@@ -253,7 +253,7 @@ struct ToolsCommandTests {
       spec.ports = [Service.Port(port: 80)]
       _ = try await client.create(
         Service(metadata: ObjectMeta(name: "second", namespace: cluster.namespace), spec: spec))
-      let explained = try await Program.run(
+      let explained = try await MetalLBBinary.run(
         arguments(["explain", "\(cluster.namespace)/second"], cluster, kubeconfig))
       #expect(explained.exitCode == 2)
       let lines = explained.output.split(separator: "\n").map { $0.drop { $0 == " " } }
@@ -264,7 +264,8 @@ struct ToolsCommandTests {
         }, "\(explained)")
       #expect(
         lines.contains { $0.hasPrefix("reserved ") && $0.contains("autoAssign") }, "\(explained)")
-      let holders = try await Program.run(arguments(["status", "pools"], cluster, kubeconfig))
+      let holders = try await MetalLBBinary.run(
+        arguments(["status", "pools"], cluster, kubeconfig))
       #expect(
         holders.output.contains("gold  192.0.2.3  \(cluster.namespace)/web"), "\(holders)")
     }
@@ -304,8 +305,8 @@ struct ToolsCommandTests {
         .appending(path: "metallb-tenant-\(UUID().uuidString)")
       try text.write(to: file, atomically: true, encoding: .utf8)
       defer { try? FileManager.default.removeItem(at: file) }
-      func run(_ words: String...) async throws -> Program.Outcome {
-        try await Program.run(arguments(words + ["-n", home], cluster, file.path))
+      func run(_ words: String...) async throws -> MetalLBBinary.Outcome {
+        try await MetalLBBinary.run(arguments(words + ["-n", home], cluster, file.path))
       }
       let explained = try await run("explain", "echo")
       #expect(explained.exitCode != 2, "\(explained)")
@@ -328,16 +329,18 @@ struct ToolsCommandTests {
       for words in [
         ["peers", "nope"], ["status", "pools", "nope"], ["status", "services", "nope"],
       ] {
-        let outcome = try await Program.run(arguments(words, cluster, kubeconfig))
+        let outcome = try await MetalLBBinary.run(arguments(words, cluster, kubeconfig))
         #expect(outcome.exitCode == 1, "\(outcome)")
         #expect(outcome.error.contains("nope"), "\(outcome)")
       }
       // `-A` works as in kubectl, and is accepted by all three commands.
-      #expect(try await Program.run(arguments(["peers", "-A"], cluster, kubeconfig)).exitCode == 0)
-      let own = try await Program.run(arguments(["status", "services"], cluster, kubeconfig))
+      #expect(
+        try await MetalLBBinary.run(arguments(["peers", "-A"], cluster, kubeconfig)).exitCode == 0)
+      let own = try await MetalLBBinary.run(arguments(["status", "services"], cluster, kubeconfig))
       #expect(
         own.output.contains("namespace default") && !own.output.contains("NAMESPACE"), "\(own)")
-      let all = try await Program.run(arguments(["status", "services", "-A"], cluster, kubeconfig))
+      let all = try await MetalLBBinary.run(
+        arguments(["status", "services", "-A"], cluster, kubeconfig))
       #expect(all.output.contains("web"), "\(all)")
     }
     let file = FileManager.default.temporaryDirectory
@@ -352,7 +355,7 @@ struct ToolsCommandTests {
     """.write(to: file, atomically: true, encoding: .utf8)
     defer { try? FileManager.default.removeItem(at: file) }
     for verb in ["status", "peers"] {
-      let outcome = try await Program.run([verb, "--kubeconfig", file.path])
+      let outcome = try await MetalLBBinary.run([verb, "--kubeconfig", file.path])
       #expect(outcome.exitCode == 1)
       #expect(outcome.error.hasPrefix("error: http://127.0.0.1:1: "), "\(outcome)")
     }
@@ -361,9 +364,9 @@ struct ToolsCommandTests {
   @Test func `Redirected or colorless output contains no control characters`() async throws {
     try await withCluster { cluster, kubeconfig in
       let words = arguments(["status"], cluster, kubeconfig)
-      let piped = try await Program.run(words)
+      let piped = try await MetalLBBinary.run(words)
       #expect(!piped.output.contains("\u{1B}") && !piped.error.contains("\u{1B}"))
-      let line = ([try Program.path()] + words).map { "'\($0)'" }.joined(separator: " ")
+      let line = ([try MetalLBBinary.path()] + words).map { "'\($0)'" }.joined(separator: " ")
       let terminal = try await Subprocess.run(
         .name("env"), arguments: ["NO_COLOR=1", "script", "-qec", line, "/dev/null"],
         output: .string(limit: 1 << 20), error: .discarded)
@@ -375,7 +378,7 @@ struct ToolsCommandTests {
   @Test func `kubectl gets completions for the word that is being typed`() async throws {
     try await withCluster { cluster, kubeconfig in
       func complete(_ words: [String]) async throws -> [String] {
-        let outcome = try await Program.run(as: "kubectl_complete-metallb", words)
+        let outcome = try await MetalLBBinary.run(as: "kubectl_complete-metallb", words)
         #expect(outcome.isSuccess)
         return outcome.output.split(separator: "\n").map(String.init)
       }
@@ -407,7 +410,7 @@ struct ToolsCommandTests {
 
   @Test(arguments: ["bash", "zsh", "fish"])
   func `A completion script is available for use without kubectl`(shell: String) async throws {
-    let outcome = try await Program.run(["--generate-completion-script", shell])
+    let outcome = try await MetalLBBinary.run(["--generate-completion-script", shell])
     #expect(outcome.isSuccess)
     #expect(outcome.output.contains("explain"))
   }

@@ -156,15 +156,15 @@ extension SharedLabTests {
     /// The owner's node is disconnected. A user who is watching sees one owner and then the next.
     private func expectFailover(_ shell: Shell) async throws {
       let owner = try await shell.owner()
-      let cable = "nsenter --net=${CLIENT%client}switch ip link set \(owner)"
+      let setLinkCommand = "nsenter --net=${CLIENT%client}switch ip link set \(owner)"
       let text = try await shell.output(
         """
         metallb explain web -w >$HOME/watch 2>&1 & watch=$!
         until grep -q "^owner .* \(owner) " $HOME/watch; do sleep 0.1; done
-        \(cable) down
+        \(setLinkCommand) down
         until grep -q "^moved .* from \(owner)" $HOME/watch; do sleep 0.1; done
         kill $watch
-        \(cable) up
+        \(setLinkCommand) up
         cat $HOME/watch
         """)
       let owners = text.split(separator: "\n").filter { $0.hasPrefix("owner ") }.map { line in
@@ -210,11 +210,11 @@ extension SharedLabTests {
 extension Shell {
   /// Makes `metallb` and the kubectl plugin available in this shell.
   fileprivate mutating func addPlugin() async throws {
-    let folder = "\(variables["HOME"] ?? "")/bin"
-    let program = try Program.path()
-    variables["PATH"] = "\(folder):\(variables["PATH"] ?? "")"
+    let directory = "\(variables["HOME"] ?? "")/bin"
+    let program = try MetalLBBinary.path()
+    variables["PATH"] = "\(directory):\(variables["PATH"] ?? "")"
     try await self(
-      "mkdir -p \(folder) && for name in metallb kubectl-metallb kubectl_complete-metallb; do ln -s \(program) \(folder)/$name; done"
+      "mkdir -p \(directory) && for name in metallb kubectl-metallb kubectl_complete-metallb; do ln -s \(program) \(directory)/$name; done"
     )
   }
 

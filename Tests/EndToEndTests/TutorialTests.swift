@@ -7,13 +7,13 @@ extension SharedLabTests {
     @Test(.timeLimit(.minutes(10)))
     func `The layer 2 and BGP tutorials work as written`() async throws {
       try await Shell.withCleanCluster { shell in
-        let layer2 = try await shell.follow("docs/getting-started/layer2-tutorial.md")
+        let layer2 = try await shell.runTutorial("docs/getting-started/layer2-tutorial.md")
         #expect(layer2.contains("<pending>"), "\(layer2)")
         #expect(layer2.matches(of: /\npod web-/).count == 2, "\(layer2)")
         let owners = layer2.matches(of: /lladdr (\S+)/).map(\.1)
         #expect(owners.count == 2 && owners.first != owners.last, "\(layer2)")
 
-        let bgp = try await shell.follow("docs/getting-started/bgp-tutorial.md")
+        let bgp = try await shell.runTutorial("docs/getting-started/bgp-tutorial.md")
         #expect(bgp.matches(of: /\npod web-/).count == 2, "\(bgp)")
         #expect(bgp.contains("(64512,100)"), "\(bgp)")
         // The last byte of each next hop, before and after node-1 is excluded.
@@ -26,7 +26,7 @@ extension SharedLabTests {
 
 extension Shell {
   /// Runs all `sh` blocks of a page in one shell, except the one that starts the lab, and returns their output.
-  fileprivate func follow(_ page: String) async throws -> String {
+  fileprivate func runTutorial(_ page: String) async throws -> String {
     let blocks = try DocumentedCommands(page: page).sections.flatMap(\.commands)
       .filter { !$0.hasPrefix("hack/lab up") }
     let script = "\(variables["HOME"] ?? "")/tutorial.sh"

@@ -17,7 +17,7 @@ package enum AESGCM {
     guard nonce.count == nonceLength, let length = Int32(exactly: plaintext.count) else {
       return nil
     }
-    return withContext(key: key, nonce: nonce, header: header, isSealing: true) { context in
+    return withContext(key: key, nonce: nonce, header: header, isEncrypting: true) { context in
       var isSealed = false
       let sealed = [UInt8](unsafeUninitializedCapacity: plaintext.count + tagLength) {
         buffer, count in
@@ -46,8 +46,8 @@ package enum AESGCM {
     guard nonce.count == nonceLength, tag.count == tagLength,
       let length = Int32(exactly: ciphertext.count)
     else { return nil }
-    return withContext(key: key, nonce: nonce, header: header, isSealing: false) { context in
-      var isGenuine = false
+    return withContext(key: key, nonce: nonce, header: header, isEncrypting: false) { context in
+      var isAuthentic = false
       // At least one byte, so that there is an address to write to.
       let plaintext = [UInt8](unsafeUninitializedCapacity: ciphertext.count + 1) { buffer, count in
         var written: Int32 = 0
@@ -56,10 +56,10 @@ package enum AESGCM {
           EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_SET_TAG, Int32(tag.count), &tag) == 1,
           EVP_CipherFinal_ex(context, start + Int(written), &written) == 1
         else { return }
-        isGenuine = true
+        isAuthentic = true
         count = ciphertext.count
       }
-      return isGenuine ? plaintext : nil
+      return isAuthentic ? plaintext : nil
     }
   }
 
@@ -73,7 +73,7 @@ package enum AESGCM {
   }
 
   private static func withContext(
-    key: [UInt8], nonce: [UInt8], header: [UInt8], isSealing: Bool,
+    key: [UInt8], nonce: [UInt8], header: [UInt8], isEncrypting: Bool,
     _ body: (OpaquePointer) -> [UInt8]?
   ) -> [UInt8]? {
     guard let cipher = cipher(keyLength: key.count), let context = EVP_CIPHER_CTX_new(),
@@ -81,7 +81,7 @@ package enum AESGCM {
     else { return nil }
     defer { EVP_CIPHER_CTX_free(context) }
     var written: Int32 = 0
-    guard EVP_CipherInit_ex2(context, cipher, key, nonce, isSealing ? 1 : 0, nil) == 1,
+    guard EVP_CipherInit_ex2(context, cipher, key, nonce, isEncrypting ? 1 : 0, nil) == 1,
       header.isEmpty || EVP_CipherUpdate(context, nil, &written, header, headerLength) == 1
     else { return nil }
     return body(context)

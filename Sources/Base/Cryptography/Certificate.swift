@@ -9,12 +9,12 @@ package struct Certificate: Sendable {
   /// The DNS names of subjectAltName (RFC 5280 §4.2.1.6).
   package let dnsNames: Set<String>
   /// Whether it may sign other certificates (RFC 5280 §4.2.1.9).
-  package let isAuthority: Bool
+  package let isCA: Bool
   /// The DER-encoded SubjectPublicKeyInfo, in the same form as ``PrivateKey/publicKey``.
   package let publicKey: [UInt8]
 
   package init(der: [UInt8]) throws(CryptographyError) {
-    let decoded = Self.withDecoded(der) { Self($0) }
+    let decoded = Self.withX509(der) { Self($0) }
     guard let decoded = decoded ?? nil else { throw CryptographyError("invalid certificate") }
     self = decoded
   }
@@ -22,7 +22,7 @@ package struct Certificate: Sendable {
   /// Returns all certificates in PEM text, ignoring any other content. The result may be empty.
   package static func all(inPEM text: [UInt8]) throws(CryptographyError) -> [Certificate] {
     var certificates: [Certificate] = []
-    let isComplete = reading(text) { file in
+    let isComplete = withMemoryBIO(text) { file in
       while let certificate = PEM_read_bio_X509(file, nil, libcrypto_no_password, nil) {
         defer { X509_free(certificate) }
         guard let read = Self(certificate) else { return false }
@@ -37,17 +37,17 @@ package struct Certificate: Sendable {
 
   /// - Parameter certificate: an `X509` that the caller owns.
   init?(_ certificate: OpaquePointer) {
-    guard let der = encoded({ i2d_X509(certificate, $0) }),
-      let begin = Self.seconds(X509_get0_notBefore(certificate)),
-      let end = Self.seconds(X509_get0_notAfter(certificate)),
-      let key = X509_get0_pubkey(certificate), let publicKey = encoded({ i2d_PUBKEY(key, $0) })
+    guard let der = derEncoded({ i2d_X509(certificate, $0) }),
+      let begin = Self.unixSeconds(X509_get0_notBefore(certificate)),
+      let end = Self.unixSeconds(X509_get0_notAfter(certificate)),
+      let key = X509_get0_pubkey(certificate), let publicKey = derEncoded({ i2d_PUBKEY(key, $0) })
     else { return nil }
     self.der = der
     self.publicKey = publicKey
     validity = begin..<max(begin, end)
     subject = CertificateSubject(X509_get_subject_name(certificate))
     // Negative for certificates without the extension.
-    isAuthority = X509_get_extension_flags(certificate) & UInt32(EXFLAG_CA) != 0
+    isCA = X509_get_extension_flags(certificate) & UInt32(EXFLAG_CA) != 0
     dnsNames = Self.dnsNames(certificate)
   }
 
@@ -59,12 +59,12 @@ package struct Certificate: Sendable {
     defer { GENERAL_NAMES_free(list) }
     return Set(
       (0..<libcrypto_name_count(list)).compactMap { index in
-        libcrypto_dns_name(list, index).map { text($0) }
+        libcrypto_dns_name(list, index).map { decodeASN1String($0) }
       })
   }
 
   /// Converts a time to seconds since the Unix epoch. Returns `nil` if the time is invalid.
-  private static func seconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int64? {
+  private static func unixSeconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int64? {
     let epoch = ASN1_TIME_set(nil, 0)
     defer { ASN1_TIME_free(epoch) }
     var (days, seconds): (Int32, Int32) = (0, 0)
@@ -72,7 +72,7 @@ package struct Certificate: Sendable {
     return Int64(days) * 86_400 + Int64(seconds)
   }
 
-  private static func withDecoded<Result>(
+  private static func withX509<Result>(
     _ der: [UInt8], _ body: (OpaquePointer) -> Result
   ) -> Result? {
     der.withUnsafeBufferPointer { buffer in
@@ -83,8 +83,8 @@ package struct Certificate: Sendable {
     }
   }
 
-  func withDecoded<Result>(_ body: (OpaquePointer) -> Result) -> Result? {
-    Self.withDecoded(der, body)
+  func withX509<Result>(_ body: (OpaquePointer) -> Result) -> Result? {
+    Self.withX509(der, body)
   }
 }
 
@@ -96,8 +96,8 @@ extension Certificate: Hashable {
 extension Certificate {
   /// The PEM encoding, with a trailing newline.
   package var pem: String {
-    let text = withDecoded { certificate in
-      encodedText { PEM_write_bio_X509($0, certificate) }
+    let text = withX509 { certificate in
+      pemEncoded { PEM_write_bio_X509($0, certificate) }
     }
     return (text ?? nil) ?? ""
   }
@@ -105,8 +105,8 @@ extension Certificate {
   /// Whether the subject of `issuer` matches this certificate's issuer name, and its key verifies the signature.
   package func isSigned(by issuer: Certificate) -> Bool {
     defer { ERR_clear_error() }
-    let isSigned = withDecoded { certificate in
-      issuer.withDecoded { issuer in
+    let isSigned = withX509 { certificate in
+      issuer.withX509 { issuer in
         X509_NAME_cmp(X509_get_issuer_name(certificate), X509_get_subject_name(issuer)) == 0
           && X509_verify(certificate, X509_get0_pubkey(issuer)) == 1
       }
@@ -116,7 +116,7 @@ extension Certificate {
 }
 
 /// The text of an ASN.1 string, for any of the string types.
-private func text(_ string: UnsafePointer<ASN1_STRING>) -> String {
+private func decodeASN1String(_ string: UnsafePointer<ASN1_STRING>) -> String {
   let bytes = UnsafeBufferPointer(
     start: ASN1_STRING_get0_data(string), count: Int(ASN1_STRING_length(string)))
   return String(decoding: bytes, as: UTF8.self)
@@ -133,17 +133,17 @@ package struct CertificateSubject: Sendable, Hashable {
   }
 
   init(_ name: OpaquePointer?) {
-    func texts(_ attribute: Int32) -> [String] {
-      var texts: [String] = []
+    func values(_ attribute: Int32) -> [String] {
+      var values: [String] = []
       var index = X509_NAME_get_index_by_NID(name, attribute, -1)
       while index >= 0 {
         let value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, index))
-        if let value { texts.append(text(value)) }
+        if let value { values.append(decodeASN1String(value)) }
         index = X509_NAME_get_index_by_NID(name, attribute, index)
       }
-      return texts
+      return values
     }
-    commonName = texts(NID_commonName).last ?? ""
-    organizations = texts(NID_organizationName)
+    commonName = values(NID_commonName).last ?? ""
+    organizations = values(NID_organizationName)
   }
 }

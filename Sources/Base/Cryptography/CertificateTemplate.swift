@@ -14,18 +14,18 @@ package struct CertificateTemplate: Sendable {
   package var subject: CertificateSubject
   package var dnsNames: [String] = []
   /// The IP addresses, each 4 or 16 bytes long.
-  package var addresses: [[UInt8]] = []
+  package var ipAddresses: [[UInt8]] = []
   /// The period of validity in seconds since 1970.
   package var validity: Range<Int64>
 
   package init(
     _ role: Role, _ subject: CertificateSubject, dnsNames: [String] = [],
-    addresses: [[UInt8]] = [], validity: Range<Int64>
+    ipAddresses: [[UInt8]] = [], validity: Range<Int64>
   ) {
     self.role = role
     self.subject = subject
     self.dnsNames = dnsNames
-    self.addresses = addresses
+    self.ipAddresses = ipAddresses
     self.validity = validity
   }
 
@@ -55,9 +55,9 @@ package struct CertificateTemplate: Sendable {
       && addSubject(to: X509_get_subject_name(certificate))
     let isIssued: Bool
     if let issuer {
-      isIssued = issuer.withDecoded { finish(certificate, by: $0, signer: signer) } ?? false
+      isIssued = issuer.withX509 { signAndFinalize(certificate, by: $0, signer: signer) } ?? false
     } else {
-      isIssued = finish(certificate, by: certificate, signer: signer)
+      isIssued = signAndFinalize(certificate, by: certificate, signer: signer)
     }
     guard isComplete, isIssued, let result = certificate.flatMap(Certificate.init) else {
       throw CryptographyError("cannot issue the certificate")
@@ -65,7 +65,7 @@ package struct CertificateTemplate: Sendable {
     return result
   }
 
-  private func finish(
+  private func signAndFinalize(
     _ certificate: OpaquePointer?, by issuer: OpaquePointer?, signer: PrivateKey
   ) -> Bool {
     X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1
@@ -74,7 +74,7 @@ package struct CertificateTemplate: Sendable {
         entry.kind == NID_authority_key_identifier && X509_get0_subject_key_id(issuer) == nil
           || add(entry, to: certificate, issuer: issuer)
       }
-      && addNames(to: certificate)
+      && addSubjectAltNames(to: certificate)
       && signer.withPointer { X509_sign(certificate, $0, EVP_sha256()) } > 0
   }
 
@@ -108,9 +108,9 @@ package struct CertificateTemplate: Sendable {
   ) -> Bool {
     var context = X509V3_CTX()
     X509V3_set_ctx(&context, issuer, certificate, nil, nil, 0)
-    let made = X509V3_EXT_conf_nid(nil, &context, entry.kind, entry.value)
-    defer { X509_EXTENSION_free(made) }
-    return made != nil && X509_add_ext(certificate, made, -1) == 1
+    let x509Extension = X509V3_EXT_conf_nid(nil, &context, entry.kind, entry.value)
+    defer { X509_EXTENSION_free(x509Extension) }
+    return x509Extension != nil && X509_add_ext(certificate, x509Extension, -1) == 1
   }
 
   /// Sets a random serial number. It has 127 bits so that it cannot be negative.
@@ -133,15 +133,15 @@ package struct CertificateTemplate: Sendable {
     }
   }
 
-  private func addNames(to certificate: OpaquePointer?) -> Bool {
-    guard !dnsNames.isEmpty || !addresses.isEmpty else { return true }
+  private func addSubjectAltNames(to certificate: OpaquePointer?) -> Bool {
+    guard !dnsNames.isEmpty || !ipAddresses.isEmpty else { return true }
     let names = GENERAL_NAMES_new()
     defer { GENERAL_NAMES_free(names) }
     let isFilled =
       dnsNames.allSatisfy {
         let bytes = Array($0.utf8)
         return libcrypto_add_name(names, GEN_DNS, bytes, Int32(bytes.count)) == 1
-      } && addresses.allSatisfy { libcrypto_add_name(names, GEN_IPADD, $0, Int32($0.count)) == 1 }
+      } && ipAddresses.allSatisfy { libcrypto_add_name(names, GEN_IPADD, $0, Int32($0.count)) == 1 }
     return isFilled
       && X509_add1_ext_i2d(
         certificate, NID_subject_alt_name, names.map(UnsafeMutableRawPointer.init), 0, 0) == 1

@@ -5,15 +5,15 @@ package struct CryptographyError: Error, Hashable, CustomStringConvertible {
   package var description: String
 
   /// Reads the reason from this thread's OpenSSL error queue, and clears the queue.
-  init(_ step: String) {
+  init(_ operation: String) {
     let reason = ERR_reason_error_string(ERR_peek_last_error()).map { String(cString: $0) }
     ERR_clear_error()
-    description = reason.map { "\(step): \($0)" } ?? step
+    description = reason.map { "\(operation): \($0)" } ?? operation
   }
 }
 
 /// The DER that one of OpenSSL's `i2d` functions writes; `nil` when it fails.
-func encoded(
+func derEncoded(
   _ write: (UnsafeMutablePointer<UnsafeMutablePointer<UInt8>?>?) -> Int32
 ) -> [UInt8]? {
   let length = write(nil)
@@ -25,7 +25,7 @@ func encoded(
 }
 
 /// The text that one of OpenSSL's `PEM_write_bio` functions writes; `nil` when it fails.
-func encodedText(_ write: (OpaquePointer) -> Int32) -> String? {
+func pemEncoded(_ write: (OpaquePointer) -> Int32) -> String? {
   guard let memory = BIO_new(BIO_s_mem()) else { return nil }
   defer { BIO_free(memory) }
   guard write(memory) == 1 else { return nil }
@@ -36,7 +36,7 @@ func encodedText(_ write: (OpaquePointer) -> Int32) -> String? {
 }
 
 /// Calls `body` with a memory BIO that reads from `bytes`.
-func reading<Result>(_ bytes: [UInt8], _ body: (OpaquePointer) -> Result) -> Result? {
+func withMemoryBIO<Result>(_ bytes: [UInt8], _ body: (OpaquePointer) -> Result) -> Result? {
   bytes.withUnsafeBytes { buffer in
     guard let count = Int32(exactly: buffer.count),
       let memory = BIO_new_mem_buf(buffer.baseAddress, count)

@@ -13,7 +13,7 @@ package struct SHA256Digest: Sendable, Hashable, Comparable {
   }
 
   package init(of bytes: [UInt8]) {
-    var hash = SHA256Hash()
+    var hash = SHA256Hasher()
     bytes.withUnsafeBytes { hash.update($0) }
     self = hash.finalize()
   }
@@ -31,7 +31,7 @@ package struct SHA256Digest: Sendable, Hashable, Comparable {
 }
 
 /// Computes a ``SHA256Digest`` incrementally, without allocating memory.
-package struct SHA256Hash {
+package struct SHA256Hasher {
   private var context = SHA256_CTX()
 
   package init() { SHA256_Init(&context) }

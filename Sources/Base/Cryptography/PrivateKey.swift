@@ -15,7 +15,7 @@ package final class PrivateKey: Sendable {
   }
 
   /// A new key on the curve P-256.
-  package static func p256() throws(CryptographyError) -> PrivateKey {
+  package static func generateP256() throws(CryptographyError) -> PrivateKey {
     guard let key = libcrypto_generate_p256() else {
       throw CryptographyError("cannot generate a private key")
     }
@@ -23,7 +23,7 @@ package final class PrivateKey: Sendable {
   }
 
   /// A new RSA key of 2048 bits. Takes a tenth of a second.
-  package static func rsa() throws(CryptographyError) -> PrivateKey {
+  package static func generateRSA() throws(CryptographyError) -> PrivateKey {
     guard let key = libcrypto_generate_rsa(2048) else {
       throw CryptographyError("cannot generate a private key")
     }
@@ -32,7 +32,7 @@ package final class PrivateKey: Sendable {
 
   /// Reads an unencrypted key in any PEM format that OpenSSL supports.
   package init(pem: [UInt8]) throws(CryptographyError) {
-    let key = reading(pem) { PEM_read_bio_PrivateKey($0, nil, libcrypto_no_password, nil) }
+    let key = withMemoryBIO(pem) { PEM_read_bio_PrivateKey($0, nil, libcrypto_no_password, nil) }
     guard let key = key ?? nil else {
       throw CryptographyError("no valid private key found in the PEM data")
     }
@@ -41,23 +41,24 @@ package final class PrivateKey: Sendable {
 
   /// PKCS #8: `BEGIN PRIVATE KEY`.
   package var pem: String {
-    text { PEM_write_bio_PKCS8PrivateKey($0, $1, nil, nil, 0, nil, nil) }
+    pemString { PEM_write_bio_PKCS8PrivateKey($0, $1, nil, nil, 0, nil, nil) }
   }
 
   /// The key in the algorithm's traditional format. For RSA, this is PKCS #1: `BEGIN RSA PRIVATE KEY`.
   package var traditionalPEM: String {
-    text { PEM_write_bio_PrivateKey_traditional($0, $1, nil, nil, 0, nil, nil) }
+    pemString { PEM_write_bio_PrivateKey_traditional($0, $1, nil, nil, 0, nil, nil) }
   }
 
   /// SubjectPublicKeyInfo (RFC 5280 §4.1.2.7) in DER.
   package var publicKey: [UInt8] {
-    withPointer { key in encoded { i2d_PUBKEY(key, $0) } ?? [] }
+    withPointer { key in derEncoded { i2d_PUBKEY(key, $0) } ?? [] }
   }
 
   /// SubjectPublicKeyInfo in PEM: `BEGIN PUBLIC KEY`.
-  package var publicKeyPEM: String { text { PEM_write_bio_PUBKEY($0, $1) } }
+  package var publicKeyPEM: String { pemString { PEM_write_bio_PUBKEY($0, $1) } }
 
-  private func text(_ write: (_ file: OpaquePointer, _ key: OpaquePointer) -> Int32) -> String {
-    withPointer { key in encodedText { write($0, key) } ?? "" }
+  private func pemString(_ write: (_ file: OpaquePointer, _ key: OpaquePointer) -> Int32) -> String
+  {
+    withPointer { key in pemEncoded { write($0, key) } ?? "" }
   }
 }

@@ -18,11 +18,11 @@ extension Error {
     case let error as DecodingError: error.fieldDescription
     case let error as EncodingError: error.fieldDescription
     case is CancellationError: "the operation was canceled"
-    case let error as POSIXError: systemText(error.code.rawValue)
+    case let error as POSIXError: errnoDescription(error.code.rawValue)
     case let error as CocoaError: error.fileDescription
-    case let error as IOError: systemText(error.errnoCode)
+    case let error as IOError: errnoDescription(error.errnoCode)
     case let error as NIOConnectionError: error.connectionDescription
-    case let error as any ErrorInWords: error.words
+    case let error as any PlainTextError: error.plainDescription
     case let error as any CustomStringConvertible: error.description
     default: caseDescription
     }
@@ -32,32 +32,32 @@ extension Error {
   private var caseDescription: String {
     let mirror = Mirror(reflecting: self)
     guard mirror.displayStyle == .enum else {
-      let facts = mirror.children.compactMap { $0.value as? String }
-      return facts.isEmpty ? "unknown error" : facts.joined(separator: ", ")
+      let details = mirror.children.compactMap { $0.value as? String }
+      return details.isEmpty ? "unknown error" : details.joined(separator: ", ")
     }
     guard let payload = mirror.children.first else { return "\(self)".camelCaseWords }
-    var facts: [String] = []
+    var details: [String] = []
     for value in [payload.value] + Mirror(reflecting: payload.value).children.map(\.value) {
       switch value {
-      case let text as String: facts.append(text)
-      case let number as any BinaryInteger: facts.append("\(number)")
-      case let cause as any Error: facts.append(cause.plainText)
+      case let text as String: details.append(text)
+      case let number as any BinaryInteger: details.append("\(number)")
+      case let cause as any Error: details.append(cause.plainText)
       default: break
       }
     }
-    return ([(payload.label ?? "").camelCaseWords] + facts).joined(separator: ": ")
+    return ([(payload.label ?? "").camelCaseWords] + details).joined(separator: ": ")
   }
 }
 
 /// An error from a package that `Base` does not depend on. The target that uses the package provides the description.
-package protocol ErrorInWords: Error {
-  var words: String { get }
+package protocol PlainTextError: Error {
+  var plainDescription: String { get }
 }
 
 /// Returns the description of an errno, such as `address already in use`.
 ///
 /// - Parameter code: a positive errno.
-private func systemText(_ code: Int32) -> String {
+private func errnoDescription(_ code: Int32) -> String {
   strerror(code).map { String(cString: $0).lowercasedFirst } ?? "system error \(code)"
 }
 
@@ -68,10 +68,10 @@ extension DecodingError {
   fileprivate var fieldDescription: String {
     switch self {
     case .typeMismatch(_, let context), .dataCorrupted(let context):
-      context.codingPath.fieldText + ": " + context.debugDescription
-    case .valueNotFound(_, let context): context.codingPath.fieldText + ": required value"
+      context.codingPath.fieldPath + ": " + context.debugDescription
+    case .valueNotFound(_, let context): context.codingPath.fieldPath + ": required value"
     case .keyNotFound(let key, let context):
-      (context.codingPath + [key]).fieldText + ": required value"
+      (context.codingPath + [key]).fieldPath + ": required value"
     @unknown default: "unexpected value"
     }
   }
@@ -81,14 +81,14 @@ extension EncodingError {
   fileprivate var fieldDescription: String {
     switch self {
     case .invalidValue(_, let context):
-      context.codingPath.fieldText + ": " + context.debugDescription
+      context.codingPath.fieldPath + ": " + context.debugDescription
     @unknown default: "cannot encode a value"
     }
   }
 }
 
 extension [any CodingKey] {
-  fileprivate var fieldText: String {
+  fileprivate var fieldPath: String {
     var text = ""
     for key in self {
       if let index = key.intValue {
@@ -105,9 +105,9 @@ extension CocoaError {
   /// The text without the path, which the caller adds.
   fileprivate var fileDescription: String {
     switch code {
-    case .fileNoSuchFile, .fileReadNoSuchFile: systemText(ENOENT)
-    case .fileReadNoPermission, .fileWriteNoPermission: systemText(EACCES)
-    case .fileWriteOutOfSpace: systemText(ENOSPC)
+    case .fileNoSuchFile, .fileReadNoSuchFile: errnoDescription(ENOENT)
+    case .fileReadNoPermission, .fileWriteNoPermission: errnoDescription(EACCES)
+    case .fileWriteOutOfSpace: errnoDescription(ENOSPC)
     case .fileReadInapplicableStringEncoding, .fileReadUnknownStringEncoding, .fileReadCorruptFile:
       "the file is not valid UTF-8"
     default: underlying.map(\.plainText) ?? "cannot read or write the file"

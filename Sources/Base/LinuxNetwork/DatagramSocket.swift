@@ -16,7 +16,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
   ///     while all of them have `SO_REUSEADDR`. The option is set only during this call, so that no other process can
   ///     bind the port.
   package init(
-    on address: TransportAddress, device: String? = nil, beside others: [Int32] = []
+    on address: TransportAddress, device: String? = nil, sharingPortWith others: [Int32] = []
   ) throws(LinuxError) {
     let socket = try OwnedDescriptor(
       cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")

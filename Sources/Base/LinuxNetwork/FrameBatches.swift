@@ -4,11 +4,11 @@ import CLinuxNetwork
 package struct ReceivedFrames: ~Copyable {
   /// The longest frame that is not truncated, in bytes. An ARP frame has 60 bytes, and a neighbor solicitation has 86
   /// plus a few options.
-  package static let frameLimit = 512
+  package static let maximumFrameLength = 512
 
   private static let capacity = CLN_BATCH_LIMIT
 
-  private var slots = [UInt8](repeating: 0, count: capacity * frameLimit)
+  private var slots = [UInt8](repeating: 0, count: capacity * maximumFrameLength)
   private var lengths = [UInt32](repeating: 0, count: capacity)
   package private(set) var count = 0
 
@@ -17,11 +17,11 @@ package struct ReceivedFrames: ~Copyable {
   /// Whether every slot is used, so that more frames may be waiting.
   package var isFull: Bool { count == Self.capacity }
 
-  /// Returns the bytes of one frame, truncated to ``frameLimit``.
+  /// Returns the bytes of one frame, truncated to ``maximumFrameLength``.
   @_lifetime(borrow self)
-  package func frame(_ index: Int) -> RawSpan {
-    let start = index * Self.frameLimit
-    let length = min(Int(lengths[index]), Self.frameLimit)
+  package func frame(at index: Int) -> RawSpan {
+    let start = index * Self.maximumFrameLength
+    let length = min(Int(lengths[index]), Self.maximumFrameLength)
     return slots.span.bytes.extracting(start..<start + length)
   }
 
@@ -34,7 +34,7 @@ package struct ReceivedFrames: ~Copyable {
     let received = slots.withUnsafeMutableBufferPointer { slots in
       lengths.withUnsafeMutableBufferPointer { lengths in
         cln_receive_frames(
-          socket, slots.baseAddress, UInt32(Self.frameLimit), lengths.baseAddress,
+          socket, slots.baseAddress, UInt32(Self.maximumFrameLength), lengths.baseAddress,
           UInt32(Self.capacity))
       }
     }
@@ -46,26 +46,26 @@ package struct ReceivedFrames: ~Copyable {
 package struct OutgoingFrames: ~Copyable {
   package var bytes: [UInt8] = []
   /// The end of each frame.
-  private var ends: [UInt32] = []
+  private var endOffsets: [UInt32] = []
 
   package init() {}
 
   package mutating func removeAll() {
     bytes.removeAll(keepingCapacity: true)
-    ends.removeAll(keepingCapacity: true)
+    endOffsets.removeAll(keepingCapacity: true)
   }
 
   /// Completes a frame from the bytes appended since the last call. Does nothing if no bytes were appended.
   package mutating func endFrame() {
     let end = UInt32(truncatingIfNeeded: bytes.count)
-    if end > ends.last ?? 0 { ends.append(end) }
+    if end > endOffsets.last ?? 0 { endOffsets.append(end) }
   }
 
   func write(to socket: Int32) throws(LinuxError) -> Int {
     var sent = 0
-    while sent < ends.count {
+    while sent < endOffsets.count {
       let result = bytes.withUnsafeBufferPointer { bytes in
-        ends.withUnsafeBufferPointer { ends in
+        endOffsets.withUnsafeBufferPointer { ends in
           cln_send_frames(
             socket, bytes.baseAddress, sent == 0 ? 0 : ends[sent - 1],
             ends.baseAddress.map { $0 + sent }, UInt32(ends.count - sent))

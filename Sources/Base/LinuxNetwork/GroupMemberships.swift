@@ -41,7 +41,7 @@ package struct GroupMemberships: ~Copyable {
     throws(LinuxError)
   {
     _ = try LinuxError.check(
-      cln_join_group(socket.descriptor.rawValue, membership.interface, membership.group.bytes),
+      cln_join_group(socket.descriptor.rawValue, membership.interfaceIndex, membership.group.bytes),
       "join group \(membership.group)")
     memberships[membership] = socket
   }
@@ -50,6 +50,6 @@ package struct GroupMemberships: ~Copyable {
   package mutating func leave(_ membership: MulticastMembership) {
     guard let socket = memberships.removeValue(forKey: membership) else { return }
     _ = cln_leave_group(
-      socket.descriptor.rawValue, membership.interface, membership.group.bytes)
+      socket.descriptor.rawValue, membership.interfaceIndex, membership.group.bytes)
   }
 }

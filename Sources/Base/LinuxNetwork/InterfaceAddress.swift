@@ -23,7 +23,7 @@ package struct InterfaceAddress: Hashable, Sendable {
 
     package static let secondary = Flags(rawValue: 0x01)
     /// Duplicate address detection found another host with the address.
-    package static let detectionFailed = Flags(rawValue: 0x08)
+    package static let dadFailed = Flags(rawValue: 0x08)
     package static let deprecated = Flags(rawValue: 0x20)
     /// Duplicate address detection has not finished.
     package static let tentative = Flags(rawValue: 0x40)
@@ -31,5 +31,5 @@ package struct InterfaceAddress: Hashable, Sendable {
   }
 
   /// Whether the host may use the address as a source (RFC 4862 §5.4).
-  package var isUsable: Bool { flags.isDisjoint(with: [.tentative, .detectionFailed]) }
+  package var isUsable: Bool { flags.isDisjoint(with: [.tentative, .dadFailed]) }
 }

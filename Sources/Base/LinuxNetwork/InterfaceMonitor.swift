@@ -3,7 +3,7 @@ import CLinuxNetwork
 /// Tracks the interfaces in the network namespace of the creating thread. It reads a full dump, then applies
 /// notifications, and reads another dump if the kernel drops notifications.
 ///
-/// Use from a single thread, which waits until ``descriptor`` is readable and then calls ``process()``. The kernel
+/// Use from a single thread, which waits until ``descriptor`` is readable and then calls ``processNotifications()``. The kernel
 /// generates a dump synchronously, so no method blocks.
 package struct InterfaceMonitor: ~Copyable {
   private var socket: OwnedDescriptor
@@ -34,7 +34,7 @@ package struct InterfaceMonitor: ~Copyable {
   package var interfaces: [NetworkInterface] { table.interfaces }
 
   /// Reads all pending notifications. A link that went down and came back up yields two changes.
-  package mutating func process() throws(LinuxError) -> [InterfaceTable.Change] {
+  package mutating func processNotifications() throws(LinuxError) -> [InterfaceTable.Change] {
     var changes: [InterfaceTable.Change] = []
     do {
       while let messages = try receive() {
@@ -88,11 +88,13 @@ package struct InterfaceMonitor: ~Copyable {
       for message in messages {
         if let change = table.apply(message.body) { changes.append(change) }
         guard message.sequence == sequence else { continue }
-        if message.isInterrupted { isConsistent = false }
+        if message.isDumpInterrupted { isConsistent = false }
         switch message.body {
         case .done: return isConsistent
-        case .answer(let code) where code != 0: throw LinuxError("read interfaces", code: code)
-        case .answer, .link, .linkRemoved, .address, .addressRemoved, .neighbor, .other: continue
+        case .acknowledgment(let code) where code != 0:
+          throw LinuxError("read interfaces", code: code)
+        case .acknowledgment, .link, .linkRemoved, .address, .addressRemoved, .neighbor, .other:
+          continue
         }
       }
     }

@@ -3,7 +3,7 @@ import Glibc
 /// Kernel parameters in `/proc/sys`. Parameters under `net` belong to the calling thread's network namespace.
 package enum KernelParameter {
   /// Reads an integer parameter, such as `net/ipv4/conf/all/arp_ignore`.
-  package static func integer(_ path: String) throws(LinuxError) -> Int {
+  package static func readInteger(_ path: String) throws(LinuxError) -> Int {
     let operation = "read /proc/sys/\(path)"
     let descriptor = open("/proc/sys/\(path)", O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw LinuxError(operation, code: errno) }

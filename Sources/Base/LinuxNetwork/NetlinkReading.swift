@@ -20,7 +20,7 @@ extension RawSpan {
   }
 
   /// The text up to the first NUL, or to the end.
-  var nulTerminatedText: String {
+  var nulTerminatedString: String {
     String(decoding: byteArray.prefix { $0 != 0 }, as: UTF8.self)
   }
 }
@@ -91,13 +91,13 @@ extension RawSpan {
 
   func attribute(_ path: [any RawRepresentable<UInt32>], from offset: Int) -> Range<Int>? {
     guard offset <= byteCount else { return nil }
-    var place = offset..<byteCount
+    var range = offset..<byteCount
     for type in path {
-      guard let next = NetlinkAttributes(extracting(place), from: 0)[Int(type.rawValue)] else {
+      guard let next = NetlinkAttributes(extracting(range), from: 0)[Int(type.rawValue)] else {
         return nil
       }
-      place = place.lowerBound + next.lowerBound..<place.lowerBound + next.upperBound
+      range = range.lowerBound + next.lowerBound..<range.lowerBound + next.upperBound
     }
-    return place
+    return range
   }
 }

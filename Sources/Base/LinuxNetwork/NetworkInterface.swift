@@ -7,7 +7,7 @@ package struct NetworkInterface: Hashable, Sendable {
   package var index: Int32
   package var name: String
   /// Nil when the link has no 48-bit address. All zeros on the loopback.
-  package var hardwareAddress: MACAddress?
+  package var macAddress: MACAddress?
   package var flags: Flags
   /// The bridge, bond or VRF that this interface belongs to.
   package var master: Int32?
@@ -19,12 +19,12 @@ package struct NetworkInterface: Hashable, Sendable {
   package var addresses: [InterfaceAddress]
 
   package init(
-    index: Int32, name: String, hardwareAddress: MACAddress? = nil, flags: Flags = [],
+    index: Int32, name: String, macAddress: MACAddress? = nil, flags: Flags = [],
     master: Int32? = nil, mtu: Int = 1500, kind: String? = nil, addresses: [InterfaceAddress] = []
   ) {
     self.index = index
     self.name = name
-    self.hardwareAddress = hardwareAddress
+    self.macAddress = macAddress
     self.flags = flags
     self.master = master
     self.mtu = mtu

@@ -4,14 +4,14 @@ package import NetworkAddresses
 /// An entry in the kernel's neighbor table, as described by RTM_NEWNEIGH.
 package struct NetworkNeighbor: Hashable, Sendable {
   package var address: IPAddress
-  package var hardwareAddress: MACAddress
+  package var macAddress: MACAddress
   /// The index of the interface through which the neighbor is reached.
-  package var interface: Int32
+  package var interfaceIndex: Int32
 
-  package init(address: IPAddress, hardwareAddress: MACAddress, interface: Int32) {
+  package init(address: IPAddress, macAddress: MACAddress, interfaceIndex: Int32) {
     self.address = address
-    self.hardwareAddress = hardwareAddress
-    self.interface = interface
+    self.macAddress = macAddress
+    self.interfaceIndex = interfaceIndex
   }
 
   /// Returns the neighbors in the calling thread's network namespace. Entries may be missing if many change during the
@@ -34,9 +34,9 @@ package struct NetworkNeighbor: Hashable, Sendable {
         switch message.body {
         case .neighbor(let neighbor): neighbors.append(neighbor)
         case .done: return neighbors
-        case .answer(let code) where code != 0:
+        case .acknowledgment(let code) where code != 0:
           throw LinuxError("read neighbor table", code: code)
-        case .answer, .link, .linkRemoved, .address, .addressRemoved, .other: continue
+        case .acknowledgment, .link, .linkRemoved, .address, .addressRemoved, .other: continue
         }
       }
     }

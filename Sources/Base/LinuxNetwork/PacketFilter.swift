@@ -21,13 +21,16 @@ package struct PacketFilter: Sendable {
     etherType: 0x0806,
     checks: [
       // ar$op, which follows 14 bytes of Ethernet and 6 of ARP.
-      Check(load: .half(20), isAnyOf: [1, 2])
+      Check(load: .halfWord(20), allowedValues: [1, 2])
     ])
 
   /// ARP requests and replies, including those that this host sends (ETH_P_ALL).
-  package static let arpInBothDirections = PacketFilter(
+  package static let arpIncludingOutgoing = PacketFilter(
     etherType: 0x0003,
-    checks: [Check(load: .half(12), isAnyOf: [0x0806]), Check(load: .half(20), isAnyOf: [1, 2])])
+    checks: [
+      Check(load: .halfWord(12), allowedValues: [0x0806]),
+      Check(load: .halfWord(20), allowedValues: [1, 2]),
+    ])
 
   /// Neighbor solicitations and advertisements (RFC 4861 §4.3, §4.4).
   ///
@@ -37,24 +40,26 @@ package struct PacketFilter: Sendable {
     etherType: 0x86dd,
     checks: [
       // Next header: ICMPv6.
-      Check(load: .byte(20), isAnyOf: [58]),
+      Check(load: .byte(20), allowedValues: [58]),
       // The ICMPv6 type, which follows 14 bytes of Ethernet and 40 of IPv6.
-      Check(load: .byte(54), isAnyOf: [135, 136]),
+      Check(load: .byte(54), allowedValues: [135, 136]),
     ])
 
   /// Single-hop BFD control and echo packets (RFC 5881) whose IP header has no options.
-  package static func forwardingDetection(isIPv6: Bool) -> PacketFilter {
+  package static func bfd(isIPv6: Bool) -> PacketFilter {
     isIPv6
       ? PacketFilter(
         etherType: 0x86dd,
         checks: [
-          Check(load: .byte(20), isAnyOf: [17]), Check(load: .half(56), isAnyOf: [3784, 3785]),
+          Check(load: .byte(20), allowedValues: [17]),
+          Check(load: .halfWord(56), allowedValues: [3784, 3785]),
         ])
       : PacketFilter(
         etherType: 0x0800,
         checks: [
-          Check(load: .byte(14), isAnyOf: [0x45]), Check(load: .byte(23), isAnyOf: [17]),
-          Check(load: .half(36), isAnyOf: [3784, 3785]),
+          Check(load: .byte(14), allowedValues: [0x45]),
+          Check(load: .byte(23), allowedValues: [17]),
+          Check(load: .halfWord(36), allowedValues: [3784, 3785]),
         ])
   }
 
@@ -65,21 +70,22 @@ package struct PacketFilter: Sendable {
       PacketFilter(
         etherType: 0x0800,
         checks: [
-          Check(load: .byte(23), isAnyOf: [6]),
-          Check(load: .halfBehindIPv4(2), isAnyOf: [UInt32(port)]),
+          Check(load: .byte(23), allowedValues: [6]),
+          Check(load: .halfWordAfterIPv4Header(2), allowedValues: [UInt32(port)]),
         ])
     case .ipv6:
       PacketFilter(
         etherType: 0x86dd,
         checks: [
-          Check(load: .byte(20), isAnyOf: [6]), Check(load: .half(56), isAnyOf: [UInt32(port)]),
+          Check(load: .byte(20), allowedValues: [6]),
+          Check(load: .halfWord(56), allowedValues: [UInt32(port)]),
         ])
     }
   }
 
   /// Every frame of an EtherType, regardless of VLAN tag and destination. 0x0003 (ETH_P_ALL) matches all EtherTypes and
   /// includes outgoing frames.
-  package static func everything(etherType: UInt16) -> PacketFilter {
+  package static func allFrames(etherType: UInt16) -> PacketFilter {
     PacketFilter(
       etherType: etherType, instructions: [statement(BPF_RET | BPF_K, 0xffff_ffff)])
   }
@@ -91,15 +97,15 @@ package struct PacketFilter: Sendable {
 
   private enum Load {
     case byte(UInt32)
-    case half(UInt32)
+    case halfWord(UInt32)
     /// Counted from the end of the IPv4 header, whose length is in its first byte.
-    case halfBehindIPv4(UInt32)
+    case halfWordAfterIPv4Header(UInt32)
 
     var instructions: [sock_filter] {
       switch self {
       case .byte(let offset): [PacketFilter.statement(BPF_LD | BPF_B | BPF_ABS, offset)]
-      case .half(let offset): [PacketFilter.statement(BPF_LD | BPF_H | BPF_ABS, offset)]
-      case .halfBehindIPv4(let offset):
+      case .halfWord(let offset): [PacketFilter.statement(BPF_LD | BPF_H | BPF_ABS, offset)]
+      case .halfWordAfterIPv4Header(let offset):
         [
           PacketFilter.statement(BPF_LDX | BPF_B | BPF_MSH, 14),
           PacketFilter.statement(BPF_LD | BPF_H | BPF_IND, 14 + offset),
@@ -110,7 +116,7 @@ package struct PacketFilter: Sendable {
 
   private struct Check {
     var load: Load
-    var isAnyOf: [UInt32]
+    var allowedValues: [UInt32]
   }
 
   /// Creates a filter for frames that are addressed to this host, have no VLAN ID, and pass every check. A load past
@@ -126,12 +132,13 @@ package struct PacketFilter: Sendable {
     // skip.
     var program = [accept, drop]
     for check in checks.reversed() {
-      for (followers, value) in check.isAnyOf.reversed().enumerated() {
+      for (remainingValues, value) in check.allowedValues.reversed().enumerated() {
         // On a match, skip the remaining comparisons. If the last comparison does not match, jump to `drop`: with n
         // instructions following, the offset is n - 1.
         program.insert(
           Self.jump(
-            value, ifEqual: followers, otherwise: followers == 0 ? program.count - 1 : 0), at: 0)
+            value, ifEqual: remainingValues, otherwise: remainingValues == 0 ? program.count - 1 : 0
+          ), at: 0)
       }
       program.insert(contentsOf: check.load.instructions, at: 0)
     }

@@ -2,20 +2,20 @@ import CLinuxNetwork
 
 /// Waits for several descriptors at once: a level-triggered epoll set, used by one thread.
 package struct Poller: ~Copyable {
-  private let set: OwnedDescriptor
+  private let epoll: OwnedDescriptor
 
   package init() throws(LinuxError) {
-    set = try OwnedDescriptor(cln_poller_create(), "create poller")
+    epoll = try OwnedDescriptor(cln_poller_create(), "create poller")
   }
 
   /// Reports `token` for as long as the descriptor is readable. The caller removes a descriptor before closing it.
   package func add(_ descriptor: Int32, token: UInt64) throws(LinuxError) {
     _ = try LinuxError.check(
-      cln_poller_add(set.rawValue, descriptor, token), "add to poller")
+      cln_poller_add(epoll.rawValue, descriptor, token), "add to poller")
   }
 
   package func remove(_ descriptor: Int32) {
-    _ = cln_poller_remove(set.rawValue, descriptor)
+    _ = cln_poller_remove(epoll.rawValue, descriptor)
   }
 
   /// Waits until a descriptor is readable or the timeout expires, and fills `tokens` with the tokens of up to 32
@@ -27,7 +27,7 @@ package struct Poller: ~Copyable {
     var span = buffer.mutableSpan
     let count = span.withUnsafeMutableBufferPointer { slots in
       cln_poller_wait(
-        set.rawValue, slots.baseAddress, Int32(slots.count), Self.milliseconds(timeout))
+        epoll.rawValue, slots.baseAddress, Int32(slots.count), Self.milliseconds(timeout))
     }
     for index in 0..<Int(try LinuxError.check(count, "wait for descriptors")) {
       tokens.append(buffer[index])

@@ -4,19 +4,19 @@ package import NetworkAddresses
 /// A buffer for the datagrams that one system call receives.
 package struct ReceivedDatagrams: ~Copyable {
   /// The longest datagram that is not truncated, in bytes.
-  private static let lengthLimit = 256
+  private static let maximumDatagramLength = 256
   private static let capacity = CLN_BATCH_LIMIT
 
-  private var slots = [UInt8](repeating: 0, count: capacity * lengthLimit)
+  private var slots = [UInt8](repeating: 0, count: capacity * maximumDatagramLength)
   private var datagrams = [cln_datagram](repeating: cln_datagram(), count: capacity)
   package private(set) var count = 0
 
   /// Sender, receiving address and interface of a datagram.
-  package struct Origin: Hashable, Sendable {
+  package struct Metadata: Hashable, Sendable {
     package var source: TransportAddress
     package var destination: IPAddress
     /// The index of the interface.
-    package var interface: Int32
+    package var interfaceIndex: Int32
     /// TTL or hop limit; -1 when unknown.
     package var timeToLive: Int32
   }
@@ -27,22 +27,22 @@ package struct ReceivedDatagrams: ~Copyable {
   package var isFull: Bool { count == Self.capacity }
 
   /// Nil when the kernel supplied no addresses.
-  package func origin(_ index: Int) -> Origin? {
+  package func metadata(at index: Int) -> Metadata? {
     let datagram = datagrams[index]
     guard let source = TransportAddress(datagram.source),
       let destination = TransportAddress(datagram.destination)
     else { return nil }
-    return Origin(
-      source: source, destination: destination.address, interface: datagram.interface_index,
+    return Metadata(
+      source: source, destination: destination.address, interfaceIndex: datagram.interface_index,
       timeToLive: datagram.time_to_live)
   }
 
   /// Returns the bytes of one datagram, truncated to 256 bytes.
   @_lifetime(borrow self)
-  package func bytes(_ index: Int) -> RawSpan {
-    let start = index * Self.lengthLimit
+  package func bytes(at index: Int) -> RawSpan {
+    let start = index * Self.maximumDatagramLength
     return slots.span.bytes.extracting(
-      start..<start + min(Int(datagrams[index].length), Self.lengthLimit))
+      start..<start + min(Int(datagrams[index].length), Self.maximumDatagramLength))
   }
 
   /// Reads as many pending datagrams as fit. The batch is empty if none are pending.
@@ -51,7 +51,7 @@ package struct ReceivedDatagrams: ~Copyable {
     let received = slots.withUnsafeMutableBufferPointer { slots in
       datagrams.withUnsafeMutableBufferPointer { datagrams in
         cln_receive_datagrams(
-          socket, slots.baseAddress, UInt32(Self.lengthLimit), datagrams.baseAddress,
+          socket, slots.baseAddress, UInt32(Self.maximumDatagramLength), datagrams.baseAddress,
           UInt32(Self.capacity))
       }
     }

@@ -4,7 +4,7 @@ package import NetworkAddresses
 /// The route to a destination in the kernel's current routing tables (`ip route get`).
 package struct RouteLookup: Hashable, Sendable {
   /// The index of the interface on which packets leave.
-  package var interface: Int32
+  package var interfaceIndex: Int32
   /// Whether packets go through a gateway, which means that the destination is not on-link.
   package var hasGateway: Bool
   /// The destination is this host itself.
@@ -71,10 +71,10 @@ package struct RouteLookup: Hashable, Sendable {
       throw LinuxError("look up route", code: code < 0 ? 0 &- code : EBADMSG)
     }
     let attributes = NetlinkAttributes(datagram, from: 28)
-    guard let place = attributes[Int(RTA_OIF.rawValue)],
-      let interface = datagram.extracting(place).hostUInt32(at: 0)
+    guard let range = attributes[Int(RTA_OIF.rawValue)],
+      let interface = datagram.extracting(range).hostUInt32(at: 0)
     else { throw LinuxError("look up route", code: EBADMSG) }
-    self.interface = Int32(truncatingIfNeeded: interface)
+    self.interfaceIndex = Int32(truncatingIfNeeded: interface)
     // RTA_VIA is a gateway in the other address family.
     hasGateway =
       attributes[Int(RTA_GATEWAY.rawValue)] != nil || attributes[Int(RTA_VIA.rawValue)] != nil

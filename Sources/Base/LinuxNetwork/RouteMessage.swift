@@ -9,7 +9,7 @@ package struct RouteMessage: Hashable, Sendable {
   /// The sequence number of the request that this message responds to, or 0 in notifications.
   package var sequence: UInt32
   /// The kernel changed something while it wrote this dump, which is therefore inconsistent (NLM_F_DUMP_INTR).
-  package var isInterrupted: Bool
+  package var isDumpInterrupted: Bool
   package var body: Body
 
   package enum Body: Hashable, Sendable {
@@ -23,13 +23,13 @@ package struct RouteMessage: Hashable, Sendable {
     /// The end of a dump.
     case done
     /// The response to a request: an errno, or 0 for an acknowledgment.
-    case answer(code: Int32)
+    case acknowledgment(code: Int32)
     case other(type: UInt16)
   }
 
-  package init(sequence: UInt32 = 0, isInterrupted: Bool = false, body: Body) {
+  package init(sequence: UInt32 = 0, isDumpInterrupted: Bool = false, body: Body) {
     self.sequence = sequence
-    self.isInterrupted = isInterrupted
+    self.isDumpInterrupted = isDumpInterrupted
     self.body = body
   }
 
@@ -37,7 +37,7 @@ package struct RouteMessage: Hashable, Sendable {
   package static func decode(_ datagram: RawSpan) -> [RouteMessage] {
     NetlinkHeader.all(in: datagram).map { header in
       RouteMessage(
-        sequence: header.sequence, isInterrupted: header.flags & UInt16(NLM_F_DUMP_INTR) != 0,
+        sequence: header.sequence, isDumpInterrupted: header.flags & UInt16(NLM_F_DUMP_INTR) != 0,
         body: Body(type: header.type, payload: datagram.extracting(header.payload)))
     }
   }
@@ -51,7 +51,7 @@ extension RouteMessage.Body {
     case Int(NLMSG_ERROR):
       // struct nlmsgerr: a negative errno or 0, then the header of the request.
       let code = Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0)
-      self = .answer(code: 0 &- code)
+      self = .acknowledgment(code: 0 &- code)
     case RTM_NEWLINK:
       self = Self.link(payload).map(Self.link) ?? .other(type: type)
     case RTM_DELLINK:
@@ -91,10 +91,10 @@ extension RouteMessage.Body {
       let name = attributes[IFLA_IFNAME]
     else { return nil }
     var link = NetworkInterface(
-      index: header.index, name: payload.extracting(name).nulTerminatedText,
+      index: header.index, name: payload.extracting(name).nulTerminatedString,
       flags: NetworkInterface.Flags(rawValue: header.flags), mtu: 0)
     if let range = attributes[IFLA_ADDRESS] {
-      link.hardwareAddress = MACAddress(bytes: payload.extracting(range).byteArray)
+      link.macAddress = MACAddress(bytes: payload.extracting(range).byteArray)
     }
     if let range = attributes[IFLA_MASTER],
       let master = payload.extracting(range).hostUInt32(at: 0), master != 0
@@ -108,7 +108,7 @@ extension RouteMessage.Body {
       let information = payload.extracting(range)
       let nested = NetlinkAttributes(information, from: 0)
       link.kind = nested[IFLA_INFO_KIND].map {
-        information.extracting($0).nulTerminatedText
+        information.extracting($0).nulTerminatedString
       }
     }
     return link
@@ -146,10 +146,10 @@ extension RouteMessage.Body {
     // Entries of bridges have no NDA_DST.
     guard let destination = attributes[NDA_DST], let link = attributes[NDA_LLADDR],
       let address = IPAddress(bytes: payload.extracting(destination).byteArray),
-      let hardwareAddress = MACAddress(bytes: payload.extracting(link).byteArray)
+      let macAddress = MACAddress(bytes: payload.extracting(link).byteArray)
     else { return nil }
     return NetworkNeighbor(
-      address: address, hardwareAddress: hardwareAddress,
-      interface: Int32(truncatingIfNeeded: interface))
+      address: address, macAddress: macAddress,
+      interfaceIndex: Int32(truncatingIfNeeded: interface))
   }
 }

@@ -29,11 +29,11 @@ enum RouterDiscoveryMessage: UInt8, Hashable, Sendable {
 
   /// Encodes the message, leaving the checksum for the kernel to fill in. An advertisement has no prefixes and a
   /// lifetime of 0, so that no host uses this node as its gateway.
-  func encode(hardwareAddress: MACAddress?) -> [UInt8] {
+  func encode(macAddress: MACAddress?) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: fixedLength)
     bytes[0] = rawValue
     // Source link-layer address: type 1, length 1 in units of 8 bytes.
-    if let hardwareAddress { bytes += [1, 1] + hardwareAddress.bytes }
+    if let macAddress { bytes += [1, 1] + macAddress.bytes }
     return bytes
   }
 }

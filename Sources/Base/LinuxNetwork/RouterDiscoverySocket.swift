@@ -25,9 +25,9 @@ struct RouterDiscoverySocket: ~Copyable {
   func send(_ message: RouterDiscoveryMessage) throws(LinuxError) {
     let group: UInt128 = message == .advertisement ? 1 : 2
     var destination = TransportAddress(
-      .v6(IPv6Address(rawValue: 0xff02 << 112 | group)), port: 0, scope: interface.index
+      .v6(IPv6Address(rawValue: 0xff02 << 112 | group)), port: 0, scopeID: interface.index
     ).raw
-    let bytes = message.encode(hardwareAddress: interface.hardwareAddress)
+    let bytes = message.encode(macAddress: interface.macAddress)
     _ = try LinuxError.check(
       cln_send_datagram(descriptor, &destination, bytes, UInt32(bytes.count)),
       "send router \(message) on \(interface.name)")
@@ -41,12 +41,12 @@ struct RouterDiscoverySocket: ~Copyable {
     repeat {
       try datagrams.fill(from: descriptor)
       for index in 0..<datagrams.count {
-        guard let origin = datagrams.origin(index),
+        guard let metadata = datagrams.metadata(at: index),
           let message = RouterDiscoveryMessage(
-            decoding: datagrams.bytes(index), source: origin.source.address,
-            hopLimit: origin.timeToLive)
+            decoding: datagrams.bytes(at: index), source: metadata.source.address,
+            hopLimit: metadata.timeToLive)
         else { continue }
-        body(message, origin.source.address)
+        body(message, metadata.source.address)
       }
     } while datagrams.isFull
   }

@@ -40,10 +40,10 @@ package struct TCPOptions: Hashable, Sendable {
     }
     if let ttlSecurityHops {
       // Treat 0 hops as 1, because 0 would reject all peers.
-      let least = 255 - (max(1, ttlSecurityHops) - 1)
+      let minimumTTL = 255 - (max(1, ttlSecurityHops) - 1)
       _ = try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
       _ = try LinuxError.check(
-        cln_set_minimum_time_to_live(descriptor, least), "set minimum TTL")
+        cln_set_minimum_time_to_live(descriptor, minimumTTL), "set minimum TTL")
     }
     if let userTimeout {
       let milliseconds = UInt32(Poller.milliseconds(max(.milliseconds(1), userTimeout)))

@@ -3,17 +3,17 @@ import Synchronization
 
 /// Wakes a thread that waits in a ``Poller``, from any thread or task.
 package final class ThreadSignal: Sendable {
-  private let event: OwnedDescriptor
+  private let eventFD: OwnedDescriptor
   private let stopped = Atomic<Bool>(false)
   /// Whether a wake-up is pending.
   private let isPending = Atomic<Bool>(false)
 
   package init() throws(LinuxError) {
-    event = try OwnedDescriptor(cln_event_create(), "create event")
+    eventFD = try OwnedDescriptor(cln_event_create(), "create event")
   }
 
   /// Readable from ``wake()`` until ``clear()``.
-  package var descriptor: Int32 { event.rawValue }
+  package var descriptor: Int32 { eventFD.rawValue }
 
   /// Whether ``stop()`` was called.
   package var isStopped: Bool { stopped.load(ordering: .acquiring) }
@@ -22,7 +22,7 @@ package final class ThreadSignal: Sendable {
   package func wake() {
     // Thousands of calls may come while the thread is busy, and each system call is expensive.
     guard !isPending.exchange(true, ordering: .sequentiallyConsistent) else { return }
-    _ = cln_event_signal(event.rawValue)
+    _ = cln_event_signal(eventFD.rawValue)
   }
 
   /// Asks the thread to exit.
@@ -33,7 +33,7 @@ package final class ThreadSignal: Sendable {
 
   /// Resets the signal. The thread must call this before it checks for new work.
   package func clear() {
-    _ = cln_event_clear(event.rawValue)
+    _ = cln_event_clear(eventFD.rawValue)
     // This must come last. Otherwise, the event of a new call could be cleared, and further calls would not wake the thread.
     isPending.store(false, ordering: .sequentiallyConsistent)
   }

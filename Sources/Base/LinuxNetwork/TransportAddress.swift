@@ -10,9 +10,9 @@ package struct TransportAddress: Hashable, Sendable {
   private var isIPv6: Bool
   package var port: UInt16
   /// The index of the interface of a link-local address, else 0.
-  package var scope: Int32
+  package var scopeID: Int32
 
-  package init(_ address: IPAddress, port: UInt16, scope: Int32 = 0) {
+  package init(_ address: IPAddress, port: UInt16, scopeID: Int32 = 0) {
     switch address {
     case .v4(let address): (high, low, isIPv6) = (0, UInt64(address.rawValue), false)
     case .v6(let address):
@@ -21,7 +21,7 @@ package struct TransportAddress: Hashable, Sendable {
       isIPv6 = true
     }
     self.port = port
-    self.scope = scope
+    self.scopeID = scopeID
   }
 
   package var address: IPAddress {
@@ -42,7 +42,7 @@ package struct TransportAddress: Hashable, Sendable {
     }
     guard let address else { return nil }
     self.init(
-      address.unmapped, port: raw.port, scope: Int32(truncatingIfNeeded: raw.scope))
+      address.unmapped, port: raw.port, scopeID: Int32(truncatingIfNeeded: raw.scope))
   }
 
   var raw: cln_address {
@@ -55,7 +55,7 @@ package struct TransportAddress: Hashable, Sendable {
     }
     raw.length = address.family == .ipv4 ? 4 : 16
     raw.port = port
-    raw.scope = UInt32(bitPattern: scope)
+    raw.scope = UInt32(bitPattern: scopeID)
     return raw
   }
 }
@@ -65,7 +65,7 @@ extension TransportAddress: CustomStringConvertible {
   package var description: String {
     switch address {
     case .v4: "\(address):\(port)"
-    case .v6: scope == 0 ? "[\(address)]:\(port)" : "[\(address)%\(scope)]:\(port)"
+    case .v6: scopeID == 0 ? "[\(address)]:\(port)" : "[\(address)%\(scopeID)]:\(port)"
     }
   }
 }

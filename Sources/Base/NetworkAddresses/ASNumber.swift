@@ -11,11 +11,11 @@ package struct ASNumber: Sendable, Hashable, RawRepresentable {
   }
 
   /// AS_TRANS, the placeholder for an AS number above 65535 in a two-octet field (RFC 6793 §9).
-  package static let transition = ASNumber(23456)
+  package static let asTrans = ASNumber(23456)
 
   /// The value for a two-octet field: the number itself if it fits, and AS_TRANS otherwise.
-  package var twoOctets: UInt16 {
-    UInt16(exactly: rawValue) ?? UInt16(truncatingIfNeeded: Self.transition.rawValue)
+  package var twoOctetValue: UInt16 {
+    UInt16(exactly: rawValue) ?? UInt16(truncatingIfNeeded: Self.asTrans.rawValue)
   }
 }
 

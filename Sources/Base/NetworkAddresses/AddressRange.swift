@@ -21,31 +21,31 @@ package struct AddressRange: Sendable, Hashable {
     self = range
   }
 
-  /// Parses one entry of a pool's `addresses`: `address/length` (host bits are cleared), `first-last` (spaces around
+  /// Parses one entry of a pool's `addresses`: `parseAddress/length` (host bits are cleared), `first-last` (spaces around
   /// either address are allowed), or a single address. IPv4-mapped addresses and mixed families are rejected.
-  package init(notation text: String) throws(AddressNotationError) {
+  package init(notation text: String) throws(AddressParsingError) {
     if text.contains("/") {
       self.init(try CIDRBlock(notation: text))
       return
     }
     let ends = text.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
     guard ends.count == 2 else {
-      let address = try Self.address(text)
+      let address = try Self.parseAddress(text)
       self.init(CIDRBlock(address))
       return
     }
-    let first = try Self.address(ends[0].trimmingSpaces)
-    let last = try Self.address(ends[1].trimmingSpaces)
+    let first = try Self.parseAddress(ends[0].trimmingSpaces)
+    let last = try Self.parseAddress(ends[1].trimmingSpaces)
     guard first.family == last.family else { throw .mixedFamilies(first, last) }
-    guard let range = AddressRange(first, last) else { throw .reversed(first, last) }
+    guard let range = AddressRange(first, last) else { throw .reversedRange(first, last) }
     self = range
   }
 
-  private static func address(
+  private static func parseAddress(
     _ text: some StringProtocol
-  ) throws(AddressNotationError) -> IPAddress {
+  ) throws(AddressParsingError) -> IPAddress {
     guard let address = IPAddress(text) else { throw .malformedAddress(String(text)) }
-    guard !address.isMapped else { throw .mappedAddress(address) }
+    guard !address.isIPv4Mapped else { throw .mappedAddress(address) }
     return address
   }
 

@@ -10,11 +10,11 @@ extension BGPCommunity {
   /// The reason why a string is not a valid community.
   package enum ParsingError: Error, Hashable {
     /// The string has neither two nor four sections. It may be the name of a community.
-    case format
+    case invalidFormat
     /// A section is not a number, or is out of range.
-    case section(String)
+    case invalidSection(String)
     /// Four sections that do not begin with `large`.
-    case marker
+    case missingLargePrefix
   }
 
   /// Reads `64512:7` or `large:64512:1:2`.
@@ -22,22 +22,23 @@ extension BGPCommunity {
     let sections = text.split(separator: ":", omittingEmptySubsequences: false)
     switch sections.count {
     case 2:
-      self = .standard(try Self.number(sections[0]), try Self.number(sections[1]))
+      self = .standard(try Self.parseNumber(sections[0]), try Self.parseNumber(sections[1]))
     case 4:
-      guard sections[0] == "large" else { throw .marker }
+      guard sections[0] == "large" else { throw .missingLargePrefix }
       self = .large(
-        try Self.number(sections[1]), try Self.number(sections[2]), try Self.number(sections[3]))
-    default: throw .format
+        try Self.parseNumber(sections[1]), try Self.parseNumber(sections[2]),
+        try Self.parseNumber(sections[3]))
+    default: throw .invalidFormat
     }
   }
 
   /// Reads a decimal number without a sign.
-  static func number<Number: FixedWidthInteger>(
+  static func parseNumber<Number: FixedWidthInteger>(
     _ text: Substring
   ) throws(ParsingError) -> Number {
     guard text.utf8.allSatisfy({ UInt8(ascii: "0")...UInt8(ascii: "9") ~= $0 }),
       let number = Number(text)
-    else { throw .section(String(text)) }
+    else { throw .invalidSection(String(text)) }
     return number
   }
 }
@@ -67,11 +68,11 @@ extension BGPCommunity: CustomStringConvertible {
 extension BGPCommunity.ParsingError: CustomStringConvertible {
   package var description: String {
     switch self {
-    case .format:
+    case .invalidFormat:
       "invalid community format: use two numbers from 0 to 65535, such as 64512:7, or a large community such as large:64512:1:2"
-    case .section(let text):
+    case .invalidSection(let text):
       "invalid community value: invalid section \"\(text)\": must be a number from 0 to 65535, or from 0 to 4294967295 in a large community"
-    case .marker:
+    case .missingLargePrefix:
       "invalid community value: expected community to be of format large: use a value such as large:64512:1:2"
     }
   }

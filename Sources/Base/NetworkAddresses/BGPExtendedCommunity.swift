@@ -25,7 +25,7 @@ package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
     case asNumber = 0x00
     case ipv4Address = 0x01
     /// RFC 5668.
-    case longASNumber = 0x02
+    case fourOctetASNumber = 0x02
   }
 }
 
@@ -43,33 +43,33 @@ extension BGPExtendedCommunity {
     let sections = text.split(separator: ":", omittingEmptySubsequences: false)
     guard sections.count == 3, let kind = Kind.allCases.first(where: { $0.name == sections[0] })
     else { throw ParsingError() }
-    let number: UInt32 = try Self.number(sections[2])
+    let number: UInt32 = try Self.parseNumber(sections[2])
     if let address = IPv4Address(sections[1]) {
       try self.init(kind, .ipv4Address, address.rawValue, short: number)
       return
     }
-    let asn: UInt32 = try Self.number(sections[1])
+    let asn: UInt32 = try Self.parseNumber(sections[1])
     if asn <= UInt16.max {
       self.init(kind, .asNumber, UInt64(asn) << 32 | UInt64(number))
     } else {
-      try self.init(kind, .longASNumber, asn, short: number)
+      try self.init(kind, .fourOctetASNumber, asn, short: number)
     }
   }
 
-  private static func number(_ text: Substring) throws(ParsingError) -> UInt32 {
+  private static func parseNumber(_ text: Substring) throws(ParsingError) -> UInt32 {
     do {
-      return try BGPCommunity.number(text)
+      return try BGPCommunity.parseNumber(text)
     } catch {
       throw ParsingError()
     }
   }
 
-  /// - Throws: ``ParsingError`` if `number` does not fit in 16 bits.
+  /// - Throws: ``ParsingError`` if `parseNumber` does not fit in 16 bits.
   private init(
-    _ kind: Kind, _ administrator: Administrator, _ value: UInt32, short number: UInt32
+    _ kind: Kind, _ administrator: Administrator, _ value: UInt32, short parseNumber: UInt32
   ) throws(ParsingError) {
-    guard number <= UInt16.max else { throw ParsingError() }
-    self.init(kind, administrator, UInt64(value) << 16 | UInt64(number))
+    guard parseNumber <= UInt16.max else { throw ParsingError() }
+    self.init(kind, administrator, UInt64(value) << 16 | UInt64(parseNumber))
   }
 
   private init(_ kind: Kind, _ administrator: Administrator, _ value: UInt64) {
@@ -81,7 +81,7 @@ extension BGPExtendedCommunity {
   /// This is the transitive form, because several router releases ignore the non-transitive form from another AS.
   package static func linkBandwidth(_ bandwidth: Float, of number: ASNumber) -> Self {
     Self(
-      rawValue: 0x0004 << 48 | UInt64(number.twoOctets) << 32 | UInt64(bandwidth.bitPattern))
+      rawValue: 0x0004 << 48 | UInt64(number.twoOctetValue) << 32 | UInt64(bandwidth.bitPattern))
   }
 }
 

@@ -31,15 +31,15 @@ package struct CIDRBlock: Sendable, Hashable {
 
   /// Parses `address/length` and clears the host bits. The length must not have leading zeros. IPv4-mapped addresses
   /// are rejected, because their family would be ambiguous for lengths from 96 to 128.
-  package init(notation text: String) throws(AddressNotationError) {
+  package init(notation text: String) throws(AddressParsingError) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard let part = parts.first, let address = IPAddress(part) else {
       throw .malformedAddress(String(parts.first ?? ""))
     }
-    guard !address.isMapped else { throw .mappedAddress(address) }
+    guard !address.isIPv4Mapped else { throw .mappedAddress(address) }
     guard parts.count == 2 else { throw .missingPrefixLength(address) }
     let width = address.family.bitWidth
-    guard let length = decimal(Array(parts[1].utf8)[...], atMost: width),
+    guard let length = parseDecimal(Array(parts[1].utf8)[...], maximum: width),
       let block = CIDRBlock(address, prefixLength: length)
     else { throw .malformedPrefixLength(String(parts[1]), address.family) }
     self = block

@@ -70,7 +70,7 @@ package enum IPAddress: Sendable, Hashable {
   }
 
   /// Whether this is an IPv4-mapped IPv6 address (RFC 4291 §2.5.5.2).
-  package var isMapped: Bool {
+  package var isIPv4Mapped: Bool {
     guard case .v6(let address) = self else { return false }
     return address.mappedIPv4 != nil
   }

@@ -15,7 +15,7 @@ package struct IPv4Address: Sendable, Hashable, RawRepresentable {
     var value: UInt32 = 0
     var octets = 0
     for part in text.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false) {
-      guard octets < 4, let octet = decimal(part, atMost: 255) else { return nil }
+      guard octets < 4, let octet = parseDecimal(part, maximum: 255) else { return nil }
       value = value << 8 | UInt32(octet)
       octets += 1
     }
@@ -57,7 +57,7 @@ extension IPv4Address: LosslessStringConvertible {
 }
 
 /// A decimal number without sign or leading zeros, or nil when it is empty, malformed or too big.
-func decimal(_ digits: ArraySlice<UInt8>, atMost limit: Int) -> Int? {
+func parseDecimal(_ digits: ArraySlice<UInt8>, maximum limit: Int) -> Int? {
   guard !digits.isEmpty, digits.count <= 3, digits.count == 1 || digits.first != UInt8(ascii: "0")
   else { return nil }
   var value = 0
@@ -69,7 +69,7 @@ func decimal(_ digits: ArraySlice<UInt8>, atMost limit: Int) -> Int? {
 }
 
 /// Parses hexadecimal digits in either case. Returns nil if they are invalid or their count is not in `digits`.
-func hexadecimal(_ text: ArraySlice<UInt8>, digits: ClosedRange<Int>) -> UInt16? {
+func parseHexadecimal(_ text: ArraySlice<UInt8>, digits: ClosedRange<Int>) -> UInt16? {
   guard digits.contains(text.count) else { return nil }
   var value: UInt16 = 0
   for digit in text {

@@ -36,7 +36,7 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
         groups.append(UInt16(truncatingIfNeeded: address.rawValue))
         break
       }
-      guard groups.count < 8, let value = hexadecimal(group, digits: 1...4) else { return nil }
+      guard groups.count < 8, let value = parseHexadecimal(group, digits: 1...4) else { return nil }
       groups.append(value)
       guard !rest.isEmpty else { break }
       rest = rest.dropFirst()

@@ -2,7 +2,7 @@
 ///
 /// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is its value.
 package enum InternetChecksum {
-  package static func of(_ bytes: RawSpan) -> UInt16 { finish(sum(bytes)) }
+  package static func of(_ bytes: RawSpan) -> UInt16 { foldAndComplement(sum(bytes)) }
 
   /// The checksum of a message with its pseudo-header (RFC 8200 §8.1, RFC 9293 §3.1).
   package static func of(
@@ -14,7 +14,7 @@ package enum InternetChecksum {
         total += UInt32(UInt16(truncatingIfNeeded: address >> UInt128(shift)))
       }
     }
-    return finish(total)
+    return foldAndComplement(total)
   }
 
   /// A message is at most 65,535 bytes, so 32 bits hold the sum of all words.
@@ -27,7 +27,7 @@ package enum InternetChecksum {
     return sum
   }
 
-  private static func finish(_ sum: UInt32) -> UInt16 {
+  private static func foldAndComplement(_ sum: UInt32) -> UInt16 {
     var sum = sum
     while sum >> 16 != 0 { sum = sum & 0xffff + sum >> 16 }
     return ~UInt16(truncatingIfNeeded: sum)

@@ -23,7 +23,7 @@ package struct MACAddress: Sendable, Hashable {
   package init?(_ text: some StringProtocol) {
     let parts = Array(text.utf8).split(
       separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
-    let octets = parts.compactMap { hexadecimal($0, digits: 2...2) }
+    let octets = parts.compactMap { parseHexadecimal($0, digits: 2...2) }
     guard parts.count == 6, octets.count == 6 else { return nil }
     number = octets.reduce(0) { $0 << 8 | UInt64($1) }
   }
@@ -39,7 +39,7 @@ package struct MACAddress: Sendable, Hashable {
   package static let zero = MACAddress(0)
 
   /// Whether the group bit is set, as in every multicast and the broadcast address.
-  package var isGroup: Bool { number >> 40 & 1 == 1 }
+  package var isMulticast: Bool { number >> 40 & 1 == 1 }
 
   /// Whether this is the address of a VRRP virtual router, which all routers of a group share: `00:00:5e:00:01:xx` for
   /// IPv4 or `00:00:5e:00:02:xx` for IPv6 (RFC 9568 §7.3).

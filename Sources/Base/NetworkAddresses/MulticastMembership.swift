@@ -2,10 +2,10 @@
 package struct MulticastMembership: Hashable, Sendable {
   package var group: IPv6Address
   /// The interface index.
-  package var interface: Int32
+  package var interfaceIndex: Int32
 
-  package init(group: IPv6Address, interface: Int32) {
+  package init(group: IPv6Address, interfaceIndex: Int32) {
     self.group = group
-    self.interface = interface
+    self.interfaceIndex = interfaceIndex
   }
 }

@@ -12,7 +12,7 @@ package struct StrayCharacter: Sendable, Hashable {
   }
 
   /// A suggested fix, based on the character that was most likely intended.
-  private var replacement: String {
+  private var suggestedFix: String {
     if character.unicodeScalars.first?.properties.generalCategory == .dashPunctuation
       || character == "\u{2212}"
     {
@@ -33,7 +33,7 @@ extension StrayCharacter: CustomStringConvertible {
     let name = codes.joined(separator: " ")
     let isVisible = !character.isWhitespace && !character.isNewline
     return
-      "\(isVisible ? "\"\(character)\" (\(name))" : name) is not allowed in an address: \(replacement)"
+      "\(isVisible ? "\"\(character)\" (\(name))" : name) is not allowed in an address: \(suggestedFix)"
   }
 }
 

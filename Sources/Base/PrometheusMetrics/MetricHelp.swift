@@ -115,7 +115,7 @@ package enum MetricHelp {
 
 extension PrometheusRegistry {
   /// Returns a registry that is preloaded with ``MetricHelp``.
-  package static func described() -> PrometheusRegistry {
+  package static func withHelpTexts() -> PrometheusRegistry {
     let registry = PrometheusRegistry()
     for (name, help) in MetricHelp.texts { registry.describe(name, help: help) }
     return registry

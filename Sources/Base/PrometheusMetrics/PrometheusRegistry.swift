@@ -19,7 +19,7 @@ package final class PrometheusRegistry: Sendable {
     var kind: Kind?
     var help: String?
     var buckets: [Double]?
-    var series: [LabelSet: any RenderedSeries] = [:]
+    var series: [LabelSet: any RenderableSeries] = [:]
   }
 
   private let families = Mutex<[String: Family]>([:])
@@ -42,19 +42,19 @@ package final class PrometheusRegistry: Sendable {
 
   /// Renders all metrics in the text exposition format 0.0.4, sorted by name and then by labels.
   package func render() -> String {
-    var page = ""
+    var output = ""
     let snapshot = families.withLock { $0 }
     for (name, family) in snapshot.sorted(by: { $0.key < $1.key }) {
       guard let kind = family.kind, !family.series.isEmpty else { continue }
       if let help = family.help {
-        page += "# HELP \(name) \(escaped(help, quotes: false))\n"
+        output += "# HELP \(name) \(escaped(help, quotes: false))\n"
       }
-      page += "# TYPE \(name) \(kind.rawValue)\n"
+      output += "# TYPE \(name) \(kind.rawValue)\n"
       for (labels, series) in family.series.sorted(by: { $0.key < $1.key }) {
-        series.render(name: name, labels: labels, into: &page)
+        series.render(name: name, labels: labels, into: &output)
       }
     }
-    return page
+    return output
   }
 
   /// The `Content-Type` of ``render()``.
@@ -64,7 +64,7 @@ package final class PrometheusRegistry: Sendable {
   ///
   /// A name can have only one kind. A series of a different kind works but is not exported, because two TYPE lines for
   /// one name would make the entire output unparsable.
-  private func series<Series: RenderedSeries>(
+  private func series<Series: RenderableSeries>(
     _ label: String, _ dimensions: [(String, String)], kind: Kind,
     make: (SeriesKey, _ buckets: [Double]) -> Series
   ) -> Series {
@@ -83,7 +83,7 @@ package final class PrometheusRegistry: Sendable {
   }
 
   private func remove(_ handler: AnyObject) {
-    guard let series = handler as? any RenderedSeries else { return }
+    guard let series = handler as? any RenderableSeries else { return }
     families.withLock { families in
       guard families[series.key.name]?.series[series.key.labels] === series else { return }
       families[series.key.name]?.series[series.key.labels] = nil
@@ -95,17 +95,17 @@ extension PrometheusRegistry: MetricsFactory {
   package func makeCounter(
     label: String, dimensions: [(String, String)]
   ) -> any CounterHandler {
-    series(label, dimensions, kind: .counter) { key, _ in NumberSeries(key: key) }
+    series(label, dimensions, kind: .counter) { key, _ in ScalarSeries(key: key) }
   }
 
   package func makeFloatingPointCounter(
     label: String, dimensions: [(String, String)]
   ) -> any FloatingPointCounterHandler {
-    series(label, dimensions, kind: .counter) { key, _ in NumberSeries(key: key) }
+    series(label, dimensions, kind: .counter) { key, _ in ScalarSeries(key: key) }
   }
 
   package func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler {
-    series(label, dimensions, kind: .gauge) { key, _ in NumberSeries(key: key) }
+    series(label, dimensions, kind: .gauge) { key, _ in ScalarSeries(key: key) }
   }
 
   package func makeRecorder(
@@ -114,7 +114,7 @@ extension PrometheusRegistry: MetricsFactory {
     if aggregate {
       series(label, dimensions, kind: .histogram, make: HistogramSeries.init)
     } else {
-      series(label, dimensions, kind: .gauge) { key, _ in NumberSeries(key: key) }
+      series(label, dimensions, kind: .gauge) { key, _ in ScalarSeries(key: key) }
     }
   }
 

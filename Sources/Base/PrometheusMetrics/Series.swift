@@ -8,13 +8,13 @@ struct SeriesKey: Hashable, Sendable {
 }
 
 /// A series that renders as one or more lines of output.
-protocol RenderedSeries: AnyObject, Sendable {
+protocol RenderableSeries: AnyObject, Sendable {
   var key: SeriesKey { get }
-  func render(name: String, labels: LabelSet, into page: inout String)
+  func render(name: String, labels: LabelSet, into output: inout String)
 }
 
 /// One number: a counter or a gauge.
-final class NumberSeries: RenderedSeries {
+final class ScalarSeries: RenderableSeries {
   let key: SeriesKey
   /// The bit pattern of a `Double`, which is what Prometheus stores.
   private let bits = Atomic<UInt64>(0)
@@ -23,9 +23,9 @@ final class NumberSeries: RenderedSeries {
     self.key = key
   }
 
-  func render(name: String, labels: LabelSet, into page: inout String) {
+  func render(name: String, labels: LabelSet, into output: inout String) {
     let value = Double(bitPattern: bits.load(ordering: .relaxed))
-    page += "\(name)\(labels) \(numberText(value))\n"
+    output += "\(name)\(labels) \(formatSampleValue(value))\n"
   }
 
   private func add(_ amount: Double) {
@@ -44,13 +44,13 @@ final class NumberSeries: RenderedSeries {
   }
 }
 
-extension NumberSeries: CounterHandler, FloatingPointCounterHandler {
+extension ScalarSeries: CounterHandler, FloatingPointCounterHandler {
   // Counters never decrease, so negative amounts and NaN are ignored.
   func increment(by amount: Int64) { if amount > 0 { add(Double(amount)) } }
   func reset() { store(0) }
 }
 
-extension NumberSeries: MeterHandler, RecorderHandler {
+extension ScalarSeries: MeterHandler, RecorderHandler {
   /// Adds a positive amount and ignores any other. Used by both floating-point counters and meters.
   func increment(by amount: Double) { if amount > 0 { add(amount) } }
   func decrement(by amount: Double) { if amount > 0 { add(-amount) } }
@@ -61,7 +61,7 @@ extension NumberSeries: MeterHandler, RecorderHandler {
 }
 
 /// A histogram with fixed upper bounds.
-final class HistogramSeries: RenderedSeries {
+final class HistogramSeries: RenderableSeries {
   private struct State {
     /// The non-cumulative number of observations in each bucket. The last bucket has no upper bound.
     var counts: [UInt64]
@@ -78,15 +78,15 @@ final class HistogramSeries: RenderedSeries {
     state = Mutex(State(counts: Array(repeating: 0, count: bounds.count + 1)))
   }
 
-  func render(name: String, labels: LabelSet, into page: inout String) {
+  func render(name: String, labels: LabelSet, into output: inout String) {
     let state = state.withLock { $0 }
     var total: UInt64 = 0
     for (bound, count) in zip(bounds + [.infinity], state.counts) {
       total += count
-      page += "\(name)_bucket\(labels.adding("le", numberText(bound))) \(total)\n"
+      output += "\(name)_bucket\(labels.adding("le", formatSampleValue(bound))) \(total)\n"
     }
-    page += "\(name)_sum\(labels) \(numberText(state.sum))\n"
-    page += "\(name)_count\(labels) \(total)\n"
+    output += "\(name)_sum\(labels) \(formatSampleValue(state.sum))\n"
+    output += "\(name)_count\(labels) \(total)\n"
   }
 }
 

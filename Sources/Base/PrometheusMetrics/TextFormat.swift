@@ -78,7 +78,7 @@ func sanitized(_ name: String, allowingColons: Bool) -> String {
 }
 
 /// A sample value: whole numbers without a fraction, and the format's spelling of the special values.
-func numberText(_ value: Double) -> String {
+func formatSampleValue(_ value: Double) -> String {
   if value.isNaN { return "NaN" }
   if value.isInfinite { return value < 0 ? "-Inf" : "+Inf" }
   if let whole = Int64(exactly: value), whole.magnitude < 1 << 53 { return String(whole) }

@@ -3,7 +3,7 @@ internal import Synchronization
 /// A deadline that covers several steps of one task; see ``TimeSource/withAlarm(after:_:)``.
 package final class Alarm: Sendable {
   private struct State {
-    var hasRung = false
+    var hasFired = false
     var interrupt: (@Sendable () -> Void)?
   }
 
@@ -12,23 +12,23 @@ package final class Alarm: Sendable {
 
   init(deadline: ContinuousClock.Instant) { self.deadline = deadline }
 
-  package var hasRung: Bool { state.withLock(\.hasRung) }
+  package var hasFired: Bool { state.withLock(\.hasFired) }
 
   /// Waits for one step. `interrupt` must abort the step, and is called when the deadline passes or the task is
   /// canceled.
   package func wait<Value>(
     for step: () async throws -> Value, interrupt: @escaping @Sendable () -> Void
   ) async rethrows -> Value {
-    let hasRung = state.withLock { state in
+    let hasFired = state.withLock { state in
       state.interrupt = interrupt
-      return state.hasRung
+      return state.hasFired
     }
-    if hasRung { interrupt() }
+    if hasFired { interrupt() }
     return try await withTaskCancellationHandler(operation: step, onCancel: interrupt)
   }
 
   /// Runs one step in a separate task, which is canceled when the deadline passes.
-  package func limit<Value: Sendable>(
+  package func run<Value: Sendable>(
     _ step: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
     let task = Task { try await step() }
@@ -39,9 +39,9 @@ package final class Alarm: Sendable {
     }
   }
 
-  func ring() {
+  func fire() {
     let interrupt = state.withLock { state in
-      state.hasRung = true
+      state.hasFired = true
       return state.interrupt
     }
     interrupt?()

@@ -24,15 +24,15 @@ package struct Backoff: Sendable, Hashable {
     afterFailures failures: Int, using generator: inout some RandomNumberGenerator
   ) -> Duration {
     guard failures > 0 else { return .zero }
-    let share = min(max(jitter, 0), 1)
-    let full = fullDelay(afterFailures: failures)
-    guard share > 0 else { return full }
+    let jitterFraction = min(max(jitter, 0), 1)
+    let full = baseDelay(afterFailures: failures)
+    guard jitterFraction > 0 else { return full }
     // The multiplication uses `Double`, and rounding must not push the result above the cap.
-    return min(full, full * Double.random(in: (1 - share)...1, using: &generator))
+    return min(full, full * Double.random(in: (1 - jitterFraction)...1, using: &generator))
   }
 
   /// The delay without jitter.
-  private func fullDelay(afterFailures failures: Int) -> Duration {
+  private func baseDelay(afterFailures failures: Int) -> Duration {
     guard initial > .zero else { return .zero }
     guard factor > 1 else { return min(initial, cap) }
     var delay = initial

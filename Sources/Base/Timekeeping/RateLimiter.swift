@@ -17,11 +17,11 @@ package struct RateLimiter: Sendable {
   }
 
   /// The earliest time at which the next event is allowed, or nil before the first event.
-  package var nextAllowed: ContinuousClock.Instant? { fullAt.map { $0 - tolerance } }
+  package var nextAllowedTime: ContinuousClock.Instant? { fullAt.map { $0 - tolerance } }
 
   /// Returns whether an event is allowed, without recording it.
   package func allows(at now: ContinuousClock.Instant) -> Bool {
-    nextAllowed.map { $0 <= now } ?? true
+    nextAllowedTime.map { $0 <= now } ?? true
   }
 
   /// Records an event, even if it exceeds the limit.
@@ -50,7 +50,7 @@ package struct BackoffLimiter: Sendable {
   private let resetAfter: Duration
   private var count = 0
   /// The time of the latest event.
-  package private(set) var last: ContinuousClock.Instant?
+  package private(set) var lastEventTime: ContinuousClock.Instant?
 
   /// - Parameters:
   ///   - burst: The number of events before the backoff starts.
@@ -68,18 +68,18 @@ package struct BackoffLimiter: Sendable {
 
   /// Returns the delay before the next event, or zero if it may happen now.
   package func delay(at now: ContinuousClock.Instant) -> Duration {
-    guard let last, now - last < resetAfter else { return .zero }
+    guard let lastEventTime, now - lastEventTime < resetAfter else { return .zero }
     let interval =
       count < burst
       ? burstInterval
       : min(intervals.upperBound, intervals.lowerBound * (1 << min(30, count - burst)))
-    return max(.zero, last + interval - now)
+    return max(.zero, lastEventTime + interval - now)
   }
 
   /// Records an event.
   package mutating func record(at now: ContinuousClock.Instant) {
-    if let last, now - last >= resetAfter { count = 0 }
+    if let lastEventTime, now - lastEventTime >= resetAfter { count = 0 }
     count += 1
-    last = now
+    lastEventTime = now
   }
 }

@@ -8,30 +8,30 @@
 /// in objects. Tests pass a clock that they advance manually.
 package struct TimeSource: Sendable {
   private let readNow: @Sendable () -> ContinuousClock.Instant
-  private let readWall: @Sendable () -> Duration
+  private let readWallClock: @Sendable () -> Duration
   private let sleepUntil: @Sendable (ContinuousClock.Instant) async throws -> Void
   /// Nil for the manual clocks of tests.
-  private var deadlines: SharedDeadlines?
+  private var deadlines: DeadlineScheduler?
 
   /// - Parameter sinceEpoch: the wall clock, counted from 1970-01-01T00:00:00Z.
   package init<C: Clock>(
     clock: C, sinceEpoch: @escaping @Sendable () -> Duration = Self.systemTime
   ) where C.Instant == ContinuousClock.Instant {
     readNow = { clock.now }
-    readWall = sinceEpoch
+    readWallClock = sinceEpoch
     sleepUntil = { try await clock.sleep(until: $0, tolerance: nil) }
   }
 
   /// The system's clocks.
   package static let system: TimeSource = {
     var time = TimeSource(clock: ContinuousClock())
-    time.deadlines = SharedDeadlines()
+    time.deadlines = DeadlineScheduler()
     return time
   }()
 
   package var now: ContinuousClock.Instant { readNow() }
   /// The wall clock, counted from 1970-01-01T00:00:00Z.
-  package var sinceEpoch: Duration { readWall() }
+  package var sinceEpoch: Duration { readWallClock() }
 
   /// Throws `CancellationError` when the task is canceled.
   package func sleep(until deadline: ContinuousClock.Instant) async throws {
@@ -43,10 +43,10 @@ package struct TimeSource: Sendable {
   }
 
   /// Runs `body` with a timeout. If `duration` elapses, cancels `body` and returns `nil`.
-  package func limit<Value: Sendable>(
+  package func withTimeout<Value: Sendable>(
     _ duration: Duration, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value? {
-    try await withAlarm(after: duration) { try await $0.limit(body) }
+    try await withAlarm(after: duration) { try await $0.run(body) }
   }
 
   /// Runs `body` in the calling task with an alarm that interrupts its steps. Returns `nil` if `body` throws after the
@@ -57,21 +57,21 @@ package struct TimeSource: Sendable {
     let alarm = Alarm(deadline: now.advanced(by: duration))
     do {
       guard let deadlines else {
-        async let _ = ring(alarm)
+        async let _ = fireAtDeadline(alarm)
         return try await body(alarm)
       }
-      let id = deadlines.add(alarm.deadline) { alarm.ring() }
+      let id = deadlines.add(alarm.deadline) { alarm.fire() }
       defer { deadlines.remove(id) }
       return try await body(alarm)
     } catch {
-      guard alarm.hasRung, !Task.isCancelled else { throw error }
+      guard alarm.hasFired, !Task.isCancelled else { throw error }
       return nil
     }
   }
 
-  private func ring(_ alarm: Alarm) async throws {
+  private func fireAtDeadline(_ alarm: Alarm) async throws {
     try await sleep(until: alarm.deadline)
-    alarm.ring()
+    alarm.fire()
   }
 
   /// The system's wall clock, counted from 1970-01-01T00:00:00Z.

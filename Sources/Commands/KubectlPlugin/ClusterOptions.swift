@@ -22,15 +22,15 @@ package struct ClusterOptions: ParsableArguments {
   package init() {}
 
   /// The MetalLB namespace that the user specified, as an option or in the environment.
-  var namedNamespace: String? {
+  var specifiedNamespace: String? {
     if let metalLBNamespace, !metalLBNamespace.isEmpty { return metalLBNamespace }
     return processEnvironment()["METALLB_NAMESPACE"].flatMap {
       $0.isEmpty ? nil : $0
     }
   }
 
-  var commands: PastedCommands {
-    PastedCommands(
+  var commands: CommandBuilder {
+    CommandBuilder(
       invokedAs: CommandLine.arguments.first ?? "metallb", context: context, kubeconfig: kubeconfig,
       metalLBNamespace: metalLBNamespace)
   }
@@ -55,14 +55,14 @@ package struct ClusterOptions: ParsableArguments {
   /// Returns the MetalLB namespace that the user specified, or otherwise the detected namespace.
   ///
   /// - Parameter name: A namespace from another option of the command.
-  func location(_ client: APIClient, or name: String?) async throws -> String {
-    if let name = name ?? namedNamespace, !name.isEmpty { return name }
-    let reader = SourceReader(client: client)
+  func resolveNamespace(_ client: APIClient, preferring name: String?) async throws -> String {
+    if let name = name ?? specifiedNamespace, !name.isEmpty { return name }
+    let reader = ClusterReader(client: client)
     let location = try await MetalLBLocation(named: nil, reader: reader)
     try reader.checkServer()
     // An empty namespace would look like a cluster without MetalLB's objects.
-    guard location.isKnown || reader.unanswered.isEmpty else {
-      let kinds = reader.unanswered.map(\.plural).sorted().inWords()
+    guard location.isKnown || reader.failedKinds.isEmpty else {
+      let kinds = reader.failedKinds.map(\.plural).sorted().formattedList()
       throw InspectionError(
         "cannot detect the MetalLB namespace: failed to list \(kinds); try again, or specify --metallb-namespace"
       )
@@ -74,8 +74,8 @@ package struct ClusterOptions: ParsableArguments {
     _ verb: String, probes: Bool = true
   ) throws -> Inspector {
     Inspector(
-      client: try client(verb), commands: commands, probes: probes,
-      metalLBNamespace: namedNamespace)
+      client: try client(verb), commands: commands, sendsProbes: probes,
+      metalLBNamespace: specifiedNamespace)
   }
 }
 
@@ -131,7 +131,7 @@ struct WaitDuration: ExpressibleByArgument, Sendable {
   init?(argument: String) {
     if let seconds = Int64(argument), seconds >= 0 {
       duration = .seconds(seconds)
-    } else if let duration = Duration(goText: argument), duration >= .zero {
+    } else if let duration = Duration(goDuration: argument), duration >= .zero {
       self.duration = duration
     } else {
       return nil

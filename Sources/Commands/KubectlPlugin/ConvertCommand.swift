@@ -70,11 +70,11 @@ package struct ConvertCommand: AsyncParsableCommand {
       let input = try await input()
       var options = LegacyConversion.Options()
       options.namespace = namespace ?? input.namespace ?? options.namespace
-      options.makesSecrets = secrets
+      options.createsSecrets = secrets
       let result = try input.convert(options)
       for message in result.messages { writeToStandardError(message) }
       if let output {
-        try writeWhole(result.yaml, to: URL(filePath: output))
+        try writeAtomically(result.yaml, to: URL(filePath: output))
       } else {
         print(result.yaml, terminator: "")
       }
@@ -88,7 +88,8 @@ package struct ConvertCommand: AsyncParsableCommand {
     guard let filename else {
       let client = try cluster.client("convert")
       return try await ConversionInput(
-        reading: client, namespace: try await cluster.location(client, or: namespace))
+        reading: client,
+        namespace: try await cluster.resolveNamespace(client, preferring: namespace))
     }
     let text = try readText(filename)
     return onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)
@@ -105,7 +106,7 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
   // Go's flag parser accepts one dash or two.
 
   /// The directory in which upstream's tool expects its files inside the container.
-  static let folder = URL(filePath: "/var/input", directoryHint: .isDirectory)
+  static let directory = URL(filePath: "/var/input", directoryHint: .isDirectory)
 
   @Option(
     name: [.customLong("source", withSingleDash: true), .customLong("source")],
@@ -126,9 +127,9 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
 
   package func run() throws {
     do {
-      let url = Self.folder.appending(path: source).standardizedFileURL.resolvingSymlinksInPath()
-      guard url.pathComponents.starts(with: Self.folder.pathComponents) else {
-        throw ValidationError("--source \(source) is outside \(Self.folder.path)")
+      let url = Self.directory.appending(path: source).standardizedFileURL.resolvingSymlinksInPath()
+      guard url.pathComponents.starts(with: Self.directory.pathComponents) else {
+        throw ValidationError("--source \(source) is outside \(Self.directory.path)")
       }
       let text = try readText(url.path)
       let input = onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)
@@ -139,7 +140,7 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
       if stdout {
         print(result.yaml, terminator: "")
       } else {
-        try writeWhole(result.yaml, to: Self.folder.appending(path: "resources.yaml"))
+        try writeAtomically(result.yaml, to: Self.directory.appending(path: "resources.yaml"))
       }
     } catch {
       writeToStandardError("error: \(error.plainText)")
@@ -160,6 +161,6 @@ func readText(_ path: String) throws -> String {
 }
 
 /// Writes a file atomically by writing a temporary file and renaming it.
-func writeWhole(_ text: String, to url: URL) throws {
+func writeAtomically(_ text: String, to url: URL) throws {
   try Data(text.utf8).write(to: url, options: .atomic)
 }

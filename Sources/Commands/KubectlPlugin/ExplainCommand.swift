@@ -66,7 +66,7 @@ package struct ExplainCommand: AsyncParsableCommand {
 
   package func run() async throws {
     let inspector = try options.makeInspector("explain")
-    let subject = ExplainedSubject(
+    let subject = ExplainTarget(
       what, namespace: scope.namespace ?? inspector.namespace)
     let (isWide, style) = (options.isWide, TerminalStyle.standardOutput())
     let (history, save, namespace) = (history, save, scope.namespace)
@@ -79,89 +79,90 @@ package struct ExplainCommand: AsyncParsableCommand {
         throw ExitCode(InspectionResult.unclear.exitStatus)
       }
     }
-    let changes = ClusterChanges(
+    let changes = ClusterWatcher(
       client: inspector.client,
       kinds: [
         Service.resource, EndpointSlice.resource, IPAddressPool.resource,
         L2Advertisement.resource, BGPAdvertisement.resource, ServiceL2Status.resource,
         BGPSessionState.resource, Node.resource,
       ])
-    let look = { @Sendable (inspector: Inspector) async throws -> Finding in
+    let inspect = { @Sendable (inspector: Inspector) async throws -> InspectionOutput in
       switch subject {
       case .service(let name):
         let explanation = try await inspector.explain(name)
-        let finding = Finding([explanation], isWide: isWide, style, inspector.commands)
-        return try await finding.adding(
+        let inspection = InspectionOutput([explanation], isWide: isWide, style, inspector.commands)
+        return try await inspection.adding(
           history: history, save: save, of: [name], style, inspector)
       case .address(let address):
-        let names = try await inspector.services(on: address, orIn: namespace)
+        let names = try await inspector.services(on: address, fallbackNamespace: namespace)
         guard !names.isEmpty else {
-          return Finding(
-            try await inspector.status(orIn: namespace).explanation(
+          return InspectionOutput(
+            try await inspector.status(fallbackNamespace: namespace).explanation(
               ofUnused: address, style, inspector.commands))
         }
         var explanations: [Inspector.Explanation] = []
         for name in names { explanations.append(try await inspector.explain(name)) }
-        let finding = Finding(explanations, isWide: isWide, style, inspector.commands)
-        return try await finding.adding(history: history, save: save, of: names, style, inspector)
+        let inspection = InspectionOutput(explanations, isWide: isWide, style, inspector.commands)
+        return try await inspection.adding(
+          history: history, save: save, of: names, style, inspector)
       case .gateway(let name):
         let explanations = try await inspector.explain(gateway: name)
-        return try await Finding(explanations, isWide: isWide, style, inspector.commands)
+        return try await InspectionOutput(explanations, isWide: isWide, style, inspector.commands)
           .adding(
             history: history, save: save, of: explanations.map(\.service.service), style, inspector)
       case .pool(let name):
-        return Finding(
+        return InspectionOutput(
           try await inspector.status().explanation(ofPool: name, style, inspector.commands))
       case .node(let name):
-        return Finding(
-          try await inspector.status(asksSpeakers: true).explanation(
+        return InspectionOutput(
+          try await inspector.status(queriesSpeakers: true).explanation(
             ofNode: name, style, inspector.commands))
       }
     }
     try await options.present(
-      "Checking \(what)", changes: changes, preview: { try await look(inspector.reader) }
-    ) { try await look(inspector) }
+      "Checking \(what)", changes: changes, preview: { try await inspect(inspector.passive) }
+    ) { try await inspect(inspector) }
   }
 }
 
-extension Finding {
+extension InspectionOutput {
   /// Adds the history of the Services' moves between nodes, and saves the frames captured around the last move of the
   /// first Service that has a capture.
   fileprivate func adding(
     history isWanted: Bool, save path: String?, of services: [NamespacedName],
     _ style: TerminalStyle, _ inspector: Inspector
-  ) async throws -> Finding {
+  ) async throws -> InspectionOutput {
     // With `--no-probe`, no speaker is queried.
-    guard isWanted || path != nil, inspector.probes else { return self }
-    var finding = self
+    guard isWanted || path != nil, inspector.sendsProbes else { return self }
+    var inspection = self
     var capture: PacketCapture?
-    var silence: WireProof.Silence?
+    var queryFailure: ProbeReport.QueryFailure?
     // One object, or one for each Service.
-    var objects = finding.json.arrayValue ?? [finding.json]
+    var objects = inspection.json.arrayValue ?? [inspection.json]
     for (index, service) in services.enumerated() {
       let (history, now) = try await inspector.history(of: service)
       capture = capture ?? history.capture
-      silence = silence ?? history.silence
+      queryFailure = queryFailure ?? history.queryFailure
       guard isWanted else { continue }
-      finding.text += history.text(style, now: now)
+      inspection.text += history.text(style, now: now)
       objects[index]["history"] = history.json
     }
-    finding.json = objects.count == 1 ? objects[0] : .array(objects)
-    if let path { try Self.save(capture, silence, to: path) }
-    return finding
+    inspection.json = objects.count == 1 ? objects[0] : .array(objects)
+    if let path { try Self.save(capture, queryFailure, to: path) }
+    return inspection
   }
 
   private static func save(
-    _ capture: PacketCapture?, _ silence: WireProof.Silence?, to path: String
+    _ capture: PacketCapture?, _ queryFailure: ProbeReport.QueryFailure?, to path: String
   ) throws {
     guard let capture, !capture.frames.isEmpty else {
       let reason =
-        silence?.historyText
+        queryFailure?.historyText
         ?? "no speaker has a packet capture of the address moving between nodes"
       throw InspectionError("cannot save \(path): \(reason)")
     }
     do {
-      try Data(capture.file).write(to: URL(filePath: path), options: .atomic)
+      try Data(capture.pcapngData).write(to: URL(filePath: path), options: .atomic)
     } catch {
       throw InspectionError("cannot write \(path): \(error.plainText)")
     }
@@ -171,27 +172,27 @@ extension Finding {
   }
 }
 
-extension Finding {
+extension InspectionOutput {
   /// Several Services may share an address. Their explanations follow each other, and the worst result determines the exit
   /// status.
   init(
     _ explanations: [Inspector.Explanation], isWide: Bool, _ style: TerminalStyle,
-    _ commands: PastedCommands
+    _ commands: CommandBuilder
   ) {
-    let order: [InspectionResult] = [.broken, .unclear, .looksRight, .works]
+    let order: [InspectionResult] = [.broken, .unclear, .looksHealthy, .works]
     result =
       order.first { result in
         explanations.contains { $0.service.result == result }
       } ?? .unclear
     text = explanations.map { $0.service.text(style, isWide: isWide) }.joined(separator: "\n")
-    text += explanations.first?.unreadable.text(commands, style) ?? ""
+    text += explanations.first?.readIssues.text(commands, style) ?? ""
     let objects = explanations.map { explanation in
       var object = explanation.service.json
-      object["unreadable"] = explanation.unreadable.json
+      object["unreadable"] = explanation.readIssues.json
       return object
     }
     json = objects.count == 1 ? objects[0] : .array(objects)
-    isPassing = result == .broken && explanations.contains(where: \.service.isConverging)
+    isTransient = result == .broken && explanations.contains(where: \.service.isConverging)
   }
 
   init(_ explanation: ObjectExplanation) {

@@ -45,12 +45,12 @@ package struct GatherCommand: AsyncParsableCommand {
     do {
       let inspector = try cluster.inspector("gather")
       let bytes = limit * 1_000_000
-      let files = try await Progress.showing("Collecting diagnostic data") {
+      let files = try await ProgressIndicator.showing("Collecting diagnostic data") {
         try await inspector.gather(limit: bytes)
       }
       let now = Timestamp(seconds: Int64(Date().timeIntervalSince1970))
       let name = "metallb-\(now.rfc3339.replacing(":", with: ""))"
-      var archive = TarArchive(modified: now.seconds)
+      var archive = TarArchive(modificationTime: now.seconds)
       for file in files.files { archive.add(file.text, path: "\(name)/\(file.path)") }
       let path = output ?? "\(name).tar"
       try Data(archive.bytes).write(to: URL(filePath: path), options: .atomic)

@@ -43,7 +43,7 @@ package struct PeersCommand: AsyncParsableCommand {
     let (selection, routes, isWide) = (selection, routes, options.isWide)
     let namespace = scope.allNamespaces ? nil : scope.namespace
     let style = TerminalStyle.standardOutput()
-    let changes = ClusterChanges(
+    let changes = ClusterWatcher(
       client: inspector.client, kinds: [BGPSessionState.resource, BGPPeer.resource, Node.resource])
     try await options.present("Querying the speakers", changes: changes) {
       let (found, unreadable) = try await inspector.sessions()
@@ -55,7 +55,7 @@ package struct PeersCommand: AsyncParsableCommand {
         : report.text(style, isWide: isWide)
       var json = report.json
       json["unreadable"] = unreadable.json
-      return Finding(
+      return InspectionOutput(
         result: report.result, text: text + unreadable.text(inspector.commands, style), json: json)
     }
   }

@@ -89,7 +89,7 @@ package struct PlanCommand: AsyncParsableCommand {
     do {
       let changes = try changes()
       let client = try cluster.client("plan")
-      let namespace = try await cluster.location(client, or: namespace)
+      let namespace = try await cluster.resolveNamespace(client, preferring: namespace)
       let state = try await ClusterState(reading: client, namespace: namespace)
       report = try PlanReport(changes, to: state, namespace: namespace)
     } catch {
@@ -112,11 +112,11 @@ package struct PlanCommand: AsyncParsableCommand {
       if let namespace { cluster.metalLBNamespace = namespace }
       let inspector = try cluster.inspector("plan")
       if let timeout = wait?.duration {
-        plan = try await Progress.showing("Waiting for \(node) to drain") {
+        plan = try await ProgressIndicator.showing("Waiting for \(node) to drain") {
           try await inspector.waitUntilDrained(node, timeout: timeout)
         }
       } else {
-        plan = try await inspector.drain(node)
+        plan = try await inspector.drainPlan(for: node)
       }
     } catch {
       writeToStandardError("error: \(cluster.text(of: error))")
@@ -144,7 +144,9 @@ package struct PlanCommand: AsyncParsableCommand {
         )
       }
     }
-    guard !changes.isEmpty || !delete.isEmpty else { throw ConfigurationChangeError.nothing }
+    guard !changes.isEmpty || !delete.isEmpty else {
+      throw ConfigurationChangeError.noConfiguration
+    }
     for word in delete {
       let parts = word.split(separator: "/").map(String.init)
       changes.append(.delete(kind: parts[0], name: parts[1]))

@@ -28,9 +28,9 @@ package struct PluginCommand: AsyncParsableCommand {
 
   /// Runs the plugin the way kubectl invokes it: through a link, with the arguments that follow `kubectl metallb`.
   ///
-  /// - Parameter program: The name under which the process was started.
-  package static func run(program: String, arguments: [String]) async {
-    if program == PluginCompletion.programName {
+  /// - Parameter programName: The name under which the process was started.
+  package static func run(programName: String, arguments: [String]) async {
+    if programName == PluginCompletion.programName {
       print(await PluginCompletion(arguments).text, terminator: "")
       return
     }

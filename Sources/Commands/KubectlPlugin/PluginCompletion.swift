@@ -34,8 +34,8 @@ struct PluginCompletion {
 
   var text: String {
     get async {
-      let fitting = await candidates.filter { $0.word.hasPrefix(prefix) }
-      return fitting.map {
+      let matching = await candidates.filter { $0.word.hasPrefix(prefix) }
+      return matching.map {
         $0.description.isEmpty ? "\($0.word)\n" : "\($0.word)\t\($0.description)\n"
       }
       .joined() + directive + "\n"
@@ -55,14 +55,14 @@ struct PluginCompletion {
               word: $0.configuration.commandName ?? "", description: $0.configuration.abstract)
           } : []
       }
-      if let value = await valueOfOption { return value }
+      if let value = await optionValueCandidates { return value }
       if prefix.hasPrefix("-") { return Self.options(of: command).map(\.candidate) }
       return await names(for: command)
     }
   }
 
   /// The possible values of the option before the incomplete word. Nil if there is no such option.
-  private var valueOfOption: [Candidate]? {
+  private var optionValueCandidates: [Candidate]? {
     get async {
       switch words.last {
       case "-n", "--namespace", "--metallb-namespace": await names(of: Namespace.resource, in: nil)
@@ -107,7 +107,7 @@ struct PluginCompletion {
   }
 
   /// The arguments of the command that are neither options nor their values.
-  private func positions(of command: any ParsableCommand.Type) -> [String] {
+  private func positionalArguments(of command: any ParsableCommand.Type) -> [String] {
     let valued = Set(Self.options(of: command).filter(\.takesValue).flatMap(\.names))
     return words.indices.dropFirst()
       .filter { !words[$0].hasPrefix("-") && !valued.contains(words[$0 - 1]) }.map { words[$0] }
@@ -116,7 +116,7 @@ struct PluginCompletion {
   // MARK: Names in the cluster
 
   private func names(for command: any ParsableCommand.Type) async -> [Candidate] {
-    let positions = positions(of: command)
+    let positionalArguments = positionalArguments(of: command)
     switch command {
     case is ExplainCommand.Type:
       if prefix.hasPrefix("pool/") { return await pools.map { $0.prefixed("pool/") } }
@@ -134,7 +134,7 @@ struct PluginCompletion {
         Candidate(word: "node/", description: "Show the Services that a node announces"),
       ]
     case is StatusCommand.Type:
-      switch positions.last {
+      switch positionalArguments.last {
       case "services": return await names(of: Service.resource, in: namespace)
       case "pools": return await pools
       case "nodes": return await names(of: Node.resource, in: nil)
@@ -167,7 +167,7 @@ struct PluginCompletion {
         kubeconfig: value("--kubeconfig"), context: value("--context"))
     else { return [] }
     let client = APIClient(configuration: configuration, userAgent: "metallb-complete")
-      .timeout(Self.timeout)
+      .withTimeout(Self.timeout)
     let isOwn = kind == Service.resource
     let list = try? await client.list(
       kind, namespace: namespace ?? (isOwn ? client.namespace : nil),

@@ -7,15 +7,15 @@ import KubernetesYAML
 import Synchronization
 
 /// The result of a command, as text and as JSON.
-struct Finding: Sendable {
+struct InspectionOutput: Sendable {
   var result: InspectionResult
   var text: String
   var json: JSONValue
   /// Whether the speakers may be about to resolve the problem.
-  var isPassing = false
+  var isTransient = false
 }
 
-extension Finding {
+extension InspectionOutput {
   func text(_ output: OutputFormat) throws -> String {
     switch output {
     case .table, .wide: text
@@ -26,42 +26,47 @@ extension Finding {
 }
 
 extension InspectionOptions {
-  typealias Look = @Sendable () async throws -> Finding
+  typealias InspectionStep = @Sendable () async throws -> InspectionOutput
 
   var isWide: Bool { output == .wide }
 
-  /// Prints the result of `look`: once by default, as soon as everything works with `--wait`, or after every change
+  /// Prints the result of `inspect`: once by default, as soon as everything works with `--wait`, or after every change
   /// with `--watch`.
   ///
   /// - Parameters:
   ///   - changes: The changes to follow with `--watch`.
-  ///   - preview: A faster inspection that is shown first with `--watch`, because `look` may take seconds.
+  ///   - preview: A faster inspection that is shown first with `--watch`, because `inspect` may take seconds.
   /// - Throws: The exit status.
   func present(
-    _ activity: String, changes: ClusterChanges, preview: Look? = nil, _ look: @escaping Look
+    _ activity: String, changes: ClusterWatcher, preview: InspectionStep? = nil,
+    _ inspect: @escaping InspectionStep
   ) async throws {
     let (output, wait) = (output, wait?.duration)
-    let finding: Finding
+    let inspection: InspectionOutput
     do {
-      guard !watch else { return try await Self.repeatOn(changes, output, preview, look) }
-      finding = try await Progress.showing(activity) { try await Self.repeated(look, for: wait) }
-      writeToStandardOutput(try finding.text(output))
+      guard !watch else { return try await Self.watchChanges(changes, output, preview, inspect) }
+      inspection = try await ProgressIndicator.showing(activity) {
+        try await Self.retry(inspect, for: wait)
+      }
+      writeToStandardOutput(try inspection.text(output))
     } catch {
       // The inspection failed entirely. Print a one-line error and exit with the status for `unclear`.
       writeToStandardError("error: \(cluster.text(of: error))")
       throw ExitCode(InspectionResult.unclear.exitStatus)
     }
-    guard finding.result.exitStatus == 0 else { throw ExitCode(finding.result.exitStatus) }
+    guard inspection.result.exitStatus == 0 else { throw ExitCode(inspection.result.exitStatus) }
   }
 
-  /// Repeats `look` every second until it succeeds or the timeout expires.
-  private static func repeated(_ look: Look, for duration: Duration?) async throws -> Finding {
+  /// Repeats `inspect` every second until it succeeds or the timeout expires.
+  private static func retry(_ inspect: InspectionStep, for duration: Duration?) async throws
+    -> InspectionOutput
+  {
     let deadline = duration.map { ContinuousClock.now + $0 }
     while true {
       do {
-        let finding = try await look()
-        guard let deadline, finding.result.exitStatus != 0, ContinuousClock.now < deadline else {
-          return finding
+        let inspection = try await inspect()
+        guard let deadline, inspection.result.exitStatus != 0, ContinuousClock.now < deadline else {
+          return inspection
         }
       } catch let error as KubernetesError {
         // An API server that is starting up will respond soon.
@@ -71,8 +76,9 @@ extension InspectionOptions {
     }
   }
 
-  private static func repeatOn(
-    _ changes: ClusterChanges, _ output: OutputFormat, _ preview: Look?, _ look: @escaping Look
+  private static func watchChanges(
+    _ changes: ClusterWatcher, _ output: OutputFormat, _ preview: InspectionStep?,
+    _ inspect: @escaping InspectionStep
   ) async throws {
     let style = TerminalStyle.standardOutput()
     let last = Mutex((preview: "", look: ""))
@@ -84,18 +90,18 @@ extension InspectionOptions {
       onInterruption: { writeToStandardError("warning: \($0.plainText); retrying") }
     ) {
       if let preview {
-        let finding = try await preview()
-        let text = try finding.text(output)
+        let inspection = try await preview()
+        let text = try inspection.text(output)
         let hasChanged = last.withLock { last in
           defer { last.preview = text }
           return last.preview != text
         }
         // If the problem persists, the following inspection shows it.
-        if hasChanged, !finding.isPassing { show(text) }
+        if hasChanged, !inspection.isTransient { show(text) }
         // Measured times differ in every inspection. When writing to a file, they alone do not justify another report.
         guard hasChanged || style.isTerminal else { return }
       }
-      let text = try await look().text(output)
+      let text = try await inspect().text(output)
       let hasChanged = last.withLock { last in
         defer { last.look = text }
         return last.look != text
@@ -106,7 +112,7 @@ extension InspectionOptions {
 }
 
 /// Shows progress on standard error if a command takes noticeably long.
-enum Progress {
+enum ProgressIndicator {
   private static let delay = Duration.milliseconds(500)
 
   static func showing<Value: Sendable>(
@@ -122,7 +128,7 @@ enum Progress {
         let begin = ContinuousClock.now
         while !Task.isCancelled {
           let seconds = (ContinuousClock.now - begin + delay).components.seconds
-          writeToStandardError(style.movingLine("\(activity) … \(seconds) s"), terminator: "")
+          writeToStandardError(style.progressLine("\(activity) … \(seconds) s"), terminator: "")
           try? await Task.sleep(for: .milliseconds(200))
         }
         return nil

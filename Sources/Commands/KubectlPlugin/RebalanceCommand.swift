@@ -35,10 +35,10 @@ package struct RebalanceCommand: AsyncParsableCommand {
   package init() {}
 
   package func run() async throws {
-    var isLeft = false
+    var hasPendingMoves = false
     do {
       try await cluster.inspector("rebalance", probes: false).rebalance { plan in
-        isLeft = !plan.moves.isEmpty && !yes
+        hasPendingMoves = !plan.moves.isEmpty && !yes
         switch output {
         case .table, .wide: print(plan.text(.standardOutput()), terminator: "")
         case .json: print(plan.json.jsonText)
@@ -50,7 +50,7 @@ package struct RebalanceCommand: AsyncParsableCommand {
       writeToStandardError("error: \(cluster.text(of: error))")
       throw ExitCode(1)
     }
-    guard isLeft else { return }
+    guard hasPendingMoves else { return }
     writeToStandardError("No addresses were moved. Run the command again with --yes to move them.")
     throw ExitCode(2)
   }

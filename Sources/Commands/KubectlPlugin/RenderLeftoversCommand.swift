@@ -28,7 +28,7 @@ struct RenderLeftoversCommand: ParsableCommand {
   func run() throws {
     let objects = try readObjects()
     let installation = try options.installation(options.readValues())
-    for reference in try installation.leftovers(of: objects) {
+    for reference in try installation.obsoleteObjects(in: objects) {
       print("---\n\(try reference.yamlText())", terminator: "")
     }
   }
@@ -39,7 +39,7 @@ struct RenderLeftoversCommand: ParsableCommand {
     let objects: [JSONValue]
     do {
       objects = try JSONValue.objects(manifest: readText(manifest))
-    } catch let error as YAMLReadingError {
+    } catch let error as YAMLError {
       throw ValidationError("\(manifest): \(error)")
     }
     guard !objects.isEmpty else { throw ValidationError("\(manifest): no objects found") }

@@ -37,7 +37,7 @@ struct RenderWorkloadsCommand: ParsableCommand {
     let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: nil)
     let ports =
       installation.apiServerPorts.isEmpty
-      ? environment.apiServerPorts(found: []) : installation.apiServerPorts
+      ? environment.apiServerPorts(discovered: []) : installation.apiServerPorts
     let objects = try Workloads.render(
       RenderingInput(
         metalLB: metalLB, environment: environment, platform: installation.platform,

@@ -41,30 +41,30 @@ package struct ShadowCommand: AsyncParsableCommand {
 
   package init() {}
 
-  package func run() async throws { try await run(beside: nil) { [] } }
+  package func run() async throws { try await run(externalEvents: nil) { [] } }
 
   /// - Parameters:
-  ///   - news: A stream that signals moves observed on a link. If it is not nil, the command keeps running.
+  ///   - externalEvents: A stream that signals moves observed on a link. If it is not nil, the command keeps running.
   ///   - moves: Returns the moves observed so far.
   package func run(
-    beside news: AsyncStream<Void>?, _ moves: @escaping @Sendable () -> [HeardMove]
+    externalEvents: AsyncStream<Void>?, _ moves: @escaping @Sendable () -> [ObservedMove]
   ) async throws {
     var options = options
-    if news != nil { options.watch = true }
+    if externalEvents != nil { options.watch = true }
     let proposed = try filename.map(Self.readMetalLB)
     let inspector = try options.makeInspector("shadow")
     let style = TerminalStyle.standardOutput()
-    let changes = ClusterChanges(
+    let changes = ClusterWatcher(
       client: inspector.client,
       kinds: [
         Service.resource, IPAddressPool.resource, L2Advertisement.resource,
         BGPAdvertisement.resource, ServiceL2Status.resource, Node.resource,
-      ], news: news)
+      ], externalEvents: externalEvents)
     try await options.present("Reading cluster state", changes: changes) {
       var report = try await inspector.shadow(with: proposed)
-      report.hear(moves())
-      return Finding(
-        result: report.isDifferent ? .broken : .looksRight, text: report.text(style),
+      report.record(moves())
+      return InspectionOutput(
+        result: report.hasDifferences ? .broken : .looksHealthy, text: report.text(style),
         json: report.json)
     }
   }

@@ -49,7 +49,7 @@ package struct StatusCommand: AsyncParsableCommand {
     let namespace = scope.allNamespaces ? nil : own
     let (view, name, isWide, showsProblems) = (view, name, options.isWide, problems)
     let style = TerminalStyle.standardOutput()
-    let changes = ClusterChanges(
+    let changes = ClusterWatcher(
       client: inspector.client,
       kinds: [
         Service.resource, IPAddressPool.resource, L2Advertisement.resource,
@@ -57,7 +57,8 @@ package struct StatusCommand: AsyncParsableCommand {
         BGPSessionState.resource, Node.resource,
       ])
     try await options.present("Reading cluster state", changes: changes) {
-      let report = try await inspector.status(asksSpeakers: view == .nodes, orIn: own)
+      let report = try await inspector.status(
+        queriesSpeakers: view == .nodes, fallbackNamespace: own)
       let text =
         if showsProblems {
           report.allProblemsText(style, commands: inspector.commands)
@@ -68,7 +69,7 @@ package struct StatusCommand: AsyncParsableCommand {
         } else {
           report.text(style, commands: inspector.commands)
         }
-      return Finding(
+      return InspectionOutput(
         result: report.result, text: text,
         json: report.json(view, name: name, namespace: namespace))
     }

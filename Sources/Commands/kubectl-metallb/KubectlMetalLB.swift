@@ -5,8 +5,10 @@ import KubectlPlugin
 enum KubectlMetalLB {
   static func main() {
     MainThread.run {
-      let program = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
-      await PluginCommand.run(program: program, arguments: Array(CommandLine.arguments.dropFirst()))
+      let programName =
+        CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
+      await PluginCommand.run(
+        programName: programName, arguments: Array(CommandLine.arguments.dropFirst()))
     }
   }
 }

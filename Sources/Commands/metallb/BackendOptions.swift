@@ -35,8 +35,8 @@ struct BackendOptions: ParsableArguments {
     var options = FRROptions()
     let (file, reloader) = (environment("FRR_CONFIG_FILE"), environment("FRR_RELOADER_PID_FILE"))
     if !file.isEmpty { options.configurationFile = file }
-    if !reloader.isEmpty { options.reloaderFile = reloader }
-    options.logLevel = level.ofFRR
+    if !reloader.isEmpty { options.reloaderPIDFile = reloader }
+    options.logLevel = level.frrLogLevel
     let named = environment("FRR_LOGGING_LEVEL")
     if !named.isEmpty {
       guard let level = IntegratedConfiguration.LogLevel(rawValue: named) else {
@@ -66,7 +66,7 @@ struct BackendOptions: ParsableArguments {
 }
 
 extension LogLevel {
-  fileprivate var ofFRR: IntegratedConfiguration.LogLevel {
+  fileprivate var frrLogLevel: IntegratedConfiguration.LogLevel {
     switch self {
     case .all, .debug: .debugging
     case .info: .informational

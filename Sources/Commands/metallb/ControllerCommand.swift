@@ -74,15 +74,15 @@ struct ControllerCommand: AsyncParsableCommand {
 
   @OptionGroup var webhooks: WebhookFlags
 
-  @OptionGroup(visibility: .hidden) var foreign: ForeignFlags
+  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
 
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-controller")
-    foreign.explain(logger)
+    foreign.logWarnings(to: logger)
     let client = try process.client(component: "controller")
     let options = options(namespace: ownNamespace(namespace, client: client))
     let servesWebhooks = options.webhookMode != .disabled
-    let registry = PrometheusRegistry.described()
+    let registry = PrometheusRegistry.withHelpTexts()
     let readiness = Readiness(["controller"] + (servesWebhooks ? WebhookService.Check.all : []))
     let controller = MetalLBControllerService(
       options: options, client: client, metrics: registry, logger: logger
@@ -94,18 +94,18 @@ struct ControllerCommand: AsyncParsableCommand {
       }
     }
     let endpoints = try process.endpoints(
-      healthAddress: .everywhere(port: process.healthProbePort), readiness: readiness,
+      healthAddress: .wildcard(port: process.healthProbePort), readiness: readiness,
       registry: registry, client: client, logger: logger)
     let names = NameAffixes(
-      account: environment("SERVICE_ACCOUNT_NAME"), original: AccountName.webhookServer)
+      account: environment("SERVICE_ACCOUNT_NAME"), original: ServiceAccountName.webhookServer)
     let webhookServer = WebhookService(
       options: webhooks.options(
         .controller.renamed(names), secret: webhookSecret, namespace: options.namespace,
         limits: try process.tlsLimits),
       handlers: ConfigurationWebhooks(client: client, options: options).handlers, client: client,
       readiness: readiness, logger: logger)
-    try await runUntilSignalled(
-      endpoints + (servesWebhooks ? [webhookServer] : []) + [controller], grace: .seconds(5),
+    try await runUntilSignaled(
+      endpoints + (servesWebhooks ? [webhookServer] : []) + [controller], gracePeriod: .seconds(5),
       logger: logger)
   }
 
@@ -118,7 +118,7 @@ struct ControllerCommand: AsyncParsableCommand {
     options.loadBalancerClass = loadBalancerClass
     options.webhookMode = webhookMode
     options.bgpType = environment("METALLB_BGP_TYPE")
-    options.marksPodsOfDeadNodes =
+    options.marksDeadNodePods =
       MetalLBAPI.MetalLB.NodeFailureMode(anySpelling: environment("METALLB_NODE_FAILURE")) == .fast
     return options
   }

@@ -72,7 +72,7 @@ struct FRRMetricsCommand: AsyncParsableCommand {
 
   @Option(help: .init("Path to vtysh.", valueName: "path", visibility: .hidden)) var vtysh = "vtysh"
 
-  @OptionGroup(visibility: .hidden) var foreign: ForeignFlags
+  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
 
   func validate() throws {
     guard 0...65535 ~= port else {
@@ -86,23 +86,23 @@ struct FRRMetricsCommand: AsyncParsableCommand {
 
   func run() async throws {
     let logger = logLevel.startLogging(label: "frr-metrics")
-    foreign.explain(logger)
+    foreign.logWarnings(to: logger)
     let client = APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-frr-metrics")
-    let exporter = FRRExporter(shell: VTYShell(program: vtysh))
+    let exporter = FRRExporter(shell: VTYShell(baseCommand: vtysh))
     let source: CertificateSource =
       certificateFile.isEmpty
       ? .fixed(try .selfSigned(names: ["metallb"], at: Int64(time(nil))))
       : .files(certificate: certificateFile, key: keyFile)
-    let limits = try TLSLimits(
+    let limits = try ServerTLSOptions(
       minimumVersion: tlsMinVersion, cipherSuites: tlsCipherSuites,
       curvePreferences: tlsCurvePreferences)
     var endpoint = MetricsEndpoint(
       address: .init(host: address, port: port), security: .tls(source, limits), path: path,
       authorizer: MetricsAuthorizer(client: client), logger: logger
-    ) { try await exporter.page() }
+    ) { try await exporter.renderMetrics() }
     endpoint.liveness = ("/livez", { try await Self.health(exporter) })
-    try await runUntilSignalled([endpoint], grace: .seconds(2), logger: logger)
+    try await runUntilSignaled([endpoint], gracePeriod: .seconds(2), logger: logger)
   }
 
   /// Returns a message that lists the daemons that are not running, or nil if all are running.

@@ -40,16 +40,16 @@ struct FRRReloadCommand: AsyncParsableCommand {
       "Directory that contains FRR's sockets and files.", valueName: "path", visibility: .hidden))
   var sockets: String?
 
-  private var reloader: FRRReload {
+  private var reloader: FRRReloader {
     guard let sockets else {
-      return tool.map { FRRReload(directory: directory, tool: [$0]) }
-        ?? FRRReload(directory: directory)
+      return tool.map { FRRReloader(directory: directory, reloadCommand: [$0]) }
+        ?? FRRReloader(directory: directory)
     }
     let options = ["--vty_socket", sockets]
-    return FRRReload(
+    return FRRReloader(
       directory: directory, startupFile: "\(sockets)/startup.conf", sockets: sockets,
       shell: VTYShell(options: options),
-      tool: tool.map { [$0] }
+      reloadCommand: tool.map { [$0] }
         ?? ["python3", "/usr/lib/frr/frr-reload.py", "--confdir", sockets, "--rundir", sockets]
         + options)
   }
@@ -62,7 +62,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
     try reload.write("\(getpid())", to: reload.pidFile)
     defer { try? FileManager.default.removeItem(atPath: reload.pidFile) }
     logger.info("waiting for SIGHUP", metadata: ["pid": "\(getpid())"])
-    let sessions = FRRSessionReport(
+    let sessions = FRRSessionStateFile(
       directory: directory, startupFile: reload.startupFile, sockets: sockets ?? "/var/run/frr")
     await withTaskGroup(of: Void.self) { group in
       group.addTask { await Self.report(sessions, logger) }
@@ -74,11 +74,11 @@ struct FRRReloadCommand: AsyncParsableCommand {
     }
   }
 
-  private static func reload(_ reload: inout FRRReload, _ logger: Logger) async {
+  private static func reload(_ reload: inout FRRReloader, _ logger: Logger) async {
     do {
       switch try await reload.run(now: Int64(time(nil))) {
       case .applied: logger.info("reloaded FRR configuration")
-      case .refused(let problem):
+      case .rejected(let problem):
         logger.error(
           "FRR rejected the new configuration; keeping the previous configuration",
           metadata: ["error": "\(problem)"])
@@ -89,19 +89,19 @@ struct FRRReloadCommand: AsyncParsableCommand {
   }
 
   /// Polls the session states, because FRR does not notify other processes of changes. A poll takes FRR a millisecond.
-  private static func report(_ sessions: FRRSessionReport, _ logger: Logger) async {
+  private static func report(_ sessions: FRRSessionStateFile, _ logger: Logger) async {
     var sessions = sessions
-    var isSilent = false
+    var hasLoggedFailure = false
     while !Task.isCancelled {
       do {
         try await sessions.refresh(now: Int64(time(nil)))
-        isSilent = false
+        hasLoggedFailure = false
       } catch {
-        if !isSilent {
+        if !hasLoggedFailure {
           logger.info(
             "FRR session state is not available yet", metadata: ["error": "\(error.plainText)"])
         }
-        isSilent = true
+        hasLoggedFailure = true
       }
       try? await Task.sleep(for: .seconds(1))
     }

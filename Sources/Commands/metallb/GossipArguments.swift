@@ -71,7 +71,7 @@ struct GossipArguments: ParsableArguments {
         options.profile = profile
       }
       // Distant nodes may respond slowly.
-      options.watchesNodes =
+      options.usesKernelProbes =
         profile.lowercased() != GossipOptions.Profile.upstream.rawValue && !isWAN
       options.secretDirectory = secretDirectory
       options.secret = environment("METALLB_ML_SECRET_KEY")

@@ -3,14 +3,14 @@
 enum ImpliedCommand {
   /// The environment variables that identify a component. The first match wins. Speakers are given their Node,
   /// controllers their Deployment or at least their Pod, and operators the namespace to watch.
-  private static let variables = [
+  private static let commandsByVariable = [
     ("METALLB_NODE_NAME", "speaker"), ("METALLB_DEPLOYMENT", "controller"),
     ("METALLB_POD_NAME", "controller"), ("OPERATOR_NAMESPACE", "operator"),
     ("WATCH_NAMESPACE", "operator"),
   ]
 
   /// Flags that only one command has, for processes without these variables.
-  private static let flags = [
+  private static let commandsByFlag = [
     "node-name": "speaker", "host": "speaker", "ml-bindaddr": "speaker", "ml-bindport": "speaker",
     "ml-labels": "speaker", "ml-secret-key-path": "speaker", "ml-wan-config": "speaker",
     "ml-profile": "speaker", "ignore-exclude-lb": "speaker", "bgp-debounce-timeout": "speaker",
@@ -21,19 +21,19 @@ enum ImpliedCommand {
   ]
 
   /// The flags that request help, the version or a completion script, and so imply no component.
-  private static let questions: Set = [
+  private static let informationalFlags: Set = [
     "help", "help-hidden", "version", "generate-completion-script", "experimental-dump-help",
   ]
 
   /// - Returns: The implied command, or nil if the arguments name a command, request help, or are ambiguous.
   static func command(arguments: [String], environment: [String: String]) -> String? {
     guard let first = arguments.first, first.hasPrefix("-"), first != "-h", first != "-",
-      !questions.contains(name(of: first))
+      !informationalFlags.contains(name(of: first))
     else { return nil }
-    for (variable, command) in variables where environment[variable]?.isEmpty == false {
+    for (variable, command) in commandsByVariable where environment[variable]?.isEmpty == false {
       return command
     }
-    return arguments.lazy.compactMap { flags[name(of: $0)] }.first
+    return arguments.lazy.compactMap { commandsByFlag[name(of: $0)] }.first
   }
 
   /// Returns the name of a flag, such as `ml-labels` for `--ml-labels=app=metallb`, or an empty string for other

@@ -26,36 +26,36 @@ struct ListeningShadowCommand: AsyncParsableCommand {
 
   func run() async throws {
     guard let interface else { return try await shadow.run() }
-    let listener: LinkListener
+    let listener: ARPMonitor
     do {
-      listener = try LinkListener(interface: interface)
+      listener = try ARPMonitor(interface: interface)
     } catch {
       throw ValidationError("cannot capture ARP traffic on \(interface): \(error.plainText)")
     }
-    let moves = HeardMoves()
+    let moves = ObservedMoves()
     let (signals, continuation) = AsyncStream.makeStream(
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
     try await withThrowingTaskGroup { group in
       group.addTask {
-        try await listener.follow { move in
-          moves.add(HeardMove(time: TimeSource.system.wall, move: move))
+        try await listener.watchMoves { move in
+          moves.add(ObservedMove(time: TimeSource.system.wallClock, move: move))
           continuation.yield()
         }
       }
       defer { group.cancelAll() }
-      try await shadow.run(beside: signals) { moves.all }
+      try await shadow.run(externalEvents: signals) { moves.all }
     }
   }
 }
 
 /// Stores only the most recent moves, because the command may run for weeks.
-private final class HeardMoves: Sendable {
+private final class ObservedMoves: Sendable {
   private static let limit = 10_000
-  private let moves = Mutex<[HeardMove]>([])
+  private let moves = Mutex<[ObservedMove]>([])
 
-  var all: [HeardMove] { moves.withLock(\.self) }
+  var all: [ObservedMove] { moves.withLock(\.self) }
 
-  func add(_ move: HeardMove) {
+  func add(_ move: ObservedMove) {
     moves.withLock { moves in
       if moves.count >= Self.limit { moves.removeFirst(Self.limit / 10) }
       moves.append(move)

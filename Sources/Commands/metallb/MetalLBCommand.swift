@@ -39,7 +39,7 @@ struct MetalLBCommand: AsyncParsableCommand {
   )
 
   /// Container images start the components under upstream's paths, so the name of the binary determines the subcommand.
-  static let commandsByProgramName = [
+  static let commandsByBinaryName = [
     "controller": "controller", "speaker": "speaker", "manager": "operator",
     "metallb-operator": "operator", "configmaptocrs": "configmaptocrs", "cp-tool": "cp-tool",
     "frr-metrics": "frr-metrics", "frr-reloader.sh": "frr-reload",
@@ -47,16 +47,18 @@ struct MetalLBCommand: AsyncParsableCommand {
 
   /// Runs the command that the process was started for.
   fileprivate static func run() async {
-    let program = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
+    let programName = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
     var arguments = Array(CommandLine.arguments.dropFirst())
-    if program.hasPrefix("kubectl") {
-      await PluginCommand.run(program: program, arguments: arguments)
+    if programName.hasPrefix("kubectl") {
+      await PluginCommand.run(programName: programName, arguments: arguments)
       return
     }
     let implied =
-      program == "metallb"
+      programName == "metallb"
       ? ImpliedCommand.command(arguments: arguments, environment: processEnvironment()) : nil
-    if let command = commandsByProgramName[program] ?? implied { arguments.insert(command, at: 0) }
+    if let command = commandsByBinaryName[programName] ?? implied {
+      arguments.insert(command, at: 0)
+    }
     do {
       var command = try await asyncParseAsRoot(arguments.compactMap(withoutBooleanValue))
       if var command = command as? any AsyncParsableCommand {
@@ -65,12 +67,12 @@ struct MetalLBCommand: AsyncParsableCommand {
         try command.run()
       }
     } catch {
-      end(by: error, command: arguments.first ?? "")
+      terminate(with: error, command: arguments.first ?? "")
     }
   }
 
   /// Exits the process. As in upstream, container commands exit with status 1 on every error, including usage errors.
-  private static func end(by error: any Error, command: String) -> Never {
+  private static func terminate(with error: any Error, command: String) -> Never {
     // ArgumentParser would print errors of other types as Swift values.
     if !(error is ExitCode), exitCode(for: error) == .failure {
       writeToStandardError("Error: \(error.plainText)")

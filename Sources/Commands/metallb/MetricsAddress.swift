@@ -35,7 +35,7 @@ enum MetricsAddress: ExpressibleByArgument {
     guard let address = SocketAddress(argument) else { return nil }
     self = .at(
       address.host.isEmpty
-        ? .everywhere(port: address.port) : ListenAddress(host: address.host, port: address.port))
+        ? .wildcard(port: address.port) : ListenAddress(host: address.host, port: address.port))
   }
 
   var defaultValueDescription: String { "0" }
@@ -43,7 +43,7 @@ enum MetricsAddress: ExpressibleByArgument {
   /// Returns an HTTPS endpoint with a certificate that the process generates. It serves clients that the API server
   /// authorizes to read metrics.
   func endpoint(
-    registry: PrometheusRegistry, limits: TLSLimits, client: APIClient, logger: Logger
+    registry: PrometheusRegistry, limits: ServerTLSOptions, client: APIClient, logger: Logger
   ) throws -> [any Service] {
     guard case .at(let address) = self else { return [] }
     let certificate = try ServingCertificate.selfSigned(

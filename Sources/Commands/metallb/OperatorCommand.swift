@@ -54,11 +54,11 @@ struct OperatorCommand: AsyncParsableCommand {
     help: "Restart the webhook server Pods when the TLS settings change.")
   var restartsWebhookServers = false
 
-  @OptionGroup(visibility: .hidden) var foreign: ForeignFlags
+  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
 
   func run() async throws {
     let logger = logLevel.startLogging(label: "metallb-operator")
-    foreign.explain(logger)
+    foreign.logWarnings(to: logger)
     // A Pod runs one operator at a time, so a restarted operator can reclaim its own Lease immediately. A host may run
     // several operators.
     var identity = environment("POD_NAME")
@@ -69,21 +69,23 @@ struct OperatorCommand: AsyncParsableCommand {
     let environment = try OperatorEnvironment(variables: processEnvironment())
     let client = APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-operator")
-    let registry = PrometheusRegistry.described()
+    let registry = PrometheusRegistry.withHelpTexts()
     var options = OperatorOptions(
-      environment: environment, isLeaderElected: isLeaderElected, identity: identity)
+      environment: environment, usesLeaderElection: isLeaderElected, identity: identity)
     options.restartsWebhookServers = restartsWebhookServers
     let installer = Operator(client: client, options: options, metrics: registry, logger: logger)
     let readiness = Readiness(["operator"] + WebhookService.Check.all)
-    readiness.check("operator") { installer.failure }
+    readiness.register("operator") { installer.failure }
     readiness.checkAuthentication(of: client)
     let health = HealthEndpoint(
-      address: .everywhere(port: port), readiness: readiness, logger: logger)
-    if !environment.tls.cipherSuites.isEmpty, environment.tls.forServers.cipherSuites.isEmpty {
+      address: .wildcard(port: port), readiness: readiness, logger: logger)
+    if !environment.tls.cipherSuites.isEmpty,
+      environment.tls.normalizedForServers.cipherSuites.isEmpty
+    {
       logger.warning("TLS_CIPHER_SUITES has no effect without TLS_MIN_VERSION=VersionTLS12")
     }
     let servers = RestartingServiceGroup(installer.tls, logger: logger) { tls in
-      let limits = try TLSLimits(
+      let limits = try ServerTLSOptions(
         minimumVersion: tls.minVersion, cipherSuites: tls.cipherSuites,
         curvePreferences: tls.curvePreferences)
       let metrics = try metricsAddress.endpoint(
@@ -95,7 +97,7 @@ struct OperatorCommand: AsyncParsableCommand {
         client: client, readiness: readiness, logger: logger)
       return metrics + [webhookServer]
     }
-    try await runUntilSignalled(
-      [health, servers, installer], grace: .seconds(5), logger: logger)
+    try await runUntilSignaled(
+      [health, servers, installer], gracePeriod: .seconds(5), logger: logger)
   }
 }

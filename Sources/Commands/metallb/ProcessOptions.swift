@@ -71,16 +71,16 @@ struct ProcessOptions: ParsableArguments {
     }
   }
 
-  var tlsLimits: TLSLimits {
-    get throws(TLSLimitsError) { try tls.limits }
+  var tlsLimits: ServerTLSOptions {
+    get throws(TLSOptionsError) { try tls.limits }
   }
 
   /// The TLS limits, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
   /// variable is only ignored, because it may come from a ConfigMap that is intended for other software.
-  private var tls: (limits: TLSLimits, leftOut: [TLSLimitsError]) {
-    get throws(TLSLimitsError) {
-      var problems: [TLSLimitsError] = []
-      let limits = TLSLimits(
+  private var tls: (limits: ServerTLSOptions, leftOut: [TLSOptionsError]) {
+    get throws(TLSOptionsError) {
+      var problems: [TLSOptionsError] = []
+      let limits = ServerTLSOptions(
         minimumVersion: tlsMinVersion ?? environment("TLS_MIN_VERSION"),
         cipherSuites: tlsCipherSuites ?? environment("TLS_CIPHER_SUITES"),
         curvePreferences: tlsCurvePreferences ?? environment("TLS_CURVE_PREFERENCES"),
@@ -89,7 +89,7 @@ struct ProcessOptions: ParsableArguments {
         "--tls-min-version": tlsMinVersion, "--tls-cipher-suites": tlsCipherSuites,
         "--tls-curve-preferences": tlsCurvePreferences,
       ].compactMapValues(\.self)
-      if let fault = problems.first(where: { flags[$0.flag] != nil }) { throw fault }
+      if let problem = problems.first(where: { flags[$0.flag] != nil }) { throw problem }
       return (limits, problems)
     }
   }
@@ -118,7 +118,7 @@ struct ProcessOptions: ParsableArguments {
     return [
       health,
       MetricsEndpoint(
-        address: .everywhere(port: port), security: .tls(source, tls.limits), registry: registry,
+        address: .wildcard(port: port), security: .tls(source, tls.limits), registry: registry,
         authorizer: MetricsAuthorizer(client: client), logger: logger),
     ]
   }
@@ -127,31 +127,32 @@ struct ProcessOptions: ParsableArguments {
 extension Readiness {
   /// Makes the process unready while the API server keeps rejecting the client's credentials.
   func checkAuthentication(of client: APIClient) {
-    check("authentication") { client.authenticationFailure }
+    register("authentication") { client.authenticationFailure }
   }
 }
 
 /// Runs the services until SIGTERM or SIGINT, and then stops them in reverse order. A second signal makes the process
 /// exit immediately.
 ///
-/// - Parameter grace: The time allowed for unfinished work. It is shorter than the Pod's grace period, to leave time
+/// - Parameter gracePeriod: The time allowed for unfinished work. It is shorter than the Pod's grace period, to leave time
 ///   for releasing a Lease.
-func runUntilSignalled(_ services: [any Service], grace: Duration, logger: Logger) async throws {
+func runUntilSignaled(_ services: [any Service], gracePeriod: Duration, logger: Logger) async throws
+{
   raiseDescriptorLimit()
-  let group = ServiceGroup(running: services, gracePeriod: grace, logger: logger)
+  let group = ServiceGroup(running: services, gracePeriod: gracePeriod, logger: logger)
   let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
   do {
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       tasks.addTask {
-        var isEnding = false
+        var isShuttingDown = false
         for await signal in signals {
-          if isEnding {
+          if isShuttingDown {
             logger.warning(
               "received a second signal; exiting immediately", metadata: ["signal": "\(signal)"])
             _exit(EXIT_FAILURE)
           }
-          isEnding = true
+          isShuttingDown = true
           logger.info("received signal; shutting down", metadata: ["signal": "\(signal)"])
           await group.triggerGracefulShutdown()
         }
@@ -179,10 +180,11 @@ private func writeTerminationMessage(_ message: String) {
 /// Raises the limit on open file descriptors from the default of 1,024, as far as the hard limit allows.
 private func raiseDescriptorLimit() {
   // A higher limit has no benefit, and some child processes would try to close that many descriptors.
-  let enough: rlim_t = 65_536
+  let targetLimit: rlim_t = 65_536
   var limit = rlimit()
-  guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0, limit.rlim_cur < enough
+  guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0,
+    limit.rlim_cur < targetLimit
   else { return }
-  limit.rlim_cur = min(limit.rlim_max, enough)
+  limit.rlim_cur = min(limit.rlim_max, targetLimit)
   _ = setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
 }

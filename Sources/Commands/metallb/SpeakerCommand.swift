@@ -74,7 +74,7 @@ struct SpeakerCommand: AsyncParsableCommand {
 
   @OptionGroup(title: "Gossip") var gossip: GossipArguments
 
-  @OptionGroup(visibility: .hidden) var foreign: ForeignFlags
+  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
 
   @OptionGroup(visibility: .hidden) var backend: BackendOptions
 
@@ -87,7 +87,7 @@ struct SpeakerCommand: AsyncParsableCommand {
 
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-speaker")
-    foreign.explain(logger)
+    foreign.logWarnings(to: logger)
     let client = try process.client(component: "speaker")
     var options = SpeakerOptions(
       namespace: ownNamespace(namespace, client: client), nodeName: nodeName)
@@ -111,7 +111,7 @@ struct SpeakerCommand: AsyncParsableCommand {
       environment(SpeakerOptions.hostRulesVariable) == FeatureState.enabled.rawValue
     options.hasConnectionHandover =
       environment(SpeakerOptions.connectionHandoverVariable) == FeatureState.enabled.rawValue
-    let registry = PrometheusRegistry.described()
+    let registry = PrometheusRegistry.withHelpTexts()
     let readiness = Readiness(MetalLBSpeakerService.Check.allCases.map(\.rawValue))
     let speaker = try MetalLBSpeakerService(
       options: options, client: client, metrics: registry, logger: logger
@@ -119,6 +119,6 @@ struct SpeakerCommand: AsyncParsableCommand {
     let endpoints = try process.endpoints(
       healthAddress: .loopback(port: process.healthProbePort), readiness: readiness,
       registry: registry, client: client, logger: logger)
-    try await runUntilSignalled(endpoints + [speaker], grace: .seconds(25), logger: logger)
+    try await runUntilSignaled(endpoints + [speaker], gracePeriod: .seconds(25), logger: logger)
   }
 }

@@ -39,19 +39,19 @@ struct WebhookFlags: ParsableArguments {
 
   /// - Parameter secret: Overrides the Secret name in `names` unless it is empty.
   func options(
-    _ names: WebhookServerNames, secret: String = "", namespace: String, limits: TLSLimits
+    _ names: WebhookServerNames, secret: String = "", namespace: String, limits: ServerTLSOptions
   ) -> WebhookOptions {
     let service = NamespacedName(namespace: namespace, name: certServiceName ?? names.service)
     let targets =
       [InjectionTarget.validatingWebhooks(names.configuration)]
-      + names.convertedDefinitions.map { .conversion(ofDefinition: $0, service: service) }
+      + names.convertedCRDs.map { .conversion(ofCRD: $0, service: service) }
     let secret = NamespacedName(
       namespace: namespace, name: secret.isEmpty ? names.secret : secret)
     return WebhookOptions(
       certificates: disableCertRotation
         ? .directory(certDir) : .issued(secret: secret, targets: targets),
       dnsName: "\(service.name).\(namespace).svc",
-      address: .everywhere(port: WebhookServerNames.port), limits: limits,
-      usesHTTP2: webhookHTTP2, linger: .seconds(2))
+      address: .wildcard(port: WebhookServerNames.port), tlsOptions: limits,
+      usesHTTP2: webhookHTTP2, shutdownDelay: .seconds(2))
   }
 }

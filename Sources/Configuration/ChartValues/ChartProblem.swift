@@ -35,11 +35,11 @@ package struct ChartProblem: Error, Sendable, Hashable {
 
 extension ChartProblem: CustomStringConvertible {
   package var description: String {
-    let place = path.isEmpty ? "" : "\(path): "
+    let location = path.isEmpty ? "" : "\(path): "
     return switch reason {
-    case .unknown: "\(place)unknown value, ignored\(message.isEmpty ? "" : ": \(message)")"
-    case .withoutEffect: "\(place)has no effect: \(message)"
-    case .assumed, .invalid, .contradiction: "\(place)\(message)"
+    case .unknown: "\(location)unknown value, ignored\(message.isEmpty ? "" : ": \(message)")"
+    case .withoutEffect: "\(location)has no effect: \(message)"
+    case .assumed, .invalid, .contradiction: "\(location)\(message)"
     }
   }
 }

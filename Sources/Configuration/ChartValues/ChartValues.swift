@@ -40,31 +40,31 @@ package struct ChartValues: Sendable, Hashable {
   /// Parses a values file.
   ///
   /// - Parameter namespace: The namespace of the resources, unless the file specifies another.
-  /// - Throws: `YAMLReadingError`, or `ChartProblem` if the file has no values or refers to external values. All other
+  /// - Throws: `YAMLError`, or `ChartProblem` if the file has no values or refers to external values. All other
   ///   errors are listed in ``problems``.
   package init(yaml text: String, namespace: String) throws {
     let file = try ValuesFile(yaml: text)
     metalLB = MetalLB(
       metadata: ObjectMeta(name: MetalLB.singletonName), spec: MetalLB.Spec())
-    var reading = ChartReading()
-    reading.problems = file.problems
-    reading.read(file.values)
-    reading.options.namespace = reading.options.namespace ?? file.namespace
-    reading.objects += file.objects
-    finish(reading, namespace: namespace)
+    var builder = ChartValuesBuilder()
+    builder.problems = file.problems
+    builder.read(file.values)
+    builder.options.namespace = builder.options.namespace ?? file.namespace
+    builder.objects += file.objects
+    finish(builder, namespace: namespace)
   }
 
-  private mutating func finish(_ reading: ChartReading, namespace: String) {
-    metalLB.spec = reading.finishedSpec()
-    options = reading.finishedOptions()
+  private mutating func finish(_ builder: ChartValuesBuilder, namespace: String) {
+    metalLB.spec = builder.buildSpec()
+    options = builder.buildOptions()
     let namespace = options.namespace ?? namespace
     metalLB.metadata.namespace = namespace
-    objects = reading.objects.map { object in
+    objects = builder.objects.map { object in
       var object = object
       object[path: ["metadata", "namespace"]] = .string(namespace)
       return object
     }
-    problems = reading.problems + reading.contradictions()
+    problems = builder.problems + builder.conflicts()
   }
 
   /// Whether the result can be installed. Values without an effect do not prevent that.

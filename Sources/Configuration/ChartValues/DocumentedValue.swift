@@ -7,9 +7,11 @@ package struct DocumentedValue: Sendable {
   /// The chart's default of a value without an effect, and the reason. Nil for a value with an effect.
   package var ignored: (standard: JSONValue, reason: String)?
 
-  package static let all = UpstreamChart.rows.map { row in
-    var value = DocumentedValue(path: row.path.joined(separator: "."))
-    if case .none(let standard, let reason) = row.effect { value.ignored = (standard, reason) }
+  package static let all = UpstreamChart.rules.map { rule in
+    var value = DocumentedValue(path: rule.path.joined(separator: "."))
+    if case .ignored(let defaultValue, let reason) = rule.effect {
+      value.ignored = (defaultValue, reason)
+    }
     return value
   }
 }

@@ -43,10 +43,10 @@ struct HelmRelease {
     }
   }
 
-  var isOfMetalLB: Bool { "\(name) \(chart)".lowercased().contains("metallb") }
+  var isMetalLBRelease: Bool { "\(name) \(chart)".lowercased().contains("metallb") }
 
   /// Returns whether the object describes a release on its own.
-  static func isKnown(_ document: JSONValue) -> Bool {
+  static func isRelease(_ document: JSONValue) -> Bool {
     guard let kind = Kind(document) else { return false }
     return kind != .configMap && kind != .secret
   }
@@ -66,7 +66,7 @@ struct HelmRelease {
     case .application: try readArgo(spec)
     case .kustomization: try readKustomize(document)
     case .configMap, .secret:
-      guard !documents.contains(where: { Self.isKnown($0) }) else { return nil }
+      guard !documents.contains(where: { Self.isRelease($0) }) else { return nil }
       guard let text = self.text(of: document, "values.yaml") else { return nil }
       merge(try Self.mapping(text, "data[values.yaml]"))
       sources.insert("\(kind.rawValue) \(name)")
@@ -80,7 +80,7 @@ struct HelmRelease {
       try readKustomize(document)
     } else if let helm = document["helm"], helm["values"] != nil || helm["valuesFiles"] != nil {
       self.init(.helmRelease, "", [])
-      try refuse(helm, ["valuesFiles", "valuesFrom", "templateValues"], at: "helm")
+      try reject(helm, ["valuesFiles", "valuesFrom", "templateValues"], at: "helm")
       merge(helm["values"] ?? .null)
       namespace = (document["namespace"] ?? document["defaultNamespace"])?.stringValue
     } else if document["releases"]?.arrayValue != nil {
@@ -103,8 +103,8 @@ struct HelmRelease {
 
   /// Adds the values of the other object.
   mutating func add(_ other: HelmRelease) throws {
-    let isChange = other.kind == .helmChartConfig
-    values = isChange ? values.merging(other.values) : other.values.merging(values)
+    let isOverride = other.kind == .helmChartConfig
+    values = isOverride ? values.merging(other.values) : other.values.merging(values)
     namespace = namespace ?? other.namespace
     problems += other.problems
     sources.formUnion(other.sources)
@@ -119,14 +119,14 @@ struct HelmRelease {
       [spec[path: ["chart", "spec", "chart"]], spec[path: ["chartRef", "name"]]]
       .compactMap { $0?.stringValue }.joined(separator: " ")
     self.namespace = spec["targetNamespace"]?.stringValue ?? namespace
-    try refuse(spec[path: ["chart", "spec"]], ["valuesFiles"], at: "spec.chart.spec")
+    try reject(spec[path: ["chart", "spec"]], ["valuesFiles"], at: "spec.chart.spec")
     for (index, reference) in (spec["valuesFrom"]?.arrayValue ?? []).enumerated() {
-      let place = "spec.valuesFrom[\(index)]"
-      guard let text = try text(referredTo: reference, place) else { continue }
+      let location = "spec.valuesFrom[\(index)]"
+      guard let text = try text(referencedBy: reference, location) else { continue }
       if let target = reference["targetPath"]?.stringValue, !target.isEmpty {
-        try set(target, .scalar(text), place)
+        try set(target, .scalar(text), location)
       } else {
-        merge(try Self.mapping(text, place))
+        merge(try Self.mapping(text, location))
       }
     }
     merge(spec["values"] ?? .null)
@@ -149,9 +149,9 @@ struct HelmRelease {
         let reference: JSONValue = [
           "kind": "Secret", "name": secret["name"] ?? "", "valuesKey": key,
         ]
-        let place = "spec.valuesSecrets[\(index)]"
-        guard let text = try text(referredTo: reference, place) else { continue }
-        merge(try Self.mapping(text, place))
+        let location = "spec.valuesSecrets[\(index)]"
+        guard let text = try text(referencedBy: reference, location) else { continue }
+        merge(try Self.mapping(text, location))
       }
     }
     for (path, value) in spec["set"]?.objectValue ?? [:] {
@@ -163,12 +163,13 @@ struct HelmRelease {
     namespace = spec[path: ["destination", "namespace"]]?.stringValue
     let all = spec["sources"]?.arrayValue ?? [spec["source"] ?? .null]
     let charts = all.filter { $0["helm"] != nil || $0["chart"] != nil }
-    let own = charts.filter { source in
+    let matching = charts.filter { source in
       ["chart", "path"].contains {
         source[$0]?.stringValue?.lowercased().contains("metallb") == true
       }
     }
-    guard let source = own.first ?? charts.first, own.count <= 1, !own.isEmpty || charts.count == 1
+    guard let source = matching.first ?? charts.first, matching.count <= 1,
+      !matching.isEmpty || charts.count == 1
     else {
       guard !charts.isEmpty else {
         throw ChartProblem(
@@ -180,26 +181,29 @@ struct HelmRelease {
     }
     chart = (source["chart"] ?? source["path"])?.stringValue ?? ""
     let helm = source["helm"] ?? .null
-    let place = spec["sources"] == nil ? "spec.source.helm" : "spec.sources[].helm"
-    try refuse(helm, ["valueFiles", "fileParameters"], at: place)
+    let location = spec["sources"] == nil ? "spec.source.helm" : "spec.sources[].helm"
+    try reject(helm, ["valueFiles", "fileParameters"], at: location)
     // Argo CD reads the `values` string only if `valuesObject` is not set.
     if let object = helm["valuesObject"], !object.isNull {
       merge(object)
     } else if let text = helm["values"]?.stringValue {
-      merge(try Self.mapping(text, "\(place).values"))
+      merge(try Self.mapping(text, "\(location).values"))
     }
     for parameter in helm["parameters"]?.arrayValue ?? [] {
       let text = parameter["value"]?.stringValue ?? ""
       try set(
         parameter["name"]?.stringValue ?? "",
-        parameter["forceString"] == true ? .string(text) : .scalar(text), "\(place).parameters")
+        parameter["forceString"] == true ? .string(text) : .scalar(text), "\(location).parameters")
     }
   }
 
   private mutating func readKustomize(_ document: JSONValue) throws {
     let charts = document["helmCharts"]?.arrayValue ?? []
-    let own = charts.filter { $0["name"]?.stringValue?.lowercased().contains("metallb") == true }
-    guard let chart = own.first ?? charts.first, own.count == 1 || charts.count == 1 else {
+    let matching = charts.filter {
+      $0["name"]?.stringValue?.lowercased().contains("metallb") == true
+    }
+    guard let chart = matching.first ?? charts.first, matching.count == 1 || charts.count == 1
+    else {
       throw ChartProblem(
         .invalid, path: "helmCharts",
         charts.isEmpty
@@ -208,7 +212,7 @@ struct HelmRelease {
     }
     self.chart = chart["name"]?.stringValue ?? ""
     namespace = (chart["namespace"] ?? document["namespace"])?.stringValue
-    try refuse(chart, ["valuesFile", "additionalValuesFiles"], at: "helmCharts[]")
+    try reject(chart, ["valuesFile", "additionalValuesFiles"], at: "helmCharts[]")
     merge(chart["valuesInline"] ?? .null)
   }
 
@@ -217,45 +221,46 @@ struct HelmRelease {
   private mutating func merge(_ other: JSONValue) { values = values.merging(other) }
 
   /// Rejects references to values in other files, because those values are not available.
-  private func refuse(_ parent: JSONValue?, _ keys: [String], at place: String) throws(ChartProblem)
+  private func reject(_ parent: JSONValue?, _ keys: [String], at location: String)
+    throws(ChartProblem)
   {
     for key in keys {
       guard let value = parent?[key], !value.isEmptyValue else { continue }
       let files = value.stringValue ?? value.jsonText
       throw ChartProblem(
-        .invalid, path: "\(place).\(key)",
+        .invalid, path: "\(location).\(key)",
         "external values (\(files)) are not supported; merge all values into one file")
     }
   }
 
   private mutating func set(
-    _ path: String, _ value: JSONValue, _ place: String
+    _ path: String, _ value: JSONValue, _ location: String
   ) throws(ChartProblem) {
     guard !path.isEmpty, !path.contains("[") else {
       throw ChartProblem(
-        .invalid, path: "\(place): \(path)",
+        .invalid, path: "\(location): \(path)",
         "the path must not be empty or contain a list index; specify the whole list in the values instead"
       )
     }
     values[path: path.helmKeys] = value
   }
 
-  private static func mapping(_ text: String, _ place: String) throws -> JSONValue {
+  private static func mapping(_ text: String, _ location: String) throws -> JSONValue {
     let value: JSONValue
     do {
       value = try JSONValue(yaml: text)
     } catch {
-      throw ChartProblem(.invalid, path: place, "\(error)")
+      throw ChartProblem(.invalid, path: location, "\(error)")
     }
     guard value.isNull || value.objectValue != nil else {
-      throw ChartProblem(.invalid, path: place, "expected a YAML mapping")
+      throw ChartProblem(.invalid, path: location, "expected a YAML mapping")
     }
     return value
   }
 
   /// The text in a ConfigMap or Secret of the same file. Nil if the reference is optional and the object is missing.
   private mutating func text(
-    referredTo reference: JSONValue, _ place: String
+    referencedBy reference: JSONValue, _ location: String
   ) throws(ChartProblem) -> String? {
     let key = reference["valuesKey"]?.stringValue ?? "values.yaml"
     let name = reference["name"]?.stringValue ?? ""
@@ -270,9 +275,9 @@ struct HelmRelease {
     let reason = "key \(key) of the referenced \(kind) \(name) was not found in the file"
     guard reference["optional"] == true else {
       throw ChartProblem(
-        .invalid, path: place, "\(reason); add the \(kind) as another YAML document")
+        .invalid, path: location, "\(reason); add the \(kind) as another YAML document")
     }
-    problems.append(ChartProblem(.withoutEffect, path: place, reason))
+    problems.append(ChartProblem(.withoutEffect, path: location, reason))
     return nil
   }
 

@@ -21,14 +21,14 @@ struct ValuesFile {
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
 
-  /// - Throws: `YAMLReadingError`; `ChartProblem` for a file without values, and for values that are elsewhere.
+  /// - Throws: `YAMLError`; `ChartProblem` for a file without values, and for values that are elsewhere.
   init(yaml text: String) throws {
     let documents = try JSONValue.objects(manifest: text)
-    guard documents.contains(where: \.isObject) else {
+    guard documents.contains(where: \.isKubernetesObject) else {
       try readPlain(documents)
       return
     }
-    if let plain = documents.first(where: { !$0.isObject }) {
+    if let plain = documents.first(where: { !$0.isKubernetesObject }) {
       throw ChartProblem(
         .invalid, path: "",
         """
@@ -48,11 +48,11 @@ struct ValuesFile {
         }
       }
     }
-    let chosen = try Self.choose(releases, documents)
+    let chosen = try Self.selectRelease(releases, documents)
     (values, namespace) = (chosen.values, chosen.namespace)
     problems = chosen.problems
-    for document in documents where !HelmRelease.isKnown(document) {
-      takeNeighbor(document, chosen)
+    for document in documents where !HelmRelease.isRelease(document) {
+      addCompanionObject(document, chosen)
     }
   }
 
@@ -74,11 +74,11 @@ struct ValuesFile {
   }
 
   /// Selects the MetalLB release. A file for a whole cluster also contains releases of other charts.
-  private static func choose(
+  private static func selectRelease(
     _ releases: [HelmRelease], _ documents: [JSONValue]
   ) throws(ChartProblem) -> HelmRelease {
-    let own = releases.filter(\.isOfMetalLB)
-    let candidates = own.isEmpty ? releases : own
+    let matching = releases.filter(\.isMetalLBRelease)
+    let candidates = matching.isEmpty ? releases : matching
     if let first = candidates.first, candidates.count == 1 { return first }
     guard candidates.isEmpty else {
       throw ChartProblem(
@@ -107,7 +107,7 @@ struct ValuesFile {
   }
 
   /// Keeps another object from the same file if it configures MetalLB, and reports it otherwise.
-  private mutating func takeNeighbor(_ document: JSONValue, _ release: HelmRelease) {
+  private mutating func addCompanionObject(_ document: JSONValue, _ release: HelmRelease) {
     let kind = document["kind"]?.stringValue ?? ""
     let group = (document["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let name = "\(kind) \(document[path: ["metadata", "name"]]?.stringValue ?? "")"
@@ -125,12 +125,14 @@ struct ValuesFile {
 
 extension ChartValues {
   /// Whether an object only describes a release, from which a tool creates other objects in the cluster.
-  package static func describesRelease(_ object: JSONValue) -> Bool { HelmRelease.isKnown(object) }
+  package static func describesRelease(_ object: JSONValue) -> Bool {
+    HelmRelease.isRelease(object)
+  }
 }
 
 extension JSONValue {
   /// Whether the value is a Kubernetes object. Chart values have no `kind` and `apiVersion` keys.
-  fileprivate var isObject: Bool {
+  fileprivate var isKubernetesObject: Bool {
     self["kind"]?.stringValue != nil && self["apiVersion"]?.stringValue != nil
   }
 }

@@ -3,18 +3,18 @@ import KubernetesYAML
 import MetalLBAPI
 
 /// The vendor's pack, which contains the chart and the manifests.
-extension ChartReading {
+extension ChartValuesBuilder {
   /// Reads a whole file in any of the supported layouts.
   mutating func read(_ document: JSONValue) {
-    let known = problems.count
-    defer { refuseStrangers(document, known) }
+    let initialProblemCount = problems.count
+    defer { rejectUnrelatedFile(document, initialProblemCount) }
     var rest = document
     if let pack = rest["pack"] {
-      Self.packWalk.walk(pack, prefix: ["pack"], into: &self)
+      Self.packWalker.walk(pack, prefix: ["pack"], into: &self)
       rest["pack"] = nil
     }
     if let manifests = rest["manifests"] {
-      Self.manifestWalk.walk(manifests, prefix: ["manifests"], into: &self)
+      Self.manifestWalker.walk(manifests, prefix: ["manifests"], into: &self)
       addPackPool()
       rest["manifests"] = nil
     }
@@ -23,18 +23,18 @@ extension ChartReading {
       rest["charts"] = nil
     }
     if let nested = rest["metallb"] {
-      UpstreamChart.walk.walk(nested, prefix: ["metallb"], into: &self)
+      UpstreamChart.walker.walk(nested, prefix: ["metallb"], into: &self)
       rest["metallb"] = nil
     }
-    UpstreamChart.walk.walk(rest, prefix: [], into: &self)
+    UpstreamChart.walker.walk(rest, prefix: [], into: &self)
   }
 
   /// Rejects a file that has no known key, because it belongs to another chart or tool.
-  private mutating func refuseStrangers(_ document: JSONValue, _ known: Int) {
+  private mutating func rejectUnrelatedFile(_ document: JSONValue, _ initialProblemCount: Int) {
     let keys = document.objectValue?.keys ?? []
-    let unknown = Set(problems[known...].filter { $0.reason == .unknown }.map(\.path))
-    guard !keys.isEmpty, unknown.isSuperset(of: keys), document.asksForSomething else { return }
-    note(
+    let unknown = Set(problems[initialProblemCount...].filter { $0.reason == .unknown }.map(\.path))
+    guard !keys.isEmpty, unknown.isSuperset(of: keys), document.containsEnabledValue else { return }
+    report(
       .invalid, "",
       """
       the file contains no known MetalLB chart values; if they are nested under other keys, \
@@ -45,29 +45,29 @@ extension ChartReading {
 
   private mutating func readCharts(_ charts: JSONValue) {
     guard let members = charts.objectValue else {
-      note(.invalid, "charts", "expected a YAML mapping")
+      report(.invalid, "charts", "expected a YAML mapping")
       return
     }
     for (name, chart) in members {
       let path = "charts.\(name)"
       guard name == "metallb-full" || name == "metallb" else {
-        note(.unknown, path)
+        report(.unknown, path)
         continue
       }
       guard let parts = chart.objectValue else {
-        note(.invalid, path, "expected a YAML mapping")
+        report(.invalid, path, "expected a YAML mapping")
         continue
       }
       if name == "metallb" {
-        UpstreamChart.walk.walk(chart, prefix: ["charts", name], into: &self)
+        UpstreamChart.walker.walk(chart, prefix: ["charts", name], into: &self)
         continue
       }
       for (part, value) in parts {
         switch part {
         case "configuration": readConfiguration(value, "\(path).\(part)")
         case "metallb":
-          UpstreamChart.walk.walk(value, prefix: ["charts", name, part], into: &self)
-        default: note(.unknown, "\(path).\(part)")
+          UpstreamChart.walker.walk(value, prefix: ["charts", name, part], into: &self)
+        default: report(.unknown, "\(path).\(part)")
         }
       }
     }
@@ -76,17 +76,17 @@ extension ChartReading {
   /// Objects by kind and name.
   private mutating func readConfiguration(_ configuration: JSONValue, _ path: String) {
     guard let kinds = configuration.objectValue else {
-      note(.invalid, path, "expected a YAML mapping")
+      report(.invalid, path, "expected a YAML mapping")
       return
     }
     for (plural, byName) in kinds {
       guard let kind = Self.configurationKinds[plural] else {
-        note(.unknown, "\(path).\(plural)")
+        report(.unknown, "\(path).\(plural)")
         continue
       }
       guard !byName.isEmptyValue else { continue }
       guard let named = byName.objectValue else {
-        note(.invalid, "\(path).\(plural)", "expected a map from names to objects")
+        report(.invalid, "\(path).\(plural)", "expected a map from names to objects")
         continue
       }
       for (name, object) in named where !object.isNull {
@@ -99,7 +99,7 @@ extension ChartReading {
     _ object: JSONValue, _ name: String, _ kind: (String, String), _ path: String
   ) {
     guard let members = object.objectValue else {
-      note(.invalid, path, "expected a YAML mapping")
+      report(.invalid, path, "expected a YAML mapping")
       return
     }
     var result: JSONValue = [
@@ -110,7 +110,7 @@ extension ChartReading {
       switch key {
       case "spec": result["spec"] = value
       case "labels", "annotations": result[path: ["metadata", key]] = value
-      default: note(.unknown, "\(path).\(key)")
+      default: report(.unknown, "\(path).\(key)")
       }
     }
     objects.append(result)
@@ -127,39 +127,39 @@ extension ChartReading {
   ]
 
   /// `manifests`: addresses for layer 2.
-  private static let manifestWalk = ValueWalk([
+  private static let manifestWalker = ValueWalker([
     .init(
       "metallb.images.controller",
-      .read { reading, value, _ throws(ValueFault) in
-        let text = try value.text()
-        if !text.isEmpty { reading.options.controllerImage = text }
+      .read { builder, value, _ throws(ChartValueError) in
+        let text = try value.requireString()
+        if !text.isEmpty { builder.options.controllerImage = text }
       }),
     .init(
       "metallb.images.speaker",
-      .read { reading, value, _ throws(ValueFault) in
-        let text = try value.text()
-        if !text.isEmpty { reading.options.speakerImage = text }
+      .read { builder, value, _ throws(ChartValueError) in
+        let text = try value.requireString()
+        if !text.isEmpty { builder.options.speakerImage = text }
       }),
     .init(
       "metallb.namespace",
-      .read { reading, value, _ throws(ValueFault) in
-        let text = try value.text()
-        if !text.isEmpty { reading.options.namespace = text }
+      .read { builder, value, _ throws(ChartValueError) in
+        let text = try value.requireString()
+        if !text.isEmpty { builder.options.namespace = text }
       }),
     .init(
       "metallb.avoidBuggyIps",
-      .read { reading, value, _ throws(ValueFault) in
-        let isOn = try value.flag()
-        reading.packPool["avoid-buggy-ips"] = .bool(isOn)
+      .read { builder, value, _ throws(ChartValueError) in
+        let isEnabled = try value.requireBool()
+        builder.packPool["avoid-buggy-ips"] = .bool(isEnabled)
       }),
     .init(
       "metallb.addresses",
-      .read { reading, value, _ throws(ValueFault) in
-        let addresses = try value.texts()
+      .read { builder, value, _ throws(ChartValueError) in
+        let addresses = try value.requireStrings()
         guard !addresses.isEmpty else {
-          throw ValueFault("expected at least one address range or CIDR")
+          throw ChartValueError("expected at least one address range or CIDR")
         }
-        reading.packPool["addresses"] = .strings(addresses)
+        builder.packPool["addresses"] = .strings(addresses)
       }),
   ])
 
@@ -168,43 +168,45 @@ extension ChartReading {
     guard packPool["addresses"] != nil else { return }
     var pool: JSONValue = ["name": "default", "protocol": "layer2"]
     for key in ["addresses", "avoid-buggy-ips"] { pool[key] = packPool[key] }
-    do throws(ValueFault) {
+    do throws(ChartValueError) {
       try addConfigMap(["address-pools": [pool]])
     } catch {
-      note(.invalid, "manifests.metallb.addresses", error.message)
+      report(.invalid, "manifests.metallb.addresses", error.message)
     }
   }
 
   /// `pack`: the namespace of the installation. Only the vendor's platform uses the images and charts.
-  private static let packWalk = ValueWalk([
+  private static let packWalker = ValueWalker([
     .init("content", .read { _, _, _ in }),
     .init(
       "namespace",
-      .read { reading, value, _ throws(ValueFault) in
-        let text = try value.text()
-        if !text.isEmpty { reading.options.namespace = text }
+      .read { builder, value, _ throws(ChartValueError) in
+        let text = try value.requireString()
+        if !text.isEmpty { builder.options.namespace = text }
       }),
     .init(
       "namespaceLabels",
-      .read { reading, value, path throws(ValueFault) in
-        try reading.addNamespaceLabels(value, path)
+      .read { builder, value, path throws(ChartValueError) in
+        try builder.addNamespaceLabels(value, path)
       }),
   ])
 
   /// Reads labels in the form `"metallb-system": "a=b,c=d"`. Templates of the vendor's platform cannot be evaluated.
-  private mutating func addNamespaceLabels(_ value: JSONValue, _ path: String) throws(ValueFault) {
+  private mutating func addNamespaceLabels(_ value: JSONValue, _ path: String)
+    throws(ChartValueError)
+  {
     guard let members = value.objectValue else {
-      throw ValueFault("expected a map from namespace names to label lists")
+      throw ChartValueError("expected a map from namespace names to label lists")
     }
     for (_, list) in members {
-      for pair in try list.text().split(separator: ",") {
+      for pair in try list.requireString().split(separator: ",") {
         let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let key = String(parts[0].filter { $0 != " " })
         guard parts.count == 2, !key.isEmpty else {
-          throw ValueFault("expected key=value, got \"\(pair)\"")
+          throw ChartValueError("expected key=value, got \"\(pair)\"")
         }
         guard !parts[1].contains("{{") else {
-          note(
+          report(
             .withoutEffect, "\(path).\(key)",
             "the value contains a template that only the pack vendor's platform can evaluate")
           continue
@@ -215,10 +217,10 @@ extension ChartReading {
   }
 
   /// Stores legacy configuration in the ConfigMap that the controller and the speakers read.
-  mutating func addConfigMap(_ value: JSONValue) throws(ValueFault) {
+  mutating func addConfigMap(_ value: JSONValue) throws(ChartValueError) {
     guard !value.isEmptyValue else { return }
     guard value.objectValue != nil, let text = try? value.yamlText() else {
-      throw ValueFault("expected the configuration as a YAML mapping")
+      throw ChartValueError("expected the configuration as a YAML mapping")
     }
     objects.append([
       "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "config"],

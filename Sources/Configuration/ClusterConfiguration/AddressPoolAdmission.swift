@@ -10,16 +10,16 @@ import NetworkAddresses
 /// entry stays in the ConfigMap unless that entry also conflicts. As a result, neither a bad edit nor a restart of the
 /// operator removes addresses.
 package struct AddressPoolAdmission: Sendable {
-  package struct Verdict: Sendable, Hashable {
+  package struct Decision: Sendable, Hashable {
     package var pool: AddressPool
     /// `nil` for a valid pool.
-    package var fault: ConfigurationFault?
+    package var error: FieldError?
     /// The ConfigMap entry for the current object, or for its last valid version.
     package var entry: LegacyPool?
   }
 
   /// The verdicts, sorted by pool name.
-  package private(set) var verdicts: [Verdict] = []
+  package private(set) var decisions: [Decision] = []
   private var space = AddressSpace()
   /// The source object of each accepted pool.
   private var owners: [String: ConfigurationObject] = [:]
@@ -32,31 +32,31 @@ package struct AddressPoolAdmission: Sendable {
     pools: [AddressPool], ipAddressPools: [IPAddressPool], rendered: [LegacyPool]
   ) {
     let previous = Dictionary(rendered.map { ($0.name, $0) }) { first, _ in first }
-    let candidates = pools.sorted { $0.metadata.outranks($1.metadata) }
+    let candidates = pools.sorted { $0.metadata.takesPrecedence(over: $1.metadata) }
       .map { Candidate($0, previous: previous[$0.metadata.name]) }
-    var verdicts: [Verdict] = []
-    for candidate in candidates where candidate.isSettled { verdicts.append(decide(candidate)) }
-    for pool in ipAddressPools.sorted(by: { $0.metadata.outranks($1.metadata) }) {
+    var decisions: [Decision] = []
+    for candidate in candidates where candidate.isUpToDate { decisions.append(decide(candidate)) }
+    for pool in ipAddressPools.sorted(by: { $0.metadata.takesPrecedence(over: $1.metadata) }) {
       // The controller reports errors in these pools.
       guard let parsed = try? ParsedPool(pool), conflict(of: parsed) == nil else { continue }
-      take(parsed, from: ConfigurationObject(pool))
+      accept(parsed, from: ConfigurationObject(pool))
     }
-    for candidate in candidates where !candidate.isSettled { verdicts.append(decide(candidate)) }
-    self.verdicts = verdicts.sorted { $0.pool.metadata.name < $1.pool.metadata.name }
+    for candidate in candidates where !candidate.isUpToDate { decisions.append(decide(candidate)) }
+    self.decisions = decisions.sorted { $0.pool.metadata.name < $1.pool.metadata.name }
   }
 
   /// The ConfigMap's document: all entries, sorted by name.
-  package var document: LegacyDocument { LegacyDocument(pools: verdicts.compactMap(\.entry)) }
+  package var document: LegacyDocument { LegacyDocument(pools: decisions.compactMap(\.entry)) }
 
   /// Returns warnings about likely mistakes in a valid pool.
-  package static func doubts(about pool: AddressPool) -> [String] {
+  package static func warnings(for pool: AddressPool) -> [String] {
     guard let version = try? Version(pool) else { return [] }
-    return version.parsed.doubtfulAddresses.map { "spec.addresses[\($0.index)]: \($0.message)" }
+    return version.parsed.suspiciousAddresses.map { "spec.addresses[\($0.index)]: \($0.message)" }
   }
 
   private struct Candidate {
     var pool: AddressPool
-    var version: Result<Version, ConfigurationFault>
+    var version: Result<Version, FieldError>
     var previous: Version?
 
     init(_ pool: AddressPool, previous entry: LegacyPool?) {
@@ -70,7 +70,7 @@ package struct AddressPoolAdmission: Sendable {
     }
 
     /// Whether the ConfigMap already has the right entry, apart from conflicts.
-    var isSettled: Bool {
+    var isUpToDate: Bool {
       guard let previous else { return false }
       switch version {
       case .success(let version): return version.entry == previous.entry
@@ -83,53 +83,53 @@ package struct AddressPoolAdmission: Sendable {
     var entry: LegacyPool
     var parsed: ParsedPool
 
-    init(_ entry: LegacyPool) throws(ConfigurationFault) {
+    init(_ entry: LegacyPool) throws(FieldError) {
       self.entry = entry.normalized
       parsed = try ParsedPool(entry.ipAddressPool(namespace: ""))
       try AddressPoolAdvertisements.check(entry.advertisements, ranges: parsed.ranges)
     }
 
-    init(_ pool: AddressPool) throws(ConfigurationFault) {
+    init(_ pool: AddressPool) throws(FieldError) {
       let entry: LegacyPool
       do {
         entry = try LegacyPool(pool)
       } catch {
-        throw ConfigurationFault(.invalidAdvertisement, field: error.path, error.message)
+        throw FieldError(.invalidAdvertisement, field: error.path, error.message)
       }
       try self.init(entry)
     }
   }
 
-  private mutating func decide(_ candidate: Candidate) -> Verdict {
+  private mutating func decide(_ candidate: Candidate) -> Decision {
     let source = ConfigurationObject(candidate.pool)
-    let fault: ConfigurationFault
+    let error: FieldError
     switch candidate.version {
     case .success(let version):
       guard let conflict = conflict(of: version.parsed) else {
-        take(version.parsed, from: source)
-        return Verdict(pool: candidate.pool, fault: nil, entry: version.entry)
+        accept(version.parsed, from: source)
+        return Decision(pool: candidate.pool, error: nil, entry: version.entry)
       }
-      fault = conflict
-    case .failure(let ownFault):
-      fault = ownFault
+      error = conflict
+    case .failure(let validationError):
+      error = validationError
     }
     guard let previous = candidate.previous, conflict(of: previous.parsed) == nil else {
-      return Verdict(pool: candidate.pool, fault: fault, entry: nil)
+      return Decision(pool: candidate.pool, error: error, entry: nil)
     }
-    take(previous.parsed, from: source)
-    return Verdict(pool: candidate.pool, fault: fault, entry: previous.entry)
+    accept(previous.parsed, from: source)
+    return Decision(pool: candidate.pool, error: error, entry: previous.entry)
   }
 
-  private func conflict(of pool: ParsedPool) -> ConfigurationFault? {
+  private func conflict(of pool: ParsedPool) -> FieldError? {
     if let other = owners[pool.name] {
-      return ConfigurationFault(
+      return FieldError(
         .duplicateName, field: "metadata.name",
         "\(other) has the same name: rename one of the pools")
     }
     for (index, range) in pool.ranges.enumerated() {
-      guard let other = space.overlap(with: range) else { continue }
+      guard let other = space.claim(overlapping: range) else { continue }
       let owner = owners[other.pool].map(\.description) ?? "pool \(other.pool)"
-      return ConfigurationFault(
+      return FieldError(
         .overlappingAddresses, field: "spec.addresses[\(index)]",
         "\(pool.notations[index]) overlaps \(other.notation) in \(owner): remove the overlapping addresses from one of the pools"
       )
@@ -137,7 +137,7 @@ package struct AddressPoolAdmission: Sendable {
     return nil
   }
 
-  private mutating func take(_ pool: ParsedPool, from object: ConfigurationObject) {
+  private mutating func accept(_ pool: ParsedPool, from object: ConfigurationObject) {
     for (range, notation) in zip(pool.ranges, pool.notations) {
       space.insert(AddressSpace.Claim(range: range, notation: notation, pool: pool.name))
     }

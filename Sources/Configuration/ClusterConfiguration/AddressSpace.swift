@@ -14,7 +14,7 @@ struct AddressSpace: Sendable {
   private var claims: [Claim] = []
 
   /// Returns a claim that overlaps the range, if there is one.
-  func overlap(with range: AddressRange) -> Claim? {
+  func claim(overlapping range: AddressRange) -> Claim? {
     let next = index(after: range.last)
     guard next > 0, claims[next - 1].range.overlaps(range) else { return nil }
     return claims[next - 1]

@@ -28,17 +28,17 @@ struct AffectedComponents: Sendable, Hashable {
     _ sources: ConfigurationSources, _ legacy: LegacySource?
   ) {
     let object = problem.object
-    includesController = problem.concernsPools
-    let written: [LabelSelector]
+    includesController = problem.affectsPools
+    let specified: [LabelSelector]
     let effective: [[LabelSelector]]
     if let peer = sources.bgpPeers?.first(where: { object.refers(to: $0) })
       ?? legacy?.peer(object)
     {
-      written = peer.spec.nodeSelectors ?? []
+      specified = peer.spec.nodeSelectors ?? []
       effective = configuration.peers.filter { $0.source == object }.map(\.nodeSelectors)
     } else if let advertisement = sources.bgpAdvertisements.first(where: { object.refers(to: $0) })
     {
-      written = advertisement.spec?.nodeSelectors ?? []
+      specified = advertisement.spec?.nodeSelectors ?? []
       effective = configuration.pools.flatMap(\.bgpAdvertisements).filter { $0.source == object }
         .map(\.nodeSelectors)
     } else {
@@ -47,13 +47,13 @@ struct AffectedComponents: Sendable, Hashable {
       includesController =
         advertisement.spec?.extensions?.floatingIPHook != nil
         || configuration.pools.flatMap(\.l2Advertisements).contains {
-          $0.source == object && $0.hook != nil
+          $0.source == object && $0.floatingIPHook != nil
         }
       return
     }
     // Malformed selectors may have been meant for any node.
-    guard (try? SelectorValidation.check(written, field: "")) != nil else { return }
-    nodeSelectors = [written] + effective
+    guard (try? SelectorValidation.check(specified, field: "")) != nil else { return }
+    nodeSelectors = [specified] + effective
   }
 }
 
@@ -73,9 +73,9 @@ extension ConfigurationAssessment {
     if problem.consequence == .exceptSharedNodes,
       let peer = configuration.peers.first(where: { $0.source == problem.object })
     {
-      return peer.nodeSelectors.select(labels) && !peer.selectsNode(labels: labels)
+      return peer.nodeSelectors.matches(labels) && !peer.selectsNode(labels: labels)
     }
-    return affected.nodeSelectors?.contains { $0.select(labels) } ?? true
+    return affected.nodeSelectors?.contains { $0.matches(labels) } ?? true
   }
 }
 

@@ -20,12 +20,12 @@ struct CandidateKey: Sendable, Hashable {
 struct Candidate<Version: Sendable>: Sendable {
   var key: CandidateKey
   var object: ConfigurationObject
-  var version: Result<Version, ConfigurationFault>
+  var version: Result<Version, FieldError>
   /// Whether the error was already reported for the whole document.
   var isReported = false
 
   init(
-    key: CandidateKey, object: ConfigurationObject, version: Result<Version, ConfigurationFault>,
+    key: CandidateKey, object: ConfigurationObject, version: Result<Version, FieldError>,
     isReported: Bool = false
   ) {
     self.key = key
@@ -36,7 +36,7 @@ struct Candidate<Version: Sendable>: Sendable {
 
   /// Creates a candidate from an API object.
   init<R: KubernetesResource>(
-    _ object: R, _ kind: CandidateKey.Kind, _ parse: (R) throws(ConfigurationFault) -> Version
+    _ object: R, _ kind: CandidateKey.Kind, _ parse: (R) throws(FieldError) -> Version
   ) {
     key = CandidateKey(kind: kind, name: object.metadata.name, uid: object.metadata.uid)
     self.object = ConfigurationObject(object)
@@ -49,12 +49,12 @@ struct Candidate<Version: Sendable>: Sendable {
 }
 
 /// The last accepted versions of one kind.
-struct Ledger<Version: Sendable & Hashable>: Sendable {
+struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
   private(set) var lastValid: [CandidateKey: Version] = [:]
   /// Entries of a ConfigMap that a user deleted or the operator adopted. They are kept until an object replaces them.
-  private(set) var departed: [Departed] = []
+  private(set) var orphaned: [OrphanedEntry] = []
 
-  struct Departed: Sendable {
+  struct OrphanedEntry: Sendable {
     var key: CandidateKey
     var object: ConfigurationObject
     var version: Version
@@ -64,62 +64,62 @@ struct Ledger<Version: Sendable & Hashable>: Sendable {
   /// valid version.
   ///
   /// - Parameters:
-  ///   - concernsPools: Whether excluding a candidate can cause addresses to be missing.
-  ///   - offer: Accepts a version, or returns its conflict with an accepted version.
+  ///   - affectsPools: Whether excluding a candidate can cause addresses to be missing.
+  ///   - admit: Accepts a version, or returns its conflict with an accepted version.
   /// - Returns: A problem for each candidate whose current version was not accepted.
   mutating func accept(
-    _ candidates: [Candidate<Version>], concernsPools: Bool = false,
-    offer: (Version, ConfigurationObject) -> ConfigurationFault?
+    _ candidates: [Candidate<Version>], affectsPools: Bool = false,
+    admit: (Version, ConfigurationObject) -> FieldError?
   ) -> [ConfigurationProblem] {
-    var taken: [CandidateKey: Version] = [:]
+    var accepted: [CandidateKey: Version] = [:]
     var problems: [ConfigurationProblem] = []
     for candidate in candidates {
-      let fault: ConfigurationFault
+      let error: FieldError
       switch candidate.version {
       case .success(let version):
-        guard let conflict = offer(version, candidate.object) else {
-          taken[candidate.key] = version
+        guard let conflict = admit(version, candidate.object) else {
+          accepted[candidate.key] = version
           continue
         }
-        fault = conflict
-      case .failure(let ownFault):
-        fault = ownFault
+        error = conflict
+      case .failure(let validationError):
+        error = validationError
       }
       let previous = lastValid[candidate.key]
-      taken[candidate.key] = previous
+      accepted[candidate.key] = previous
       var consequence = ConfigurationProblem.Consequence.excluded
       if let previous, (try? candidate.version.get()) != previous,
-        offer(previous, candidate.object) == nil
+        admit(previous, candidate.object) == nil
       {
         consequence = .lastValidVersion
       }
       if !candidate.isReported {
         problems.append(
           ConfigurationProblem(
-            object: candidate.object, fault: fault, consequence: consequence,
-            concernsPools: concernsPools))
+            object: candidate.object, error: error, consequence: consequence,
+            affectsPools: affectsPools))
       }
     }
-    lastValid = taken
-    departed = departed.filter { offer($0.version, $0.object) == nil }
+    lastValid = accepted
+    orphaned = orphaned.filter { admit($0.version, $0.object) == nil }
     return problems
   }
 
   /// Marks the entries of a deleted or adopted ConfigMap as departed.
   ///
   /// - Parameter present: The entries of the ConfigMap that now has the same name.
-  mutating func depart(
+  mutating func markOrphaned(
     _ kind: CandidateKey.Kind, except present: Set<String> = [],
     _ object: (CandidateKey, Version) -> ConfigurationObject
   ) {
-    let gone = lastValid.filter { $0.key.kind == kind && !present.contains($0.key.name) }
-    for (key, version) in gone.sorted(by: { $0.key.name < $1.key.name }) {
+    let removed = lastValid.filter { $0.key.kind == kind && !present.contains($0.key.name) }
+    for (key, version) in removed.sorted(by: { $0.key.name < $1.key.name }) {
       lastValid[key] = nil
-      departed.append(Departed(key: key, object: object(key, version), version: version))
+      orphaned.append(OrphanedEntry(key: key, object: object(key, version), version: version))
     }
   }
 
-  mutating func forgetDeparted(_ isForgotten: (Departed) -> Bool = { _ in true }) {
-    departed.removeAll(where: isForgotten)
+  mutating func removeOrphaned(_ shouldRemove: (OrphanedEntry) -> Bool = { _ in true }) {
+    orphaned.removeAll(where: shouldRemove)
   }
 }

@@ -23,39 +23,41 @@ package struct ConfigurationAdmission: Sendable {
     var (old, new) = (ConfigurationAssembler(), ConfigurationAssembler())
     let known = old.assemble(before)
     let assessment = new.assemble(after)
-    let knownFaults = Set(known.problems.map { Fault($0) })
-    let knownWarnings = Set(known.warnings)
-    let news = assessment.problems.filter { problem in
-      object.map { problem.object.isSame(as: $0) } == true || !knownFaults.contains(Fault(problem))
+    let existingErrors = Set(known.problems.map { ErrorKey($0) })
+    let existingWarnings = Set(known.warnings)
+    let newProblems = assessment.problems.filter { problem in
+      object.map { problem.object.isSameObject(as: $0) } == true
+        || !existingErrors.contains(ErrorKey(problem))
     }
-    let grave = news.filter { !$0.fault.isMissingReference }
-    let own = object.flatMap { object in grave.first { $0.object.isSame(as: object) } }
-    denial = (own ?? grave.first).map { problem in
-      own == nil ? "\(problem.object): \(problem.fault)" : problem.fault.description
+    let blocking = newProblems.filter { !$0.error.isMissingReference }
+    let own = object.flatMap { object in blocking.first { $0.object.isSameObject(as: object) } }
+    denial = (own ?? blocking.first).map { problem in
+      own == nil ? "\(problem.object): \(problem.error)" : problem.error.description
     }
     warnings =
-      isNew ? [] : news.filter(\.fault.isMissingReference).map { "\($0.object): \($0.fault)" }
+      isNew
+      ? [] : newProblems.filter(\.error.isMissingReference).map { "\($0.object): \($0.error)" }
     warnings += assessment.warnings.filter {
-      !knownWarnings.contains($0) && !(isNew && $0.reason.awaitsOthers)
+      !existingWarnings.contains($0) && !(isNew && $0.reason.dependsOnLaterChanges)
     }.map(\.description)
   }
 
   /// Identifies an error by its object and reason, ignoring the message.
-  private struct Fault: Hashable {
+  private struct ErrorKey: Hashable {
     var object: ConfigurationObject
-    var reason: ConfigurationFault.Reason
+    var reason: FieldError.Reason
 
     init(_ problem: ConfigurationProblem) {
       object = problem.object
       object.reference.uid = nil
-      reason = problem.fault.reason
+      reason = problem.error.reason
     }
   }
 }
 
 extension ConfigurationSources {
   /// Adds an object, or replaces the one with its name.
-  package mutating func put<R: KubernetesResource>(
+  package mutating func upsert<R: KubernetesResource>(
     _ object: R, in kind: WritableKeyPath<Self, [R]>
   ) {
     self[keyPath: kind].removeAll { $0.namespacedName == object.namespacedName }
@@ -82,7 +84,7 @@ extension ConfigurationObject {
   package init(describing object: some KubernetesResource) { self.init(object) }
 
   /// Returns whether both values refer to the same API object.
-  fileprivate func isSame(as other: Self) -> Bool {
+  fileprivate func isSameObject(as other: Self) -> Bool {
     (reference.kind, reference.namespace, reference.name)
       == (other.reference.kind, other.reference.namespace, other.reference.name)
   }

@@ -10,7 +10,7 @@ extension ConfigurationAssembler {
     // L2Advertisements never conflict, so the order only decides which of two equal advertisements is kept.
     let candidates = sources.l2Advertisements.sorted { $0.namespacedName < $1.namespacedName }
       .map { advertisement in
-        Candidate(advertisement, .l2Advertisement) { (advertisement) throws(ConfigurationFault) in
+        Candidate(advertisement, .l2Advertisement) { (advertisement) throws(FieldError) in
           try ParsedL2Advertisement(advertisement)
         }
       }
@@ -21,7 +21,7 @@ extension ConfigurationAssembler {
       let selected = parsed.selection.pools(of: pools)
       for name in selected {
         guard let pool = pools[name] else { continue }
-        if let index = pool.configured.l2Advertisements.firstIndex(where: configured.isRedundant) {
+        if let index = pool.configured.l2Advertisements.firstIndex(where: configured.isEquivalent) {
           // Prefer the object, because the ConfigMap entry may be deleted.
           guard pool.isAnnouncedByEntry(pool.configured.l2Advertisements[index].source) else {
             continue
@@ -43,13 +43,14 @@ extension ConfigurationAssembler {
     communities: [String: BGPCommunity], peers: [ConfiguredPeer], _ nodes: inout NodeSelection,
     _ assessment: inout ConfigurationAssessment
   ) {
-    let candidates = sources.bgpAdvertisements.ranked.map { advertisement in
-      Candidate(advertisement, .bgpAdvertisement) { (advertisement) throws(ConfigurationFault) in
+    let candidates = sources.bgpAdvertisements.sortedByPrecedence.map { advertisement in
+      Candidate(advertisement, .bgpAdvertisement) { (advertisement) throws(FieldError) in
         try ParsedBGPAdvertisement(advertisement, communities: communities)
       }
     }
     // FRR's BFD sends no echo packets for IPv6.
-    let echoing = sources.backend == .frr ? peers.filter { $0.bfdProfile?.echoMode == true } : []
+    let echoModePeers =
+      sources.backend == .frr ? peers.filter { $0.bfdProfile?.echoMode == true } : []
     let peerNames = Set(peers.map(\.name))
     let storedPeers = sources.bgpPeers.map { Set($0.map(\.metadata.name)) }
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name))
@@ -61,19 +62,19 @@ extension ConfigurationAssembler {
       let selected = parsed.selection.pools(of: pools).sorted()
       for name in selected {
         guard let pool = pools[name]?.configured else { continue }
-        if let fault = Self.attributeConflict(of: configured, on: pool, &nodes) { return fault }
+        if let error = Self.attributeConflict(of: configured, on: pool, &nodes) { return error }
       }
       for name in selected {
         guard let pool = pools[name] else { continue }
-        let fault =
-          AggregationLength.fault(of: configured, on: pool.version.pool)
-          ?? Self.echoFault(of: configured, on: pool.configured, echoing)
-        if let fault {
+        let error =
+          AggregationLength.validationError(of: configured, on: pool.version.pool)
+          ?? Self.echoModeError(of: configured, on: pool.configured, echoModePeers)
+        if let error {
           exceptions.append(
             ConfigurationProblem(
-              object: object, fault: fault, consequence: .exceptPool(name), concernsPools: false))
+              object: object, error: error, consequence: .exceptPool(name), affectsPools: false))
         } else if let index = pool.configured.bgpAdvertisements.firstIndex(where: {
-          pool.isAnnouncedByEntry($0.source) && $0.announcesSame(as: configured)
+          pool.isAnnouncedByEntry($0.source) && $0.isEquivalent(to: configured)
         }) {
           pools[name]?.configured.bgpAdvertisements[index] = configured
         } else {
@@ -111,18 +112,18 @@ extension ConfigurationAssembler {
   private static func attributeConflict(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ConfiguredPool,
     _ nodes: inout NodeSelection
-  ) -> ConfigurationFault? {
+  ) -> FieldError? {
     guard advertisement.serviceSelectors.isEmpty else { return nil }
     let families = pool.families
     for other in pool.bgpAdvertisements where other.serviceSelectors.isEmpty {
       let isCompatible = advertisement.hasCompatibleAttributes(with: other, families: families) {
         // If the nodes are unknown, assume that the selectors may match different nodes.
-        nodes.meet(advertisement.nodeSelectors, other.nodeSelectors) != true
+        nodes.haveCommonNode(advertisement.nodeSelectors, other.nodeSelectors) != true
       }
       if !isCompatible,
         let (field, own, others) = advertisement.attributes.difference(from: other.attributes)
       {
-        return ConfigurationFault(
+        return FieldError(
           field == "localPref" ? .conflictingLocalPref : .conflictingAttribute,
           field: "spec.\(field)",
           "\(own) conflicts with the value in \(other.source) (\(others)) for pool \"\(pool.name)\": use the same value, or use different peers, nodes or aggregation lengths"
@@ -132,14 +133,14 @@ extension ConfigurationAssembler {
     return nil
   }
 
-  private static func echoFault(
+  private static func echoModeError(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ConfiguredPool,
-    _ echoing: [ConfiguredPeer]
-  ) -> ConfigurationFault? {
-    guard !echoing.isEmpty, pool.families.contains(.ipv6),
-      let peer = echoing.first(where: { advertisement.selectsPeer($0.name) })
+    _ echoModePeers: [ConfiguredPeer]
+  ) -> FieldError? {
+    guard !echoModePeers.isEmpty, pool.families.contains(.ipv6),
+      let peer = echoModePeers.first(where: { advertisement.selectsPeer($0.name) })
     else { return nil }
-    return ConfigurationFault(
+    return FieldError(
       .echoWithIPv6, field: "spec.peers",
       "pool \"\(pool.name)\" has IPv6 addresses and peer \"\(peer.name)\" uses BFD echo mode, which FRR supports only for IPv4: disable echoMode, or exclude the peer from this advertisement"
     )

@@ -14,14 +14,15 @@ extension ConfigurationAssembler {
         let object = legacy.object("bfd-profile \"\(profile.name)\"")
         return Candidate(
           key: CandidateKey(kind: .legacyBFDProfile, name: profile.name), object: object,
-          version: Result { () throws(ConfigurationFault) in
+          version: Result { () throws(FieldError) in
             try ConfiguredBFDProfile(profile, source: object)
           })
       }
-      candidates += legacy.faulty(.legacyBFDProfile, known: profiles, present: candidates)
+      candidates += legacy.invalidCandidates(
+        .legacyBFDProfile, known: profiles, present: candidates)
     }
-    candidates += sources.bfdProfiles.ranked.map { profile in
-      Candidate(profile, .bfdProfile) { (profile) throws(ConfigurationFault) in
+    candidates += sources.bfdProfiles.sortedByPrecedence.map { profile in
+      Candidate(profile, .bfdProfile) { (profile) throws(FieldError) in
         try ConfiguredBFDProfile(profile)
       }
     }
@@ -34,14 +35,14 @@ extension ConfigurationAssembler {
         ?? name.flatMap({ accepted[$0] }).flatMap({ $0.source.isConfigMap ? nil : $0 })
       {
         guard other.source.isConfigMap, !object.isConfigMap else {
-          return ConfigurationFault(
+          return FieldError(
             .duplicateName, field: "metadata.name",
             "BFD profile \"\(profile.name)\" already exists as \(other.source): rename one of them")
         }
         if let difference = profile.difference(from: other) {
-          return difference.fault(owner: other.source)
+          return difference.conflictError(owner: other.source)
         }
-        warnings.append(.saidTwice(by: other.source, and: object))
+        warnings.append(.duplicateDefinition(by: other.source, and: object))
       }
       accepted[profile.name] = profile
       return nil
@@ -60,20 +61,21 @@ extension ConfigurationAssembler {
         Candidate(
           key: CandidateKey(kind: .legacyCommunities, name: ""),
           object: legacy.object("bgp-communities"),
-          version: Result { () throws(ConfigurationFault) in
+          version: Result { () throws(FieldError) in
             try CommunityNames(legacy.document.communities)
           }))
     }
     if let legacy {
-      candidates += legacy.faulty(.legacyCommunities, known: communities, present: candidates)
+      candidates += legacy.invalidCandidates(
+        .legacyCommunities, known: communities, present: candidates)
     }
-    candidates += sources.communities.ranked.map { community in
-      Candidate(community, .community) { (community) throws(ConfigurationFault) in
+    candidates += sources.communities.sortedByPrecedence.map { community in
+      Candidate(community, .community) { (community) throws(FieldError) in
         try CommunityNames(community)
       }
     }
     var accepted = AcceptedCommunities()
-    assessment.problems += communities.accept(candidates) { accepted.offer($0, $1) }
+    assessment.problems += communities.accept(candidates) { accepted.admit($0, $1) }
     assessment.warnings += accepted.warnings
     return accepted
   }
@@ -91,21 +93,21 @@ extension ConfigurationAssembler {
         let object = legacy.object("peers[\(peer.index)]")
         return Candidate(
           key: CandidateKey(kind: .legacyPeer, name: name), object: object,
-          version: Result { () throws(ConfigurationFault) in
+          version: Result { () throws(FieldError) in
             try ConfiguredPeer(peer, name: name, source: object, references)
           })
       }
-      candidates += legacy.faulty(.legacyPeer, known: peers, present: candidates)
+      candidates += legacy.invalidCandidates(.legacyPeer, known: peers, present: candidates)
     }
     let hasEntries = !candidates.isEmpty
-    candidates += (sources.bgpPeers ?? []).ranked.map { peer in
-      Candidate(peer, .bgpPeer) { (peer) throws(ConfigurationFault) in
+    candidates += (sources.bgpPeers ?? []).sortedByPrecedence.map { peer in
+      Candidate(peer, .bgpPeer) { (peer) throws(FieldError) in
         try ConfiguredPeer(peer, references)
       }
     }
     var accepted: [ConfiguredPeer] = []
     var byName: [String: ConfigurationObject] = [:]
-    var rules = PeerRules(backend: sources.backend)
+    var rules = PeerConflictChecker(backend: sources.backend)
     var warnings: [ConfigurationWarning] = []
     var overlaps: [ConfigurationProblem] = []
     // The name of the BGPPeer that each entry has displaced, keyed by the entry's name.
@@ -113,15 +115,15 @@ extension ConfigurationAssembler {
     assessment.problems += peers.accept(candidates) { peer, object in
       var peer = peer
       // Entries have no names, so an equal object may have any name.
-      let twin =
+      let duplicateIndex =
         hasEntries && !object.isConfigMap
         ? accepted.firstIndex { $0.source.isConfigMap && peer.difference(from: $0) == nil } : nil
-      if let other = byName[peer.name], other != twin.map({ accepted[$0].source }) {
+      if let other = byName[peer.name], other != duplicateIndex.map({ accepted[$0].source }) {
         if other.isConfigMap, !object.isConfigMap,
           let entry = accepted.first(where: { $0.source == other }),
           let difference = peer.difference(from: entry)
         {
-          return difference.fault(owner: other)
+          return difference.conflictError(owner: other)
         }
         return .duplicatePeer(peer.name, of: other)
       }
@@ -133,28 +135,28 @@ extension ConfigurationAssembler {
       {
         return .duplicatePeer(peer.name, of: other.source)
       }
-      if let twin {
-        let other = accepted[twin]
-        warnings.append(.saidTwice(by: other.source, and: object))
+      if let duplicateIndex {
+        let other = accepted[duplicateIndex]
+        warnings.append(.duplicateDefinition(by: other.source, and: object))
         byName[other.name] = nil
-        accepted.remove(at: twin)
-        peer.yielded = other.yielded
+        accepted.remove(at: duplicateIndex)
+        peer.excludedNodeSelectors = other.excludedNodeSelectors
       } else {
-        switch rules.judge(peer, &nodes) {
-        case .refused(let fault):
+        switch rules.evaluate(peer, &nodes) {
+        case .rejected(let error):
           // Report the differing field, because it is why the object does not replace the entry.
           let entry = accepted.first {
             $0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
           }
-          guard !object.isConfigMap, let entry else { return fault }
+          guard !object.isConfigMap, let entry else { return error }
           if displaced[entry.name] == nil { displaced[entry.name] = peer.name }
-          return peer.difference(from: entry)?.fault(owner: entry.source) ?? fault
-        case .taken(let yielded, let fault):
-          peer.yielded = yielded
-          if let fault {
+          return peer.difference(from: entry)?.conflictError(owner: entry.source) ?? error
+        case .accepted(let excludedNodeSelectors, let error):
+          peer.excludedNodeSelectors = excludedNodeSelectors
+          if let error {
             overlaps.append(
               ConfigurationProblem(
-                object: object, fault: fault, consequence: .exceptSharedNodes, concernsPools: false)
+                object: object, error: error, consequence: .exceptSharedNodes, affectsPools: false)
             )
           }
         }
@@ -178,9 +180,9 @@ extension ConfigurationAssembler {
   }
 }
 
-extension ConfigurationFault {
+extension FieldError {
   fileprivate static func duplicatePeer(_ name: String, of other: ConfigurationObject) -> Self {
-    ConfigurationFault(
+    FieldError(
       .duplicateName, field: "metadata.name",
       "peer \"\(name)\" already exists as \(other): rename one of them")
   }
@@ -192,14 +194,14 @@ struct AcceptedCommunities {
   private(set) var owners: [String: ConfigurationObject] = [:]
   fileprivate private(set) var warnings: [ConfigurationWarning] = []
 
-  fileprivate mutating func offer(
+  fileprivate mutating func admit(
     _ names: CommunityNames, _ object: ConfigurationObject
-  ) -> ConfigurationFault? {
+  ) -> FieldError? {
     if object.isConfigMap {
       // Names defined by other objects supersede those of a departed entry.
       let rest = names.names.filter { owners[$0] == nil }
       guard !rest.isEmpty else {
-        return CommunityNames.duplicate(
+        return CommunityNames.duplicateError(
           names.names.first ?? "", field: "bgp-communities", of: "")
       }
       for name in rest { owners[name] = object }
@@ -212,12 +214,12 @@ struct AcceptedCommunities {
       let isSame = values[name] == names.values[name]
       guard owner.isConfigMap, isSame else {
         let value = values[name].map { isSame ? "" : " with the value \($0)" } ?? ""
-        return CommunityNames.duplicate(
+        return CommunityNames.duplicateError(
           name, field: "spec.communities[\(index)]", of: " (also defined in \(owner)\(value))")
       }
       entry = owner
     }
-    if let entry { warnings.append(.saidTwice(by: entry, and: object)) }
+    if let entry { warnings.append(.duplicateDefinition(by: entry, and: object)) }
     for name in names.names { owners[name] = object }
     values.merge(names.values) { first, _ in first }
     return nil
@@ -226,11 +228,11 @@ struct AcceptedCommunities {
 
 extension Array where Element: KubernetesResource {
   /// The objects, sorted by rank.
-  var ranked: [Element] { sorted { $0.metadata.outranks($1.metadata) } }
+  var sortedByPrecedence: [Element] { sorted { $0.metadata.takesPrecedence(over: $1.metadata) } }
 }
 
-extension Result where Failure == ConfigurationFault {
-  init(_ body: () throws(ConfigurationFault) -> Success) {
+extension Result where Failure == FieldError {
+  init(_ body: () throws(FieldError) -> Success) {
     do {
       self = .success(try body())
     } catch {

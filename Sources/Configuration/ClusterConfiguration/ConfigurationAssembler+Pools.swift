@@ -14,15 +14,15 @@ extension ConfigurationAssembler {
       candidates = legacy.document.pools.map {
         Candidate($0, objectName: legacy.poolNames[$0.name] ?? $0.name, in: legacy.configMap)
       }
-      candidates += legacy.faulty(.legacyPool, known: pools, present: candidates)
+      candidates += legacy.invalidCandidates(.legacyPool, known: pools, present: candidates)
     }
-    candidates += sources.addressPools.ranked.map { Candidate($0) }
-    candidates += sources.ipAddressPools.ranked.map { Candidate($0) }
+    candidates += sources.addressPools.sortedByPrecedence.map { Candidate($0) }
+    candidates += sources.ipAddressPools.sortedByPrecedence.map { Candidate($0) }
 
     var accepted = AcceptedPools(
       namespaces: NamespaceSelection(sources.namespaces), communities: communities)
-    assessment.problems += pools.accept(candidates, concernsPools: true) { version, object in
-      accepted.offer(version, object)
+    assessment.problems += pools.accept(candidates, affectsPools: true) { version, object in
+      accepted.admit(version, object)
     }
     assessment.warnings += accepted.warnings
     return accepted.pools
@@ -33,22 +33,22 @@ extension ConfigurationAssembler {
     _ pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
   ) {
-    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where !pool.isDeparted {
-      pools[name]?.announceItself(communities: communities, &assessment)
+    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where !pool.isOrphaned {
+      pools[name]?.addImpliedAdvertisements(communities: communities, &assessment)
     }
   }
 
   /// Keeps announcing a pool as its departed entry did until an advertisement selects the pool, because the
   /// advertisement may be created after the pool.
-  mutating func announceDepartedPools(
+  mutating func announceOrphanedPools(
     _ pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
   ) {
-    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where pool.isDeparted {
+    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where pool.isOrphaned {
       if pool.configured.l2Advertisements.isEmpty, pool.configured.bgpAdvertisements.isEmpty {
-        pools[name]?.announceItself(communities: communities, &assessment)
+        pools[name]?.addImpliedAdvertisements(communities: communities, &assessment)
       } else {
-        self.pools.forgetDeparted { $0.version.objectName == name }
+        self.pools.removeOrphaned { $0.version.objectName == name }
       }
     }
   }
@@ -62,7 +62,7 @@ struct AcceptedPool {
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
   var legacy: (pool: LegacyPool, source: ConfigurationObject)?
   /// Whether the entry `legacy` has departed, and an IPAddressPool has replaced it.
-  var isDeparted = false
+  var isOrphaned = false
 
   /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
   var isSelectable: Bool { version.legacy == nil }
@@ -70,17 +70,17 @@ struct AcceptedPool {
   /// Returns whether the source is the ConfigMap entry that announces the pool. An equal advertisement replaces it.
   func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacy?.source == source }
 
-  fileprivate mutating func announceItself(
+  fileprivate mutating func addImpliedAdvertisements(
     communities: [String: BGPCommunity], _ assessment: inout ConfigurationAssessment
   ) {
     guard let legacy else { return }
-    let announcements = LegacyAnnouncements(
+    let announcements = ImpliedAdvertisements(
       legacy.pool, of: version.pool, source: legacy.source, communities: communities)
     configured.l2Advertisements = announcements.l2
     configured.bgpAdvertisements = announcements.bgp
-    assessment.problems += announcements.faults.map {
+    assessment.problems += announcements.errors.map {
       ConfigurationProblem(
-        object: legacy.source, fault: $0, consequence: .excluded, concernsPools: false)
+        object: legacy.source, error: $0, consequence: .excluded, affectsPools: false)
     }
   }
 }
@@ -101,25 +101,29 @@ private struct AcceptedPools {
     self.communities = communities
   }
 
-  mutating func offer(
+  mutating func admit(
     _ version: PoolVersion, _ object: ConfigurationObject
-  ) -> ConfigurationFault? {
+  ) -> FieldError? {
     let (key, pool) = (version.objectName, version.pool)
-    if let holder = keys[pool.name], holder != key { return duplicate(pool, of: holder) }
+    if let existingKey = keys[pool.name], existingKey != key {
+      return duplicateNameError(pool, of: existingKey)
+    }
     if let other = pools[key] {
-      if object.isConfigMap { return remember(version, object, for: other) }
-      guard let entry = other.legacy, !other.isSelectable else { return duplicate(pool, of: key) }
-      if let difference = difference(of: version, from: other) {
-        return difference.fault(owner: entry.source)
+      if object.isConfigMap { return addOrphanedEntry(version, object, for: other) }
+      guard let entry = other.legacy, !other.isSelectable else {
+        return duplicateNameError(pool, of: key)
       }
-      warnings.append(.saidTwice(by: entry.source, and: object))
+      if let difference = difference(of: version, from: other) {
+        return difference.conflictError(owner: entry.source)
+      }
+      warnings.append(.duplicateDefinition(by: entry.source, and: object))
       keys[other.configured.name] = nil
     } else {
       for (index, range) in pool.ranges.enumerated() {
-        guard let other = space.overlap(with: range) else { continue }
+        guard let other = space.claim(overlapping: range) else { continue }
         let field = "spec.addresses[\(index)]"
-        return overlap(
-          of: pool, index, in: object.isConfigMap ? field.legacyKeys : field, with: other,
+        return overlapError(
+          of: pool, index, in: object.isConfigMap ? field.legacyKeyPath : field, with: other,
           canReplace: version.legacy == nil)
       }
       for (range, notation) in zip(pool.ranges, pool.notations) {
@@ -134,14 +138,14 @@ private struct AcceptedPools {
   }
 
   /// Adds a departed ConfigMap entry, which has the lowest rank.
-  private mutating func remember(
+  private mutating func addOrphanedEntry(
     _ version: PoolVersion, _ object: ConfigurationObject, for other: AcceptedPool
-  ) -> ConfigurationFault? {
+  ) -> FieldError? {
     guard other.isSelectable, other.version.pool.difference(from: version.pool) == nil,
       let legacy = version.legacy
-    else { return duplicate(version.pool, of: version.objectName) }
+    else { return duplicateNameError(version.pool, of: version.objectName) }
     pools[version.objectName]?.legacy = (legacy, object)
-    pools[version.objectName]?.isDeparted = true
+    pools[version.objectName]?.isOrphaned = true
     return nil
   }
 
@@ -151,33 +155,33 @@ private struct AcceptedPools {
     if let difference = version.pool.difference(from: entry.version.pool) { return difference }
     guard let own = version.legacy, let (others, source) = entry.legacy else { return nil }
     let announcements = [own, others].map {
-      LegacyAnnouncements($0, of: version.pool, source: source, communities: communities)
+      ImpliedAdvertisements($0, of: version.pool, source: source, communities: communities)
     }
     if own.protocol != others.protocol {
       return EntryDifference(field: "spec.protocol", entry: .text(others.protocol.rawValue))
     }
-    guard !announcements[0].isSame(as: announcements[1]) else { return nil }
+    guard !announcements[0].isEquivalent(to: announcements[1]) else { return nil }
     return EntryDifference(field: "spec.bgpAdvertisements", entry: .other)
   }
 
-  private func duplicate(_ pool: ParsedPool, of key: String) -> ConfigurationFault {
+  private func duplicateNameError(_ pool: ParsedPool, of key: String) -> FieldError {
     let owner = pools[key].map { "\($0.configured.source)" } ?? key
-    return ConfigurationFault(
+    return FieldError(
       .duplicateName, field: "metadata.name",
       "pool \"\(pool.name)\" already exists as \(owner): rename one of them")
   }
 
-  private func overlap(
+  private func overlapError(
     of pool: ParsedPool, _ index: Int, in field: String, with claim: AddressSpace.Claim,
     canReplace: Bool
-  ) -> ConfigurationFault {
+  ) -> FieldError {
     let other = pools[claim.pool]
     let owner = other.map { " (\($0.configured.source))" } ?? ""
     let isCopy =
       canReplace && other?.isSelectable == true && other?.configured.ranges == pool.ranges
     let rename =
       isCopy ? ", or set spec.extensions.replaces to \"\(claim.pool)\" to rename that pool" : ""
-    return ConfigurationFault(
+    return FieldError(
       .overlappingAddresses, field: field,
       "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): remove the overlapping addresses from one of the pools\(rename)"
     )

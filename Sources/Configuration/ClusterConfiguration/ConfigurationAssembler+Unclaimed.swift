@@ -4,22 +4,23 @@ import MetalLBAPI
 
 extension ConfigurationAssembler {
   /// Returns the entries that exist only in the ConfigMap, each with what prevents an object from replacing it.
-  func unclaimed(
+  func unmigratedEntries(
     _ legacy: LegacySource, pools: [String: AcceptedPool], peers: [ConfiguredPeer],
     profiles: [String: ConfiguredBFDProfile], communities: AcceptedCommunities,
     problems: [ConfigurationProblem]
-  ) -> [UnclaimedEntry] {
-    var entries: [UnclaimedEntry] = []
+  ) -> [UnmigratedEntry] {
+    var entries: [UnmigratedEntry] = []
     for pool in legacy.document.pools {
       let name = legacy.poolNames[pool.name] ?? pool.name
       guard let accepted = pools[name] else { continue }
       if accepted.configured.source.isConfigMap {
         entries.append(
-          UnclaimedEntry(
+          UnmigratedEntry(
             entry: "pool \"\(pool.name)\"",
-            obstacle: problems.obstacle(["AddressPool", "IPAddressPool"], name)))
+            reason: problems.problemDescription(
+              kinds: ["AddressPool", "IPAddressPool"], name: name)))
       } else if accepted.isAnnouncedByConfigMap {
-        entries.append(UnclaimedEntry(entry: "the advertisement of pool \"\(pool.name)\""))
+        entries.append(UnmigratedEntry(entry: "the advertisement of pool \"\(pool.name)\""))
       }
     }
     for peer in legacy.document.peers {
@@ -27,17 +28,17 @@ extension ConfigurationAssembler {
         let accepted = peers.first(where: { $0.source == legacy.object("peers[\(peer.index)]") })
       else { continue }
       entries.append(
-        UnclaimedEntry(
+        UnmigratedEntry(
           entry: peer.description,
-          obstacle: problems.obstacle(["BGPPeer"], accepted.name)
+          reason: problems.problemDescription(kinds: ["BGPPeer"], name: accepted.name)
             ?? problems.first {
               $0.object.reference.kind == "BGPPeer"
-                && $0.fault.message.contains("\(accepted.source)")
-            }.map { "\($0.object): \($0.fault)" }
+                && $0.error.message.contains("\(accepted.source)")
+            }.map { "\($0.object): \($0.error)" }
             ?? peers.lazy.filter { !$0.source.isConfigMap && $0.endpoint == accepted.endpoint }
             .compactMap { other in
               other.difference(from: accepted).map {
-                "\(other.source): \($0.fault(owner: accepted.source))"
+                "\(other.source): \($0.conflictError(owner: accepted.source))"
               }
             }.first))
     }
@@ -50,22 +51,22 @@ extension ConfigurationAssembler {
         continue
       }
       entries.append(
-        UnclaimedEntry(
+        UnmigratedEntry(
           entry: "BFD profile \"\(profile.name)\"",
-          obstacle: problems.obstacle(["BFDProfile"], name)))
+          reason: problems.problemDescription(kinds: ["BFDProfile"], name: name)))
     }
     for community in legacy.document.communities
     where communities.owners[community.name]?.isConfigMap == true {
       entries.append(
-        UnclaimedEntry(
+        UnmigratedEntry(
           entry: "community \"\(community.name)\"",
-          obstacle: problems.first {
-            $0.fault.reason == .duplicateCommunity
-              && $0.fault.message.contains("\"\(community.name)\"")
-          }.map { "\($0.object): \($0.fault)" }))
+          reason: problems.first {
+            $0.error.reason == .duplicateCommunity
+              && $0.error.message.contains("\"\(community.name)\"")
+          }.map { "\($0.object): \($0.error)" }))
     }
     entries += problems.filter(\.object.isConfigMap).map {
-      UnclaimedEntry(entry: $0.object.entry ?? "the configuration", obstacle: "\($0.fault)")
+      UnmigratedEntry(entry: $0.object.entry ?? "the configuration", reason: "\($0.error)")
     }
     return entries
   }
@@ -80,8 +81,8 @@ extension AcceptedPool {
 
 extension [ConfigurationProblem] {
   /// The problem of an object with this name and one of these kinds.
-  fileprivate func obstacle(_ kinds: Set<String>, _ name: String) -> String? {
+  fileprivate func problemDescription(kinds: Set<String>, name: String) -> String? {
     first { kinds.contains($0.object.reference.kind ?? "") && $0.object.reference.name == name }
-      .map { "\($0.object): \($0.fault)" }
+      .map { "\($0.object): \($0.error)" }
   }
 }

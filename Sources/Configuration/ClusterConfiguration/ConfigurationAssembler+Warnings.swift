@@ -13,8 +13,9 @@ extension ConfigurationAssembler {
       + sorted.compactMap { $0.familyWarning(peers) }
       + sorted.compactMap { pool in
         let configured = pool.configured
-        let isSilent = configured.l2Advertisements.isEmpty && configured.bgpAdvertisements.isEmpty
-        if pool.isSelectable, isSilent {
+        let isUnadvertised =
+          configured.l2Advertisements.isEmpty && configured.bgpAdvertisements.isEmpty
+        if pool.isSelectable, isUnadvertised {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
             "no advertisement selects this pool, so its addresses are not announced: create an L2Advertisement or a BGPAdvertisement"
@@ -28,7 +29,7 @@ extension ConfigurationAssembler {
             "this pool is advertised only by \(entry): create an L2Advertisement or a BGPAdvertisement before you delete the legacy definition"
           )
         }
-        if let legacy = pool.legacy?.pool, legacy.protocol == .bgp, !isSilent, !hasPeers {
+        if let legacy = pool.legacy?.pool, legacy.protocol == .bgp, !isUnadvertised, !hasPeers {
           return ConfigurationWarning(
             object: configured.source, reason: .noPeer,
             "no BGP peer is configured, so the addresses are not advertised to any router: add a peer"
@@ -43,20 +44,20 @@ extension AcceptedPool {
   fileprivate var addressWarnings: [ConfigurationWarning] {
     let object = configured.source
     let field = object.isConfigMap ? "addresses" : "spec.addresses"
-    return version.pool.doubtfulAddresses.map { index, message in
+    return version.pool.suspiciousAddresses.map { index, message in
       ConfigurationWarning(
-        object: object, reason: .doubtfulAddresses, "\(field)[\(index)]: \(message)")
+        object: object, reason: .suspiciousAddresses, "\(field)[\(index)]: \(message)")
     }
   }
 
   /// Returns a warning if an address family of the pool is announced neither over BGP nor on layer 2.
   fileprivate func familyWarning(_ peers: [ConfiguredPeer]) -> ConfigurationWarning? {
     guard configured.l2Advertisements.isEmpty else { return nil }
-    let told = peers.filter { peer in
+    let selectedPeers = peers.filter { peer in
       configured.bgpAdvertisements.contains { $0.selectsPeer(peer.name) }
     }
-    let missing = configured.families.subtracting(told.flatMap(\.families))
-    guard let peer = told.first, let family = missing.first else { return nil }
+    let missing = configured.families.subtracting(selectedPeers.flatMap(\.families))
+    guard let peer = selectedPeers.first, let family = missing.first else { return nil }
     return ConfigurationWarning(
       object: configured.source, reason: .familyNotCarried,
       "the pool's \(family) addresses are not advertised to any router: set spec.dualStackAddressFamily to true in \(peer.source), or add a BGPPeer with an \(family) address"
@@ -69,7 +70,7 @@ extension AcceptedPool {
     var warnings: [ConfigurationWarning] = []
     let advertisements = configured.l2Advertisements
     for (index, advertisement) in advertisements.enumerated() {
-      if !advertisement.resolvesAddresses, advertisement.hook == nil {
+      if !advertisement.respondsToAddressResolution, advertisement.floatingIPHook == nil {
         warnings.append(
           ConfigurationWarning(
             object: advertisement.source, reason: .nothingMovesAddresses,
@@ -78,16 +79,17 @@ extension AcceptedPool {
       }
       guard
         let other = advertisements[..<index].first(where: { other in
-          other.source != advertisement.source && other.meets(advertisement)
+          other.source != advertisement.source && other.overlaps(advertisement)
             && (other.isBalanced != advertisement.isBalanced
-              || other.resolvesAddresses != advertisement.resolvesAddresses
-              || other.hook != advertisement.hook && other.hook != nil && advertisement.hook != nil)
+              || other.respondsToAddressResolution != advertisement.respondsToAddressResolution
+              || other.floatingIPHook != advertisement.floatingIPHook && other.floatingIPHook != nil
+                && advertisement.floatingIPHook != nil)
         })
       else { continue }
       let consequence =
         other.isBalanced != advertisement.isBalanced
         ? "ownership: Upstream applies"
-        : other.resolvesAddresses != advertisement.resolvesAddresses
+        : other.respondsToAddressResolution != advertisement.respondsToAddressResolution
           ? "nodes respond to ARP and NDP requests"
           : "only the floatingIPHook of the first advertisement is called"
       warnings.append(
@@ -108,7 +110,7 @@ extension AcceptedPool {
 extension ConfiguredL2Advertisement {
   /// Returns whether both advertisements can apply to the same Service. Different selectors are assumed to select
   /// different Services.
-  fileprivate func meets(_ other: Self) -> Bool {
+  fileprivate func overlaps(_ other: Self) -> Bool {
     serviceSelectors.isEmpty || other.serviceSelectors.isEmpty
       || serviceSelectors == other.serviceSelectors
   }
@@ -156,7 +158,7 @@ extension NodeSelection {
     _ object: ConfigurationObject, _ selectors: [LabelSelector],
     consequence: String = "the advertisement has no effect"
   ) -> [ConfigurationWarning] {
-    guard isEmpty(selectors) else { return [] }
+    guard matchesNoNode(selectors) else { return [] }
     let field = object.isConfigMap ? "node-selectors" : "spec.nodeSelectors"
     return [
       ConfigurationWarning(
@@ -175,7 +177,7 @@ extension ValidatedConfiguration {
   ///   - labels: The labels of the node.
   ///   - interfaces: All interfaces of the node that are not excluded.
   ///   - unusable: The unusable interfaces, each with the reason.
-  package func unknownInterfaces(
+  package func interfaceWarnings(
     node: String, labels: [String: String], interfaces: Set<String>,
     unusable: [String: String] = [:]
   ) -> [ConfigurationWarning] {
@@ -184,7 +186,7 @@ extension ValidatedConfiguration {
     for advertisement in pools.lazy.flatMap(\.l2Advertisements) {
       let missing = advertisement.interfaces.filter { !interfaces.contains($0) }
       var reasons = advertisement.interfaces.compactMap { unusable[$0] }
-      let isHopeless = missing.count + reasons.count == advertisement.interfaces.count
+      let hasNoUsableInterface = missing.count + reasons.count == advertisement.interfaces.count
       if !missing.isEmpty {
         let names = missing.map { "\"\($0)\"" }.joined(separator: ", ")
         reasons.insert("the node has no interface \(names)", at: 0)
@@ -195,8 +197,9 @@ extension ValidatedConfiguration {
       let reason = reasons.joined(separator: ", and ")
       warnings.append(
         ConfigurationWarning(
-          object: advertisement.source, reason: isHopeless ? .noInterface : .unknownInterface,
-          isHopeless
+          object: advertisement.source,
+          reason: hasNoUsableInterface ? .noInterface : .unknownInterface,
+          hasNoUsableInterface
             ? "node \(node) cannot announce addresses for this advertisement because \(reason): correct spec.interfaces, or select other nodes"
             : "node \(node) cannot use some of the listed interfaces because \(reason): correct spec.interfaces, unless those interfaces are meant for other nodes"
         ))

@@ -17,24 +17,24 @@ import MetalLBAPI
 /// Kinds are processed before the kinds that refer to them: BFD profiles, community names, peers, pools,
 /// advertisements.
 package struct ConfigurationAssembler: Sendable {
-  var profiles = Ledger<ConfiguredBFDProfile>()
-  var communities = Ledger<CommunityNames>()
-  var peers = Ledger<ConfiguredPeer>()
-  var pools = Ledger<PoolVersion>()
-  var l2Advertisements = Ledger<ParsedL2Advertisement>()
-  var bgpAdvertisements = Ledger<ParsedBGPAdvertisement>()
+  var profiles = LastValidVersions<ConfiguredBFDProfile>()
+  var communities = LastValidVersions<CommunityNames>()
+  var peers = LastValidVersions<ConfiguredPeer>()
+  var pools = LastValidVersions<PoolVersion>()
+  var l2Advertisements = LastValidVersions<ParsedL2Advertisement>()
+  var bgpAdvertisements = LastValidVersions<ParsedBGPAdvertisement>()
   /// The ConfigMap that the operator last rendered, kept to detect its deletion.
-  private var rendered: ConfigMap?
+  private var renderedConfigMap: ConfigMap?
   /// The user-written ConfigMap, while it exists.
-  private var users: ConfigMap?
+  private var userConfigMap: ConfigMap?
   /// The deleted user-written ConfigMap, while any of its entries are still in effect.
-  private var departed: ConfigMap?
+  private var deletedConfigMap: ConfigMap?
 
   package init() {}
 
   package mutating func assemble(_ sources: ConfigurationSources) -> ConfigurationAssessment {
-    let legacy = LegacySource(sources.legacy, rendered: &rendered)
-    follow(legacy)
+    let legacy = LegacySource(sources.legacy, rendered: &renderedConfigMap)
+    trackConfigMap(legacy)
     var assessment = ConfigurationAssessment()
     var sources = sources
     let replacements = PoolReplacements(sources.ipAddressPools)
@@ -61,13 +61,13 @@ package struct ConfigurationAssembler: Sendable {
     attachL2Advertisements(of: sources, to: &pools, &nodes, &assessment)
     attachBGPAdvertisements(
       of: sources, to: &pools, communities: names, peers: peers, &nodes, &assessment)
-    announceDepartedPools(&pools, communities: names, &assessment)
-    if let legacy, legacy.isUsers {
-      assessment.unclaimed = unclaimed(
+    announceOrphanedPools(&pools, communities: names, &assessment)
+    if let legacy, legacy.isUserManaged {
+      assessment.unmigratedEntries = unmigratedEntries(
         legacy, pools: pools, peers: peers, profiles: profiles, communities: communities,
         problems: assessment.problems)
     }
-    assessment.problems += departureProblems()
+    assessment.problems += orphanedEntryProblems()
     assessment.configuration = ValidatedConfiguration(
       pools: pools.values.map(\.configured), peers: peers)
     for problem in assessment.problems {
@@ -82,47 +82,48 @@ package struct ConfigurationAssembler: Sendable {
   }
 
   /// Detects that the ConfigMap of a user was deleted, adopted or created again.
-  private mutating func follow(_ legacy: LegacySource?) {
-    if let legacy, legacy.isUsers {
-      users = legacy.configMap
-      departed = nil
-      profiles.forgetDeparted()
-      communities.forgetDeparted()
-      peers.forgetDeparted()
-      pools.forgetDeparted()
+  private mutating func trackConfigMap(_ legacy: LegacySource?) {
+    if let legacy, legacy.isUserManaged {
+      userConfigMap = legacy.configMap
+      deletedConfigMap = nil
+      profiles.removeOrphaned()
+      communities.removeOrphaned()
+      peers.removeOrphaned()
+      pools.removeOrphaned()
       return
     }
-    guard let configMap = users else { return }
-    users = nil
-    departed = configMap
-    profiles.depart(.legacyBFDProfile) { $1.source }
-    communities.depart(.legacyCommunities) { _, _ in
+    guard let configMap = userConfigMap else { return }
+    userConfigMap = nil
+    deletedConfigMap = configMap
+    profiles.markOrphaned(.legacyBFDProfile) { $1.source }
+    communities.markOrphaned(.legacyCommunities) { _, _ in
       ConfigurationObject(configMap, entry: "bgp-communities")
     }
-    peers.depart(.legacyPeer) { $1.source }
-    pools.depart(.legacyPool, except: Set((legacy?.document.pools ?? []).map(\.name))) { key, _ in
+    peers.markOrphaned(.legacyPeer) { $1.source }
+    pools.markOrphaned(.legacyPool, except: Set((legacy?.document.pools ?? []).map(\.name))) {
+      key, _ in
       ConfigurationObject(configMap, pool: key.name)
     }
   }
 
   /// Returns a problem that lists the entries of a deleted ConfigMap that are still in effect.
-  private mutating func departureProblems() -> [ConfigurationProblem] {
-    guard let configMap = departed else { return [] }
+  private mutating func orphanedEntryProblems() -> [ConfigurationProblem] {
+    guard let configMap = deletedConfigMap else { return [] }
     let objects =
-      pools.departed.map(\.object) + peers.departed.map(\.object)
-      + profiles.departed.map(\.object) + communities.departed.map(\.object)
+      pools.orphaned.map(\.object) + peers.orphaned.map(\.object)
+      + profiles.orphaned.map(\.object) + communities.orphaned.map(\.object)
     guard !objects.isEmpty else {
-      departed = nil
+      deletedConfigMap = nil
       return []
     }
     let entries = objects.compactMap(\.entry).joined(separator: ", ")
     return [
       ConfigurationProblem(
         object: ConfigurationObject(configMap),
-        fault: ConfigurationFault(
+        error: FieldError(
           .configMapGone, field: "",
           "the ConfigMap was deleted, but no resource replaces its entries for \(entries): apply the output of 'metallb convert', or restore the ConfigMap; to discard the entries, restore the ConfigMap with an empty configuration ({})"
-        ), consequence: .lastValidVersion, concernsPools: !pools.departed.isEmpty)
+        ), consequence: .lastValidVersion, affectsPools: !pools.orphaned.isEmpty)
     ]
   }
 }

@@ -30,7 +30,7 @@ extension ConfigurationObject: CustomStringConvertible {
 }
 
 /// An error in one object, either on its own or in combination with other objects.
-package struct ConfigurationFault: Error, Hashable {
+package struct FieldError: Error, Hashable {
   /// The fixed set of reasons used in events, conditions and metrics.
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     case missingName = "MissingName"
@@ -88,7 +88,7 @@ package struct ConfigurationFault: Error, Hashable {
 
   /// Whether the error is normally transient: the operator restores the ConfigMap immediately, objects soon replace it,
   /// or the whole installation is being removed.
-  package var isPassing: Bool { reason == .configMapGone }
+  package var isTransient: Bool { reason == .configMapGone }
 
   package var reason: Reason
   /// The field, such as `spec.addresses[1]`, or the location in the ConfigMap's document.
@@ -103,7 +103,7 @@ package struct ConfigurationFault: Error, Hashable {
   }
 }
 
-extension ConfigurationFault: CustomStringConvertible {
+extension FieldError: CustomStringConvertible {
   package var description: String { field.isEmpty ? message : "\(field): \(message)" }
 }
 
@@ -122,19 +122,19 @@ package struct ConfigurationProblem: Sendable, Hashable {
   }
 
   package var object: ConfigurationObject
-  package var fault: ConfigurationFault
+  package var error: FieldError
   package var consequence: Consequence
   /// Whether the problem can cause addresses to be missing from the configuration.
-  package var concernsPools: Bool
+  package var affectsPools: Bool
 
   package init(
-    object: ConfigurationObject, fault: ConfigurationFault, consequence: Consequence,
-    concernsPools: Bool
+    object: ConfigurationObject, error: FieldError, consequence: Consequence,
+    affectsPools: Bool
   ) {
     self.object = object
-    self.fault = fault
+    self.error = error
     self.consequence = consequence
-    self.concernsPools = concernsPools
+    self.affectsPools = affectsPools
   }
 }
 
@@ -148,7 +148,7 @@ extension ConfigurationProblem: CustomStringConvertible {
       case .exceptPool(let pool): "this definition is not applied to pool \"\(pool)\""
       case .exceptSharedNodes: "this definition is ignored on nodes that both peers select"
       }
-    return "\(object): \(fault) (\(consequence))"
+    return "\(object): \(error) (\(consequence))"
   }
 }
 
@@ -178,7 +178,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
     /// An entry of the ConfigMap, or an AddressPool, repeats an object.
     case saidTwice = "SaidTwice"
     /// The pool has addresses that clients cannot reach, or a prefix with host bits set.
-    case doubtfulAddresses = "DoubtfulAddresses"
+    case suspiciousAddresses = "DoubtfulAddresses"
     /// The pool has addresses of nodes, Pods, or Services inside the cluster.
     case occupiedAddresses = "OccupiedAddresses"
     /// Another pool names this pool in `spec.extensions.replaces`.
@@ -195,12 +195,12 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case noHostRules = "NoHostRules"
 
     /// Whether the warning is typically resolved by the changes that follow.
-    var awaitsOthers: Bool {
+    var dependsOnLaterChanges: Bool {
       switch self {
       case .unknownPool, .unknownPeer, .noPeer, .familyNotCarried, .noPoolSelected, .noNodeSelected,
         .poolNotAdvertised, .poolReplaced:
         true
-      case .selfAnnouncedPool, .unknownInterface, .noInterface, .saidTwice, .doubtfulAddresses,
+      case .selfAnnouncedPool, .unknownInterface, .noInterface, .saidTwice, .suspiciousAddresses,
         .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules,
         .emptyPassword:
         false
@@ -224,7 +224,9 @@ extension ConfigurationWarning: CustomStringConvertible {
 }
 
 extension ConfigurationWarning {
-  static func saidTwice(by entry: ConfigurationObject, and object: ConfigurationObject) -> Self {
+  static func duplicateDefinition(by entry: ConfigurationObject, and object: ConfigurationObject)
+    -> Self
+  {
     ConfigurationWarning(
       object: object, reason: .saidTwice,
       "\(entry) has an identical definition: the two are treated as one, and this definition remains in effect when the other is deleted"

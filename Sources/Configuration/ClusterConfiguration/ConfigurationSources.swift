@@ -66,7 +66,7 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   package var problems: [ConfigurationProblem]
   package var warnings: [ConfigurationWarning]
   /// The entries of a user's ConfigMap that no object repeats.
-  package var unclaimed: [UnclaimedEntry] = []
+  package var unmigratedEntries: [UnmigratedEntry] = []
   /// The components that each problem affects. A problem without an entry affects all components.
   var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]
   /// The cluster's own addresses, which are assigned only on explicit request.
@@ -87,5 +87,5 @@ package struct ConfigurationAssessment: Sendable, Hashable {
 
   /// Whether addresses may be missing because of an error. If so, a missing address was not necessarily removed by a
   /// user.
-  package var mayMissAddresses: Bool { problems.contains { $0.concernsPools } }
+  package var mayBeMissingAddresses: Bool { problems.contains { $0.affectsPools } }
 }

@@ -25,9 +25,9 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   /// Whether addresses stay with their node while its speaker restarts.
   package var staysOnRestart = true
   /// Whether nodes answer ARP and NDP for the addresses.
-  package var resolvesAddresses = true
+  package var respondsToAddressResolution = true
   /// The endpoint to call whenever an address moves to another node.
-  package var hook: L2Advertisement.FloatingIPHook?
+  package var floatingIPHook: L2Advertisement.FloatingIPHook?
 
   /// A weighted preference for the nodes that match a selector.
   package struct PreferredNodes: Sendable, Hashable {
@@ -69,13 +69,14 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
 
   /// Returns whether the two advertisements are equivalent. Advertisements with preferences never are, because their
   /// weights add up.
-  func isRedundant(to other: Self) -> Bool {
+  func isEquivalent(to other: Self) -> Bool {
     preferredNodes.isEmpty && other.preferredNodes.isEmpty && nodeSelectors == other.nodeSelectors
       && interfaces == other.interfaces && serviceSelectors == other.serviceSelectors
       && detectsDuplicates == other.detectsDuplicates && refreshInterval == other.refreshInterval
       && drainTriggers == other.drainTriggers && isBalanced == other.isBalanced
       && needsCamelCaseSupport == other.needsCamelCaseSupport
       && staysOnRestart == other.staysOnRestart
-      && resolvesAddresses == other.resolvesAddresses && hook == other.hook
+      && respondsToAddressResolution == other.respondsToAddressResolution
+      && floatingIPHook == other.floatingIPHook
   }
 }

@@ -51,7 +51,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// Whether the peer may also initiate the connection. Only the native engine listens.
   package var acceptsConnections: Bool
   /// The node selectors of higher-ranked peers for the same router. On those nodes, the other peer defines the session.
-  var yielded: [[LabelSelector]] = []
+  var excludedNodeSelectors: [[LabelSelector]] = []
 
   /// How long routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
   ///
@@ -97,13 +97,13 @@ package struct ConfiguredPeer: Sendable, Hashable {
   }
 
   package func selectsNode(labels: [String: String]) -> Bool {
-    nodeSelectors.select(labels) && !yielded.contains { $0.select(labels) }
+    nodeSelectors.matches(labels) && !excludedNodeSelectors.contains { $0.matches(labels) }
   }
 }
 
 extension [LabelSelector] {
   /// Returns whether any selector matches, or true if the list is empty.
-  func select(_ labels: [String: String]) -> Bool {
+  func matches(_ labels: [String: String]) -> Bool {
     isEmpty || contains { $0.matches(labels) }
   }
 }

@@ -75,7 +75,7 @@ package struct ConfiguredPool: Sendable, Hashable {
   private func isAvailable(toNamespace namespace: String, labels: [String: String]) -> Bool {
     guard let allocation = serviceAllocation else { return true }
     return allocation.namespaces?.contains(namespace) ?? true
-      && allocation.serviceSelectors.select(labels)
+      && allocation.serviceSelectors.matches(labels)
   }
 
   /// Returns whether speakers announce this pool's addresses for a Service that another controller handles.

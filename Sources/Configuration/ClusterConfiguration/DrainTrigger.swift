@@ -22,7 +22,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
   package static let outOfServiceTaint = "node.kubernetes.io/out-of-service"
 
   /// Returns the triggers that currently apply to the Node.
-  package static func present(on node: Node) -> Set<DrainTrigger> {
+  package static func active(on node: Node) -> Set<DrainTrigger> {
     var present = conditions.filter { node.condition($0.rawValue) == .true }
     if node.spec?.unschedulable == true { present.insert(.cordoned) }
     if node.spec?.taints?.contains(where: { $0.key == outOfServiceTaint }) == true {
@@ -32,7 +32,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
   }
 
   /// Parses `drainOn`. The schema allows no other values, and values added by a newer version are ignored.
-  static func triggers(_ words: [String]?) -> Set<DrainTrigger> {
-    Set((words ?? []).compactMap(DrainTrigger.init))
+  static func parse(_ values: [String]?) -> Set<DrainTrigger> {
+    Set((values ?? []).compactMap(DrainTrigger.init))
   }
 }

@@ -31,10 +31,10 @@ struct EntryDifference: Sendable, Hashable {
   }
 
   /// - Parameter owner: The source that contains the entry.
-  func fault(
-    _ reason: ConfigurationFault.Reason = .duplicateName, owner: ConfigurationObject
-  ) -> ConfigurationFault {
-    ConfigurationFault(
+  func conflictError(
+    _ reason: FieldError.Reason = .duplicateName, owner: ConfigurationObject
+  ) -> FieldError {
+    FieldError(
       reason, field: field,
       "\(owner) already exists and \(entry.phrase): make the two definitions match, or change the existing definition first"
     )
@@ -53,12 +53,12 @@ private struct EntryComparison {
     difference = EntryDifference(field: "spec.\(field)", entry: value())
   }
 
-  mutating func check<Value: Equatable>(_ field: String, _ own: Value, _ entrys: Value) {
-    check(field, own == entrys, .init(entrys))
+  mutating func check<Value: Equatable>(_ field: String, _ own: Value, _ entryValue: Value) {
+    check(field, own == entryValue, .init(entryValue))
   }
 
-  mutating func check<Value: Equatable>(_ field: String, _ own: Value?, _ entrys: Value?) {
-    check(field, own == entrys, .init(entrys))
+  mutating func check<Value: Equatable>(_ field: String, _ own: Value?, _ entryValue: Value?) {
+    check(field, own == entryValue, .init(entryValue))
   }
 }
 
@@ -66,7 +66,8 @@ extension ParsedPool {
   func difference(from entry: ParsedPool) -> EntryDifference? {
     var comparison = EntryComparison()
     comparison.check(
-      "addresses", span == entry.span, .text(entry.notations.joined(separator: ", ")))
+      "addresses", mergedRanges == entry.mergedRanges,
+      .text(entry.notations.joined(separator: ", ")))
     comparison.check("autoAssign", autoAssign, entry.autoAssign)
     comparison.check("avoidBuggyIPs", avoidBuggyIPs, entry.avoidBuggyIPs)
     comparison.check(
@@ -75,7 +76,7 @@ extension ParsedPool {
   }
 
   /// The addresses as the fewest ranges, in ascending order.
-  private var span: [AddressRange] {
+  private var mergedRanges: [AddressRange] {
     var span: [AddressRange] = []
     for range in ranges.sorted(by: { $0.first < $1.first }) {
       if let last = span.last, last.last.advanced(by: 1) == range.first,
@@ -116,17 +117,21 @@ extension ConfiguredPeer {
     comparison.check("localASN", localASN, entry.localASN)
     comparison.check("sourceAddress", sourceAddress, entry.sourceAddress)
     comparison.check("routerID", routerID, entry.routerID)
-    if !leavesTimers(to: entry) {
-      comparison.check("holdTime", timers.hold?.goText, entry.timers.hold?.goText)
-      comparison.check("keepaliveTime", timers.keepalive?.goText, entry.timers.keepalive?.goText)
+    if !usesDefaultTimers(like: entry) {
+      comparison.check(
+        "holdTime", timers.hold?.goDurationString, entry.timers.hold?.goDurationString)
+      comparison.check(
+        "keepaliveTime", timers.keepalive?.goDurationString,
+        entry.timers.keepalive?.goDurationString)
     }
-    comparison.check("connectTime", timers.connect?.goText, entry.timers.connect?.goText)
     comparison.check(
-      "nodeSelectors", nodeSelectors.choice == entry.nodeSelectors.choice,
-      entry.nodeSelectors.choice.isEmpty ? .unset : .other)
+      "connectTime", timers.connect?.goDurationString, entry.timers.connect?.goDurationString)
     comparison.check(
-      "password", hasPassword(of: entry), entry.password == nil ? .unset : .other)
-    comparison.check("bfdProfile", hasProfile(of: entry), .init(entry.bfdProfile?.name))
+      "nodeSelectors", nodeSelectors.normalizedSet == entry.nodeSelectors.normalizedSet,
+      entry.nodeSelectors.normalizedSet.isEmpty ? .unset : .other)
+    comparison.check(
+      "password", hasSamePassword(as: entry), entry.password == nil ? .unset : .other)
+    comparison.check("bfdProfile", hasSameProfile(as: entry), .init(entry.bfdProfile?.name))
     comparison.check("enableGracefulRestart", gracefulRestart, entry.gracefulRestart)
     comparison.check("ebgpMultiHop", ebgpMultiHop, entry.ebgpMultiHop)
     comparison.check(
@@ -138,21 +143,21 @@ extension ConfiguredPeer {
 
   /// Returns whether this peer sets no timers, and so uses the backend's defaults, while the entry has the default
   /// timers of the ConfigMap.
-  private func leavesTimers(to entry: ConfiguredPeer) -> Bool {
+  private func usesDefaultTimers(like entry: ConfiguredPeer) -> Bool {
     timers.hold == nil && timers.keepalive == nil && entry.timers.hold == .seconds(90)
       && entry.timers.keepalive == .seconds(30)
   }
 
   /// Compares passwords. A password in a Secret that has not been read is assumed to match.
-  private func hasPassword(of entry: ConfiguredPeer) -> Bool {
+  private func hasSamePassword(as entry: ConfiguredPeer) -> Bool {
     if password == nil, passwordSecret != nil { return entry.password != nil }
     return password == entry.password
   }
 
-  private func hasProfile(of entry: ConfiguredPeer) -> Bool {
+  private func hasSameProfile(as entry: ConfiguredPeer) -> Bool {
     switch (bfdProfile, entry.bfdProfile) {
     case (nil, nil): true
-    case (let own?, let entrys?): own.difference(from: entrys) == nil
+    case (let own?, let entryValue?): own.difference(from: entryValue) == nil
     case (_, _): false
     }
   }
@@ -180,7 +185,7 @@ extension ConfiguredPeer.PeerASN {
 
 extension [LabelSelector] {
   /// The selectors in a normal form, for comparison; empty for all nodes.
-  fileprivate var choice: Set<LabelSelector> {
+  fileprivate var normalizedSet: Set<LabelSelector> {
     if contains(where: \.isEmpty) { return [] }
     return Set(
       map { selector in
@@ -195,7 +200,7 @@ extension [LabelSelector] {
 
 extension ConfiguredBGPAdvertisement {
   /// Whether both are equal except for their source.
-  func announcesSame(as other: Self) -> Bool {
+  func isEquivalent(to other: Self) -> Bool {
     var other = other
     other.source = source
     return self == other

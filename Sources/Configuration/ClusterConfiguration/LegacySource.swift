@@ -8,19 +8,19 @@ struct LegacySource {
   var document: LegacyDocument
   var problems: [LegacyProblem]
   /// Whether a user wrote it, and not the operator.
-  var isUsers: Bool { !configMap.isRendered }
+  var isUserManaged: Bool { !configMap.isRendered }
   /// The names of the objects for pools and BFD profiles.
   let poolNames: [String: String]
   let profileNames: [String: String]
   /// Whether the ConfigMap that the operator rendered was deleted.
-  private var isGone = false
+  private var isDeleted = false
 
   /// - Parameter rendered: the ConfigMap that the operator rendered last; updated with the present one.
   init?(_ configMap: ConfigMap?, rendered: inout ConfigMap?) {
     if let configMap {
       let reading =
         configMap.legacyText.map { LegacyDocument.read($0) }
-        ?? LegacyReading(document: LegacyDocument(), problems: [.missingDataKey])
+        ?? LegacyParseResult(document: LegacyDocument(), problems: [.missingDataKey])
       self.configMap = configMap
       document = reading.document
       problems = reading.problems
@@ -31,7 +31,7 @@ struct LegacySource {
       self.configMap = rendered
       document = LegacyDocument()
       problems = [.missingConfigMap]
-      isGone = true
+      isDeleted = true
     } else {
       return nil
     }
@@ -53,12 +53,12 @@ struct LegacySource {
   ///   - kind: The kind of the entries.
   ///   - known: The entries that have been accepted so far.
   ///   - present: The entries that can be read.
-  func faulty<Version: Hashable>(
-    _ kind: CandidateKey.Kind, known: Ledger<Version>, present: [Candidate<Version>]
+  func invalidCandidates<Version: Hashable>(
+    _ kind: CandidateKey.Kind, known: LastValidVersions<Version>, present: [Candidate<Version>]
   ) -> [Candidate<Version>] {
     var candidates: [Candidate<Version>] = []
     for problem in problems {
-      let fault = fault(problem)
+      let error = fieldError(for: problem)
       let named: (CandidateKey.Kind, String, String)? =
         switch problem.entry {
         case .pool(let name): (.legacyPool, name, "pool \"\(name)\"")
@@ -71,7 +71,7 @@ struct LegacySource {
         candidates.append(
           Candidate(
             key: CandidateKey(kind: kind, name: name), object: object(entry),
-            version: .failure(fault)))
+            version: .failure(error)))
       } else {
         let keys = Set(present.map(\.key)).union(candidates.map(\.key))
         candidates += known.lastValid.keys
@@ -80,31 +80,31 @@ struct LegacySource {
           .map {
             Candidate(
               key: $0, object: ConfigurationObject(configMap, pool: $0.name),
-              version: .failure(fault), isReported: true)
+              version: .failure(error), isReported: true)
           }
       }
     }
     return candidates
   }
 
-  private func fault(_ problem: LegacyProblem) -> ConfigurationFault {
-    isGone
-      ? ConfigurationFault(.configMapGone, field: "", problem.message) : ConfigurationFault(problem)
+  private func fieldError(for problem: LegacyProblem) -> FieldError {
+    isDeleted
+      ? FieldError(.configMapGone, field: "", problem.message) : FieldError(problem)
   }
 
   /// Returns the errors that apply to the whole document.
   func documentProblems(hidesEntries: Bool) -> [ConfigurationProblem] {
     problems.filter { $0.entry == .document }.map {
       ConfigurationProblem(
-        object: ConfigurationObject(configMap), fault: fault($0),
-        consequence: hidesEntries ? .lastValidVersion : .excluded, concernsPools: true)
+        object: ConfigurationObject(configMap), error: fieldError(for: $0),
+        consequence: hidesEntries ? .lastValidVersion : .excluded, affectsPools: true)
     }
   }
 }
 
 extension String {
   /// The ConfigMap key for an object's field. For example, `spec.peerAddress` becomes `peer-address`.
-  var legacyKeys: String {
+  var legacyKeyPath: String {
     var text = ""
     var previous: Character = " "
     for character in replacing("spec.", with: "").replacing("MultiHop", with: "Multihop") {

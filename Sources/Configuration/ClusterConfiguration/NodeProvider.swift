@@ -20,35 +20,37 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
 
   /// Whether addresses can be announced there.
   package enum Support: Sendable, Hashable {
-    case works
+    case supported
     /// Announcements work under the condition that the message describes.
-    case worksIf(String)
+    case conditional(String)
     /// Announcements do not work. The message gives the reason and an alternative.
-    case fails(String)
+    case unsupported(String)
     case unknown(String)
   }
 
   package var support: Support {
     switch self {
-    case .aws: .fails(Self.emulated(insteadUse: "the EKS load balancers"))
-    case .azure: .fails(Self.emulated(insteadUse: "the AKS load balancers"))
+    case .aws: .unsupported(Self.unsupportedNetworkMessage(alternative: "the EKS load balancers"))
+    case .azure: .unsupported(Self.unsupportedNetworkMessage(alternative: "the AKS load balancers"))
     case .digitalOcean:
-      .fails(Self.emulated(insteadUse: "the DigitalOcean Kubernetes load balancers"))
-    case .googleCloud: .fails(Self.emulated(insteadUse: "the GKE load balancers"))
+      .unsupported(
+        Self.unsupportedNetworkMessage(alternative: "the DigitalOcean Kubernetes load balancers"))
+    case .googleCloud:
+      .unsupported(Self.unsupportedNetworkMessage(alternative: "the GKE load balancers"))
     case .equinixMetal:
-      .worksIf(
+      .conditional(
         "use BGP mode with the provider's routers, because layer 2 announcements do not reach other servers"
       )
     case .hetzner:
-      .worksIf(
+      .conditional(
         "the addresses must be routed to the node, so use a vSwitch or floating IPs that move to the announcing node"
       )
-    case .ovh: .worksIf("the nodes must be connected through a vRack")
+    case .ovh: .conditional("the nodes must be connected through a vRack")
     case .openStack:
-      .worksIf(
+      .conditional(
         "layer 2 mode requires ARP spoofing protection (port security) to be disabled on the ports of all nodes"
       )
-    case .proxmox, .vmware, .vultr, .onPremises: .works
+    case .proxmox, .vmware, .vultr, .onPremises: .supported
     case .unlisted:
       .unknown(
         "MetalLB is unlikely to work on this network: check that another machine receives ARP replies for a Service address, or use the provider's load balancers"
@@ -56,7 +58,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  private static func emulated(insteadUse alternative: String) -> String {
+  private static func unsupportedNetworkMessage(alternative: String) -> String {
     "the provider's network does not accept BGP routes and resolves only provider-assigned addresses, so neither layer 2 nor BGP mode works: use \(alternative) instead"
   }
 

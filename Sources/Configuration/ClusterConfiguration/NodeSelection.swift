@@ -12,7 +12,7 @@ struct NodeSelection {
   ///
   /// The result is true if the cluster has no nodes, because a matching node may join. It is nil if the nodes are
   /// unknown and the selectors alone are inconclusive.
-  mutating func meet(_ left: [LabelSelector], _ right: [LabelSelector]) -> Bool? {
+  mutating func haveCommonNode(_ left: [LabelSelector], _ right: [LabelSelector]) -> Bool? {
     guard let nodes else {
       return left.isEmpty || right.isEmpty || left == right ? true : nil
     }
@@ -28,7 +28,7 @@ struct NodeSelection {
   }
 
   /// Whether there are nodes, and the list matches none of them.
-  mutating func isEmpty(_ selectors: [LabelSelector]) -> Bool {
+  mutating func matchesNoNode(_ selectors: [LabelSelector]) -> Bool {
     guard !selectors.isEmpty, nodes?.isEmpty == false else { return false }
     return indices(selectors).isEmpty
   }

@@ -8,24 +8,26 @@ package import NetworkAddresses
 /// node.
 package struct NodeAddresses: Sendable, Hashable {
   /// The name of the Node with each address.
-  package private(set) var nodes: [IPAddress: String] = [:]
+  package private(set) var nodeByAddress: [IPAddress: String] = [:]
 
   package init() {}
 
   package init(_ all: some Sequence<Node>) {
-    var several: Set<IPAddress> = []
+    var duplicates: Set<IPAddress> = []
     for node in all {
       let own = (node.status?.addresses ?? []).filter {
         ["InternalIP", "ExternalIP"].contains($0.type)
       }
       for address in Set(own.compactMap { IPAddress($0.address) }) {
-        if nodes.updateValue(node.metadata.name, forKey: address) != nil { several.insert(address) }
+        if nodeByAddress.updateValue(node.metadata.name, forKey: address) != nil {
+          duplicates.insert(address)
+        }
       }
     }
-    for address in several { nodes[address] = nil }
+    for address in duplicates { nodeByAddress[address] = nil }
   }
 
-  package subscript(address: IPAddress) -> String? { nodes[address] }
+  package subscript(address: IPAddress) -> String? { nodeByAddress[address] }
 }
 
 /// The cluster's own addresses and networks, which pools should not contain.
@@ -37,7 +39,7 @@ package struct OccupiedAddresses: Sendable, Hashable {
   package static let apiServerSlice = (namespace: "default", selector: "metadata.name=kubernetes")
 
   package var nodes = NodeAddresses()
-  package var configured = ConfiguredAddresses()
+  package var interfaceAddresses = NodeInterfaceAddresses()
   /// The Pod networks of all Nodes.
   package var podNetworks: [CIDRBlock] = []
   /// The cluster IPs of Services.
@@ -78,7 +80,9 @@ package struct OccupiedAddresses: Sendable, Hashable {
 
   /// Returns one warning for each pool and kind of address, sorted by pool.
   func warnings(about configuration: ValidatedConfiguration) -> [ConfigurationWarning] {
-    let owners = nodes.nodes.merging(configured.holders.compactMapValues { $0.min() }) { node, _ in
+    let owners = nodes.nodeByAddress.merging(
+      interfaceAddresses.nodesByAddress.compactMapValues { $0.min() }
+    ) { node, _ in
       node
     }
     let hosts: [(String, [IPAddress: String])] = [

@@ -31,7 +31,7 @@ extension Candidate where Version == PoolVersion {
       let legacy = try LegacyPool(pool)
       version = Self.parse(legacy, objectName: legacy.name, field: { $0 })
     } catch {
-      version = .failure(ConfigurationFault(error))
+      version = .failure(FieldError(error))
     }
   }
 
@@ -46,13 +46,13 @@ extension Candidate where Version == PoolVersion {
 
   private static func parse(
     _ legacy: LegacyPool, objectName: String, field: (String) -> String
-  ) -> Result<PoolVersion, ConfigurationFault> {
+  ) -> Result<PoolVersion, FieldError> {
     do {
       let pool = try ParsedPool(legacy.ipAddressPool(namespace: ""))
       return .success(PoolVersion(pool: pool, legacy: legacy, objectName: objectName))
     } catch {
       return .failure(
-        ConfigurationFault(error.reason, field: field(error.field), error.message))
+        FieldError(error.reason, field: field(error.field), error.message))
     }
   }
 }
@@ -72,7 +72,7 @@ extension ConfigurationObject {
   }
 }
 
-extension ConfigurationFault {
+extension FieldError {
   init(_ problem: LegacyProblem) {
     let line = problem.line.map { "line \($0)" }
     let path = problem.path.isEmpty ? nil : problem.path
@@ -85,7 +85,7 @@ extension ConfigurationFault {
 extension ObjectMeta {
   /// Returns whether this object outranks another of the same kind. The older object wins, and ties are broken by name.
   /// An object that has not been stored yet ranks last.
-  func outranks(_ other: ObjectMeta) -> Bool {
+  func takesPrecedence(over other: ObjectMeta) -> Bool {
     switch (creationTimestamp, other.creationTimestamp) {
     case (let own?, let others?) where own != others: own < others
     case (.some, nil): true

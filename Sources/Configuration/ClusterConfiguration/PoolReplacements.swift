@@ -15,7 +15,7 @@ struct PoolReplacements {
       replacing.map { ($0.metadata.name, $0.spec.extensions?.replaces ?? "") }
     ) { first, _ in first }
     var replacements: Set<String> = []
-    for pool in replacing.ranked.reversed() {
+    for pool in replacing.sortedByPrecedence.reversed() {
       let name = pool.metadata.name
       guard aliases[name] == nil, (try? ParsedPool(pool)) != nil else { continue }
       replacements.insert(name)
@@ -36,7 +36,7 @@ struct PoolReplacements {
   /// - Returns: A warning for each replaced pool that still exists.
   func apply(to sources: inout ConfigurationSources) -> [ConfigurationWarning] {
     guard !aliases.isEmpty else { return [] }
-    let warnings = sources.ipAddressPools.ranked.compactMap { pool in
+    let warnings = sources.ipAddressPools.sortedByPrecedence.compactMap { pool in
       aliases[pool.metadata.name].map { replacement in
         ConfigurationWarning(
           object: ConfigurationObject(pool), reason: .poolReplaced,

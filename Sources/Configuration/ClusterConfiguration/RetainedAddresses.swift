@@ -14,23 +14,24 @@ package struct RetainedAddresses: Sendable, Hashable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
   /// When the controller noticed the deletion, or `nil` if the Service still had the addresses.
-  package var since: Timestamp?
+  package var retainedSince: Timestamp?
 
-  package init(service: NamespacedName, addresses: [IPAddress], since: Timestamp?) {
+  package init(service: NamespacedName, addresses: [IPAddress], retainedSince: Timestamp?) {
     self.service = service
     self.addresses = addresses
-    self.since = since
+    self.retainedSince = retainedSince
   }
 
   /// Parses an entry. Returns `nil` if it is malformed.
   package init?(key: String, value: String) {
-    let (names, words) = (key.split(separator: "."), value.split(separator: " "))
-    guard names.count == 2, 1...2 ~= words.count, let addresses = [IPAddress](list: words[0])
+    let (names, values) = (key.split(separator: "."), value.split(separator: " "))
+    guard names.count == 2, 1...2 ~= values.count,
+      let addresses = [IPAddress](commaSeparated: values[0])
     else { return nil }
     service = NamespacedName(namespace: String(names[0]), name: String(names[1]))
     self.addresses = addresses
-    since = words.count == 2 ? Timestamp(words[1]) : nil
-    guard words.count == 1 || since != nil else { return nil }
+    retainedSince = values.count == 2 ? Timestamp(values[1]) : nil
+    guard values.count == 1 || retainedSince != nil else { return nil }
   }
 
   /// Returns the well-formed entries of the ConfigMap, sorted by Service.
@@ -45,17 +46,19 @@ package struct RetainedAddresses: Sendable, Hashable {
 
   package var key: String { Self.key(of: service) }
 
-  package var value: String { addresses.list + (since.map { " \($0.rfc3339)" } ?? "") }
+  package var value: String {
+    addresses.commaSeparated + (retainedSince.map { " \($0.rfc3339)" } ?? "")
+  }
 }
 
 extension [IPAddress] {
   /// Parses distinct addresses that are separated by commas. Returns `nil` if any of them is invalid.
-  package init?(list: some StringProtocol) {
-    let texts = list.split(separator: ",", omittingEmptySubsequences: false)
+  package init?(commaSeparated: some StringProtocol) {
+    let texts = commaSeparated.split(separator: ",", omittingEmptySubsequences: false)
     self = texts.compactMap { IPAddress($0) }
     guard Set(self).count == texts.count else { return nil }
   }
 
   /// The addresses, separated by commas.
-  package var list: String { map(\.description).joined(separator: ",") }
+  package var commaSeparated: String { map(\.description).joined(separator: ",") }
 }

@@ -11,17 +11,17 @@ package import Timekeeping
 /// controller and speakers.
 package struct ConfigurationInformers: Sendable {
   /// The additional kinds that only some components read.
-  package struct Extent: Sendable, Hashable {
+  package struct Options: Sendable, Hashable {
     /// Whether Namespaces are always read. Otherwise they are read only after a pool needs them to select the Services
     /// of other classes to announce.
-    package var namespaces = false
+    package var watchesNamespaces = false
     /// Secrets of MetalLB's namespace, for passwords.
-    package var secrets = false
+    package var watchesSecrets = false
     /// Whether advertisements are required. Speakers must wait for them, but the controller needs them only for
     /// warnings.
     package var requiresAdvertisements = false
-    /// Whether to read ``ConfigurationInformers/frrExtras``.
-    package var frrExtras = false
+    /// Whether to read ``ConfigurationInformers/watchesFRRExtras``.
+    package var watchesFRRExtras = false
 
     package init() {}
   }
@@ -29,7 +29,7 @@ package struct ConfigurationInformers: Sendable {
   /// A ConfigMap with lines that users add to FRR's configuration.
   package static let frrExtrasName = "bgpextras"
 
-  package let current: CurrentObjects
+  package let customResources: CustomResourceInformers
   /// All ConfigMaps of the namespace, with data only if they may be configuration.
   private let configMaps: Informer<ConfigMap>
   private let configMapName: String
@@ -41,7 +41,7 @@ package struct ConfigurationInformers: Sendable {
 
   /// - Parameter namespace: MetalLB's namespace.
   package init(
-    client: APIClient, namespace: String, configMapName: String, extent: Extent = Extent(),
+    client: APIClient, namespace: String, configMapName: String, options: Options = Options(),
     time: TimeSource, logger: Logger
   ) {
     self.client = client
@@ -50,8 +50,8 @@ package struct ConfigurationInformers: Sendable {
     self.configMapName = configMapName
     // Pools are always required, so that a failed request is never mistaken for an empty list.
     var required: Set = [IPAddressPool.resource]
-    if extent.requiresAdvertisements { required.insert(L2Advertisement.resource) }
-    current = CurrentObjects(
+    if options.requiresAdvertisements { required.insert(L2Advertisement.resource) }
+    customResources = CustomResourceInformers(
       client: client, namespace: namespace, required: required, time: time, logger: logger)
     configMaps = Informer(
       client: client, namespace: namespace,
@@ -60,13 +60,13 @@ package struct ConfigurationInformers: Sendable {
       logger: logger
     ) { configMap in
       let isRead =
-        configMap.metadata.name == configMapName || configMap.isOfLegacyChart
-        || extent.frrExtras && configMap.metadata.name == Self.frrExtrasName
+        configMap.metadata.name == configMapName || configMap.isFromLegacyChart
+        || options.watchesFRRExtras && configMap.metadata.name == Self.frrExtrasName
       if !isRead { configMap.data = nil }
     }
-    let isNeeded = Gate()
-    if extent.namespaces { isNeeded.open() }
-    current.ipAddressPools.onChange { change in
+    let isNeeded = Latch()
+    if options.watchesNamespaces { isNeeded.open() }
+    customResources.ipAddressPools.onChange { change in
       guard let spec = change.new?.spec, spec.extensions?.announceForClasses?.isEmpty == false,
         spec.serviceAllocation?.namespaceSelectors?.isEmpty == false
       else { return }
@@ -77,7 +77,7 @@ package struct ConfigurationInformers: Sendable {
       $0.status = nil
     }
     secrets =
-      extent.secrets
+      options.watchesSecrets
       ? Informer(
         client: client, namespace: namespace, isOptional: true, time: time, logger: logger
       ) { secret in
@@ -88,19 +88,19 @@ package struct ConfigurationInformers: Sendable {
 
   package var all: [any AnyInformer] {
     let optional: [(any AnyInformer)?] = [namespaces, secrets]
-    return current.informers + optional.compactMap(\.self) + [configMaps]
+    return customResources.informers + optional.compactMap(\.self) + [configMaps]
   }
 
   /// Returns once every source is in sync.
   package func waitForSync() async throws {
     for informer in all { try await informer.waitForSync() }
-    try await confirmConfigMaps()
+    try await verifyConfigMapAccess()
   }
 
   /// Confirms that access to ConfigMaps is really forbidden. Unreadable ConfigMaps are treated as absent, which would
   /// remove all their pools if an RBAC role merely took effect late.
-  private func confirmConfigMaps() async throws {
-    while configMaps.unavailable != nil {
+  private func verifyConfigMapAccess() async throws {
+    while configMaps.unavailableError != nil {
       do {
         _ = try await client.list(ConfigMap.self, namespace: namespace)
       } catch let error as KubernetesError where error.isForbidden {
@@ -118,7 +118,7 @@ package struct ConfigurationInformers: Sendable {
 
   /// Calls the handler after each relevant change of the sources. Status writes do not count.
   package func onChange(_ handler: @escaping @Sendable () -> Void) {
-    current.onSpecChange(handler)
+    customResources.onSpecChange(handler)
     configMaps.onChange { change in
       // Other ConfigMaps, such as leader election locks, may change constantly.
       if change.old?.data != nil || change.new?.data != nil || change.key.name == configMapName {
@@ -153,7 +153,7 @@ package struct ConfigurationInformers: Sendable {
       secrets: secrets.map { informer in
         Dictionary(informer.store.values.map { ($0.metadata.name, $0) }) { first, _ in first }
       }, nodes: nodes, backend: backend)
-    current.fill(&sources)
+    customResources.populate(&sources)
     return sources
   }
 }

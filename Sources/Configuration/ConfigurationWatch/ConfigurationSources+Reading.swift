@@ -6,7 +6,7 @@ package import MetalLBAPI
 
 extension ConfigurationSources {
   /// Called with a kind that could not be read.
-  package typealias Omission = @Sendable (ResourceKind, KubernetesError) -> Void
+  package typealias OmissionHandler = @Sendable (ResourceKind, KubernetesError) -> Void
 
   /// Reads the cluster's current configuration. Missing and forbidden kinds are treated as empty, except for pools,
   /// without which a check would be meaningless.
@@ -21,10 +21,10 @@ extension ConfigurationSources {
   package init(
     reading client: APIClient, namespace: String,
     configMapName: String = LegacyDocument.configMapName, bgpType: String = "",
-    readsNodes: Bool = true, onOmission: Omission? = nil
+    readsNodes: Bool = true, onOmission: OmissionHandler? = nil
   ) async throws {
-    typealias Part = @Sendable (inout ConfigurationSources) -> Void
-    @Sendable func read<Kind: AnyConfiguringKind>(_ kind: Kind) async throws -> Part {
+    typealias Mutation = @Sendable (inout ConfigurationSources) -> Void
+    @Sendable func read<Kind: AnyConfigurationKind>(_ kind: Kind) async throws -> Mutation {
       let (keyPath, isRequired) = (kind.objects, kind.resource == IPAddressPool.resource)
       let objects =
         isRequired && onOmission == nil
@@ -34,18 +34,18 @@ extension ConfigurationSources {
         if let objects { sources[keyPath: keyPath] = objects }
       }
     }
-    async let parts = withThrowingTaskGroup(of: Part.self) { group in
-      for kind in Self.currentKinds + [ConfiguringKind(\.addressPools)] {
+    async let mutations = withThrowingTaskGroup(of: Mutation.self) { group in
+      for kind in Self.currentKinds + [ConfigurationKind(\.addressPools)] {
         group.addTask { try await read(kind) }
       }
       return try await group.reduce(into: []) { $0.append($1) }
     }
     async let configMaps = client.configMaps(
-      named: configMapName, namespace, onOmission: onOmission)
+      configured: configMapName, namespace, onOmission: onOmission)
     async let nodes =
       readsNodes ? client.listIfReadable(Node.self, nil, onOmission: onOmission) : nil
     // These objects only refine warnings and predictions, so a missing permission is not reported.
-    let ignored: Omission = { _, _ in }
+    let ignored: OmissionHandler = { _, _ in }
     async let serviceCIDRs = client.listIfReadable(ServiceCIDR.self, nil, onOmission: ignored)
     async let apiServerSlices = client.listIfReadable(
       EndpointSlice.self, OccupiedAddresses.apiServerSlice.namespace,
@@ -65,7 +65,7 @@ extension ConfigurationSources {
     occupied = try await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [])
     retained = RetainedAddresses.entries(of: try await retainedEntries?.first)
-    for part in try await parts { part(&self) }
+    for mutation in try await mutations { mutation(&self) }
   }
 }
 
@@ -85,7 +85,7 @@ extension ConfigurationSources.Backend {
         let container = speaker?.spec?.template.spec.containers?.first { $0.name == "speaker" }
         type = container?.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value ?? ""
       } catch let error as KubernetesError
-        where error.isForbidden || isLenient && !error.concernsAllRequests
+        where error.isForbidden || isLenient && !error.affectsAllRequests
       {
         type = ""
       }
@@ -97,8 +97,8 @@ extension ConfigurationSources.Backend {
   ///
   /// - Parameter bgpType: The value of `METALLB_BGP_TYPE`.
   package init(_ metalLB: MetalLB?, bgpType: String) {
-    let named = metalLB?.spec?.bgpBackend ?? ""
-    let backend = named.isEmpty ? bgpType : named
+    let configured = metalLB?.spec?.bgpBackend ?? ""
+    let backend = configured.isEmpty ? bgpType : configured
     self = backend.hasPrefix("frr") ? .frr : .native
   }
 }
@@ -108,7 +108,7 @@ extension APIClient {
   /// specific to this request also return `nil`.
   package func listIfReadable<R: KubernetesResource>(
     _ type: R.Type, _ namespace: String?, fieldSelector: String? = nil,
-    onOmission: ConfigurationSources.Omission? = nil
+    onOmission: ConfigurationSources.OmissionHandler? = nil
   ) async throws -> [R]? {
     do {
       return try await list(
@@ -116,7 +116,7 @@ extension APIClient {
       ).items
     } catch let error as KubernetesError
       where error.isNotFound || error.isForbidden
-      || onOmission != nil && !error.concernsAllRequests
+      || onOmission != nil && !error.affectsAllRequests
     {
       if !error.isNotFound { onOmission?(R.resource, error) }
       return nil
@@ -126,10 +126,10 @@ extension APIClient {
   /// Lists all ConfigMaps in the namespace, because charts use other names. If that is forbidden, lists only the
   /// ConfigMap with the given name.
   fileprivate func configMaps(
-    named name: String, _ namespace: String, onOmission: ConfigurationSources.Omission?
+    configured name: String, _ namespace: String, onOmission: ConfigurationSources.OmissionHandler?
   ) async throws -> [ConfigMap]? {
     // Even if listing fails, the single ConfigMap may still be readable.
-    let ignored: ConfigurationSources.Omission = { _, _ in }
+    let ignored: ConfigurationSources.OmissionHandler = { _, _ in }
     if let all = try await listIfReadable(
       ConfigMap.self, namespace, onOmission: onOmission == nil ? nil : ignored)
     {

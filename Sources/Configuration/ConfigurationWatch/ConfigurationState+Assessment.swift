@@ -4,7 +4,7 @@ import MetalLBAPI
 
 extension ConfigurationState.Status {
   /// The API's limit for the message of a condition.
-  private static let messageLimit = 32_768
+  private static let maximumMessageLength = 32_768
 
   /// Creates the status for an assessment, which is nil before the first assessment. A condition keeps its transition
   /// time while its status is unchanged.
@@ -17,17 +17,17 @@ extension ConfigurationState.Status {
       return
     }
     var validity = Condition(
-      type: "\(component.reconciler)Valid", status: ConditionStatus(assessment.isValid),
+      type: "\(component.reconcilerName)Valid", status: ConditionStatus(assessment.isValid),
       lastTransitionTime: now, reason: assessment.isValid ? "Reconciled" : "ConfigurationError",
       message: Self.joined(assessment.problems.map(\.description)))
     // Warnings do not make the configuration invalid, so they have a condition of their own.
     let isClean = assessment.warnings.isEmpty
     var warnings = Condition(
-      type: "\(component.reconciler)Warnings", status: ConditionStatus(!isClean),
+      type: "\(component.reconcilerName)Warnings", status: ConditionStatus(!isClean),
       lastTransitionTime: now, reason: isClean ? "NoWarnings" : "LikelyMistakes",
       message: Self.joined(assessment.warnings.map(\.description)))
-    validity.keepTime(of: previous)
-    warnings.keepTime(of: previous)
+    validity.preserveTransitionTime(from: previous)
+    warnings.preserveTransitionTime(from: previous)
     var conditions = [validity]
     /// Adds a condition that is present only while there are messages to report.
     func add(_ type: String, _ reason: String, _ messages: [String]) {
@@ -35,7 +35,7 @@ extension ConfigurationState.Status {
       var condition = Condition(
         type: type, status: .true, lastTransitionTime: now, reason: reason,
         message: Self.joined(messages))
-      condition.keepTime(of: previous)
+      condition.preserveTransitionTime(from: previous)
       conditions.append(condition)
     }
     if component.acceptsQueries {
@@ -45,10 +45,11 @@ extension ConfigurationState.Status {
     }
     conditions.append(warnings)
     add(
-      ConfigurationState.refusedByFRR, ConfigurationFault.Reason.refusedByFRR.rawValue,
-      assessment.problems.filter { $0.fault.reason == .refusedByFRR }.map(\.description))
+      ConfigurationState.rejectedByFRRCondition, FieldError.Reason.refusedByFRR.rawValue,
+      assessment.problems.filter { $0.error.reason == .refusedByFRR }.map(\.description))
     add(
-      ConfigurationState.withoutHostRules, ConfigurationWarning.Reason.noHostRules.rawValue,
+      ConfigurationState.withoutHostRulesCondition,
+      ConfigurationWarning.Reason.noHostRules.rawValue,
       assessment.warnings.filter { $0.reason == .noHostRules }.map(\.message))
     self.init(
       result: assessment.isValid ? .valid : .invalid,
@@ -62,7 +63,7 @@ extension ConfigurationState.Status {
     for (index, message) in messages.enumerated() {
       length += message.count + 1
       // Leave room for the last line.
-      guard length <= messageLimit - 40 else {
+      guard length <= maximumMessageLength - 40 else {
         return text + (text.isEmpty ? "" : "\n") + "… and \(messages.count - index) more"
       }
       text += (text.isEmpty ? "" : "\n") + message
@@ -72,7 +73,7 @@ extension ConfigurationState.Status {
 }
 
 extension Condition {
-  fileprivate mutating func keepTime(of status: ConfigurationState.Status?) {
+  fileprivate mutating func preserveTransitionTime(from status: ConfigurationState.Status?) {
     guard let before = status?.conditions?.first(where: { $0.type == type }),
       before.status == self.status
     else { return }

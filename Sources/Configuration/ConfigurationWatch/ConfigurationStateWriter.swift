@@ -10,7 +10,7 @@ package import Timekeeping
 /// Maintains a component's `ConfigurationState` object, which shows whether the component accepts the current
 /// configuration and which objects it rejects.
 ///
-/// A reconciler drives the writer: it watches ``reports`` and the informer of the object, and calls ``reconcile()``.
+/// A reconciler drives the writer: it watches ``assessmentUpdates`` and the informer of the object, and calls ``reconcile()``.
 /// The object is therefore written whenever the state changes, and after another client modifies or deletes it.
 package final class ConfigurationStateWriter: Sendable {
   /// The component that the object is about.
@@ -19,13 +19,13 @@ package final class ConfigurationStateWriter: Sendable {
     package var name: String
     package var labels: [String: String]
     /// Upstream's name for the validating reconciler. It is the field manager and the prefix of the condition types.
-    package var reconciler: String
+    package var reconcilerName: String
     /// Whether the component responds to queries from the command-line tools.
     package var acceptsQueries = false
 
     package static let controller = Component(
       name: "controller", labels: [StatusLabel.componentType: "controller"],
-      reconciler: "poolReconciler")
+      reconcilerName: "poolReconciler")
 
     package static func speaker(node: String) -> Component {
       Component(
@@ -34,15 +34,15 @@ package final class ConfigurationStateWriter: Sendable {
           StatusLabel.componentType: "speaker",
           StatusLabel.nodeName: StatusLabel.value(ofNode: node),
         ],
-        reconciler: "configReconciler", acceptsQueries: true)
+        reconcilerName: "configReconciler", acceptsQueries: true)
     }
   }
 
   /// The interval of retries while the kind does not exist.
   private static let retryInterval = Duration.seconds(60)
 
-  /// Sends an event after each ``report(_:)``.
-  package let reports = EventSource<Void>()
+  /// Sends an event after each ``reportReadiness(_:)``.
+  package let assessmentUpdates = EventSource<Void>()
   private let component: Component
   private let name: NamespacedName
   private let states: Store<ConfigurationState>
@@ -78,7 +78,7 @@ package final class ConfigurationStateWriter: Sendable {
   /// Sets the assessment that the next ``reconcile()`` writes.
   package func report(_ assessment: ConfigurationAssessment) {
     state.withLock { $0.assessment = assessment }
-    reports.send(())
+    assessmentUpdates.send(())
   }
 
   /// Creates the object if it is missing, and updates its status if that differs from the last report.
@@ -106,20 +106,20 @@ package final class ConfigurationStateWriter: Sendable {
         metadata: ObjectMeta(
           name: name.name, namespace: name.namespace, labels: component.labels))
       if let owner = try await owner() { object.metadata.ownerReferences = [owner] }
-      existing = try await client.apply(object, fieldManager: component.reconciler, force: true)
+      existing = try await client.apply(object, fieldManager: component.reconcilerName, force: true)
     } else if assessment == nil {
       // The status of the previous process stays until there is a new assessment.
       return
     }
     let status = ConfigurationState.Status(
-      assessment, by: component, previous: existing?.status, now: time.wall)
+      assessment, by: component, previous: existing?.status, now: time.wallClock)
     // Other writers own these fields.
-    var known = existing?.status
-    known?.extensions = nil
-    guard status != known else { return }
+    var storedStatus = existing?.status
+    storedStatus?.extensions = nil
+    guard status != storedStatus else { return }
     let object = ConfigurationState(
       metadata: ObjectMeta(name: name.name, namespace: name.namespace), status: status)
     _ = try await client.apply(
-      object, fieldManager: component.reconciler, force: true, subresource: "status")
+      object, fieldManager: component.reconcilerName, force: true, subresource: "status")
   }
 }

@@ -8,26 +8,26 @@ package import Timekeeping
 /// Sources are assembled outside the lock that guards ``current``, so readers never wait for a large configuration.
 package final class ConfigurationTracker: Sendable {
   /// The result of one assembly of the sources.
-  package struct Step: Sendable {
+  package struct Update: Sendable {
     package var assessment: ConfigurationAssessment
     /// Whether the effective configuration changed.
-    package var isNew: Bool
+    package var hasChanged: Bool
     /// Problems that have not been reported yet.
-    package var problems: [ConfigurationProblem]
-    /// Whether a problem may need to be reported later. If so, call ``step(for:)`` again after ``DelayedReports/delay``.
-    package var isWaiting: Bool
+    package var newProblems: [ConfigurationProblem]
+    /// Whether a problem may need to be reported later. If so, call ``update(for:)`` again after ``DelayedReports/delay``.
+    package var hasPendingReports: Bool
   }
 
-  private struct Assembly {
+  private struct State {
     var assembler = ConfigurationAssembler()
-    var reported: Set<ConfigurationProblem> = []
-    var transient = DelayedProblems()
+    var reportedProblems: Set<ConfigurationProblem> = []
+    var transientProblems = DelayedProblems()
   }
 
   private let sources: @Sendable () -> ConfigurationSources
   private let retained: @Sendable () -> [RetainedAddresses]
   private let time: TimeSource
-  private let assembly = Mutex(Assembly())
+  private let state = Mutex(State())
   private let assessment = Mutex<ConfigurationAssessment?>(nil)
 
   /// - Parameters:
@@ -60,30 +60,30 @@ package final class ConfigurationTracker: Sendable {
     self.sources = sources
   }
 
-  /// Nil before the first ``step(for:)``.
+  /// Nil before the first ``update(for:)``.
   package var current: ConfigurationAssessment? { assessment.withLock { $0 } }
 
   /// Assembles the current sources.
   ///
   /// - Parameter consumer: The component whose problems are returned, or nil to return all problems.
-  package func step(for consumer: ConfigurationConsumer? = nil) -> Step {
+  package func update(for consumer: ConfigurationConsumer? = nil) -> Update {
     // Hold the lock for the whole step, so that a later step never uses older sources.
-    assembly.withLock { assembly in
+    state.withLock { state in
       var sources = sources()
       if current == nil { sources.retained = retained() }
-      var new = assembly.assembler.assemble(sources)
+      var new = state.assembler.assemble(sources)
       if let consumer { new = new.affecting(consumer) }
       let old = assessment.withLock { exchange(&$0, with: new) }
-      let persistent = new.problems.filter { !$0.fault.isPassing }
+      let persistent = new.problems.filter { !$0.error.isTransient }
       let problems =
-        persistent.filter { !assembly.reported.contains($0) }
-        + assembly.transient.due(new.problems.filter(\.fault.isPassing), now: time.now)
-      assembly.reported = Set(persistent)
-      return Step(
+        persistent.filter { !state.reportedProblems.contains($0) }
+        + state.transientProblems.takeDue(new.problems.filter(\.error.isTransient), now: time.now)
+      state.reportedProblems = Set(persistent)
+      return Update(
         assessment: new,
-        isNew: old?.configuration != new.configuration
-          || old?.mayMissAddresses != new.mayMissAddresses,
-        problems: problems, isWaiting: assembly.transient.isWaiting)
+        hasChanged: old?.configuration != new.configuration
+          || old?.mayBeMissingAddresses != new.mayBeMissingAddresses,
+        newProblems: problems, hasPendingReports: state.transientProblems.hasPendingReports)
     }
   }
 }

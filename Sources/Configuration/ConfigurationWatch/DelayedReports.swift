@@ -3,7 +3,7 @@ package import ClusterConfiguration
 /// Delays warnings, because related objects are rarely created at the same time.
 package typealias DelayedWarnings = DelayedReports<ConfigurationWarning>
 
-/// Delays problems that are normally transient (see `ConfigurationFault.isPassing`).
+/// Delays problems that are normally transient (see `FieldError.isTransient`).
 package typealias DelayedProblems = DelayedReports<ConfigurationProblem>
 
 /// Delays reports about conditions that may not last: each is reported once, if it is still true after ``delay``.
@@ -11,28 +11,28 @@ package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
   package static var delay: Duration { .seconds(10) }
 
   /// When each current condition was first seen, or nil once it has been reported.
-  private var seen: [Report: ContinuousClock.Instant?] = [:]
+  private var firstSeen: [Report: ContinuousClock.Instant?] = [:]
 
   package init() {}
 
   /// - Parameter reports: All current conditions.
   /// - Returns: The conditions to report now.
-  package mutating func due(_ reports: [Report], now: ContinuousClock.Instant) -> [Report] {
-    var present: [Report: ContinuousClock.Instant?] = [:]
+  package mutating func takeDue(_ reports: [Report], now: ContinuousClock.Instant) -> [Report] {
+    var current: [Report: ContinuousClock.Instant?] = [:]
     var due: [Report] = []
-    for item in reports where present[item] == nil {
-      let since = seen[item] ?? now
+    for item in reports where current[item] == nil {
+      let since = firstSeen[item] ?? now
       if let since, since.duration(to: now) >= Self.delay {
         due.append(item)
-        present.updateValue(nil, forKey: item)
+        current.updateValue(nil, forKey: item)
       } else {
-        present.updateValue(since, forKey: item)
+        current.updateValue(since, forKey: item)
       }
     }
-    seen = present
+    firstSeen = current
     return due
   }
 
-  /// Whether any condition has not been reported yet. If so, call ``due(_:now:)`` again after ``delay``.
-  package var isWaiting: Bool { seen.values.contains { $0 != nil } }
+  /// Whether any condition has not been reported yet. If so, call ``takeDue(_:now:)`` again after ``delay``.
+  package var hasPendingReports: Bool { firstSeen.values.contains { $0 != nil } }
 }

@@ -8,19 +8,19 @@ extension ConfigMap {
   package var isRendered: Bool { metadata.labels[LegacyDocument.renderedByLabel] != nil }
 
   /// Whether the ConfigMap contains a legacy document in any version of the format.
-  package var holdsLegacyDocument: Bool { legacyText.map(LegacyDocument.isDocument) ?? false }
+  package var containsLegacyDocument: Bool { legacyText.map(LegacyDocument.isDocument) ?? false }
 
   /// Whether this ConfigMap comes from a legacy Helm chart and contains a configuration document.
   ///
   /// Those charts passed its name, `RELEASE-metallb` or `metallb-config`, to the controller and the speakers in a flag.
   /// Copies with other names are ignored unless they have the chart's label.
-  package var isOfLegacyChart: Bool {
+  package var isFromLegacyChart: Bool {
     let name = metadata.name
     let isNamed = name == "metallb" || name.hasSuffix("-metallb") || name == "metallb-config"
-    let isLabelled = ["app", "app.kubernetes.io/name"].contains {
+    let isLabeled = ["app", "app.kubernetes.io/name"].contains {
       metadata.labels[$0] == "metallb"
     }
-    return (isNamed || isLabelled) && !isRendered && holdsLegacyDocument
+    return (isNamed || isLabeled) && !isRendered && containsLegacyDocument
   }
 }
 
@@ -29,7 +29,7 @@ extension Sequence<ConfigMap> {
   /// legacy chart.
   package func legacyConfiguration(named name: String) -> ConfigMap? {
     if let named = first(where: { $0.metadata.name == name }) { return named }
-    return filter(\.isOfLegacyChart).min {
+    return filter(\.isFromLegacyChart).min {
       ($0.metadata.creationTimestamp?.microseconds ?? .max, $0.metadata.name)
         < ($1.metadata.creationTimestamp?.microseconds ?? .max, $1.metadata.name)
     }

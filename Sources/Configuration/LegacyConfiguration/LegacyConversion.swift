@@ -12,7 +12,7 @@ package struct LegacyConversion: Sendable {
     /// The namespace of all objects.
     package var namespace = "metallb-system"
     /// Whether to put passwords into Secrets instead of the peers.
-    package var makesSecrets = false
+    package var createsSecrets = false
 
     package init() {}
   }
@@ -40,12 +40,12 @@ package struct LegacyConversion: Sendable {
     _ document: LegacyDocument, addressPools: [AddressPool] = [], options: Options = Options()
   ) throws(LegacyProblem) {
     self.options = options
-    var profileNames = ObjectNames("BFD profile")
+    var profileNames = ObjectNameGenerator("BFD profile")
     for profile in document.bfdProfiles {
       try add(profile, name: profileNames.name(for: profile.name, entry: .bfdProfile(profile.name)))
     }
     for peer in document.peers { add(peer, profiles: profileNames.names) }
-    var poolNames = ObjectNames("pool")
+    var poolNames = ObjectNameGenerator("pool")
     let objects = try LegacyDocument.addressPools(addressPools).pools
     for pool in document.pools + objects {
       try add(pool, name: poolNames.name(for: pool.name, entry: .pool(pool.name)))
@@ -98,7 +98,7 @@ package struct LegacyConversion: Sendable {
     let name = "peer\(peer.index + 1)"
     var object = peer.bgpPeer(name: name, namespace: options.namespace)
     object.spec.bfdProfile = object.spec.bfdProfile.map { profiles[$0] ?? $0 }
-    if options.makesSecrets, let password = object.spec.password, !password.isEmpty {
+    if options.createsSecrets, let password = object.spec.password, !password.isEmpty {
       let secret = "\(name)-password"
       secrets.append(
         Secret(
@@ -125,13 +125,13 @@ package struct LegacyConversion: Sendable {
       l2Advertisements.append(
         L2Advertisement(
           metadata: metadata("l2advertisement\(l2Advertisements.count + 1)"), spec: spec))
-    case (.bgp, .standard): add(LegacyAdvertisement(), pool: name)
+    case (.bgp, .implicit): add(LegacyAdvertisement(), pool: name)
     case (.bgp, .listed(let entries)):
-      let heard = pool.heardAdvertisements
-      for entry in heard { add(entry.advertisement, pool: name) }
+      let effective = pool.effectiveAdvertisements
+      for entry in effective { add(entry.advertisement, pool: name) }
       for (index, entry) in entries.enumerated() where entry.localPref ?? 0 != 0 {
-        let own = heard.first { $0.index == index }
-        guard own?.advertisement.localPref != entry.localPref else { continue }
+        let current = effective.first { $0.index == index }
+        guard current?.advertisement.localPref != entry.localPref else { continue }
         notes.append(
           "pool \"\(pool.name)\", bgp-advertisements[\(index)]: localpref \(entry.localPref ?? 0) was dropped because an earlier entry advertises the same prefixes and takes precedence"
         )
@@ -154,7 +154,7 @@ package struct LegacyConversion: Sendable {
 extension LegacyDocument {
   /// Maps the names of entries of one kind to their object names.
   package static func objectNames(_ names: [String]) -> [String: String] {
-    var result = ObjectNames("entry")
+    var result = ObjectNameGenerator("entry")
     // Duplicate entries, and those without a possible name, have no object.
     for name in names { _ = try? result.name(for: name, entry: .document) }
     return result.names
@@ -165,12 +165,12 @@ extension LegacyDocument {
 }
 
 /// Assigns valid object names to entries of one kind.
-private struct ObjectNames {
+private struct ObjectNameGenerator {
   let kind: String
   /// Maps old names to new names.
   private(set) var names: [String: String] = [:]
   private(set) var notes: [String] = []
-  private var taken: Set<String> = []
+  private var usedNames: Set<String> = []
 
   init(_ kind: String) { self.kind = kind }
 
@@ -202,7 +202,7 @@ private struct ObjectNames {
     let base = String(characters)
     var name = base
     var number = 2
-    while !taken.insert(name).inserted {
+    while !usedNames.insert(name).inserted {
       name = "\(base.prefix(60))-\(number)"
       number += 1
     }

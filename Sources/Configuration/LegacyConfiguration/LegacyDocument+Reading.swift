@@ -2,7 +2,7 @@ import KubernetesYAML
 import MetalLBAPI
 
 /// The result of reading a document, including the entries that cannot be used.
-package struct LegacyReading: Sendable, Hashable {
+package struct LegacyParseResult: Sendable, Hashable {
   /// All entries that could be read.
   package var document: LegacyDocument
   /// One problem for each unreadable entry and for each error in the document itself.
@@ -23,16 +23,17 @@ extension LegacyDocument {
   /// Reads a document in any version of the format. Invalid entries are excluded and reported, and the rest are kept.
   ///
   /// - Parameter skipsUnknownKeys: Whether to skip only an unknown key instead of the whole entry that contains it.
-  package static func read(_ text: String, skipsUnknownKeys: Bool = false) -> LegacyReading {
-    let unknown = skipsUnknownKeys ? UnknownKeys() : nil
-    var reader = LegacyReader(unknown: unknown)
+  package static func read(_ text: String, skipsUnknownKeys: Bool = false) -> LegacyParseResult {
+    let unknownKeys = skipsUnknownKeys ? UnknownKeyCollector() : nil
+    var reader = LegacyReader(unknownKeys: unknownKeys)
     do {
       try reader.read(text)
     } catch {
       reader.problems.append(error)
     }
-    return LegacyReading(
-      document: reader.document, problems: reader.problems, skippedKeys: unknown?.problems ?? [])
+    return LegacyParseResult(
+      document: reader.document, problems: reader.problems, skippedKeys: unknownKeys?.problems ?? []
+    )
   }
 
   /// Reads a document that must be entirely valid.
@@ -59,15 +60,15 @@ extension LegacyDocument {
 
 /// Collects entries and errors.
 private struct LegacyReader {
-  let unknown: UnknownKeys?
+  let unknownKeys: UnknownKeyCollector?
   var document = LegacyDocument()
   var problems: [LegacyProblem] = []
 
-  init(unknown: UnknownKeys?) { self.unknown = unknown }
+  init(unknownKeys: UnknownKeyCollector?) { self.unknownKeys = unknownKeys }
 
   mutating func read(_ text: String) throws(LegacyProblem) {
     guard let root = try Self.compose(text), !root.isNull else { return }
-    var mapping = try LegacyMapping(root, entry: .document, path: "", unknown: unknown)
+    var mapping = try LegacyMapping(root, entry: .document, path: "", unknownKeys: unknownKeys)
     if mapping.contains("communities") && mapping.contains("bgp-communities") {
       problems.append(
         mapping.problem(
@@ -75,7 +76,7 @@ private struct LegacyReader {
           "both 'bgp-communities' and its former name 'communities' are set: move all entries to 'bgp-communities'"
         ))
     }
-    let isNamedLikeEarlyFiles =
+    let mayUseEarlyFormat =
       !mapping.contains("bgp-communities") && !mapping.contains("bfd-profiles")
     for key in ["communities", "bgp-communities"] {
       let pairs = try mapping.readPairs(key) ?? []
@@ -93,7 +94,7 @@ private struct LegacyReader {
       let entry = node.name.map { LegacyProblem.Entry.pool($0) } ?? .document
       readEntry(node, entry: entry, path: "address-pools[\(index)]") {
         (mapping) throws(LegacyProblem) in
-        try LegacyPool(reading: &mapping, mayBeEarly: isNamedLikeEarlyFiles)
+        try LegacyPool(reading: &mapping, mayUseEarlyFormat: mayUseEarlyFormat)
       }.map { document.pools.append($0) }
     }
     for (index, node) in (try mapping.readNodes("bfd-profiles") ?? []).enumerated() {
@@ -110,7 +111,7 @@ private struct LegacyReader {
     _ read: (inout LegacyMapping) throws(LegacyProblem) -> Value
   ) -> Value? {
     do {
-      var mapping = try LegacyMapping(node, entry: entry, path: path, unknown: unknown)
+      var mapping = try LegacyMapping(node, entry: entry, path: path, unknownKeys: unknownKeys)
       let value = try read(&mapping)
       try mapping.finish()
       return value
@@ -121,21 +122,21 @@ private struct LegacyReader {
   }
 
   static func compose(_ text: String) throws(LegacyProblem) -> YAMLNode? {
-    do throws(YAMLReadingError) {
+    do throws(YAMLError) {
       let documents = try YAMLNode.documents(in: text, limit: 2)
       guard documents.count < 2 else {
-        throw YAMLReadingError(
+        throw YAMLError(
           message: "expected a single YAML document, but found a second one",
           line: documents[1].line)
       }
       return documents.first
     } catch {
-      throw LegacyProblem(.invalidYAML, line: error.line, message: Self.explain(error))
+      throw LegacyProblem(.invalidYAML, line: error.line, message: Self.message(error))
     }
   }
 
-  private static func explain(_ error: YAMLReadingError) -> String {
-    switch error.fault {
+  private static func message(_ error: YAMLError) -> String {
+    switch error.kind {
     case .duplicateKey(let key): "duplicate key \"\(key)\": remove one of them"
     case .aliasing: error.message
     case .scanner, .parser, .nesting, .other: "invalid YAML: \(error.message)"

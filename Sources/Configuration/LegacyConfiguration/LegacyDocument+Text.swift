@@ -22,7 +22,7 @@ extension LegacyDocument {
   /// document is `{}`. Items keep their order.
   /// - Throws: An error for a string that YAML cannot represent.
   package func yamlText() throws -> String {
-    var members = Members()
+    var members = MappingBuilder()
     members.add("peers", peers.map(\.yaml))
     if !communities.isEmpty {
       members.object["bgp-communities"] = .object(
@@ -35,7 +35,7 @@ extension LegacyDocument {
 }
 
 /// Collects the members of one mapping, without absent ones.
-private struct Members {
+private struct MappingBuilder {
   var object = JSONObject()
 
   mutating func add(_ key: String, _ text: String?) {
@@ -51,7 +51,7 @@ private struct Members {
   }
 
   mutating func add(_ key: String, _ duration: Duration?) {
-    if let duration, duration > .zero { add(key, duration.goText) }
+    if let duration, duration > .zero { add(key, duration.goDurationString) }
   }
 
   mutating func add(_ key: String, _ items: [JSONValue]) {
@@ -63,7 +63,7 @@ private struct Members {
 
 extension LegacyPool {
   fileprivate var yaml: JSONValue {
-    var members = Members()
+    var members = MappingBuilder()
     members.object = [
       "protocol": .string(self.protocol.rawValue), "name": .string(name),
       "addresses": .strings(usableAddresses),
@@ -93,7 +93,7 @@ extension LegacyAdvertisement {
 
 extension LegacyPeer {
   fileprivate var yaml: JSONValue {
-    var members = Members()
+    var members = MappingBuilder()
     members.add("my-asn", myASN)
     members.add("peer-asn", peerASN)
     members.add("peer-address", peerAddress)
@@ -112,14 +112,14 @@ extension LegacyPeer {
 
 extension LabelSelector {
   fileprivate var legacyYAML: JSONValue {
-    var members = Members()
+    var members = MappingBuilder()
     if let matchLabels, !matchLabels.isEmpty {
       members.object["match-labels"] = .strings(matchLabels)
     }
     members.add(
       "match-expressions",
       (matchExpressions ?? []).map { requirement in
-        var members = Members()
+        var members = MappingBuilder()
         members.add("key", requirement.key)
         members.add("operator", requirement.operator.rawValue)
         members.add("values", (requirement.values ?? []).map { JSONValue.string($0) })
@@ -131,7 +131,7 @@ extension LabelSelector {
 
 extension BFDProfileEntry {
   fileprivate var yaml: JSONValue {
-    var members = Members()
+    var members = MappingBuilder()
     members.object["name"] = .string(name)
     members.add("receive-interval", spec.receiveInterval)
     members.add("transmit-interval", spec.transmitInterval)

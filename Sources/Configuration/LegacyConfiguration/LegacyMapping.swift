@@ -13,14 +13,15 @@ struct LegacyMapping {
   private let members: [String: YAMLNode]
   /// In the order written.
   private let keys: [(name: String, line: Int?)]
-  private var known: Set<String> = []
+  private var readKeys: Set<String> = []
   /// The collector of unknown keys. Nil if they are errors.
-  private let unknown: UnknownKeys?
+  private let unknownKeys: UnknownKeyCollector?
 
   init(
-    _ node: YAMLNode, entry: LegacyProblem.Entry, path: String, unknown: UnknownKeys? = nil
+    _ node: YAMLNode, entry: LegacyProblem.Entry, path: String,
+    unknownKeys: UnknownKeyCollector? = nil
   ) throws(LegacyProblem) {
-    self.unknown = unknown
+    self.unknownKeys = unknownKeys
     guard case .mapping(let mapping) = node.content else {
       throw LegacyProblem(
         .wrongType, entry: entry, path: path, line: node.line,
@@ -50,26 +51,26 @@ struct LegacyMapping {
     _ reason: LegacyProblem.Reason, _ key: String, _ message: String
   ) -> LegacyProblem {
     LegacyProblem(
-      reason, entry: entry, path: place(key), line: members[key]?.line ?? line,
+      reason, entry: entry, path: keyPath(key), line: members[key]?.line ?? line,
       message: message)
   }
 
   /// Throws for the first key that no `read…` call has read, or collects all of them.
   func finish() throws(LegacyProblem) {
-    for key in keys where !known.contains(key.name) {
-      let meant = known.first { Self.bare($0) == Self.bare(key.name) }
-      let hint = meant.map { ": did you mean \($0)?" } ?? ": remove it"
+    for key in keys where !readKeys.contains(key.name) {
+      let suggestion = readKeys.first { Self.normalized($0) == Self.normalized(key.name) }
+      let hint = suggestion.map { ": did you mean \($0)?" } ?? ": remove it"
       let problem = LegacyProblem(
-        .unknownKey, entry: entry, path: place(key.name), line: key.line,
+        .unknownKey, entry: entry, path: keyPath(key.name), line: key.line,
         message: "unknown key \"\(key.name)\"\(hint)")
-      guard let unknown else { throw problem }
-      unknown.problems.append(problem)
+      guard let unknownKeys else { throw problem }
+      unknownKeys.problems.append(problem)
     }
   }
 
   mutating func readString(_ key: String) throws(LegacyProblem) -> String? {
     guard let node = read(key) else { return nil }
-    return try string(node, place(key))
+    return try string(node, keyPath(key))
   }
 
   mutating func readRequiredString(_ key: String) throws(LegacyProblem) -> String {
@@ -82,10 +83,10 @@ struct LegacyMapping {
   mutating func readBool(_ key: String) throws(LegacyProblem) -> Bool? {
     guard let node = read(key) else { return nil }
     // YAML 1.1 booleans, which all versions accepted.
-    switch try string(node, place(key)).lowercased() {
+    switch try string(node, keyPath(key)).lowercased() {
     case "true", "yes", "on", "y": return true
     case "false", "no", "off", "n": return false
-    default: throw wrongType(node, place(key), "true or false")
+    default: throw wrongType(node, keyPath(key), "true or false")
     }
   }
 
@@ -93,8 +94,8 @@ struct LegacyMapping {
     _ key: String, as type: Value.Type = Value.self
   ) throws(LegacyProblem) -> Value? {
     guard let node = read(key) else { return nil }
-    guard let value = Value(try string(node, place(key))) else {
-      throw wrongType(node, place(key), "an integer between \(Value.min) and \(Value.max)")
+    guard let value = Value(try string(node, keyPath(key))) else {
+      throw wrongType(node, keyPath(key), "an integer between \(Value.min) and \(Value.max)")
     }
     return value
   }
@@ -111,8 +112,8 @@ struct LegacyMapping {
   /// A duration in Go's text form.
   mutating func readDuration(_ key: String) throws(LegacyProblem) -> Duration? {
     guard let node = read(key) else { return nil }
-    guard let value = Duration(goText: try string(node, place(key))), value >= .zero else {
-      throw wrongType(node, place(key), "a duration such as 90s or 1m30s")
+    guard let value = Duration(goDuration: try string(node, keyPath(key))), value >= .zero else {
+      throw wrongType(node, keyPath(key), "a duration such as 90s or 1m30s")
     }
     return value
   }
@@ -121,7 +122,7 @@ struct LegacyMapping {
     guard let nodes = try readNodes(key) else { return nil }
     var strings: [String] = []
     for (index, node) in nodes.enumerated() {
-      strings.append(try string(node, "\(place(key))[\(index)]"))
+      strings.append(try string(node, "\(keyPath(key))[\(index)]"))
     }
     return strings
   }
@@ -129,7 +130,7 @@ struct LegacyMapping {
   /// Reads a string-to-string mapping, in the order written.
   mutating func readPairs(_ key: String) throws(LegacyProblem) -> [(key: String, value: String)]? {
     guard let node = read(key) else { return nil }
-    var mapping = try LegacyMapping(node, entry: entry, path: place(key))
+    var mapping = try LegacyMapping(node, entry: entry, path: keyPath(key))
     var pairs: [(String, String)] = []
     for name in mapping.keys.map(\.name) {
       pairs.append((name, try mapping.readString(name) ?? ""))
@@ -141,7 +142,7 @@ struct LegacyMapping {
   mutating func readNodes(_ key: String) throws(LegacyProblem) -> [YAMLNode]? {
     guard let node = read(key) else { return nil }
     guard case .sequence(let items) = node.content else {
-      throw wrongType(node, place(key), "a list")
+      throw wrongType(node, keyPath(key), "a list")
     }
     return items
   }
@@ -154,7 +155,7 @@ struct LegacyMapping {
     var items: [Item] = []
     for (index, node) in nodes.enumerated() {
       var mapping = try LegacyMapping(
-        node, entry: entry, path: "\(place(key))[\(index)]", unknown: unknown)
+        node, entry: entry, path: "\(keyPath(key))[\(index)]", unknownKeys: unknownKeys)
       items.append(try read(&mapping))
       try mapping.finish()
     }
@@ -162,33 +163,34 @@ struct LegacyMapping {
   }
 
   private mutating func read(_ key: String) -> YAMLNode? {
-    known.insert(key)
+    readKeys.insert(key)
     guard let node = members[key], !node.isUnset else { return nil }
     return node
   }
 
-  private func place(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
+  private func keyPath(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
-  private func string(_ node: YAMLNode, _ place: String) throws(LegacyProblem) -> String {
-    guard let text = node.text else { throw wrongType(node, place, "a scalar value") }
+  private func string(_ node: YAMLNode, _ location: String) throws(LegacyProblem) -> String {
+    guard let text = node.text else { throw wrongType(node, location, "a scalar value") }
     return text
   }
 
   /// Creates an error that includes the value's type but never its text, which could be a password.
-  private func wrongType(_ node: YAMLNode, _ place: String, _ expected: String) -> LegacyProblem {
+  private func wrongType(_ node: YAMLNode, _ location: String, _ expected: String) -> LegacyProblem
+  {
     LegacyProblem(
-      .wrongType, entry: entry, path: place, line: node.line,
+      .wrongType, entry: entry, path: location, line: node.line,
       message: "expected \(expected), found \(node.kindName)")
   }
 
   /// Normalizes a key so that `autoAssign`, `auto_assign` and `auto-assign` compare equal.
-  private static func bare(_ key: String) -> String {
+  private static func normalized(_ key: String) -> String {
     key.lowercased().filter { $0 != "-" && $0 != "_" }
   }
 }
 
 /// Collects the keys that no version of the format defines while a document is read.
-final class UnknownKeys {
+final class UnknownKeyCollector {
   var problems: [LegacyProblem] = []
 }
 

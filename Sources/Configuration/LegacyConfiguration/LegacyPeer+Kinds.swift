@@ -11,8 +11,8 @@ extension LegacyPeer {
     var spec = BGPPeer.Spec(myASN: myASN, peerASN: peerASN, peerAddress: peerAddress)
     spec.sourceAddress = sourceAddress
     spec.peerPort = peerPort == 0 ? nil : peerPort
-    spec.holdTime = (holdTime ?? Self.defaultHoldTime).wholeSeconds.goText
-    spec.keepaliveTime = keepaliveTime.map(\.wholeSeconds.goText)
+    spec.holdTime = (holdTime ?? Self.defaultHoldTime).wholeSeconds.goDurationString
+    spec.keepaliveTime = keepaliveTime.map(\.wholeSeconds.goDurationString)
     spec.routerID = routerID
     spec.nodeSelectors = nodeSelectors.isEmpty ? nil : nodeSelectors
     spec.password = password

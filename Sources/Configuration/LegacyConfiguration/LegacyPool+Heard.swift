@@ -2,7 +2,7 @@ package import NetworkAddresses
 
 extension LegacyPool {
   /// One entry of `bgp-advertisements`, with the attributes that routers actually received.
-  package struct HeardAdvertisement: Sendable, Hashable {
+  package struct EffectiveAdvertisement: Sendable, Hashable {
     /// The zero-based position in the list.
     package var index: Int
     package var advertisement: LegacyAdvertisement
@@ -13,23 +13,23 @@ extension LegacyPool {
   /// A router receives one route per prefix. When several entries announced the same prefixes, the route had the
   /// LOCAL_PREF of the first entry and the communities of all entries. The current kinds reject differing LOCAL_PREF
   /// values.
-  package var heardAdvertisements: [HeardAdvertisement] {
+  package var effectiveAdvertisements: [EffectiveAdvertisement] {
     guard case .listed(let entries) = advertisements else { return [] }
     let families = Set(addresses.compactMap { AddressRange($0)?.family })
-    var heard: [HeardAdvertisement] = []
+    var effective: [EffectiveAdvertisement] = []
     for (index, entry) in entries.enumerated() {
-      var own = HeardAdvertisement(index: index, advertisement: entry)
-      let earlier = heard.first { other in
+      var current = EffectiveAdvertisement(index: index, advertisement: entry)
+      let earlier = effective.first { other in
         (other.advertisement.localPref ?? 0) != (entry.localPref ?? 0)
           && families.contains { other.advertisement.length(for: $0) == entry.length(for: $0) }
       }
       if let earlier {
-        own.advertisement.localPref = earlier.advertisement.localPref
-        if heard.contains(where: { $0.advertisement == own.advertisement }) { continue }
+        current.advertisement.localPref = earlier.advertisement.localPref
+        if effective.contains(where: { $0.advertisement == current.advertisement }) { continue }
       }
-      heard.append(own)
+      effective.append(current)
     }
-    return heard
+    return effective
   }
 }
 

@@ -3,9 +3,9 @@ import NetworkAddresses
 extension LegacyPool {
   /// Reads one item of `address-pools` in any version of the format.
   ///
-  /// - Parameter mayBeEarly: Whether the rest of the document is consistent with versions 0.1 and 0.2, which had no
+  /// - Parameter mayUseEarlyFormat: Whether the rest of the document is consistent with versions 0.1 and 0.2, which had no
   ///   `protocol` key.
-  init(reading mapping: inout LegacyMapping, mayBeEarly: Bool) throws(LegacyProblem) {
+  init(reading mapping: inout LegacyMapping, mayUseEarlyFormat: Bool) throws(LegacyProblem) {
     let name = try mapping.readRequiredString("name")
     let usesCIDR = mapping.contains("cidr")
     let addresses = try Self.readAddresses(&mapping)
@@ -14,11 +14,11 @@ extension LegacyPool {
     let avoidBuggyIPs = try mapping.readBool("avoid-buggy-ips")
     let arpNetwork = try mapping.readString("arp-network")
 
-    guard let word = try mapping.readString("protocol") else {
-      let isEarly =
-        mayBeEarly && usesCIDR && autoAssign == nil && arpNetwork == nil
+    guard let protocolName = try mapping.readString("protocol") else {
+      let usesEarlyFormat =
+        mayUseEarlyFormat && usesCIDR && autoAssign == nil && arpNetwork == nil
         && !mapping.contains("bgp-advertisements")
-      guard isEarly else {
+      guard usesEarlyFormat else {
         throw mapping.problem(
           .missingKey, "protocol", "protocol is required: set it to layer2 or bgp")
       }
@@ -28,12 +28,13 @@ extension LegacyPool {
       return
     }
     let announcement: AnnouncementProtocol
-    switch word {
+    switch protocolName {
     case "bgp": announcement = .bgp
     case "layer2", "arp", "ndp": announcement = .layer2
     default:
       throw mapping.problem(
-        .invalidValue, "protocol", "unsupported protocol \"\(word)\": must be layer2 or bgp")
+        .invalidValue, "protocol", "unsupported protocol \"\(protocolName)\": must be layer2 or bgp"
+      )
     }
     if announcement == .layer2, !entries.isEmpty {
       let key = mapping.contains("advertisements") ? "advertisements" : "bgp-advertisements"
@@ -44,9 +45,9 @@ extension LegacyPool {
     self.init(
       name: name, protocol: announcement, addresses: addresses, autoAssign: autoAssign ?? true,
       avoidBuggyIPs: avoidBuggyIPs ?? false,
-      advertisements: entries.isEmpty ? .standard : .listed(entries))
+      advertisements: entries.isEmpty ? .implicit : .listed(entries))
     // 0.5 ignored `arp-network`; `addresses` distinguishes it from 0.3 and 0.4.
-    if word == "arp", usesCIDR {
+    if protocolName == "arp", usesCIDR {
       reservedAddresses = try Self.reservedAddresses(
         of: arpNetwork, around: addresses, in: mapping)
     }

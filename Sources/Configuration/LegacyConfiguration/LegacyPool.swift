@@ -24,7 +24,7 @@ package struct LegacyPool: Sendable, Hashable {
 
   package enum Advertisements: Sendable, Hashable {
     /// The key is absent, which implies one advertisement with default values.
-    case standard
+    case implicit
     /// One or more entries.
     case listed([LegacyAdvertisement])
     /// Addresses are assigned but not announced: 0.1 and 0.2 without `advertisements`.
@@ -33,7 +33,7 @@ package struct LegacyPool: Sendable, Hashable {
 
   package init(
     name: String, protocol: AnnouncementProtocol, addresses: [String], autoAssign: Bool = true,
-    avoidBuggyIPs: Bool = false, advertisements: Advertisements = .standard,
+    avoidBuggyIPs: Bool = false, advertisements: Advertisements = .implicit,
     reservedAddresses: [IPAddress] = []
   ) {
     self.name = name
@@ -89,7 +89,7 @@ extension LegacyPool {
       name: pool.metadata.name, protocol: announcement, addresses: pool.spec.addresses,
       autoAssign: pool.spec.autoAssign ?? true,
       advertisements: advertisements.isEmpty
-        ? .standard
+        ? .implicit
         : .listed(
           advertisements.map {
             LegacyAdvertisement(
@@ -100,7 +100,7 @@ extension LegacyPool {
 
   /// The addresses without the reserved ones, which are cut out of the ranges that hold them. Unreadable entries stay
   /// unchanged, so that validation reports them.
-  package var usableAddresses: [String] { addresses.flatMap(cuttingOutReserved) }
+  package var usableAddresses: [String] { addresses.flatMap(removingReservedAddresses) }
 
   /// Converts the pool to an IPAddressPool.
   package func ipAddressPool(namespace: String) -> IPAddressPool {
@@ -119,7 +119,7 @@ extension LegacyPool {
     return L2Advertisement(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec)
   }
 
-  private func cuttingOutReserved(_ entry: String) -> [String] {
+  private func removingReservedAddresses(_ entry: String) -> [String] {
     guard !reservedAddresses.isEmpty, let range = AddressRange(entry) else { return [entry] }
     var parts = [range]
     for address in reservedAddresses {

@@ -43,8 +43,8 @@ package struct LegacyProblem: Error, Hashable {
 extension LegacyProblem: CustomStringConvertible {
   /// `line 7, address-pools[1].autoAssign: unknown key "autoAssign": write auto-assign`
   package var description: String {
-    let place = [line.map { "line \($0)" }, path.isEmpty ? nil : path]
-    let prefix = place.compactMap(\.self).joined(separator: ", ")
+    let location = [line.map { "line \($0)" }, path.isEmpty ? nil : path]
+    let prefix = location.compactMap(\.self).joined(separator: ", ")
     return prefix.isEmpty ? message : "\(prefix): \(message)"
   }
 }

@@ -16,9 +16,9 @@ package enum MoveCause: String, CamelCaseValue {
   case start = "Start"
 }
 
-extension SpeakerAnswer {
+extension SpeakerResponse {
   /// The moves to the speaker's node. The history goes back no further than the start of the speaker.
-  package struct Recollection: Codable, Sendable, Hashable {
+  package struct RecordedMoves: Codable, Sendable, Hashable {
     /// The time since which moves are recorded.
     package var since: MicroTime
     /// The moves, in chronological order.
@@ -40,7 +40,7 @@ extension SpeakerAnswer {
     /// A ``MoveCause`` in lowercase, as in the `cause` label of the takeover metric.
     package var cause: String
     package var at: MicroTime
-    /// As in ``ServiceL2Status/Previous``.
+    /// As in ``ServiceL2Status/PreviousOwner``.
     package var gapMilliseconds: Int64?
 
     package init(
@@ -50,7 +50,7 @@ extension SpeakerAnswer {
       self.service = "\(service)"
       self.addresses = addresses
       self.from = from
-      self.cause = cause.lowercase
+      self.cause = cause.lowercaseValue
       self.at = MicroTime(at)
       self.gapMilliseconds = gapMilliseconds
     }

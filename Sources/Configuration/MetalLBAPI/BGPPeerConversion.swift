@@ -23,20 +23,20 @@ package enum BGPPeerConversion {
     guard object["kind"] == "BGPPeer" else {
       throw .unknownKind(object["kind"]?.stringValue ?? "")
     }
-    guard let wanted = Version(rawValue: apiVersion) else { throw .unknownVersion(apiVersion) }
+    guard let target = Version(rawValue: apiVersion) else { throw .unknownVersion(apiVersion) }
     let present = object["apiVersion"]?.stringValue ?? ""
     guard let source = Version(rawValue: present) else { throw .unknownVersion(present) }
-    guard source != wanted else { return object }
+    guard source != target else { return object }
     var result = object
-    result["apiVersion"] = .string(wanted.rawValue)
+    result["apiVersion"] = .string(target.rawValue)
     let spec = object["spec"]?.objectValue ?? [:]
-    switch wanted {
+    switch target {
     case .v1beta1:
-      let (lowered, extras) = lowered(spec)
-      result["spec"] = .object(lowered)
+      let (downgraded, extras) = downgraded(spec)
+      result["spec"] = .object(downgraded)
       result.setAnnotation(extras.isEmpty ? nil : JSONValue.object(extras).jsonText)
     case .v1beta2:
-      result["spec"] = .object(raised(spec, extras: try extras(of: object)))
+      result["spec"] = .object(upgraded(spec, extras: try extras(of: object)))
       result.setAnnotation(nil)
     }
     return result
@@ -46,7 +46,9 @@ package enum BGPPeerConversion {
     guard let text = object["metadata"]?["annotations"]?[annotation]?.stringValue else {
       return [:]
     }
-    guard let extras = (try? JSONValue(parsing: text))?.objectValue else { throw .badAnnotation }
+    guard let extras = (try? JSONValue(parsing: text))?.objectValue else {
+      throw .invalidAnnotation
+    }
     return extras
   }
 
@@ -57,17 +59,17 @@ package enum BGPPeerConversion {
   ]
   /// The duration fields. If one is absent, the implementation chooses a value. v1beta1 clients write `0s` for an unset
   /// value.
-  private static let durations: Set<String> = ["holdTime", "keepaliveTime"]
+  private static let durationFields: Set<String> = ["holdTime", "keepaliveTime"]
 
   /// A v1beta2 spec as v1beta1, and the parts that v1beta1 cannot express.
-  private static func lowered(_ spec: JSONObject) -> (JSONObject, JSONObject) {
+  private static func downgraded(_ spec: JSONObject) -> (JSONObject, JSONObject) {
     var result: JSONObject = [:]
     var extras = spec
     for field in sharedFields {
       let value = spec[field]
-      let lowered = lowered(value, of: field)
-      result[field] = lowered
-      if raised(lowered, of: field) == value, value != nil || !durations.contains(field) {
+      let downgraded = downgraded(value, of: field)
+      result[field] = downgraded
+      if upgraded(downgraded, of: field) == value, value != nil || !durationFields.contains(field) {
         extras[field] = nil
       } else {
         extras[field] = value ?? .null
@@ -76,17 +78,17 @@ package enum BGPPeerConversion {
     return (result, extras)
   }
 
-  private static func raised(_ spec: JSONObject, extras: JSONObject) -> JSONObject {
+  private static func upgraded(_ spec: JSONObject, extras: JSONObject) -> JSONObject {
     var result: JSONObject = [:]
     for field in sharedFields {
       if let extra = extras[field] {
         let original: JSONValue? = extra.isNull ? .none : .some(extra)
-        if isSame(spec[field], lowered(original, of: field), of: field) {
+        if isSame(spec[field], downgraded(original, of: field), of: field) {
           result[field] = original
           continue
         }
       }
-      result[field] = raised(spec[field], of: field)
+      result[field] = upgraded(spec[field], of: field)
     }
     for (field, value) in extras where !sharedFields.contains(field) { result[field] = value }
     // The v1beta1 schema of the OLM bundle preserves the fields of v1beta2.
@@ -94,28 +96,28 @@ package enum BGPPeerConversion {
     return result
   }
 
-  private static func lowered(_ value: JSONValue?, of field: String) -> JSONValue? {
+  private static func downgraded(_ value: JSONValue?, of field: String) -> JSONValue? {
     switch field {
     case "peerASN": value ?? 0
     case "peerAddress": value ?? ""
-    case "nodeSelectors": value.map { mapRequirements(of: $0, lowered(requirement:)) }
+    case "nodeSelectors": value.map { mapRequirements(of: $0, downgraded(requirement:)) }
     default: value
     }
   }
 
-  private static func raised(_ value: JSONValue?, of field: String) -> JSONValue? {
-    field == "nodeSelectors" ? value.map { mapRequirements(of: $0, raised(requirement:)) } : value
+  private static func upgraded(_ value: JSONValue?, of field: String) -> JSONValue? {
+    field == "nodeSelectors" ? value.map { mapRequirements(of: $0, upgraded(requirement:)) } : value
   }
 
   /// The schema of v1beta1 requires at least one value, even for operators without values.
-  private static func lowered(requirement: JSONValue) -> JSONValue {
+  private static func downgraded(requirement: JSONValue) -> JSONValue {
     guard requirement.takesNoValues else { return requirement }
     var requirement = requirement
     requirement["values"] = [""]
     return requirement
   }
 
-  private static func raised(requirement: JSONValue) -> JSONValue {
+  private static func upgraded(requirement: JSONValue) -> JSONValue {
     guard requirement.takesNoValues else { return requirement }
     var requirement = requirement
     requirement["values"] = nil
@@ -137,7 +139,8 @@ package enum BGPPeerConversion {
   /// Whether two v1beta1 values mean the same: a duration that is absent is `0s`.
   private static func isSame(_ left: JSONValue?, _ right: JSONValue?, of field: String) -> Bool {
     if left == right { return true }
-    guard durations.contains(field), let left = duration(left), let right = duration(right) else {
+    guard durationFields.contains(field), let left = duration(left), let right = duration(right)
+    else {
       return false
     }
     return left == right
@@ -145,7 +148,7 @@ package enum BGPPeerConversion {
 
   private static func duration(_ value: JSONValue?) -> Duration? {
     guard let value else { return .zero }
-    return value.stringValue.flatMap { Duration(goText: $0) }
+    return value.stringValue.flatMap { Duration(goDuration: $0) }
   }
 }
 
@@ -154,14 +157,14 @@ package enum BGPPeerConversionError: Error, Hashable, CustomStringConvertible {
   case unknownKind(String)
   case unknownVersion(String)
   /// The annotation is not a JSON object.
-  case badAnnotation
+  case invalidAnnotation
 
   package var description: String {
     switch self {
     case .unknownKind(let kind): "expected kind BGPPeer, got \"\(kind)\""
     case .unknownVersion(let version):
       "unsupported BGPPeer version \"\(version)\": must be metallb.io/v1beta1 or metallb.io/v1beta2"
-    case .badAnnotation:
+    case .invalidAnnotation:
       "the annotation \(BGPPeerConversion.annotation) is not a JSON object: remove it"
     }
   }

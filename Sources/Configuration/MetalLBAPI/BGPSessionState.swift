@@ -59,7 +59,7 @@ package struct BGPSessionState: KubernetesResource {
     /// Settings that have changed and take effect with the next session, such as `password`.
     package var pendingSettings: [String]?
 
-    package init(_ session: SpeakerAnswer.Session) {
+    package init(_ session: SpeakerResponse.Session) {
       since = session.since
       bfdError = session.bfdError
       pendingSettings = session.pendingSettings
@@ -72,7 +72,7 @@ package struct BGPSessionState: KubernetesResource {
   }
 }
 
-extension SpeakerAnswer.Session {
+extension SpeakerResponse.Session {
   /// The session that a status object reports. Nil for an object without a state.
   package init?(_ status: BGPSessionState.Status, of peer: String) {
     guard let state = status.bgpStatus else { return nil }

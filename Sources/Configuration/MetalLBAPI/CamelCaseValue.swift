@@ -8,7 +8,8 @@ package protocol CamelCaseValue: RawRepresentable<String>, CaseIterable, Sendabl
 extension CamelCaseValue {
   /// Parses either spelling. Returns nil if the text is missing or is not a known value.
   package init?(anySpelling text: String?) {
-    guard let value = Self.allCases.first(where: { $0.rawValue == text || $0.lowercase == text })
+    guard
+      let value = Self.allCases.first(where: { $0.rawValue == text || $0.lowercaseValue == text })
     else { return nil }
     self = value
   }
@@ -17,7 +18,7 @@ extension CamelCaseValue {
   ///
   /// The operator uses it in environment variables, so that changing the spelling in a resource does
   /// not restart any Pod, and so that older images keep working.
-  package var lowercase: String { rawValue.lowercased() }
+  package var lowercaseValue: String { rawValue.lowercased() }
 }
 
 /// A field that holds a ``CamelCaseValue`` in the spelling that the user chose.

@@ -9,35 +9,35 @@ extension ConfigurationState {
   }
 
   /// The type of the condition that a speaker adds while FRR rejects its configuration.
-  package static let refusedByFRR = "refusedByFRR"
+  package static let rejectedByFRRCondition = "refusedByFRR"
   /// The type of the condition that a speaker adds while `hostRules` is enabled but the node has no host rules.
-  package static let withoutHostRules = "withoutHostRules"
-  /// The type of the condition that a speaker adds to indicate that it responds to a ``SpeakerQuestion``.
+  package static let withoutHostRulesCondition = "withoutHostRules"
+  /// The type of the condition that a speaker adds to indicate that it responds to a ``SpeakerQuery``.
   package static let acceptsQueriesCondition = "acceptsQueries"
 
   /// Whether the component responds to queries. The controller and upstream's speakers do not.
   package var acceptsQueries: Bool {
     message(of: Self.acceptsQueriesCondition) != nil
-      || metadata.annotations[SpeakerAnswer.readiness] != nil
+      || metadata.annotations[SpeakerResponse.legacySupportAnnotation] != nil
   }
 
   /// The message with which FRR rejected the configuration on the speaker's node, if it did.
-  package var refusalByFRR: String? { message(of: Self.refusedByFRR) }
+  package var frrRejection: String? { message(of: Self.rejectedByFRRCondition) }
 
   /// Why the speaker's node has no host rules. Nil if the rules are installed or not enabled.
-  package var hostRulesObstacle: String? { message(of: Self.withoutHostRules) }
+  package var hostRulesFailure: String? { message(of: Self.withoutHostRulesCondition) }
 
   private func message(of type: String) -> String? {
     status?.conditions?.first { $0.type == type && $0.status == .true }?.message
   }
 
   /// Returns one message for each distinct rejection, prefixed with the affected nodes: `worker-1, worker-2: …`.
-  package static func refusalsByFRR(in states: [ConfigurationState]) -> [String] {
-    grouped(states, \.refusalByFRR)
+  package static func frrRejections(in states: [ConfigurationState]) -> [String] {
+    grouped(states, \.frrRejection)
   }
 
-  package static func hostRulesObstacles(in states: [ConfigurationState]) -> [String] {
-    grouped(states, \.hostRulesObstacle)
+  package static func hostRulesFailures(in states: [ConfigurationState]) -> [String] {
+    grouped(states, \.hostRulesFailure)
   }
 
   private static func grouped(

@@ -41,11 +41,13 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   }
 
   /// Returns whether the key may be a MetalLB annotation with either prefix. This fast check rules out most keys.
-  package static func mayBeOurs(_ key: String) -> Bool { key.utf8.starts(with: "metallb.".utf8) }
+  package static func hasMetalLBPrefix(_ key: String) -> Bool {
+    key.utf8.starts(with: "metallb.".utf8)
+  }
 
   /// Whether a key is that of an annotation which speakers need.
-  package static func isForSpeakers(_ key: String) -> Bool {
-    mayBeOurs(key)
+  package static func isUsedBySpeakers(_ key: String) -> Bool {
+    hasMetalLBPrefix(key)
       && allCases.contains { $0.traits.isForSpeakers && [$0.key, $0.deprecatedKey].contains(key) }
   }
 }
@@ -59,14 +61,16 @@ package struct ServiceAnnotations: Sendable, Hashable {
   /// Whether a sharing key is present, even if it is empty. Upstream speakers check only for its presence.
   package var hasSharingKey = false
   /// The number of addresses of each family, as it is written.
-  package var writtenCount: String?
+  package var rawAddressCount: String?
   package var allocatedFromPool: String?
   /// Pairs of an address and a node, as they are written.
   package var configuredOnNodes: String?
   package var lastAddresses: String?
 
   package init(_ metadata: ObjectMeta) {
-    guard metadata.annotations.keys.contains(where: ServiceAnnotation.mayBeOurs) else { return }
+    guard metadata.annotations.keys.contains(where: ServiceAnnotation.hasMetalLBPrefix) else {
+      return
+    }
     for annotation in ServiceAnnotation.allCases {
       // The stable key takes precedence over the deprecated key.
       guard
@@ -79,7 +83,7 @@ package struct ServiceAnnotations: Sendable, Hashable {
       case .loadBalancerIPs: addresses = value
       case .allowSharedIP: (sharingKey, hasSharingKey) = (value, true)
       case .allocatedFromPool: allocatedFromPool = value
-      case .addressCount: writtenCount = value
+      case .addressCount: rawAddressCount = value
       case .configuredOnNodes: configuredOnNodes = value
       case .lastAddresses: lastAddresses = value
       }
@@ -87,9 +91,9 @@ package struct ServiceAnnotations: Sendable, Hashable {
   }
 
   /// The number of addresses per family, or nil if the annotation is not a number.
-  package var count: Int? {
-    guard let writtenCount else { return 1 }
-    return Int(writtenCount)
+  package var addressCount: Int? {
+    guard let rawAddressCount else { return 1 }
+    return Int(rawAddressCount)
   }
 
   /// The annotation that requests specific addresses or a pool, if there is one.
@@ -100,14 +104,14 @@ package struct ServiceAnnotations: Sendable, Hashable {
 
 extension ObjectMeta {
   /// Removes annotations that do not belong to MetalLB, which can be up to 256 KB in size.
-  package mutating func dropForeignAnnotations() {
-    annotations = annotations.filter { ServiceAnnotation.mayBeOurs($0.key) }
+  package mutating func removeNonMetalLBAnnotations() {
+    annotations = annotations.filter { ServiceAnnotation.hasMetalLBPrefix($0.key) }
   }
 
   /// Keys of the deprecated group that are in use, sorted.
   package var deprecatedAnnotationKeys: [String] {
     annotations.keys.filter { key in
-      ServiceAnnotation.mayBeOurs(key)
+      ServiceAnnotation.hasMetalLBPrefix(key)
         && ServiceAnnotation.allCases.contains { $0.deprecatedKey == key }
     }.sorted()
   }

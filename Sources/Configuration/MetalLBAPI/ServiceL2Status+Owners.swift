@@ -4,7 +4,7 @@ import KubernetesAPI
 /// considered current, because only the current owner has such an object.
 extension [ServiceL2Status] {
   /// The objects, excluding those of nodes that have lost their addresses or are not currently announcing.
-  package var inForce: [ServiceL2Status] {
+  package var effective: [ServiceL2Status] {
     var last: [Claim: Int64] = [:]
     for object in self {
       for owned in object.status?.extensions?.addresses ?? [] {
@@ -20,7 +20,7 @@ extension [ServiceL2Status] {
   }
 
   /// Whether two nodes claim the same address. All objects must be for the same Service.
-  package var areContested: Bool {
+  package var hasConflictingOwners: Bool {
     let nodes = Set(compactMap(\.nodeName))
     guard nodes.count > 1 else { return false }
     var claimed: [String: String] = [:]

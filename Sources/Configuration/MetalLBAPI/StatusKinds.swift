@@ -49,7 +49,7 @@ package struct ServiceL2Status: KubernetesResource {
     /// Addresses that another host on the link uses, too.
     package var conflicts: [Conflict]?
     /// The node that announced the Service before this one. Absent when none did.
-    package var previous: Previous?
+    package var previous: PreviousOwner?
     /// The addresses that the node owns, if ownership is recorded: with `ownership: Balanced`, or for a Service with
     /// several addresses. If absent, the node owns all addresses of the Service.
     package var addresses: [OwnedAddress]?
@@ -57,7 +57,8 @@ package struct ServiceL2Status: KubernetesResource {
     package var announced: Bool?
 
     package init(
-      conflicts: [Conflict]? = nil, previous: Previous? = nil, addresses: [OwnedAddress]? = nil,
+      conflicts: [Conflict]? = nil, previous: PreviousOwner? = nil,
+      addresses: [OwnedAddress]? = nil,
       announced: Bool? = nil
     ) {
       self.conflicts = conflicts
@@ -79,7 +80,7 @@ package struct ServiceL2Status: KubernetesResource {
     }
   }
 
-  package struct Previous: Codable, Sendable, Hashable {
+  package struct PreviousOwner: Codable, Sendable, Hashable {
     package var node: String
     /// When this node took over, in whole seconds.
     package var at: Timestamp
@@ -105,9 +106,9 @@ package struct ServiceL2Status: KubernetesResource {
     /// Whether this node still announces the address. Otherwise the other host was found before the first announcement.
     package var announced: Bool
 
-    package init(address: String, hardwareAddress: String, interface: String?, announced: Bool) {
+    package init(address: String, macAddress: String, interface: String?, announced: Bool) {
       self.address = address
-      self.hardwareAddress = hardwareAddress
+      self.hardwareAddress = macAddress
       self.interface = interface
       self.announced = announced
     }
@@ -207,9 +208,9 @@ package struct ConfigurationState: KubernetesResource {
     /// The end of the quarantine, in whole seconds.
     package var until: Timestamp
 
-    package init(address: String, hardwareAddress: String, until: Timestamp) {
+    package init(address: String, macAddress: String, until: Timestamp) {
       self.address = address
-      self.hardwareAddress = hardwareAddress
+      self.hardwareAddress = macAddress
       self.until = until
     }
   }

@@ -8,7 +8,7 @@ package enum WebhookFailurePolicy: String, Sendable, Hashable {
 
 /// The registration of one admission webhook. Names and paths are upstream's, so that either implementation can serve
 /// the registrations of the other.
-package struct ValidatingWebhookName: Sendable, Hashable {
+package struct ValidatingWebhookDescriptor: Sendable, Hashable {
   /// `ipaddresspoolvalidationwebhook.metallb.io`
   package var name: String
   package var resource: ResourceKind
@@ -16,12 +16,12 @@ package struct ValidatingWebhookName: Sendable, Hashable {
   package var operations: [String]
   /// Whether the webhook only warns about a change's effects on Services and never denies it. Changes still succeed if
   /// its server is unavailable.
-  package var isAdvice: Bool
+  package var isAdvisory: Bool
 
   /// The URL path, such as `/validate-metallb-io-v1beta1-ipaddresspool`. Advisory webhooks use `/plan-…`.
   package var path: String {
     let group = resource.group.split(separator: ".").joined(separator: "-")
-    let verb = isAdvice ? "plan" : "validate"
+    let verb = isAdvisory ? "plan" : "validate"
     return "/\(verb)-\(group)-\(resource.version)-\(resource.kind.lowercased())"
   }
 
@@ -35,49 +35,50 @@ package struct ValidatingWebhookName: Sendable, Hashable {
   }
 
   /// The timeout. An advisory webhook is not worth waiting for the API server's default timeout.
-  package var timeoutSeconds: Int? { isAdvice ? 3 : nil }
+  package var timeoutSeconds: Int? { isAdvisory ? 3 : nil }
 
   private init(
     _ name: String, _ kind: String, _ plural: String, version: String = "v1beta1",
-    _ operations: [String], isAdvice: Bool = false
+    _ operations: [String], isAdvisory: Bool = false
   ) {
     self.name = "\(name).\(metalLBGroup)"
     resource = ResourceKind(group: metalLBGroup, version: version, kind: kind, plural: plural)
     self.operations = operations
-    self.isAdvice = isAdvice
+    self.isAdvisory = isAdvisory
   }
 
-  package static let bgpPeer = ValidatingWebhookName(
+  package static let bgpPeer = ValidatingWebhookDescriptor(
     "bgppeersvalidationwebhook", "BGPPeer", "bgppeers", version: "v1beta2", ["CREATE", "UPDATE"])
-  package static let bfdProfile = ValidatingWebhookName(
+  package static let bfdProfile = ValidatingWebhookDescriptor(
     "bfdprofilevalidationwebhook", "BFDProfile", "bfdprofiles", ["CREATE"])
   /// Has the same path as ``bfdProfile``, but a different failure policy.
-  package static let bfdProfileDeletion = ValidatingWebhookName(
+  package static let bfdProfileDeletion = ValidatingWebhookDescriptor(
     "bfdprofiledeletionwebhook", "BFDProfile", "bfdprofiles", ["DELETE"])
-  package static let bgpAdvertisement = ValidatingWebhookName(
+  package static let bgpAdvertisement = ValidatingWebhookDescriptor(
     "bgpadvertisementvalidationwebhook", "BGPAdvertisement", "bgpadvertisements",
     ["CREATE", "UPDATE"])
-  package static let community = ValidatingWebhookName(
+  package static let community = ValidatingWebhookDescriptor(
     "communityvalidationwebhook", "Community", "communities", ["CREATE", "UPDATE"])
-  package static let ipAddressPool = ValidatingWebhookName(
+  package static let ipAddressPool = ValidatingWebhookDescriptor(
     "ipaddresspoolvalidationwebhook", "IPAddressPool", "ipaddresspools", ["CREATE", "UPDATE"])
-  package static let l2Advertisement = ValidatingWebhookName(
+  package static let l2Advertisement = ValidatingWebhookDescriptor(
     "l2advertisementvalidationwebhook", "L2Advertisement", "l2advertisements",
     ["CREATE", "UPDATE"])
-  package static let metalLB = ValidatingWebhookName(
+  package static let metalLB = ValidatingWebhookDescriptor(
     "metallbvalidationwebhook", "MetalLB", "metallbs", ["CREATE", "UPDATE"])
-  package static let addressPool = ValidatingWebhookName(
+  package static let addressPool = ValidatingWebhookDescriptor(
     "addresspoolvalidationwebhook", "AddressPool", "addresspools", ["CREATE", "UPDATE"])
 
-  package static let ipAddressPoolPlan = ValidatingWebhookName(
-    "ipaddresspoolplanwebhook", "IPAddressPool", "ipaddresspools", ["DELETE"], isAdvice: true)
-  package static let l2AdvertisementPlan = ValidatingWebhookName(
-    "l2advertisementplanwebhook", "L2Advertisement", "l2advertisements", ["DELETE"], isAdvice: true)
-  package static let bgpAdvertisementPlan = ValidatingWebhookName(
+  package static let ipAddressPoolPlan = ValidatingWebhookDescriptor(
+    "ipaddresspoolplanwebhook", "IPAddressPool", "ipaddresspools", ["DELETE"], isAdvisory: true)
+  package static let l2AdvertisementPlan = ValidatingWebhookDescriptor(
+    "l2advertisementplanwebhook", "L2Advertisement", "l2advertisements", ["DELETE"],
+    isAdvisory: true)
+  package static let bgpAdvertisementPlan = ValidatingWebhookDescriptor(
     "bgpadvertisementplanwebhook", "BGPAdvertisement", "bgpadvertisements", ["DELETE"],
-    isAdvice: true)
-  package static let addressPoolPlan = ValidatingWebhookName(
-    "addresspoolplanwebhook", "AddressPool", "addresspools", ["UPDATE", "DELETE"], isAdvice: true)
+    isAdvisory: true)
+  package static let addressPoolPlan = ValidatingWebhookDescriptor(
+    "addresspoolplanwebhook", "AddressPool", "addresspools", ["UPDATE", "DELETE"], isAdvisory: true)
 }
 
 /// The names of a webhook server's objects: its registration, its Service and the Secret with its certificates.
@@ -88,9 +89,9 @@ package struct WebhookServerNames: Sendable, Hashable {
   package var service: String
   /// Installed empty; the server fills in `ca.crt`, `ca.key`, `tls.crt` and `tls.key`.
   package var secret: String
-  package var webhooks: [ValidatingWebhookName]
+  package var webhooks: [ValidatingWebhookDescriptor]
   /// CRDs whose `spec.conversion.webhook` calls this server at ``conversionPath``.
-  package var convertedDefinitions: [String]
+  package var convertedCRDs: [String]
 
   package static let port = 9443
   package static let conversionPath = "/convert"
@@ -105,12 +106,12 @@ package struct WebhookServerNames: Sendable, Hashable {
       .bfdProfileDeletion, .ipAddressPoolPlan, .l2AdvertisementPlan, .bgpAdvertisementPlan,
       .addressPoolPlan,
     ],
-    convertedDefinitions: ["bgppeers.metallb.io"])
+    convertedCRDs: ["bgppeers.metallb.io"])
 
   package static let `operator` = WebhookServerNames(
     configuration: "metallb-operator-webhook-configuration",
     service: "metallb-operator-webhook-service", secret: "metallb-operator-webhook-server-cert",
-    webhooks: [.metalLB, .addressPool], convertedDefinitions: [])
+    webhooks: [.metalLB, .addressPool], convertedCRDs: [])
 
   /// The Deployment in which the operator runs the controller binary only to serve webhooks.
   package static let controllerDeployment = "metallb-operator-webhook-server"

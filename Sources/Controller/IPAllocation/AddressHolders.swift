@@ -16,21 +16,21 @@ struct AddressHolders: Sendable {
     var ports: [ServicePort: ServiceKey]
   }
 
-  private struct Site: Hashable {
+  private struct PoolFamily: Hashable {
     var pool: Int
     var family: AddressFamily
   }
 
   /// The addresses that one sharing identity holds in one pool and family, in order of preference.
-  fileprivate struct Group {
-    var places: [Place] = []
+  fileprivate struct SharingGroup {
+    var slots: [PoolSlot] = []
     /// The number of these addresses on which each port is in use.
     var portCounts: [ServicePort: Int] = [:]
   }
 
   private var exclusive = AddressMap<ServiceKey>()
   private var shared = AddressMap<SharedAddress>()
-  private var groups: [SharingIdentity: [Site: Group]] = [:]
+  private var groups: [SharingIdentity: [PoolFamily: SharingGroup]] = [:]
 }
 
 // MARK: - Queries
@@ -56,12 +56,12 @@ extension AddressHolders {
     guard sharing.key == existing.sharing.key else {
       throw .held(address, by: holder, .keyDiffers)
     }
-    guard sharing.backend == existing.sharing.backend else {
+    guard sharing.backendKey == existing.sharing.backendKey else {
       throw .held(address, by: holder, .backendDiffers)
     }
     for port in request.ports {
       if let holder = existing.ports[port], holder != request.service {
-        throw .held(address, by: holder, .portTaken(port))
+        throw .held(address, by: holder, .portConflict(port))
       }
     }
   }
@@ -72,23 +72,23 @@ extension AddressHolders {
   }
 
   /// The most preferred address in a pool that an identity holds.
-  func firstPlace(
+  func firstSlot(
     sharedBy sharing: SharingIdentity, in pool: Int, _ family: AddressFamily
-  ) -> Place? {
-    groups[sharing]?[Site(pool: pool, family: family)]?.places.first
+  ) -> PoolSlot? {
+    groups[sharing]?[PoolFamily(pool: pool, family: family)]?.slots.first
   }
 
   /// The most preferred address of the pool that the Service could share with others of its identity.
   func firstShareable(
     in pool: Int, _ family: AddressFamily, for request: ServiceRequest, table: PoolTable
-  ) -> Place? {
+  ) -> PoolSlot? {
     guard let sharing = request.sharing,
-      let group = groups[sharing]?[Site(pool: pool, family: family)],
+      let group = groups[sharing]?[PoolFamily(pool: pool, family: family)],
       // When a port is in use on every address, there is no need to search.
-      !request.ports.contains(where: { group.portCounts[$0] == group.places.count })
+      !request.ports.contains(where: { group.portCounts[$0] == group.slots.count })
     else { return nil }
-    return group.places.first { place in
-      guard let existing = shared[table.address(at: place)] else { return false }
+    return group.slots.first { slot in
+      guard let existing = shared[table.address(at: slot)] else { return false }
       return !request.ports.contains { existing.ports[$0] != nil }
     }
   }
@@ -99,56 +99,56 @@ extension AddressHolders {
 extension AddressHolders {
   /// Records a claim that ``check(_:for:)`` allows.
   mutating func add(
-    _ service: ServiceKey, _ claim: Claim, to address: IPAddress, at place: Place, pool: Int
+    _ service: ServiceKey, _ claim: Claim, to address: IPAddress, at slot: PoolSlot, pool: Int
   ) {
     guard let sharing = claim.sharing else {
       exclusive[address] = service
       return
     }
-    let site = Site(pool: pool, family: address.family)
+    let poolFamily = PoolFamily(pool: pool, family: address.family)
     if shared[address] == nil {
       shared[address] = SharedAddress(sharing: sharing, services: [], ports: [:])
-      groups[sharing, default: [:]][site, default: Group()].insert(place)
+      groups[sharing, default: [:]][poolFamily, default: SharingGroup()].insert(slot)
     }
     shared[address]?.services.insert(service)
     for port in claim.ports where shared[address]?.ports[port] == nil {
       shared[address]?.ports[port] = service
-      groups[sharing]?[site]?.portCounts[port, default: 0] += 1
+      groups[sharing]?[poolFamily]?.portCounts[port, default: 0] += 1
     }
   }
 
   /// Removes a recorded claim. Returns whether the address is now free.
   mutating func remove(
-    _ service: ServiceKey, _ claim: Claim, from address: IPAddress, at place: Place, pool: Int
+    _ service: ServiceKey, _ claim: Claim, from address: IPAddress, at slot: PoolSlot, pool: Int
   ) -> Bool {
     guard let sharing = claim.sharing else {
       exclusive[address] = nil
       return true
     }
-    let site = Site(pool: pool, family: address.family)
+    let poolFamily = PoolFamily(pool: pool, family: address.family)
     for port in claim.ports where shared[address]?.ports[port] == service {
       shared[address]?.ports[port] = nil
-      groups[sharing]?[site]?.release(port)
+      groups[sharing]?[poolFamily]?.release(port)
     }
     shared[address]?.services.remove(service)
     guard shared[address]?.services.isEmpty ?? true else { return false }
     shared[address] = nil
-    groups[sharing]?[site]?.remove(place)
-    if groups[sharing]?[site]?.places.isEmpty ?? true { groups[sharing]?[site] = nil }
+    groups[sharing]?[poolFamily]?.remove(slot)
+    if groups[sharing]?[poolFamily]?.slots.isEmpty ?? true { groups[sharing]?[poolFamily] = nil }
     if groups[sharing]?.isEmpty ?? true { groups[sharing] = nil }
     return true
   }
 }
 
-extension AddressHolders.Group {
-  fileprivate mutating func insert(_ place: Place) {
-    places.insert(place, at: places.partitioningIndex { $0 >= place })
+extension AddressHolders.SharingGroup {
+  fileprivate mutating func insert(_ slot: PoolSlot) {
+    slots.insert(slot, at: slots.partitioningIndex { $0 >= slot })
   }
 
-  fileprivate mutating func remove(_ place: Place) {
-    let position = places.partitioningIndex { $0 >= place }
-    guard position < places.count, places[position] == place else { return }
-    places.remove(at: position)
+  fileprivate mutating func remove(_ slot: PoolSlot) {
+    let position = slots.partitioningIndex { $0 >= slot }
+    guard position < slots.count, slots[position] == slot else { return }
+    slots.remove(at: position)
   }
 
   fileprivate mutating func release(_ port: ServicePort) {

@@ -14,15 +14,15 @@ package enum AllocationError: Error, Hashable {
   case usedExternally(IPAddress, by: ServiceKey)
   case differentPools(IPAddress, pool: String, IPAddress, otherPool: String)
   case notInRequestedPool(IPAddress, owner: String, requested: String)
-  case familyMismatch(addresses: [IPAddress], wanted: [AddressFamily])
-  case namespaceNotServed(pool: String, namespace: String)
+  case familyMismatch(addresses: [IPAddress], expected: [AddressFamily])
+  case namespaceNotAllowed(pool: String, namespace: String)
   case labelsNotSelected(pool: String)
-  case poolLacksFamilies(pool: String, [AddressFamily])
+  case poolMissingFamilies(pool: String, [AddressFamily])
   case poolExhausted(pool: String, [AddressFamily])
   /// Another Service holds the address, and the two may not share it.
   case held(IPAddress, by: ServiceKey, SharingConflict)
   case noEligiblePool
-  case familiesNotOffered([AddressFamily])
+  case noPoolWithFamilies([AddressFamily])
   case noPoolWithBothFamilies
   case exhausted([AddressFamily])
   /// A second family was requested, but the Service does not hold exactly one address.
@@ -40,13 +40,13 @@ package enum SharingConflict: Hashable, Sendable {
   /// The keys match, but the traffic policies differ, or both are `Local` and the selectors differ.
   case backendDiffers
   /// The holder listens on the same port.
-  case portTaken(ServicePort)
+  case portConflict(ServicePort)
 }
 
 extension AllocationError: CustomStringConvertible {
   /// The machine-readable reason and the human-readable message for events, logs and `explain`. The switch is
   /// exhaustive so that a new case must define both.
-  package var row: (word: RefusalWord, sentence: String) {
+  package var details: (word: PendingReason, sentence: String) {
     switch self {
     case .unknownPool(let pool): (.unknownPool, "pool \"\(pool)\" does not exist")
     case .notInAnyPool(let address): (.addressNotInPool, "\(address) is not in any pool")
@@ -82,24 +82,24 @@ extension AllocationError: CustomStringConvertible {
         .addressNotInPool,
         "\(address) is in pool \"\(owner)\", not in the requested pool \"\(requested)\""
       )
-    case .familyMismatch(let addresses, let wanted):
+    case .familyMismatch(let addresses, let expected):
       (
         .familyMismatch,
-        "the IP families of \(addresses.listed) do not match the Service, which requires \(wanted.listed)"
+        "the IP families of \(addresses.formattedList) do not match the Service, which requires \(expected.formattedList)"
       )
-    case .namespaceNotServed(let pool, let namespace):
+    case .namespaceNotAllowed(let pool, let namespace):
       (.noPoolFits, "pool \"\(pool)\" is not available to namespace \"\(namespace)\"")
     case .labelsNotSelected(let pool):
       (.noPoolFits, "the Service's labels do not match the serviceSelectors of pool \"\(pool)\"")
-    case .poolLacksFamilies(let pool, let families):
+    case .poolMissingFamilies(let pool, let families):
       (
         .familyMismatch,
-        "no available IPs: pool \"\(pool)\" has no \(families.listed) addresses"
+        "no available IPs: pool \"\(pool)\" has no \(families.formattedList) addresses"
       )
     case .poolExhausted(let pool, let families):
       (
         .poolsFull,
-        "no available IPs: all \(families.listed) addresses in pool \"\(pool)\" are in use"
+        "no available IPs: all \(families.formattedList) addresses in pool \"\(pool)\" are in use"
       )
     case .held(let address, let holder, let conflict):
       (.addressHeld, "\(address) is already assigned to \(holder), \(conflict)")
@@ -108,10 +108,10 @@ extension AllocationError: CustomStringConvertible {
         .noPoolFits,
         "no available IPs: no pool with autoAssign enabled matches the Service's namespace and labels"
       )
-    case .familiesNotOffered(let families):
+    case .noPoolWithFamilies(let families):
       (
         .familyMismatch,
-        "no available IPs: no eligible pool has \(families.listed) addresses"
+        "no available IPs: no eligible pool has \(families.formattedList) addresses"
       )
     case .noPoolWithBothFamilies:
       (
@@ -121,18 +121,18 @@ extension AllocationError: CustomStringConvertible {
     case .exhausted(let families):
       (
         .poolsFull,
-        "no available IPs: all \(families.listed) addresses in the eligible pools are in use"
+        "no available IPs: all \(families.formattedList) addresses in the eligible pools are in use"
       )
     case .nothingToExtend:
       (.noPoolFits, "the Service has no assignment that can be extended")
     }
   }
 
-  package var description: String { row.sentence }
+  package var description: String { details.sentence }
 }
 
 /// A machine-readable reason why a Service has no address. Related errors share a reason.
-package enum RefusalWord: Sendable, Hashable {
+package enum PendingReason: Sendable, Hashable {
   case noPool, noPoolFits, poolsFull, addressHeld, addressNotInPool, unknownPool, familyMismatch
   case invalidRequest, controllerSilent
 }
@@ -140,11 +140,11 @@ package enum RefusalWord: Sendable, Hashable {
 extension Collection where Element: CustomStringConvertible {
   /// The elements as an English list: `a`, `a and b`, `a, b and c`. A long list shows the first five and the number
   /// remaining.
-  var listed: String {
-    var words = map(\.description)
-    if words.count > 6 { words = words.prefix(5) + ["\(words.count - 5) more"] }
-    guard let last = words.popLast(), !words.isEmpty else { return map(\.description).joined() }
-    return "\(words.joined(separator: ", ")) and \(last)"
+  var formattedList: String {
+    var items = map(\.description)
+    if items.count > 6 { items = items.prefix(5) + ["\(items.count - 5) more"] }
+    guard let last = items.popLast(), !items.isEmpty else { return map(\.description).joined() }
+    return "\(items.joined(separator: ", ")) and \(last)"
   }
 }
 
@@ -156,7 +156,7 @@ extension SharingConflict: CustomStringConvertible {
     case .requesterDoesNotShare: "which shares it only with Services that have the same sharing key"
     case .keyDiffers: "which has a different sharing key"
     case .backendDiffers: "which has a different externalTrafficPolicy or selector"
-    case .portTaken(let port): "which also uses port \(port)"
+    case .portConflict(let port): "which also uses port \(port)"
     }
   }
 }

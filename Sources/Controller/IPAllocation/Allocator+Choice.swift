@@ -5,7 +5,7 @@ extension Allocator {
   ///
   /// - Parameter held: The addresses that the Service has had until now. It can keep them even if they are retained for
   ///   another Service or listed in the external IPs of another Service.
-  func choose(
+  func chooseAddresses(
     for request: ServiceRequest, held: [IPAddress] = []
   ) throws(AllocationError) -> Placement {
     if !request.requestedAddresses.isEmpty { return try requestedPlacement(request, held: held) }
@@ -24,27 +24,27 @@ extension Allocator {
   /// IP family is added from the same pool.
   func preferredPlacement(_ request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
     let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
-    var places: [Place] = []
+    var slots: [PoolSlot] = []
     var counts = PerFamily(ipv4: 0, ipv6: 0)
-    for address in candidates where counts[address.family] < request.count {
-      guard let place = selectablePlace(of: address, for: request), !places.contains(place),
-        table.pool(of: place) == table.pool(of: places.first ?? place),
+    for address in candidates where counts[address.family] < request.addressesPerFamily {
+      guard let slot = selectableSlot(of: address, for: request), !slots.contains(slot),
+        table.pool(of: slot) == table.pool(of: slots.first ?? slot),
         held.contains(address)
           || (try? checkUnclaimed(address, for: request.service, isRequested: false)) != nil
       else { continue }
-      places.append(place)
+      slots.append(slot)
       counts[address.family] += 1
     }
-    guard let first = places.first else { return nil }
-    places += request.families.families.filter { counts[$0] == 0 }.compactMap {
-      place(for: request, in: table.pool(of: first), $0)
+    guard let first = slots.first else { return nil }
+    slots += request.families.families.filter { counts[$0] == 0 }.compactMap {
+      slot(for: request, in: table.pool(of: first), $0)
     }
-    return Placement(places).flatMap { satisfies($0, request) ? $0 : nil }
+    return Placement(slots).flatMap { satisfies($0, request) ? $0 : nil }
   }
 
   /// Returns the place of an address if the Service could get it without requesting it, disregarding retentions and
   /// external uses.
-  func selectablePlace(of address: IPAddress, for request: ServiceRequest) -> Place? {
+  func selectableSlot(of address: IPAddress, for request: ServiceRequest) -> PoolSlot? {
     guard request.families.families.contains(address.family), !reserved.contains(address),
       let placement = try? placement(of: [address], requestedPool: request.requestedPool),
       (try? verify(request, placement)) != nil
@@ -71,21 +71,21 @@ extension Allocator {
     }
     if let found { return found }
     // Throw the error that explains why the full demand cannot be met.
-    return try firstPlacement(for: request, in: pool, request.families.fullChoice)
+    return try firstPlacement(for: request, in: pool, request.families.preferredChoice)
   }
 
   private func requestedPlacement(
     _ request: ServiceRequest, held: [IPAddress]
   ) throws(AllocationError) -> Placement {
-    let wanted = request.families.families
+    let expected = request.families.families
     let addresses = request.requestedAddresses
-    guard addresses.count == wanted.count, Set(addresses.map(\.family)) == Set(wanted) else {
-      throw .familyMismatch(addresses: addresses, wanted: wanted)
+    guard addresses.count == expected.count, Set(addresses.map(\.family)) == Set(expected) else {
+      throw .familyMismatch(addresses: addresses, expected: expected)
     }
     if let pool = request.requestedPool, table.index(ofPool: pool) == nil {
       throw .unknownPool(pool)
     }
-    let ordered = wanted.compactMap { family in addresses.first { $0.family == family } }
+    let ordered = expected.compactMap { family in addresses.first { $0.family == family } }
     let placement = try placement(of: ordered, requestedPool: request.requestedPool)
     try verify(request, placement)
     for address in ordered where !held.contains(address) {
@@ -97,7 +97,7 @@ extension Allocator {
   private func automaticPlacement(
     _ request: ServiceRequest
   ) throws(AllocationError) -> Placement {
-    var pinned = table.pinned(to: request.service.namespace)
+    var pinned = table.pinnedPools(for: request.service.namespace)
     pinned.removeAll { pool in (try? checkCompatibility(request, pool: pool)) == nil }
     if !pinned.isEmpty {
       let found = request.families.firstResult { choice in
@@ -105,16 +105,18 @@ extension Allocator {
       }
       if let found { return found }
     }
-    let found = request.families.firstResult { choice in generalPlacement(request, choice) }
+    let found = request.families.firstResult { choice in unpinnedPlacement(request, choice) }
     if let found { return found }
-    let shortage = self.shortage(of: request.families.families, pinned: pinned)
-    if case .exhausted(let families) = shortage, pinned.count + table.general.count == 1,
-      let pool = pinned.first ?? table.general.first
+    let shortage = self.shortageError(of: request.families.families, pinned: pinned)
+    if case .exhausted(let families) = shortage, pinned.count + table.unpinnedPools.count == 1,
+      let pool = pinned.first ?? table.unpinnedPools.first
     {
       throw conflict(of: request, in: pool, families) ?? shortage
     }
     if case .exhausted(let families) = shortage,
-      let reason = (pinned + table.general).lazy.compactMap({ withholding(in: $0, families) }).first
+      let reason = (pinned + table.unpinnedPools).lazy.compactMap({
+        exclusionError(in: $0, families)
+      }).first
     {
       throw reason
     }
@@ -123,14 +125,14 @@ extension Allocator {
 
   /// Searches the general pools: first those where the Service might share an address, up to the first pool with free
   /// addresses, and then that pool.
-  private func generalPlacement(
+  private func unpinnedPlacement(
     _ request: ServiceRequest, _ choice: FamilyChoice
   ) -> Placement? {
-    let open = table.firstOpenGeneral(choice)
+    let open = table.firstAvailableUnpinnedPool(choice)
     if let sharing = request.sharing {
-      let limit = open ?? table.general.upperBound
+      let limit = open ?? table.unpinnedPools.upperBound
       let shared = Set(choice.families.flatMap { holders.pools(sharedBy: sharing, $0) })
-        .filter { table.general.contains($0) && $0 < limit }
+        .filter { table.unpinnedPools.contains($0) && $0 < limit }
       for pool in shared.sorted() {
         if let found = placement(for: request, in: pool, choice) { return found }
       }
@@ -144,18 +146,18 @@ extension Allocator {
   ) -> Placement? {
     switch choice {
     case .one(let family):
-      return place(for: request, in: pool, family).map { Placement(first: $0) }
+      return slot(for: request, in: pool, family).map { Placement(first: $0) }
     case .both(let first):
-      guard let head = place(for: request, in: pool, first),
-        let tail = place(for: request, in: pool, first.other)
+      guard let head = slot(for: request, in: pool, first),
+        let tail = slot(for: request, in: pool, first.other)
       else { return nil }
       return Placement(first: head, second: tail)
     }
   }
 
-  func place(
+  func slot(
     for request: ServiceRequest, in pool: Int, _ family: AddressFamily
-  ) -> Place? {
+  ) -> PoolSlot? {
     let free =
       table.firstFree(in: pool, family)
       ?? (request.requestedPool == nil ? nil : table.firstFreeReserved(in: pool, family))
@@ -171,9 +173,9 @@ extension Allocator {
   ) throws(AllocationError) -> Placement {
     if let placement = placement(for: request, in: pool, choice) { return placement }
     let name = table.pool(pool).name
-    let lacking = choice.families.filter { !table.offers($0, pool: pool) }
-    guard lacking.isEmpty else { throw .poolLacksFamilies(pool: name, lacking) }
-    let exhausted = choice.families.filter { place(for: request, in: pool, $0) == nil }
+    let lacking = choice.families.filter { !table.hasFamily($0, pool: pool) }
+    guard lacking.isEmpty else { throw .poolMissingFamilies(pool: name, lacking) }
+    let exhausted = choice.families.filter { slot(for: request, in: pool, $0) == nil }
     throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
   }
 
@@ -184,7 +186,7 @@ extension Allocator {
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {
     for family in families {
-      let shared = request.sharing.flatMap { holders.firstPlace(sharedBy: $0, in: pool, family) }
+      let shared = request.sharing.flatMap { holders.firstSlot(sharedBy: $0, in: pool, family) }
       guard
         let address = table.soleAddress(of: pool, family) ?? shared.map({ table.address(at: $0) })
       else { continue }
@@ -195,18 +197,18 @@ extension Allocator {
         return error
       }
     }
-    return withholding(in: pool, families)
+    return exclusionError(in: pool, families)
   }
 
   /// Why no eligible pool has addresses of these families.
-  private func shortage(of families: [AddressFamily], pinned: [Int]) -> AllocationError {
-    guard !pinned.isEmpty || !table.general.isEmpty else { return .noEligiblePool }
-    let offers = { (wanted: [AddressFamily]) in
-      let offered = { (pool: Int) in wanted.allSatisfy { table.offers($0, pool: pool) } }
-      return pinned.contains(where: offered) || table.general.contains(where: offered)
+  private func shortageError(of families: [AddressFamily], pinned: [Int]) -> AllocationError {
+    guard !pinned.isEmpty || !table.unpinnedPools.isEmpty else { return .noEligiblePool }
+    let offers = { (expected: [AddressFamily]) in
+      let offered = { (pool: Int) in expected.allSatisfy { table.hasFamily($0, pool: pool) } }
+      return pinned.contains(where: offered) || table.unpinnedPools.contains(where: offered)
     }
     let missing = families.filter { !offers([$0]) }
-    guard missing.isEmpty else { return .familiesNotOffered(missing) }
+    guard missing.isEmpty else { return .noPoolWithFamilies(missing) }
     return offers(families) ? .exhausted(families) : .noPoolWithBothFamilies
   }
 }

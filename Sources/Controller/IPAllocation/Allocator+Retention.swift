@@ -36,14 +36,14 @@ struct AddressIndex: Sendable {
 
 extension Allocator {
   /// How long addresses outside all pools are retained, in case their pool is restored.
-  private static let retentionWithoutPool = Duration.seconds(30 * 86_400)
+  private static let retentionPeriodWithoutPool = Duration.seconds(30 * 86_400)
 
   /// Keeps addresses for a Service that has no claim. The retention ends when the Service gets any address.
   package mutating func retain(_ retention: Retention) {
     endRetention(of: retention.service)
     retentions[retention.service] = retention
     for address in retention.addresses {
-      retainers.insert(retention.service, at: address)
+      retainingServices.insert(retention.service, at: address)
       block(address)
     }
   }
@@ -53,7 +53,7 @@ extension Allocator {
   package mutating func endRetention(of service: ServiceKey) -> Retention? {
     guard let retention = retentions.removeValue(forKey: service) else { return nil }
     for address in retention.addresses {
-      retainers.remove(service, at: address)
+      retainingServices.remove(service, at: address)
       unblock(address)
     }
     return retention
@@ -62,15 +62,16 @@ extension Allocator {
   /// Returns how long the pool of these addresses retains them, or `nil` if they are not in a pool that retains
   /// addresses.
   package func retentionPeriod(of addresses: [IPAddress]) -> Duration? {
-    addresses.first.flatMap { table.place(of: $0) }.flatMap {
+    addresses.first.flatMap { table.slot(of: $0) }.flatMap {
       table.pool(table.pool(of: $0)).retainFor
     }
   }
 
   /// Returns the time at which a retention ends, since the Unix epoch.
   package func expiry(of retention: Retention) -> Duration {
-    let hasPool = retention.addresses.first.flatMap { table.place(of: $0) } != nil
-    let period = hasPool ? retentionPeriod(of: retention.addresses) : Self.retentionWithoutPool
+    let hasPool = retention.addresses.first.flatMap { table.slot(of: $0) } != nil
+    let period =
+      hasPool ? retentionPeriod(of: retention.addresses) : Self.retentionPeriodWithoutPool
     return retention.since + (period ?? .zero)
   }
 
@@ -85,25 +86,27 @@ extension Allocator {
   func retentions(displacedBy service: ServiceKey, taking addresses: [IPAddress]) -> [Retention] {
     guard !retentions.isEmpty else { return [] }
     // Services that shared an address, or still share it, do not displace each other.
-    let taken = addresses.filter { !retainers[$0].contains(service) && services(on: $0).isEmpty }
-    return Set(taken.flatMap { retainers[$0] }).sorted().compactMap { retentions[$0] }
+    let taken = addresses.filter {
+      !retainingServices[$0].contains(service) && services(on: $0).isEmpty
+    }
+    return Set(taken.flatMap { retainingServices[$0] }).sorted().compactMap { retentions[$0] }
   }
 
   /// Completes a placement with the addresses that have been retained longest, because no pool has enough free ones.
   func placementFromRetained(_ request: ServiceRequest) -> Placement? {
     // Filter before sorting: a Service that keeps failing typically cannot use any retained address.
     let candidates = retentions.values.compactMap { retention in
-      let places = retention.addresses.compactMap { address in
-        externalUsers[address].isEmpty ? selectablePlace(of: address, for: request) : nil
+      let slots = retention.addresses.compactMap { address in
+        externalUsers[address].isEmpty ? selectableSlot(of: address, for: request) : nil
       }
-      return places.isEmpty ? nil : (order: (retention.since, retention.service), places: places)
+      return slots.isEmpty ? nil : (order: (retention.since, retention.service), places: slots)
     }
-    let places = candidates.sorted { $0.order < $1.order }.flatMap(\.places)
+    let slots = candidates.sorted { $0.order < $1.order }.flatMap(\.places)
     var tried: Set<Int> = []
-    for pool in places.map({ table.pool(of: $0) }) where tried.insert(pool).inserted {
+    for pool in slots.map({ table.pool(of: $0) }) where tried.insert(pool).inserted {
       let found = request.families.families.compactMap { family in
-        place(for: request, in: pool, family)
-          ?? places.first { table.pool(of: $0) == pool && table.address(at: $0).family == family }
+        slot(for: request, in: pool, family)
+          ?? slots.first { table.pool(of: $0) == pool && table.address(at: $0).family == family }
       }
       if let placement = Placement(found), satisfies(placement, request) { return placement }
     }
@@ -140,8 +143,8 @@ extension Allocator {
 
   mutating func index(_ use: ExternalUse, by service: ServiceKey) {
     for address in use.addresses {
-      guard let place = table.place(of: address) else { continue }
-      let allocation = table.pool(table.pool(of: place)).serviceAllocation
+      guard let slot = table.slot(of: address) else { continue }
+      let allocation = table.pool(table.pool(of: slot)).serviceAllocation
       guard allocation?.matches(namespace: service.namespace) ?? true,
         allocation?.matches(labels: use.labels) ?? true
       else { continue }
@@ -157,7 +160,7 @@ extension Allocator {
   func checkUnclaimed(
     _ address: IPAddress, for service: ServiceKey, isRequested: Bool
   ) throws(AllocationError) {
-    let (retaining, users) = (retainers[address], externalUsers[address])
+    let (retaining, users) = (retainingServices[address], externalUsers[address])
     guard !retaining.contains(service), services(on: address).isEmpty else { return }
     if let other = retaining.filter({ !isRequested || $0.namespace != service.namespace }).min() {
       throw .retained(address, for: other)

@@ -27,7 +27,7 @@ package struct Allocator: Sendable {
   }
 
   /// A claim that was dropped because the pools changed.
-  package struct Loss: Sendable, Hashable {
+  package struct LostClaim: Sendable, Hashable {
     package var service: ServiceKey
     package var addresses: [IPAddress]
     package var cause: AllocationError
@@ -48,16 +48,16 @@ package struct Allocator: Sendable {
   package private(set) var reserved: Set<IPAddress> = []
   /// The addresses that are kept for deleted Services.
   package internal(set) var retentions: [ServiceKey: Retention] = [:]
-  var retainers = AddressIndex()
+  var retainingServices = AddressIndex()
   /// The retentions that each Service's last allocation canceled. ``clearDisplaced(by:)`` removes them.
-  package private(set) var displaced: [ServiceKey: [Retention]] = [:]
+  package private(set) var displacedRetentions: [ServiceKey: [Retention]] = [:]
   var externalUses: [ServiceKey: ExternalUse] = [:]
   /// An index of ``externalUses``, limited to Services that are allowed to use the address's pool.
   var externalUsers = AddressIndex()
 
   /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
   /// was released, or the pools changed. A failed allocation need not be retried until it changes.
-  package private(set) var availability: UInt64 = 0
+  package private(set) var availabilityGeneration: UInt64 = 0
 
   package init() {}
 
@@ -74,7 +74,7 @@ package struct Allocator: Sendable {
 
   /// The pool that an address belongs to, even if the address is excluded.
   package func pool(of address: IPAddress) -> String? {
-    table.place(of: address).map { table.pool(table.pool(of: $0)).name }
+    table.slot(of: address).map { table.pool(table.pool(of: $0)).name }
   }
 
   package func counters(ofPool name: String) -> PoolCounters? {
@@ -85,27 +85,27 @@ package struct Allocator: Sendable {
   ///
   /// - Returns: The dropped claims, sorted by Service name. A claim is dropped if its address is no longer in a pool or
   ///   is now excluded, or if its addresses now belong to different pools.
-  package mutating func setPools(_ pools: [Pool]) -> [Loss] {
+  package mutating func setPools(_ pools: [Pool]) -> [LostClaim] {
     replaceTable(PoolTable(pools, reservedNetworks: table.reservedNetworks))
   }
 
-  private mutating func replaceTable(_ new: PoolTable) -> [Loss] {
+  private mutating func replaceTable(_ new: PoolTable) -> [LostClaim] {
     table = new
     holders = AddressHolders()
-    availability += 1
+    availabilityGeneration += 1
     externalUsers = AddressIndex()
-    for address in withheld { block(address) }
+    for address in excludedAddresses { block(address) }
     for (service, use) in externalUses { index(use, by: service) }
-    var losses: [Loss] = []
+    var lostClaims: [LostClaim] = []
     for (service, claim) in claims {
       do {
         record(service, claim, at: try placement(of: claim.addresses))
       } catch {
         claims[service] = nil
-        losses.append(Loss(service: service, addresses: claim.addresses, cause: error))
+        lostClaims.append(LostClaim(service: service, addresses: claim.addresses, cause: error))
       }
     }
-    return losses.sorted { $0.service < $1.service }
+    return lostClaims.sorted { $0.service < $1.service }
   }
 
   /// Claims exactly these addresses, in this order. Use this to adopt a Service's existing addresses, or to check that
@@ -117,18 +117,18 @@ package struct Allocator: Sendable {
   package mutating func assign(
     _ request: ServiceRequest, to addresses: [IPAddress]
   ) throws(AllocationError) -> Assignment {
-    let isFitting = AddressFamily.allCases.allSatisfy { family in
-      addresses.count { $0.family == family } <= request.count
+    let isWithinCount = AddressFamily.allCases.allSatisfy { family in
+      addresses.count { $0.family == family } <= request.addressesPerFamily
     }
-    guard isFitting, !addresses.isEmpty, Set(addresses).count == addresses.count else {
-      throw .familyMismatch(addresses: addresses, wanted: request.families.families)
+    guard isWithinCount, !addresses.isEmpty, Set(addresses).count == addresses.count else {
+      throw .familyMismatch(addresses: addresses, expected: request.families.families)
     }
     let placement = try placement(of: addresses)
     try verify(request, placement)
     let claim = Claim(addresses: addresses, ports: request.ports, sharing: request.sharing)
     if let previous = claims[request.service], previous != claim {
-      forget(request.service)
-      availability += 1
+      removeClaim(request.service)
+      availabilityGeneration += 1
     }
     return commit(request.service, claim, at: placement)
   }
@@ -145,34 +145,34 @@ package struct Allocator: Sendable {
     _ request: ServiceRequest
   ) throws(AllocationError) -> Assignment {
     for address in request.requestedAddresses { endQuarantine(of: address) }
-    let previous = forget(request.service)
+    let previous = removeClaim(request.service)
     let held = previous?.addresses ?? []
     // The Service's own external IPs are withheld only from other Services.
-    let ownExternal = externalUses[request.service]?.addresses.filter {
+    let ownExternalAddresses = externalUses[request.service]?.addresses.filter {
       externalUsers[$0] == [request.service]
     }
-    let availabilityBefore = availability
-    for address in ownExternal ?? [] {
+    let previousGeneration = availabilityGeneration
+    for address in ownExternalAddresses ?? [] {
       externalUsers.remove(request.service, at: address)
       unblock(address)
     }
-    availability = availabilityBefore
+    availabilityGeneration = previousGeneration
     defer {
-      for address in ownExternal ?? [] {
+      for address in ownExternalAddresses ?? [] {
         externalUsers.insert(request.service, at: address)
         block(address)
       }
     }
     do {
-      let placement = try choose(for: request, held: held)
+      let placement = try chooseAddresses(for: request, held: held)
       let claim = Claim(
         addresses: table.addresses(at: placement), ports: request.ports, sharing: request.sharing)
-      if previous != nil { availability += 1 }
+      if previous != nil { availabilityGeneration += 1 }
       let ended = retentions(
         displacedBy: request.service, taking: claim.addresses.filter { !held.contains($0) })
       let assignment = commit(request.service, claim, at: placement)
       for retention in ended { endRetention(of: retention.service) }
-      if !ended.isEmpty { displaced[request.service] = ended }
+      if !ended.isEmpty { displacedRetentions[request.service] = ended }
       return assignment
     } catch {
       if let previous, let placement = try? placement(of: previous.addresses) {
@@ -183,22 +183,24 @@ package struct Allocator: Sendable {
   }
 
   /// Returns whether ``allocate(_:)`` would choose retained or preferred addresses for a Service without a claim.
-  package func canGrantPreference(of request: ServiceRequest) -> Bool {
+  package func canAllocatePreferredAddresses(for request: ServiceRequest) -> Bool {
     preferredPlacement(request) != nil
   }
 
-  package mutating func clearDisplaced(by service: ServiceKey) { displaced[service] = nil }
+  package mutating func clearDisplaced(by service: ServiceKey) {
+    displacedRetentions[service] = nil
+  }
 
   /// Appends an address of the missing family from the Service's current pool.
   @discardableResult
-  package mutating func extend(
+  package mutating func addSecondFamily(
     _ request: ServiceRequest
   ) throws(AllocationError) -> Assignment {
     guard let claim = claims[request.service], claim.addresses.count == 1,
-      let address = claim.addresses.first, let place = table.place(of: address)
+      let address = claim.addresses.first, let slot = table.slot(of: address)
     else { throw .nothingToExtend }
     let added = try firstPlacement(
-      for: request, in: table.pool(of: place), .one(address.family.other))
+      for: request, in: table.pool(of: slot), .one(address.family.other))
     return try assign(request, to: [address, table.address(at: added.first)])
   }
 
@@ -206,24 +208,25 @@ package struct Allocator: Sendable {
   ///
   /// - Throws: `AllocationError` if no address is available in any family that the Service needs more of.
   @discardableResult
-  package mutating func grow(_ request: ServiceRequest) throws(AllocationError) -> Assignment {
+  package mutating func addAddress(_ request: ServiceRequest) throws(AllocationError) -> Assignment
+  {
     guard let claim = claims[request.service],
-      let place = claims[request.service]?.addresses.first.flatMap({ table.place(of: $0) })
+      let slot = claims[request.service]?.addresses.first.flatMap({ table.slot(of: $0) })
     else { throw .nothingToExtend }
-    var refusal = AllocationError.nothingToExtend
+    var rejection = AllocationError.nothingToExtend
     // Start with the family in which the Service has the fewest addresses.
     let counts = request.families.families.enumerated().map { index, family in
       (count: claim.addresses.count { $0.family == family }, index: index, family: family)
     }.sorted { ($0.count, $0.index) < ($1.count, $1.index) }
-    for (count, _, family) in counts where count < request.count {
+    for (count, _, family) in counts where count < request.addressesPerFamily {
       do {
-        let added = try firstPlacement(for: request, in: table.pool(of: place), .one(family))
+        let added = try firstPlacement(for: request, in: table.pool(of: slot), .one(family))
         return try assign(request, to: claim.addresses + [table.address(at: added.first)])
       } catch {
-        refusal = error
+        rejection = error
       }
     }
-    throw refusal
+    throw rejection
   }
 
   /// Quarantines an address and releases the claims of the Services that hold it.
@@ -259,35 +262,36 @@ package struct Allocator: Sendable {
   }
 
   /// The single addresses that automatic allocation skips even if no Service has a claim on them.
-  package var withheld: Set<IPAddress> {
-    quarantined.union(reserved).union(retainers.addresses).union(externalUsers.addresses)
+  package var excludedAddresses: Set<IPAddress> {
+    quarantined.union(reserved).union(retainingServices.addresses).union(externalUsers.addresses)
   }
 
   /// Returns whether automatic allocation must skip the address even if no Service has a claim on it.
-  private func isWithheld(_ address: IPAddress) -> Bool {
-    quarantined.contains(address) || reserved.contains(address) || !retainers[address].isEmpty
+  private func isExcluded(_ address: IPAddress) -> Bool {
+    quarantined.contains(address) || reserved.contains(address)
+      || !retainingServices[address].isEmpty
       || !externalUsers[address].isEmpty
   }
 
   /// Makes an address available again, unless there is another reason to withhold it.
   mutating func unblock(_ address: IPAddress) {
-    guard !isWithheld(address),
-      let place = table.place(of: address),
-      !table.avoids(address, pool: table.pool(of: place)), !table.isFree(place),
+    guard !isExcluded(address),
+      let slot = table.slot(of: address),
+      !table.avoids(address, pool: table.pool(of: slot)), !table.isFree(slot),
       services(on: address).isEmpty
     else { return }
-    table.giveBack(place)
-    availability += 1
+    table.markFree(slot)
+    availabilityGeneration += 1
   }
 
   mutating func block(_ address: IPAddress) {
-    guard let place = table.place(of: address), table.isFree(place) else { return }
-    table.take(place)
+    guard let slot = table.slot(of: address), table.isFree(slot) else { return }
+    table.markUsed(slot)
   }
 
   /// Returns the reason why automatic allocation skips one of the pool's unassigned addresses, or `nil` if none of them
   /// is reserved or used externally.
-  func withholding(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
+  func exclusionError(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
     if let address = firstUnassigned(of: externalUsers.addresses, in: pool, families),
       let user = externalUsers[address].min()
     {
@@ -305,21 +309,21 @@ package struct Allocator: Sendable {
   ) -> IPAddress? {
     addresses.lazy.filter { address in
       families.contains(address.family) && services(on: address).isEmpty
-        && table.place(of: address).map { table.pool(of: $0) } == pool
+        && table.slot(of: address).map { table.pool(of: $0) } == pool
     }.min()
   }
 
   /// Throws if ``allocate(_:)`` would fail for a Service that holds no addresses.
   package func check(_ request: ServiceRequest) throws(AllocationError) {
-    _ = try choose(for: request)
+    _ = try chooseAddresses(for: request)
   }
 
   /// Releases the addresses of the Service, and returns them.
   @discardableResult
   package mutating func release(_ service: ServiceKey) -> Assignment? {
-    guard let claim = forget(service) else { return nil }
+    guard let claim = removeClaim(service) else { return nil }
     clearDisplaced(by: service)
-    availability += 1
+    availabilityGeneration += 1
     return assignment(claim)
   }
 }
@@ -333,8 +337,8 @@ extension Allocator {
   ) throws(AllocationError) -> Placement {
     var placement: Placement?
     for address in addresses {
-      guard let place = table.place(of: address) else { throw .notInAnyPool(address) }
-      let pool = table.pool(of: place)
+      guard let slot = table.slot(of: address) else { throw .notInAnyPool(address) }
+      let pool = table.pool(of: slot)
       if let first = placement?.first, table.pool(of: first) != pool {
         throw .differentPools(
           addresses[0], pool: table.pool(table.pool(of: first)).name,
@@ -348,22 +352,22 @@ extension Allocator {
         throw .notInRequestedPool(address, owner: table.pool(pool).name, requested: requestedPool)
       }
       if placement == nil {
-        placement = Placement(first: place)
+        placement = Placement(first: slot)
       } else if placement?.second == nil {
-        placement?.second = place
+        placement?.second = slot
       } else {
-        placement?.further.append(place)
+        placement?.additional.append(slot)
       }
     }
-    guard let placement else { throw .familyMismatch(addresses: addresses, wanted: []) }
+    guard let placement else { throw .familyMismatch(addresses: addresses, expected: []) }
     return placement
   }
 
   /// Checks that the Service may hold the addresses at these places.
   func verify(_ request: ServiceRequest, _ placement: Placement) throws(AllocationError) {
     try checkCompatibility(request, pool: table.pool(of: placement.first))
-    for place in placement.all where !table.isFree(place) {
-      try holders.check(table.address(at: place), for: request)
+    for slot in placement.all where !table.isFree(slot) {
+      try holders.check(table.address(at: slot), for: request)
     }
   }
 
@@ -372,7 +376,7 @@ extension Allocator {
     let pool = table.pool(pool)
     guard let allocation = pool.serviceAllocation else { return }
     guard allocation.matches(namespace: request.service.namespace) else {
-      throw .namespaceNotServed(pool: pool.name, namespace: request.service.namespace)
+      throw .namespaceNotAllowed(pool: pool.name, namespace: request.service.namespace)
     }
     guard allocation.matches(labels: request.labels) else {
       throw .labelsNotSelected(pool: pool.name)
@@ -384,8 +388,8 @@ extension Allocator {
 
 extension Allocator {
   private func assignment(_ claim: Claim) -> Assignment? {
-    guard let first = claim.addresses.first, let place = table.place(of: first) else { return nil }
-    return Assignment(pool: table.pool(table.pool(of: place)).name, addresses: claim.addresses)
+    guard let first = claim.addresses.first, let slot = table.slot(of: first) else { return nil }
+    return Assignment(pool: table.pool(table.pool(of: slot)).name, addresses: claim.addresses)
   }
 
   /// Records a verified claim of the Service, unless it is recorded already.
@@ -401,26 +405,26 @@ extension Allocator {
 
   private mutating func record(_ service: ServiceKey, _ claim: Claim, at placement: Placement) {
     let pool = table.pool(of: placement.first)
-    for place in placement.all { record(service, claim, at: place, pool: pool) }
+    for slot in placement.all { record(service, claim, at: slot, pool: pool) }
   }
 
   private mutating func record(
-    _ service: ServiceKey, _ claim: Claim, at place: Place, pool: Int
+    _ service: ServiceKey, _ claim: Claim, at slot: PoolSlot, pool: Int
   ) {
-    if table.isFree(place) { table.take(place) }
-    holders.add(service, claim, to: table.address(at: place), at: place, pool: pool)
+    if table.isFree(slot) { table.markUsed(slot) }
+    holders.add(service, claim, to: table.address(at: slot), at: slot, pool: pool)
   }
 
   @discardableResult
-  private mutating func forget(_ service: ServiceKey) -> Claim? {
+  private mutating func removeClaim(_ service: ServiceKey) -> Claim? {
     guard let claim = claims.removeValue(forKey: service) else { return nil }
     for address in claim.addresses {
-      guard let place = table.place(of: address) else { continue }
-      let pool = table.pool(of: place)
-      if holders.remove(service, claim, from: address, at: place, pool: pool),
-        !isWithheld(address)
+      guard let slot = table.slot(of: address) else { continue }
+      let pool = table.pool(of: slot)
+      if holders.remove(service, claim, from: address, at: slot, pool: pool),
+        !isExcluded(address)
       {
-        table.giveBack(place)
+        table.markFree(slot)
       }
     }
     return claim

@@ -8,9 +8,9 @@
 ///                        │  └── leaf 1     absent: 64…127 are all free
 ///     level 0   leaf 0  [1111…1]
 struct FreeIndex: Sendable {
-  private struct Inner {
+  private struct InnerNode {
     /// Bit d is set when child d has no free position.
-    var full: UInt64
+    var fullChildren: UInt64
     /// The number of children.
     var childCount = 0
   }
@@ -19,42 +19,42 @@ struct FreeIndex: Sendable {
   private let levels: Int
   /// The last octet of the address at position 0. If non-`nil`, addresses ending in `.0` or `.255` are treated as
   /// taken.
-  private let avoidingFromOctet: UInt8?
+  private let firstOctet: UInt8?
 
   private var leaves: [UInt64] = []
-  private var inners: [Inner] = []
-  /// 64 slots per inner node, each holding the child's index in `inners` or `leaves`, or -1.
+  private var innerNodes: [InnerNode] = []
+  /// 64 slots per inner node, each holding the child's index in `innerNodes` or `leaves`, or -1.
   private var children: [Int32] = []
   private var unusedLeaves: [Int32] = []
-  private var unusedInners: [Int32] = []
+  private var unusedInnerNodes: [Int32] = []
 
-  private static let absent: Int32 = -1
+  private static let noChild: Int32 = -1
 
-  init(last: UInt128, avoidingFromOctet: UInt8? = nil) {
+  init(last: UInt128, firstOctet: UInt8? = nil) {
     self.last = last
-    self.avoidingFromOctet = avoidingFromOctet
+    self.firstOctet = firstOctet
     levels = max(1, (UInt128.bitWidth - last.leadingZeroBitCount + 5) / 6)
     _ = makeNode(level: levels - 1, prefix: 0)
   }
 
   /// The lowest free position.
-  var first: UInt128? {
+  var firstFree: UInt128? {
     var position: UInt128 = 0
     var node: Int32 = 0
     for level in stride(from: levels - 1, through: 0, by: -1) {
       let taken =
-        if node == Self.absent {
-          untouched(level: level, prefix: position)
+        if node == Self.noChild {
+          initialBitmap(level: level, prefix: position)
         } else if level == 0 {
           leaves[Int(node)]
         } else {
-          inners[Int(node)].full
+          innerNodes[Int(node)].fullChildren
         }
       // Only the root can be full: a full child is never entered.
       guard taken != .max else { return nil }
       let digit = (~taken).trailingZeroBitCount
       position = position << 6 | UInt128(digit)
-      if level > 0, node != Self.absent { node = children[Int(node) * 64 + digit] }
+      if level > 0, node != Self.noChild { node = children[Int(node) * 64 + digit] }
     }
     return position
   }
@@ -64,60 +64,60 @@ struct FreeIndex: Sendable {
     var node: Int32 = 0
     for level in stride(from: levels - 1, to: 0, by: -1) {
       node = children[Int(node) * 64 + digit(position, level)]
-      if node == Self.absent { break }
+      if node == Self.noChild { break }
     }
     let taken =
-      node == Self.absent ? untouched(level: 0, prefix: position >> 6) : leaves[Int(node)]
+      node == Self.noChild ? initialBitmap(level: 0, prefix: position >> 6) : leaves[Int(node)]
     return taken >> UInt64(digit(position, 0)) & 1 == 0
   }
 
   /// Marks a position as taken. Does nothing if it is already taken.
-  mutating func take(_ position: UInt128) {
+  mutating func markUsed(_ position: UInt128) {
     guard position <= last else { return }
-    _ = take(position, level: levels - 1, node: 0)
+    _ = markUsed(position, level: levels - 1, node: 0)
   }
 
-  /// Marks a position as free. It must have been taken with ``take(_:)``.
-  mutating func giveBack(_ position: UInt128) {
+  /// Marks a position as free. It must have been taken with ``markUsed(_:)``.
+  mutating func markFree(_ position: UInt128) {
     guard position <= last else { return }
-    _ = giveBack(position, level: levels - 1, node: 0)
+    _ = markFree(position, level: levels - 1, node: 0)
   }
 
   /// Returns whether the node has no free position left.
-  private mutating func take(_ position: UInt128, level: Int, node: Int32) -> Bool {
+  private mutating func markUsed(_ position: UInt128, level: Int, node: Int32) -> Bool {
     let digit = digit(position, level)
     guard level > 0 else {
       leaves[Int(node)] |= 1 << UInt64(digit)
       return leaves[Int(node)] == .max
     }
     let slot = Int(node) * 64 + digit
-    if children[slot] == Self.absent {
+    if children[slot] == Self.noChild {
       children[slot] = makeNode(level: level - 1, prefix: position >> UInt128(6 * level))
-      inners[Int(node)].childCount += 1
+      innerNodes[Int(node)].childCount += 1
     }
-    if take(position, level: level - 1, node: children[slot]) {
-      inners[Int(node)].full |= 1 << UInt64(digit)
+    if markUsed(position, level: level - 1, node: children[slot]) {
+      innerNodes[Int(node)].fullChildren |= 1 << UInt64(digit)
     }
-    return inners[Int(node)].full == .max
+    return innerNodes[Int(node)].fullChildren == .max
   }
 
   /// Returns whether the node is in its initial state again.
-  private mutating func giveBack(_ position: UInt128, level: Int, node: Int32) -> Bool {
+  private mutating func markFree(_ position: UInt128, level: Int, node: Int32) -> Bool {
     let digit = digit(position, level)
     guard level > 0 else {
       leaves[Int(node)] &= ~(1 << UInt64(digit))
-      return leaves[Int(node)] == untouched(level: 0, prefix: position >> 6)
+      return leaves[Int(node)] == initialBitmap(level: 0, prefix: position >> 6)
     }
     let slot = Int(node) * 64 + digit
     let child = children[slot]
-    guard child != Self.absent else { return false }
-    if giveBack(position, level: level - 1, node: child) {
-      children[slot] = Self.absent
-      inners[Int(node)].childCount -= 1
-      if level == 1 { unusedLeaves.append(child) } else { unusedInners.append(child) }
+    guard child != Self.noChild else { return false }
+    if markFree(position, level: level - 1, node: child) {
+      children[slot] = Self.noChild
+      innerNodes[Int(node)].childCount -= 1
+      if level == 1 { unusedLeaves.append(child) } else { unusedInnerNodes.append(child) }
     }
-    inners[Int(node)].full &= ~(1 << UInt64(digit))
-    return inners[Int(node)].childCount == 0
+    innerNodes[Int(node)].fullChildren &= ~(1 << UInt64(digit))
+    return innerNodes[Int(node)].childCount == 0
   }
 
   private func digit(_ position: UInt128, _ level: Int) -> Int {
@@ -126,13 +126,13 @@ struct FreeIndex: Sendable {
 
   /// Returns a node's initial bitmap, with bits set for positions beyond `last` and for excluded addresses. `prefix` is
   /// the common prefix of all positions under the node, shifted right.
-  private func untouched(level: Int, prefix: UInt128) -> UInt64 {
+  private func initialBitmap(level: Int, prefix: UInt128) -> UInt64 {
     var taken: UInt64 = 0
     if prefix == last >> UInt128(6 * (level + 1)) {
       taken = ~0 << UInt64(digit(last, level) + 1)
     }
-    if level == 0, let avoidingFromOctet {
-      let octet = avoidingFromOctet &+ UInt8(truncatingIfNeeded: prefix << 6)
+    if level == 0, let firstOctet {
+      let octet = firstOctet &+ UInt8(truncatingIfNeeded: prefix << 6)
       if octet == 0 { taken |= 1 }
       if octet >= 192 { taken |= 1 << UInt64(255 - octet) }
     }
@@ -140,7 +140,7 @@ struct FreeIndex: Sendable {
   }
 
   private mutating func makeNode(level: Int, prefix: UInt128) -> Int32 {
-    let taken = untouched(level: level, prefix: prefix)
+    let taken = initialBitmap(level: level, prefix: prefix)
     if level == 0 {
       if let reused = unusedLeaves.popLast() {
         leaves[Int(reused)] = taken
@@ -149,13 +149,13 @@ struct FreeIndex: Sendable {
       leaves.append(taken)
       return Int32(leaves.count - 1)
     }
-    if let reused = unusedInners.popLast() {
+    if let reused = unusedInnerNodes.popLast() {
       // Its slots are all absent, as it had no child when it was removed.
-      inners[Int(reused)] = Inner(full: taken)
+      innerNodes[Int(reused)] = InnerNode(fullChildren: taken)
       return reused
     }
-    inners.append(Inner(full: taken))
-    children.append(contentsOf: repeatElement(Self.absent, count: 64))
-    return Int32(inners.count - 1)
+    innerNodes.append(InnerNode(fullChildren: taken))
+    children.append(contentsOf: repeatElement(Self.noChild, count: 64))
+    return Int32(innerNodes.count - 1)
   }
 }

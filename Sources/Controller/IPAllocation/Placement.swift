@@ -2,7 +2,7 @@ import NetworkAddresses
 
 /// The position of an address in the pool table. Places sort in allocation order: by pool, then by block in
 /// configuration order, then by offset.
-struct Place: Hashable, Comparable {
+struct PoolSlot: Hashable, Comparable {
   var block: Int
   var offset: UInt128
 
@@ -14,18 +14,18 @@ struct Place: Hashable, Comparable {
 /// The places of a Service's addresses, in status order. There are one or two, or more if the Service has several
 /// addresses per family.
 struct Placement {
-  var first: Place
-  var second: Place?
-  var further: [Place] = []
+  var first: PoolSlot
+  var second: PoolSlot?
+  var additional: [PoolSlot] = []
 
-  var all: [Place] { [first] + (second.map { [$0] } ?? []) + further }
+  var all: [PoolSlot] { [first] + (second.map { [$0] } ?? []) + additional }
 }
 
 extension Placement {
   /// Returns `nil` if there are no places.
-  init?(_ places: [Place]) {
-    guard let first = places.first else { return nil }
-    self.init(first: first, second: places.dropFirst().first, further: Array(places.dropFirst(2)))
+  init?(_ slots: [PoolSlot]) {
+    guard let first = slots.first else { return nil }
+    self.init(first: first, second: slots.dropFirst().first, additional: Array(slots.dropFirst(2)))
   }
 }
 
@@ -43,9 +43,9 @@ enum FamilyChoice {
   }
 }
 
-extension FamilyDemand {
+extension FamilyRequirement {
   /// The choice that satisfies the demand in full.
-  var fullChoice: FamilyChoice {
+  var preferredChoice: FamilyChoice {
     switch self {
     case .single(let family): .one(family)
     case .preferDual(let first), .requireDual(let first): .both(first: first)
@@ -54,7 +54,7 @@ extension FamilyDemand {
 
   /// Tries the choices that satisfy the demand, the best first, until `attempt` succeeds.
   func firstResult<Result>(_ attempt: (FamilyChoice) -> Result?) -> Result? {
-    if let result = attempt(fullChoice) { return result }
+    if let result = attempt(preferredChoice) { return result }
     guard case .preferDual(let first) = self else { return nil }
     return attempt(.one(first)) ?? attempt(.one(first.other))
   }

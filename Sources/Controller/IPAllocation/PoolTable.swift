@@ -4,7 +4,7 @@ import NetworkAddresses
 /// The pools and their free addresses.
 ///
 /// Pools are stored in the order in which they are tried: pinned pools by priority and name, then general pools by
-/// name, then pools that are used only on request. Blocks are stored in the same order, so ``Place`` values sort by
+/// name, then pools that are used only on request. Blocks are stored in the same order, so ``PoolSlot`` values sort by
 /// preference.
 struct PoolTable: Sendable {
   private struct Block {
@@ -20,11 +20,11 @@ struct PoolTable: Sendable {
     /// The pool's blocks of this family.
     var blocks: Range<Int> = 0..<0
     /// The unreserved blocks that have a free address, indexed relative to the first block.
-    var open = FreeIndex(last: 0)
+    var availableBlocks = FreeIndex(last: 0)
     var capacity: UInt128 = 0
     var assigned: UInt128 = 0
 
-    var isOpen: Bool { open.first != nil }
+    var hasFreeAddress: Bool { availableBlocks.firstFree != nil }
   }
 
   private struct State {
@@ -35,19 +35,19 @@ struct PoolTable: Sendable {
   private var states: [State] = []
   private var blocks: [Block] = []
   /// The blocks of each family by first address, for finding the owner of an address.
-  private var starts = PerFamily<[UInt128]>(ipv4: [], ipv6: [])
-  private var startBlocks = PerFamily<[Int]>(ipv4: [], ipv6: [])
+  private var blockStarts = PerFamily<[UInt128]>(ipv4: [], ipv6: [])
+  private var blocksByStart = PerFamily<[Int]>(ipv4: [], ipv6: [])
   private var poolsByName: [String: Int] = [:]
 
   /// The auto-assign pools whose `serviceAllocation` does not restrict namespaces, in order.
-  private var pinnedAnywhere: [Int] = []
+  private var pinnedToAllNamespaces: [Int] = []
   /// For each namespace, the auto-assign pools whose `serviceAllocation` includes it, in order.
   private var pinnedByNamespace: [String: [Int]] = [:]
   /// The auto-assign pools without a `serviceAllocation`.
-  private(set) var general: Range<Int> = 0..<0
+  private(set) var unpinnedPools: Range<Int> = 0..<0
   /// The general pools that have a free address, indexed relative to the first general pool.
-  private var generalOpen = PerFamily(ipv4: FreeIndex(last: 0), ipv6: FreeIndex(last: 0))
-  private var generalOpenDual = FreeIndex(last: 0)
+  private var availableUnpinnedPools = PerFamily(ipv4: FreeIndex(last: 0), ipv6: FreeIndex(last: 0))
+  private var availableDualStackPools = FreeIndex(last: 0)
 
   /// The networks that automatic allocation skips.
   let reservedNetworks: [CIDRBlock]
@@ -57,17 +57,20 @@ struct PoolTable: Sendable {
     let ordered = Self.disjoint(Self.ordered(pools))
     states.reserveCapacity(ordered.count)
     for pool in ordered { add(pool) }
-    let firstGeneral = ordered.firstIndex { $0.autoAssign && $0.serviceAllocation == nil }
+    let firstUnpinned = ordered.firstIndex { $0.autoAssign && $0.serviceAllocation == nil }
     let firstManual = ordered.firstIndex { !$0.autoAssign } ?? ordered.count
-    general = (firstGeneral ?? firstManual)..<firstManual
-    let last = UInt128(max(general.count, 1) - 1)
-    generalOpen = PerFamily(ipv4: FreeIndex(last: last), ipv6: FreeIndex(last: last))
-    generalOpenDual = FreeIndex(last: last)
-    if general.isEmpty { closeGeneral(at: 0, open: PerFamily(ipv4: false, ipv6: false)) }
-    for pool in general {
-      closeGeneral(at: UInt128(pool - general.lowerBound), open: openFamilies(of: pool))
+    unpinnedPools = (firstUnpinned ?? firstManual)..<firstManual
+    let last = UInt128(max(unpinnedPools.count, 1) - 1)
+    availableUnpinnedPools = PerFamily(ipv4: FreeIndex(last: last), ipv6: FreeIndex(last: last))
+    availableDualStackPools = FreeIndex(last: last)
+    if unpinnedPools.isEmpty {
+      markUnpinnedPoolFull(at: 0, open: PerFamily(ipv4: false, ipv6: false))
     }
-    indexStarts()
+    for pool in unpinnedPools {
+      markUnpinnedPoolFull(
+        at: UInt128(pool - unpinnedPools.lowerBound), open: availableFamilies(of: pool))
+    }
+    indexBlockStarts()
   }
 
   /// Sorts pinned pools first, by priority (0 last) and name, then general pools and manual pools, each by name.
@@ -113,7 +116,7 @@ struct PoolTable: Sendable {
     if let namespaces = allocation.namespaces {
       for namespace in namespaces { pinnedByNamespace[namespace, default: []].append(index) }
     } else {
-      pinnedAnywhere.append(index)
+      pinnedToAllNamespaces.append(index)
     }
   }
 
@@ -127,7 +130,7 @@ struct PoolTable: Sendable {
         Block(
           range: range, pool: index,
           free: FreeIndex(
-            last: range.last.number - range.first.number, avoidingFromOctet: avoids ? octet : nil),
+            last: range.last.number - range.first.number, firstOctet: avoids ? octet : nil),
           isReserved: reservedNetworks.contains { $0.contains(range) }))
       let usable = range.count - (avoids ? Self.avoidedCount(in: range) : 0)
       let (sum, overflow) = capacity.addingReportingOverflow(usable)
@@ -135,11 +138,12 @@ struct PoolTable: Sendable {
     }
     let range = start..<blocks.count
     var open = FreeIndex(last: UInt128(max(range.count, 1) - 1))
-    if range.isEmpty { open.take(0) }
-    for block in range where blocks[block].isReserved || blocks[block].free.first == nil {
-      open.take(UInt128(block - start))
+    if range.isEmpty { open.markUsed(0) }
+    for block in range where blocks[block].isReserved || blocks[block].free.firstFree == nil {
+      open.markUsed(UInt128(block - start))
     }
-    states[index].families[family] = FamilyState(blocks: range, open: open, capacity: capacity)
+    states[index].families[family] = FamilyState(
+      blocks: range, availableBlocks: open, capacity: capacity)
   }
 
   /// Halves a block until each part is entirely inside or outside the reserved networks.
@@ -159,13 +163,13 @@ struct PoolTable: Sendable {
     return upTo(range.last.number + 1) - upTo(range.first.number)
   }
 
-  private mutating func indexStarts() {
+  private mutating func indexBlockStarts() {
     for family in AddressFamily.allCases {
       let sorted = blocks.indices
         .filter { blocks[$0].range.family == family }
         .sorted { blocks[$0].range < blocks[$1].range }
-      startBlocks[family] = sorted
-      starts[family] = sorted.map { blocks[$0].range.first.number }
+      blocksByStart[family] = sorted
+      blockStarts[family] = sorted.map { blocks[$0].range.first.number }
     }
   }
 }
@@ -181,23 +185,23 @@ extension PoolTable {
 
   func index(ofPool name: String) -> Int? { poolsByName[name] }
 
-  func pool(of place: Place) -> Int { blocks[place.block].pool }
+  func pool(of slot: PoolSlot) -> Int { blocks[slot.block].pool }
 
   /// Finds the place of an address by binary search. Returns `nil` if no pool contains it.
-  func place(of address: IPAddress) -> Place? {
-    let starts = starts[address.family]
+  func slot(of address: IPAddress) -> PoolSlot? {
+    let starts = blockStarts[address.family]
     let number = address.number
     let next = starts.partitioningIndex { $0 > number }
     guard next > 0 else { return nil }
-    let block = startBlocks[address.family][next - 1]
+    let block = blocksByStart[address.family][next - 1]
     guard blocks[block].range.contains(address) else { return nil }
-    return Place(block: block, offset: number - starts[next - 1])
+    return PoolSlot(block: block, offset: number - starts[next - 1])
   }
 
   /// The address at a place of this table.
-  func address(at place: Place) -> IPAddress {
-    let first = blocks[place.block].range.first
-    return first.advanced(by: place.offset) ?? first
+  func address(at slot: PoolSlot) -> IPAddress {
+    let first = blocks[slot.block].range.first
+    return first.advanced(by: slot.offset) ?? first
   }
 
   func addresses(at placement: Placement) -> [IPAddress] {
@@ -212,19 +216,20 @@ extension PoolTable {
   }
 
   /// Returns the pool's first free address, trying its blocks in configuration order.
-  func firstFree(in pool: Int, _ family: AddressFamily) -> Place? {
+  func firstFree(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
     let blocks = states[pool].families[family].blocks
-    guard let distance = states[pool].families[family].open.first else { return nil }
+    guard let distance = states[pool].families[family].availableBlocks.firstFree else { return nil }
     let block = blocks.lowerBound + Int(distance)
-    guard let offset = self.blocks[block].free.first else { return nil }
-    return Place(block: block, offset: offset)
+    guard let offset = self.blocks[block].free.firstFree else { return nil }
+    return PoolSlot(block: block, offset: offset)
   }
 
   /// Returns the pool's first free address in a reserved network.
-  func firstFreeReserved(in pool: Int, _ family: AddressFamily) -> Place? {
+  func firstFreeReserved(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
     guard !reservedNetworks.isEmpty else { return nil }
     return states[pool].families[family].blocks.lazy.filter { blocks[$0].isReserved }
-      .compactMap { block in blocks[block].free.first.map { Place(block: block, offset: $0) } }
+      .compactMap { block in blocks[block].free.firstFree.map { PoolSlot(block: block, offset: $0) }
+      }
       .first
   }
 
@@ -237,7 +242,7 @@ extension PoolTable {
     return self.blocks[block].range.first
   }
 
-  func offers(_ family: AddressFamily, pool: Int) -> Bool {
+  func hasFamily(_ family: AddressFamily, pool: Int) -> Bool {
     states[pool].families[family].capacity > 0
   }
 
@@ -260,27 +265,27 @@ extension PoolTable {
   }
 
   /// The first general pool with a free address of every one of these families.
-  func firstOpenGeneral(_ choice: FamilyChoice) -> Int? {
+  func firstAvailableUnpinnedPool(_ choice: FamilyChoice) -> Int? {
     let distance =
       switch choice {
-      case .one(let family): generalOpen[family].first
-      case .both: generalOpenDual.first
+      case .one(let family): availableUnpinnedPools[family].firstFree
+      case .both: availableDualStackPools.firstFree
       }
-    return distance.map { general.lowerBound + Int($0) }
+    return distance.map { unpinnedPools.lowerBound + Int($0) }
   }
 
-  func isReserved(_ place: Place) -> Bool { blocks[place.block].isReserved }
+  func isReserved(_ slot: PoolSlot) -> Bool { blocks[slot.block].isReserved }
 
-  func isFree(_ place: Place) -> Bool {
-    blocks[place.block].free.isFree(place.offset)
+  func isFree(_ slot: PoolSlot) -> Bool {
+    blocks[slot.block].free.isFree(slot.offset)
   }
 
   /// Returns the pinned auto-assign pools that include this namespace or do not restrict namespaces, in order.
-  func pinned(to namespace: String) -> [Int] {
+  func pinnedPools(for namespace: String) -> [Int] {
     guard !pinnedByNamespace.isEmpty, let here = pinnedByNamespace[namespace] else {
-      return pinnedAnywhere
+      return pinnedToAllNamespaces
     }
-    return pinnedAnywhere.isEmpty ? here : (here + pinnedAnywhere).sorted()
+    return pinnedToAllNamespaces.isEmpty ? here : (here + pinnedToAllNamespaces).sorted()
   }
 
   func counters(of pool: Int) -> PoolCounters {
@@ -297,43 +302,45 @@ extension PoolTable {
 // MARK: - Mutations
 
 extension PoolTable {
-  mutating func take(_ place: Place) {
-    blocks[place.block].free.take(place.offset)
-    let pool = blocks[place.block].pool
-    let family = blocks[place.block].range.family
+  mutating func markUsed(_ slot: PoolSlot) {
+    blocks[slot.block].free.markUsed(slot.offset)
+    let pool = blocks[slot.block].pool
+    let family = blocks[slot.block].range.family
     states[pool].families[family].assigned += 1
-    guard !blocks[place.block].isReserved, blocks[place.block].free.first == nil else { return }
-    let distance = place.block - states[pool].families[family].blocks.lowerBound
-    states[pool].families[family].open.take(UInt128(distance))
-    if general.contains(pool), !states[pool].families[family].isOpen {
-      closeGeneral(at: UInt128(pool - general.lowerBound), open: openFamilies(of: pool))
+    guard !blocks[slot.block].isReserved, blocks[slot.block].free.firstFree == nil else { return }
+    let distance = slot.block - states[pool].families[family].blocks.lowerBound
+    states[pool].families[family].availableBlocks.markUsed(UInt128(distance))
+    if unpinnedPools.contains(pool), !states[pool].families[family].hasFreeAddress {
+      markUnpinnedPoolFull(
+        at: UInt128(pool - unpinnedPools.lowerBound), open: availableFamilies(of: pool))
     }
   }
 
-  mutating func giveBack(_ place: Place) {
-    let pool = blocks[place.block].pool
-    let family = blocks[place.block].range.family
-    let wasOpen = states[pool].families[family].isOpen
-    blocks[place.block].free.giveBack(place.offset)
+  mutating func markFree(_ slot: PoolSlot) {
+    let pool = blocks[slot.block].pool
+    let family = blocks[slot.block].range.family
+    let hadFreeAddress = states[pool].families[family].hasFreeAddress
+    blocks[slot.block].free.markFree(slot.offset)
     states[pool].families[family].assigned -= 1
-    guard !blocks[place.block].isReserved else { return }
-    let distance = place.block - states[pool].families[family].blocks.lowerBound
-    states[pool].families[family].open.giveBack(UInt128(distance))
-    guard general.contains(pool), !wasOpen else { return }
-    let position = UInt128(pool - general.lowerBound)
-    generalOpen[family].giveBack(position)
-    let open = openFamilies(of: pool)
-    if open.ipv4, open.ipv6 { generalOpenDual.giveBack(position) }
+    guard !blocks[slot.block].isReserved else { return }
+    let distance = slot.block - states[pool].families[family].blocks.lowerBound
+    states[pool].families[family].availableBlocks.markFree(UInt128(distance))
+    guard unpinnedPools.contains(pool), !hadFreeAddress else { return }
+    let position = UInt128(pool - unpinnedPools.lowerBound)
+    availableUnpinnedPools[family].markFree(position)
+    let open = availableFamilies(of: pool)
+    if open.ipv4, open.ipv6 { availableDualStackPools.markFree(position) }
   }
 
-  private func openFamilies(of pool: Int) -> PerFamily<Bool> {
+  private func availableFamilies(of pool: Int) -> PerFamily<Bool> {
     PerFamily(
-      ipv4: states[pool].families.ipv4.isOpen, ipv6: states[pool].families.ipv6.isOpen)
+      ipv4: states[pool].families.ipv4.hasFreeAddress,
+      ipv6: states[pool].families.ipv6.hasFreeAddress)
   }
 
-  private mutating func closeGeneral(at position: UInt128, open: PerFamily<Bool>) {
-    if !open.ipv4 { generalOpen.ipv4.take(position) }
-    if !open.ipv6 { generalOpen.ipv6.take(position) }
-    if !open.ipv4 || !open.ipv6 { generalOpenDual.take(position) }
+  private mutating func markUnpinnedPoolFull(at position: UInt128, open: PerFamily<Bool>) {
+    if !open.ipv4 { availableUnpinnedPools.ipv4.markUsed(position) }
+    if !open.ipv6 { availableUnpinnedPools.ipv6.markUsed(position) }
+    if !open.ipv4 || !open.ipv6 { availableDualStackPools.markUsed(position) }
   }
 }

@@ -48,18 +48,18 @@ package struct SharingIdentity: Sendable, Hashable {
   /// The value of the `allow-shared-ip` annotation; never empty.
   package var key: String
   /// The canonical Pod selector for `externalTrafficPolicy: Local`, or empty for `Cluster`.
-  package var backend: String
+  package var backendKey: String
 
   /// Returns `nil` if `key` is empty, which means that the Service does not share addresses.
-  package init?(key: String, backend: String) {
+  package init?(key: String, backendKey: String) {
     guard !key.isEmpty else { return nil }
     self.key = key
-    self.backend = backend
+    self.backendKey = backendKey
   }
 }
 
 /// The address families that a Service requests.
-package enum FamilyDemand: Sendable, Hashable {
+package enum FamilyRequirement: Sendable, Hashable {
   case single(AddressFamily)
   /// Both families, or one if no pool has both. `first` is listed first, and is preferred if only one address is
   /// allocated.
@@ -83,19 +83,19 @@ package struct ServiceRequest: Sendable, Hashable {
   package var labels: [String: String]
   package var ports: [ServicePort]
   package var sharing: SharingIdentity?
-  package var families: FamilyDemand
+  package var families: FamilyRequirement
   /// The requested addresses, or empty if any address will do.
   package var requestedAddresses: [IPAddress]
   /// The requested pool.
   package var requestedPool: String?
   /// The number of addresses requested per family.
-  package var count = 1
+  package var addressesPerFamily = 1
   /// Addresses to try first, in status order. They are used only if automatic allocation could have chosen them.
   package var preferredAddresses: [IPAddress] = []
 
   package init(
     service: ServiceKey, labels: [String: String] = [:], ports: [ServicePort],
-    sharing: SharingIdentity? = nil, families: FamilyDemand,
+    sharing: SharingIdentity? = nil, families: FamilyRequirement,
     requestedAddresses: [IPAddress] = [], requestedPool: String? = nil
   ) {
     self.service = service

@@ -14,7 +14,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   let changes = EventSource<ConfigurationAssessment>()
   /// Sends every assessment, after ``changes``.
   let assessments = EventSource<ConfigurationAssessment>()
-  private let informers: Informers
+  private let informers: ControllerInformers
   private let tracker: ConfigurationTracker
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
@@ -23,7 +23,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   private let warnings = Mutex(DelayedWarnings())
 
   init(
-    _ informers: Informers, tracker: ConfigurationTracker, recorder: EventRecorder,
+    _ informers: ControllerInformers, tracker: ConfigurationTracker, recorder: EventRecorder,
     metrics: ControllerMetrics, manager: Manager
   ) {
     self.informers = informers
@@ -40,7 +40,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     [
       informers.configuration.watch,
       // Retained addresses are restored from the first configuration, so their cache must have synced.
-      .changes(of: informers.retained) { _ in false },
+      .changes(of: informers.retainedAddresses) { _ in false },
       .changes(of: informers.services) { [weak self] in self?.changesClusterIPInPool($0) ?? false },
       .changes(of: informers.speakerStates, waitsForSync: false) {
         $0.old?.status?.extensions?.nodeAddresses != $0.new?.status?.extensions?.nodeAddresses
@@ -69,36 +69,36 @@ final class ConfigurationReconciler: SingletonReconciler {
 
   func reconcile() -> ReconcileResult {
     // The controller records events for all problems, but its own state shows only the problems that affect it.
-    let step = tracker.step()
-    let assessment = step.assessment.affecting(.controller)
-    if step.isNew {
+    let update = tracker.update()
+    let assessment = update.assessment.affecting(.controller)
+    if update.hasChanged {
       logger.info(
         "configuration applied",
         metadata: ["pools": "\(assessment.configuration.pools.map(\.name))"])
       changes.send(assessment)
     }
     metrics.recordConfiguration(isStale: !assessment.isValid)
-    let isWaiting = reportProblems(step)
+    let hasPendingReports = reportProblems(update)
     assessments.send(assessment)
-    return isWaiting ? .requeue(after: DelayedWarnings.delay) : .done
+    return hasPendingReports ? .requeue(after: DelayedWarnings.delay) : .done
   }
 
   /// Logs and records new problems. Returns whether other problems are still pending and may need reporting later.
-  private func reportProblems(_ step: ConfigurationTracker.Step) -> Bool {
-    let (due, isWaiting) = warnings.withLock { warnings in
-      (warnings.due(step.assessment.warnings, now: time.now), warnings.isWaiting)
+  private func reportProblems(_ update: ConfigurationTracker.Update) -> Bool {
+    let (due, hasPendingReports) = warnings.withLock { warnings in
+      (warnings.takeDue(update.assessment.warnings, now: time.now), warnings.hasPendingReports)
     }
-    for problem in step.problems {
+    for problem in update.newProblems {
       // The MetalLB documentation quotes this message.
       logger.error("failed to parse the configuration", metadata: ["problem": "\(problem)"])
       recorder.record(
-        .warning, reason: problem.fault.reason.rawValue, "\(problem)", on: problem.object.reference)
+        .warning, reason: problem.error.reason.rawValue, "\(problem)", on: problem.object.reference)
     }
     for warning in due {
       logger.warning("possible configuration mistake", metadata: ["warning": "\(warning)"])
       recorder.record(
         .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
     }
-    return isWaiting || step.isWaiting
+    return hasPendingReports || update.hasPendingReports
   }
 }

@@ -24,7 +24,7 @@ final class ConfigurationStateReconciler: Reconciler {
   typealias ContestedService = ConfigurationState.ContestedService
 
   /// The maximum number of contested Services in the status. Another load balancer usually affects all Services.
-  private static let contestedLimit = 10
+  private static let maximumContestedServices = 10
 
   let queue: WorkQueue<Key>
   let concurrency = ReconcileConcurrency(workers: 2)
@@ -54,7 +54,7 @@ final class ConfigurationStateReconciler: Reconciler {
     self.configuration = configuration
     self.client = client
     (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
-    let pod = OwnPod(options.podName, namespace: options.namespace, client: client)
+    let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     writer = ConfigurationStateWriter(
       .controller, namespace: options.namespace, states: states.store, client: client, time: time,
       logger: logger, owner: { try await pod.reference() })
@@ -82,9 +82,9 @@ final class ConfigurationStateReconciler: Reconciler {
   func beginQuarantine(
     of address: IPAddress, usedBy macAddress: String, for duration: Duration
   ) {
-    let end = time.wall.advanced(by: duration)
+    let end = time.wallClock.advanced(by: duration)
     let quarantine = Quarantine(
-      address: "\(address)", hardwareAddress: macAddress,
+      address: "\(address)", macAddress: macAddress,
       until: Timestamp(seconds: end.microseconds / 1_000_000))
     state.withLock { $0.quarantines[address] = quarantine }
     queue.add(.allocation)
@@ -110,7 +110,9 @@ final class ConfigurationStateReconciler: Reconciler {
   private func writeAllocationStatus() async throws -> ReconcileResult {
     let current = state.withLock { $0 }
     let quarantines = current.quarantines.sorted { $0.key < $1.key }.map(\.value)
-    let contested = current.contested.sorted { $0.key < $1.key }.prefix(Self.contestedLimit).map(
+    let contested = current.contested.sorted { $0.key < $1.key }.prefix(
+      Self.maximumContestedServices
+    ).map(
       \.value)
     guard !current.isForbidden, let object = states.store[name],
       quarantines != object.status?.extensions?.quarantined ?? []

@@ -8,7 +8,7 @@ import WebhookServer
 
 extension ConfigurationWebhooks {
   /// The maximum number of Services that are named in warnings.
-  private static let limit = 5
+  private static let maximumWarnings = 5
 
   /// Allows every change, and warns about its effects on Services.
   func advisoryHandler<R: KubernetesResource>(_ list: ObjectList<R>) -> WebhookHandler {
@@ -56,6 +56,6 @@ extension ConfigurationWebhooks {
     let plan = AssignmentPlan(
       services: services, before: old, after: new,
       loadBalancerClass: metalLB?.spec?.loadBalancerClass ?? options.loadBalancerClass)
-    return plan.warnings(limit: Self.limit)
+    return plan.warnings(limit: Self.maximumWarnings)
   }
 }

@@ -18,23 +18,23 @@ package struct ConfigurationWebhooks: Sendable {
 
   package init(client: APIClient, options: ControllerOptions) {
     // Stay within the API server's webhook timeout of ten seconds.
-    self.client = client.timeout(.seconds(5))
+    self.client = client.withTimeout(.seconds(5))
     self.options = options
   }
 
   /// The handlers, keyed by URL path.
   package var handlers: [String: WebhookHandler] {
     [
-      ValidatingWebhookName.ipAddressPool.path: handler(\.ipAddressPools),
-      ValidatingWebhookName.l2Advertisement.path: handler(\.l2Advertisements),
-      ValidatingWebhookName.bgpAdvertisement.path: handler(\.bgpAdvertisements),
-      ValidatingWebhookName.community.path: handler(\.communities),
-      ValidatingWebhookName.bfdProfile.path: bfdProfileHandler,
-      ValidatingWebhookName.bgpPeer.path: handler(\.knownPeers),
-      ValidatingWebhookName.ipAddressPoolPlan.path: advisoryHandler(\.ipAddressPools),
-      ValidatingWebhookName.l2AdvertisementPlan.path: advisoryHandler(\.l2Advertisements),
-      ValidatingWebhookName.bgpAdvertisementPlan.path: advisoryHandler(\.bgpAdvertisements),
-      ValidatingWebhookName.addressPoolPlan.path: advisoryHandler(\.addressPools),
+      ValidatingWebhookDescriptor.ipAddressPool.path: handler(\.ipAddressPools),
+      ValidatingWebhookDescriptor.l2Advertisement.path: handler(\.l2Advertisements),
+      ValidatingWebhookDescriptor.bgpAdvertisement.path: handler(\.bgpAdvertisements),
+      ValidatingWebhookDescriptor.community.path: handler(\.communities),
+      ValidatingWebhookDescriptor.bfdProfile.path: bfdProfileHandler,
+      ValidatingWebhookDescriptor.bgpPeer.path: handler(\.knownPeers),
+      ValidatingWebhookDescriptor.ipAddressPoolPlan.path: advisoryHandler(\.ipAddressPools),
+      ValidatingWebhookDescriptor.l2AdvertisementPlan.path: advisoryHandler(\.l2Advertisements),
+      ValidatingWebhookDescriptor.bgpAdvertisementPlan.path: advisoryHandler(\.bgpAdvertisements),
+      ValidatingWebhookDescriptor.addressPoolPlan.path: advisoryHandler(\.addressPools),
       WebhookServerNames.conversionPath: .conversion { object, version in
         try BGPPeerConversion.convert(object, to: version)
       },
@@ -72,7 +72,7 @@ package struct ConfigurationWebhooks: Sendable {
     do {
       let before = try await sources()
       var after = before
-      after.put(object, in: list)
+      after.upsert(object, in: list)
       let admission = ConfigurationAdmission(
         before: before, after: after, object: ConfigurationObject(describing: object),
         isNew: request.operation == .create)

@@ -11,7 +11,7 @@ struct ControllerMetrics: Sendable {
   let updates: Counter
   /// Reconciles that failed.
   let updateErrors: Counter
-  let podsOfDeadNodes: Counter
+  let deadNodePods: Counter
   private let isLoaded: Gauge
   private let isStale: Gauge
   private let factory: any MetricsFactory
@@ -21,7 +21,7 @@ struct ControllerMetrics: Sendable {
     self.factory = factory
     updates = Counter(label: "metallb_k8s_client_updates_total", factory: factory)
     updateErrors = Counter(label: "metallb_k8s_client_update_errors_total", factory: factory)
-    podsOfDeadNodes = Counter(label: "metallb_node_failure_pods_total", factory: factory)
+    deadNodePods = Counter(label: "metallb_node_failure_pods_total", factory: factory)
     isLoaded = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
     isStale = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
     isLoaded.record(0)

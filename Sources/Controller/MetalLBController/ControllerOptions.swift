@@ -29,7 +29,7 @@ package struct ControllerOptions: Sendable, Hashable {
   /// `METALLB_BGP_TYPE`: the BGP backend to assume if no MetalLB object specifies one. Empty means native.
   package var bgpType = ""
   /// `METALLB_NODE_FAILURE=fast`: mark the Pods of dead nodes as not ready.
-  package var marksPodsOfDeadNodes = false
+  package var marksDeadNodePods = false
 
   package init(namespace: String) { self.namespace = namespace }
 

@@ -12,7 +12,7 @@ import Logging
 struct MemberlistSecretReconciler: SingletonReconciler {
   /// The data key that speakers mount as a file.
   static let dataKey = "secretkey"
-  private static let byteCount = 16
+  private static let keyByteCount = 16
 
   let options: ControllerOptions
   /// The informer of the Secret, or `nil` if no name is configured.
@@ -33,8 +33,8 @@ struct MemberlistSecretReconciler: SingletonReconciler {
 
   func reconcile() async throws -> ReconcileResult {
     let name = options.memberlistSecretName
-    if let present = try await client.find(Secret.self, name, namespace: options.namespace) {
-      try await addMissingOwners(to: present)
+    if let existing = try await client.find(Secret.self, name, namespace: options.namespace) {
+      try await addMissingOwners(to: existing)
     } else {
       try await create(name)
     }
@@ -51,7 +51,7 @@ struct MemberlistSecretReconciler: SingletonReconciler {
     var secret = Secret(metadata: ObjectMeta(name: name, namespace: options.namespace))
     secret.metadata.ownerReferences = owners
     // The key is itself Base64 text, and `data` encodes it again.
-    secret.data = [Self.dataKey: Data(Self.newKey().utf8).base64EncodedString()]
+    secret.data = [Self.dataKey: Data(Self.generateKey().utf8).base64EncodedString()]
     do {
       _ = try await client.create(secret)
       logger.info("created the memberlist Secret", metadata: ["secret": "\(name)"])
@@ -63,15 +63,16 @@ struct MemberlistSecretReconciler: SingletonReconciler {
   /// Adds missing owners to a Secret that a controller created with only the Deployment as its owner. A user-created
   /// Secret is left unchanged.
   private func addMissingOwners(to secret: Secret) async throws {
-    let present = secret.metadata.ownerReferences
-    guard present.contains(where: { $0.kind == "Deployment" && $0.name == options.deploymentName }),
+    let existing = secret.metadata.ownerReferences
+    guard
+      existing.contains(where: { $0.kind == "Deployment" && $0.name == options.deploymentName }),
       let owners = try await owners()
     else { return }
     let missing = owners.filter { owner in
-      owner.kind != "Deployment" && !present.contains { $0.uid == owner.uid }
+      owner.kind != "Deployment" && !existing.contains { $0.uid == owner.uid }
     }
     guard !missing.isEmpty else { return }
-    let references = try (present + missing).map { try JSONValue(encoding: $0) }
+    let references = try (existing + missing).map { try JSONValue(encoding: $0) }
     _ = try await client.patch(
       Secret.resource, secret.metadata.name, namespace: options.namespace,
       .merge([
@@ -98,9 +99,9 @@ struct MemberlistSecretReconciler: SingletonReconciler {
   }
 
   /// 16 random bytes in standard base64 without padding: 22 characters.
-  static func newKey() -> String {
+  static func generateKey() -> String {
     var generator = SystemRandomNumberGenerator()
-    let bytes = (0..<byteCount).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
+    let bytes = (0..<keyByteCount).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
     return String(Data(bytes).base64EncodedString().prefix { $0 != "=" })
   }
 }

@@ -6,10 +6,11 @@ extension MetalLBControllerService {
   /// Creates the manager for one term of leadership.
   func makeLeaderManager(elector: LeaderElector) -> Manager {
     let manager = Manager(elector: elector, time: time, logger: logger)
-    let client = manager.guardingWrites(of: client.timeout(.seconds(4)))
+    let client = manager.guardingWrites(of: client.withTimeout(.seconds(4)))
     let recorder = EventRecorder(
       client: client, component: "metallb-controller", time: time, logger: logger)
-    let informers = Informers(client: client, options: options, time: time, logger: logger)
+    let informers = ControllerInformers(
+      client: client, options: options, time: time, logger: logger)
     manager.add(services: [recorder])
     manager.add(leaderServices: informers.all)
 
@@ -24,17 +25,18 @@ extension MetalLBControllerService {
       options, states: informers.states, configuration: configuration, client: client,
       manager: manager)
     let services = ServiceReconciler(
-      options, informers: informers, configuration: configuration, reporter: state, client: client,
+      options, informers: informers, configuration: configuration, stateReconciler: state,
+      client: client,
       recorder: recorder, metrics: metrics, manager: manager)
     let retention = RetentionReconciler(
-      namespace: options.namespace, configMaps: informers.retained, services: services,
+      namespace: options.namespace, configMaps: informers.retainedAddresses, services: services,
       client: client, manager: manager)
     let poolStatus = PoolStatusReconciler(
-      pools: informers.configuration.current.ipAddressPools, configuration: configuration,
+      pools: informers.configuration.customResources.ipAddressPools, configuration: configuration,
       services: services, client: client, metrics: metrics, manager: manager)
     let floatingIPs = FloatingIPReconciler(
       options, informers: informers, configuration: configuration, client: client,
-      endpoint: makeEndpoint(), recorder: recorder, metrics: metrics, manager: manager)
+      hookClient: makeFloatingIPClient(), recorder: recorder, metrics: metrics, manager: manager)
 
     manager.add(secret, name: "secret")
     manager.add(configuration, name: "configuration")

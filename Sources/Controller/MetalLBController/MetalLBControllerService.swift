@@ -30,7 +30,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   let metrics: ControllerMetrics
   let readiness: @Sendable (_ failure: String?) -> Void
   /// Creates the client that calls floating IP hook endpoints.
-  var makeEndpoint: @Sendable () -> any FloatingIPClient = { FloatingIPEndpoint() }
+  var makeFloatingIPClient: @Sendable () -> any FloatingIPClient = { HTTPFloatingIPClient() }
 
   /// Creates the controller service.
   ///
@@ -60,7 +60,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
       try await gracefulShutdown()
       return
     }
-    guard options.marksPodsOfDeadNodes else { return try await runElection() }
+    guard options.marksDeadNodePods else { return try await runElection() }
     // Every replica marks Pods, including standby replicas.
     let manager = Manager(time: time, logger: logger)
     let nodeFailures = NodeFailureReconciler(
@@ -108,7 +108,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   /// cannot be read.
   @Sendable private func leaseOwner() async -> OwnerReference? {
     guard !options.deploymentName.isEmpty,
-      let deployment = try? await client.timeout(.seconds(4)).find(
+      let deployment = try? await client.withTimeout(.seconds(4)).find(
         Deployment.self, options.deploymentName, namespace: options.namespace)
     else { return nil }
     return deployment.ownerReference(controller: false, blockOwnerDeletion: false)

@@ -7,28 +7,28 @@ import MetalLBAPI
 extension ObjectMeta {
   /// The limit in bytes for all third-party annotations combined. The annotation that `kubectl apply` adds to a typical
   /// Service fits within it.
-  private static let annotationLimit = 2048
+  private static let maximumAnnotationBytes = 2048
   /// A placeholder for the dropped annotations. It is not a valid key, so the server rejects any write that would lose
   /// them.
-  private static let droppedMark = "(dropped)"
+  private static let droppedAnnotationsKey = "(dropped)"
 
-  var hasDroppedAnnotations: Bool { annotations[Self.droppedMark] != nil }
+  var hasDroppedAnnotations: Bool { annotations[Self.droppedAnnotationsKey] != nil }
 
   /// Drops third-party annotations if they exceed the size limit.
   mutating func dropLongAnnotations() {
     let size = annotations.reduce(0) { size, entry in
-      ServiceAnnotation.mayBeOurs(entry.key)
+      ServiceAnnotation.hasMetalLBPrefix(entry.key)
         ? size : size + entry.key.utf8.count + entry.value.utf8.count
     }
-    guard size > Self.annotationLimit else { return }
-    dropForeignAnnotations()
-    annotations[Self.droppedMark] = ""
+    guard size > Self.maximumAnnotationBytes else { return }
+    removeNonMetalLBAnnotations()
+    annotations[Self.droppedAnnotationsKey] = ""
   }
 
   /// Restores third-party annotations from a complete copy of the object.
   mutating func restoreAnnotations(from complete: ObjectMeta) {
-    annotations[Self.droppedMark] = nil
-    for (key, value) in complete.annotations where !ServiceAnnotation.mayBeOurs(key) {
+    annotations[Self.droppedAnnotationsKey] = nil
+    for (key, value) in complete.annotations where !ServiceAnnotation.hasMetalLBPrefix(key) {
       annotations[key] = value
     }
   }

@@ -55,21 +55,21 @@ final class RetentionReconciler: SingletonReconciler {
 
   /// Patches only the entries that differ, so that a concurrent removal of another entry is preserved.
   private func write(
-    _ wanted: [String: String], over current: [String: String], exists: Bool
+    _ desired: [String: String], over current: [String: String], exists: Bool
   ) async throws -> [String: String] {
-    guard wanted != current else { return current }
+    guard desired != current else { return current }
     if !exists {
       // Server-side apply can create an object with a permission that is restricted to its name.
       _ = try await client.apply(
         ConfigMap(metadata: ObjectMeta(name: name.name, namespace: name.namespace)),
         fieldManager: "metallb-controller", force: true)
     }
-    var changes = wanted.filter { current[$0.key] != $0.value }.mapValues(String?.some)
-    for key in current.keys where wanted[key] == nil { changes[key] = .some(nil) }
+    var changes = desired.filter { current[$0.key] != $0.value }.mapValues(String?.some)
+    for key in current.keys where desired[key] == nil { changes[key] = .some(nil) }
     _ = try await client.patch(
       ConfigMap.self, name.name, namespace: name.namespace,
       .merge(["data": try JSONValue(encoding: changes)]))
-    return wanted
+    return desired
   }
 
   private static func data(_ entries: [RetainedAddresses]) -> [String: String] {

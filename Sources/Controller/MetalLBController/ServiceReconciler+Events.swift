@@ -22,7 +22,7 @@ extension ServiceReconciler {
         on: service)
     }
     let stored = try? await client.get(Service.resource, name.name, namespace: name.namespace)
-    let manager = stored.flatMap(StatusContention.statusManager(of:))
+    let manager = stored.flatMap(StatusContentionTracker.statusManager(of:))
     let conflict = ConfigurationState.ContestedService(service: "\(name)", manager: manager)
     logger.warning(
       "another controller keeps overwriting the status of a Service",
@@ -30,7 +30,7 @@ extension ServiceReconciler {
     recorder.record(
       .warning, reason: reason,
       ConfigurationState.ContestedService.message(for: [conflict]), on: service)
-    reporter.addContested(name, conflict)
+    stateReconciler.addContested(name, conflict)
   }
 
   /// Records the events of a decision and logs its outcome.

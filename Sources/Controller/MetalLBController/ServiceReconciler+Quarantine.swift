@@ -13,7 +13,7 @@ import Timekeeping
 extension ServiceReconciler {
   /// How long an address that another host uses is quarantined. If the host still uses it afterward, the speaker
   /// detects the conflict again for the next Service that gets it.
-  static let quarantine = Duration.seconds(600)
+  static let quarantineDuration = Duration.seconds(600)
 
   /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is
   /// assigned a different address if possible. An address that has been announced stays with its Service.
@@ -24,8 +24,8 @@ extension ServiceReconciler {
     if conflicts.isEmpty, status.status?.extensions?.announced != false {
       state.withLock { state in
         let held = state.convergence.allocator.assignment(of: key)?.addresses ?? []
-        state.newAddresses.noteAnnouncement(
-          of: key, held, isCertain: status.status?.extensions?.addresses == nil, now: now)
+        state.recentAssignments.recordAnnouncement(
+          of: key, held, isConfirmed: status.status?.extensions?.addresses == nil, now: now)
       }
     }
     for conflict in conflicts {
@@ -35,7 +35,7 @@ extension ServiceReconciler {
           state.convergence.allocator.services(on: address).contains(key),
           !state.routedPools.contains(state.convergence.allocator.pool(of: address) ?? ""),
           state.convergence.hasAlternative(to: address, for: state.latestVersion(of: stored)),
-          state.newAddresses.exchange(address, of: key, now: now)
+          state.recentAssignments.tryReplace(address, of: key, now: now)
         else { return [] }
         state.reportedQuarantines.insert(address)
         return state.convergence.quarantine(address)
@@ -49,8 +49,9 @@ extension ServiceReconciler {
       for holder in holders {
         queue.add(.service(holder.namespacedName), priority: Self.changePriority)
       }
-      queue.add(.endOfQuarantine(address), after: Self.quarantine)
-      reporter.beginQuarantine(of: address, usedBy: conflict.hardwareAddress, for: Self.quarantine)
+      queue.add(.quarantineExpiry(address), after: Self.quarantineDuration)
+      stateReconciler.beginQuarantine(
+        of: address, usedBy: conflict.hardwareAddress, for: Self.quarantineDuration)
     }
   }
 
@@ -58,14 +59,14 @@ extension ServiceReconciler {
   func newNodeAddresses(of name: NamespacedName, in state: State) -> [IPAddress] {
     guard state.convergence.hasConfiguredAddresses, let stored = services[name] else { return [] }
     return state.convergence.unrequestedNodeAddresses(of: stored)
-      .filter { state.newAddresses.isNew($0, of: ServiceKey(name), now: time.now) }
+      .filter { state.recentAssignments.isNew($0, of: ServiceKey(name), now: time.now) }
   }
 
   /// Releases automatically assigned addresses that turn out to be configured on a node, unless the Service has been
   /// announced. This happens when the controller assigns an address before the node's speaker has started.
   func releaseNodeAddresses(_ addresses: [IPAddress], of name: NamespacedName) async {
     let key = ServiceKey(name)
-    // Layer 2 announcements are already recorded in `newAddresses`. If the request fails, the addresses are kept.
+    // Layer 2 announcements are already recorded in `recentAssignments`. If the request fails, the addresses are kept.
     let selector =
       "\(StatusLabel.serviceNamespace)=\(name.namespace),\(StatusLabel.serviceName)=\(name.name)"
     let advertised = try? await client.list(
@@ -73,20 +74,21 @@ extension ServiceReconciler {
     guard let advertised else { return }
     guard advertised.items.isEmpty else {
       return state.withLock {
-        $0.newAddresses.noteAnnouncement(of: key, addresses, isCertain: true, now: time.now)
+        $0.recentAssignments.recordAnnouncement(
+          of: key, addresses, isConfirmed: true, now: time.now)
       }
     }
     for address in addresses {
       let isReleased = state.withLock { state in
         state.convergence.allocator.services(on: address) == [key]
-          && state.newAddresses.exchange(address, of: key, now: time.now)
+          && state.recentAssignments.tryReplace(address, of: key, now: time.now)
           && !state.convergence.quarantine(address).isEmpty
       }
       guard isReleased else { continue }
       logger.warning(
         "an assigned address is configured on a node; releasing the address",
         metadata: ["service": "\(name)", "ip": "\(address)"])
-      queue.add(.endOfQuarantine(address), after: Self.quarantine)
+      queue.add(.quarantineExpiry(address), after: Self.quarantineDuration)
     }
   }
 }

@@ -18,26 +18,26 @@ final class ServiceReconciler: Reconciler {
   enum Key: Hashable, Sendable, CustomStringConvertible {
     case service(NamespacedName)
     /// Capacity became available, so retry the waiting Services.
-    case waiters
+    case pendingServices
     /// The quarantine of an address is over.
-    case endOfQuarantine(IPAddress)
+    case quarantineExpiry(IPAddress)
     /// Records of status writes may have expired.
     case contention
 
     var description: String {
       switch self {
       case .service(let name): "\(name)"
-      case .waiters: "waiting services"
-      case .endOfQuarantine(let address): "quarantine of \(address)"
+      case .pendingServices: "waiting services"
+      case .quarantineExpiry(let address): "quarantine of \(address)"
       case .contention: "contested services"
       }
     }
   }
 
   /// The number of concurrent status writes.
-  private static let writers = 16
+  private static let maximumConcurrentWrites = 16
   /// The debounce interval between a release and retrying the waiting Services.
-  private static let waiterDelay = Duration.milliseconds(5)
+  private static let pendingRetryDelay = Duration.milliseconds(5)
   /// The interval at which resolved conflicts with other writers are removed.
   private static let contentionInterval = Duration.seconds(15)
   /// The delay before a retry after a conflict, if no event comes earlier.
@@ -46,27 +46,28 @@ final class ServiceReconciler: Reconciler {
   static let changePriority = 1
 
   let queue: WorkQueue<Key>
-  let concurrency = ReconcileConcurrency(workers: writers, executor: RequestThread.shared)
+  let concurrency = ReconcileConcurrency(
+    workers: maximumConcurrentWrites, executor: EventLoopTaskExecutor.shared)
   /// Sends an event whenever addresses may have been assigned or released.
   let allocationChanges = EventSource<Void>()
   let services: Store<Service>
   /// MetalLB's namespace.
   let namespace: String
-  let reporter: ConfigurationStateReconciler
+  let stateReconciler: ConfigurationStateReconciler
   let client: APIClient
   let recorder: EventRecorder
   let time: TimeSource
   let logger: Logger
   let state: Mutex<State>
-  private let informers: Informers
+  private let informers: ControllerInformers
   private let configuration: ConfigurationReconciler
   private let metrics: ControllerMetrics
 
   struct State {
     var convergence: ServiceConvergence
-    var writes = PendingWrites<NamespacedName, Service>()
-    var newAddresses = NewAddresses()
-    var contention = StatusContention()
+    var pendingWrites = PendingWrites<NamespacedName, Service>()
+    var recentAssignments = RecentAssignments()
+    var contention = StatusContentionTracker()
     /// Whether ``Key/contention`` is scheduled.
     var isContentionCheckScheduled = false
     /// The quarantined addresses that the status of the ConfigurationState lists.
@@ -77,20 +78,21 @@ final class ServiceReconciler: Reconciler {
 
     /// Returns the latest known version of the Service: the stored version, or our own newer write.
     func latestVersion(of stored: Service) -> Service {
-      writes.written(stored.namespacedName, after: stored.metadata) ?? stored
+      pendingWrites.lastWrite(of: stored.namespacedName, newerThan: stored.metadata) ?? stored
     }
   }
 
   init(
-    _ options: ControllerOptions, informers: Informers, configuration: ConfigurationReconciler,
-    reporter: ConfigurationStateReconciler, client: APIClient, recorder: EventRecorder,
+    _ options: ControllerOptions, informers: ControllerInformers,
+    configuration: ConfigurationReconciler,
+    stateReconciler: ConfigurationStateReconciler, client: APIClient, recorder: EventRecorder,
     metrics: ControllerMetrics, manager: Manager
   ) {
     self.informers = informers
     services = informers.services.store
     namespace = options.namespace
     self.configuration = configuration
-    self.reporter = reporter
+    self.stateReconciler = stateReconciler
     self.client = client
     self.recorder = recorder
     self.metrics = metrics
@@ -98,10 +100,11 @@ final class ServiceReconciler: Reconciler {
     state = Mutex(
       State(convergence: ServiceConvergence(loadBalancerClass: options.loadBalancerClass)))
     // There is a backlog if more Services are queued than there are writers.
-    let isBusy = { @Sendable [queue] in queue.count > Self.writers }
+    let isBusy = { @Sendable [queue] in queue.count > Self.maximumConcurrentWrites }
     recorder.deferEvents { _ in isBusy() }
     informers.services.skipOwnWrites(
-      lastWrite: { [weak self] name in self?.state.withLock { $0.writes.written(name) } },
+      lastWrite: { [weak self] name in self?.state.withLock { $0.pendingWrites.lastWrite(of: name) }
+      },
       hasBacklog: isBusy)
   }
 
@@ -118,18 +121,18 @@ final class ServiceReconciler: Reconciler {
 
   /// Applies a configuration: adopts the addresses of all Services, then queues each Service, the oldest first.
   private func configure(_ assessment: ConfigurationAssessment) {
-    let losses = state.withLock { state in
+    let lostClaims = state.withLock { state in
       let pools = assessment.configuration.pools
       state.routedPools = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
-      state.convergence.now = time.wall
-      let losses = state.convergence.configure(assessment)
+      state.convergence.now = time.wallClock
+      let lostClaims = state.convergence.configure(assessment)
       state.convergence.adopt(services.snapshot.values.map { state.latestVersion(of: $0) })
-      return losses
+      return lostClaims
     }
-    if !losses.isEmpty {
+    if !lostClaims.isEmpty {
       logger.info(
         "Services are losing their addresses because of a pool change",
-        metadata: ["count": "\(losses.count)"])
+        metadata: ["count": "\(lostClaims.count)"])
     }
     // Read the Services only after the configuration is applied, because changes before the first configuration are not
     // queued.
@@ -144,7 +147,7 @@ final class ServiceReconciler: Reconciler {
   private func handleChange(_ change: Change<Service>) {
     let needsReconcile = state.withLock { state in
       guard state.convergence.isConfigured else { return false }
-      return state.writes.observe(change.key, change.new)
+      return state.pendingWrites.observe(change.key, change.new)
     }
     if needsReconcile { queue.add(.service(change.key), priority: Self.changePriority) }
   }
@@ -152,10 +155,10 @@ final class ServiceReconciler: Reconciler {
   /// Updates the cluster's own addresses, which are assigned only on request.
   private func setOccupied(_ occupied: OccupiedAddresses) {
     let (holders, hasCapacity) = state.withLock { state in
-      (state.convergence.setOccupied(occupied), state.convergence.hasNewsForWaiters)
+      (state.convergence.setOccupied(occupied), state.convergence.shouldRetryPending)
     }
     for holder in holders { queue.add(.service(holder.namespacedName)) }
-    if hasCapacity { queue.add(.waiters) }
+    if hasCapacity { queue.add(.pendingServices) }
     allocationChanges.send(())
   }
 
@@ -165,14 +168,14 @@ final class ServiceReconciler: Reconciler {
     releasing released: [NamespacedName]
   ) -> (entries: [RetainedAddresses], nextExpiry: Duration?)? {
     var hasChanged = false
-    defer { if hasChanged { queue.add(.waiters) } }
+    defer { if hasChanged { queue.add(.pendingServices) } }
     return state.withLock { state in
       guard state.convergence.isConfigured else { return nil }
-      let before = state.convergence.allocator.availability
-      state.convergence.now = time.wall
+      let before = state.convergence.allocator.availabilityGeneration
+      state.convergence.now = time.wallClock
       for service in released { state.convergence.endRetention(of: service) }
       let nextExpiry = state.convergence.expireRetentions()
-      hasChanged = state.convergence.allocator.availability != before
+      hasChanged = state.convergence.allocator.availabilityGeneration != before
       return (state.convergence.retainedAddresses, nextExpiry)
     }
   }
@@ -189,12 +192,12 @@ final class ServiceReconciler: Reconciler {
     if key != .contention { metrics.updates.increment() }
     defer { propagateAllocationChanges() }
     switch key {
-    case .waiters:
-      for served in state.withLock({ $0.convergence.serveWaiters() }) {
-        queue.add(.service(served.namespacedName), priority: Self.changePriority)
+    case .pendingServices:
+      for allocated in state.withLock({ $0.convergence.retryPending() }) {
+        queue.add(.service(allocated.namespacedName), priority: Self.changePriority)
       }
       return .done
-    case .endOfQuarantine(let address):
+    case .quarantineExpiry(let address):
       state.withLock { $0.convergence.endQuarantine(of: address) }
       return .done
     case .contention:
@@ -203,7 +206,7 @@ final class ServiceReconciler: Reconciler {
         state.isContentionCheckScheduled = state.contention.removeExpired(now: now)
         return (state.contention, state.isContentionCheckScheduled)
       }
-      reporter.retainContested {
+      stateReconciler.retainContested {
         services[$0].map { contention.isContested($0, now: now) } ?? false
       }
       return hasRecords ? .requeue(after: Self.contentionInterval) : .done
@@ -223,10 +226,10 @@ final class ServiceReconciler: Reconciler {
       // A quarantine also ends when a Service requests the address.
       let ended = state.reportedQuarantines.subtracting(state.convergence.allocator.quarantined)
       state.reportedQuarantines.subtract(ended)
-      return (ended, state.convergence.hasNewsForWaiters)
+      return (ended, state.convergence.shouldRetryPending)
     }
-    for address in ended { reporter.endQuarantine(of: address) }
-    if hasCapacity { queue.add(.waiters, after: Self.waiterDelay) }
+    for address in ended { stateReconciler.endQuarantine(of: address) }
+    if hasCapacity { queue.add(.pendingServices, after: Self.pendingRetryDelay) }
     allocationChanges.send(())
   }
 
@@ -245,10 +248,10 @@ final class ServiceReconciler: Reconciler {
       queue.add(.service(evicted.namespacedName), priority: Self.changePriority)
     }
     if let update = decision.update {
-      let advice = state.withLock { $0.contention.advice(for: service, now: time.now) }
-      if advice.isNewConflict { await reportConflict(on: service, with: update) }
+      let writeDecision = state.withLock { $0.contention.decideWrite(for: service, now: time.now) }
+      if writeDecision.isNewConflict { await reportConflict(on: service, with: update) }
       // The claim stays in place, so the Service keeps its address while the write is postponed.
-      guard advice.delay == .zero else { return .requeue(after: advice.delay) }
+      guard writeDecision.delay == .zero else { return .requeue(after: writeDecision.delay) }
       guard try await write(update, name) else {
         return .requeue(after: Self.conflictDelay)
       }
@@ -262,10 +265,10 @@ final class ServiceReconciler: Reconciler {
   private func decide(_ name: NamespacedName, in state: inout State) -> (Service, ServiceDecision)?
   {
     let key = ServiceKey(name)
-    state.convergence.now = time.wall
+    state.convergence.now = time.wallClock
     guard let stored = services[name] else {
       state.convergence.forget(key)
-      state.writes.fail(name)
+      state.pendingWrites.fail(name)
       return nil
     }
     let service = state.latestVersion(of: stored)
@@ -275,14 +278,14 @@ final class ServiceReconciler: Reconciler {
       let new = assignment.addresses.filter { address in
         !old.contains("\(address)") && state.convergence.allocator.services(on: address) == [key]
       }
-      state.newAddresses.give(new, to: key, now: time.now)
+      state.recentAssignments.recordAssignment(new, to: key, now: time.now)
     }
     return (service, decision)
   }
 
   /// Writes status and annotations in one request. Returns false after a conflict.
   private func write(_ update: Service, _ name: NamespacedName) async throws -> Bool {
-    state.withLock { $0.writes.begin(name) }
+    state.withLock { $0.pendingWrites.begin(name) }
     // Changes that the store received during the request were not queued.
     var hasMissedChanges = false
     defer { if hasMissedChanges { queue.add(.service(name), priority: Self.changePriority) } }
@@ -298,13 +301,13 @@ final class ServiceReconciler: Reconciler {
       stored.metadata.dropLongAnnotations()
       let isScheduled = state.withLock { state in
         state.contention.recordWrite(of: stored, now: time.now)
-        hasMissedChanges = state.writes.finish(name, written: stored)
+        hasMissedChanges = state.pendingWrites.finish(name, written: stored)
         return exchange(&state.isContentionCheckScheduled, with: true)
       }
       if !isScheduled { queue.add(.contention, after: Self.contentionInterval) }
       return true
     } catch {
-      hasMissedChanges = state.withLock { $0.writes.fail(name) }
+      hasMissedChanges = state.withLock { $0.pendingWrites.fail(name) }
       guard let rejection = error as? KubernetesError, rejection.isConflict || rejection.isNotFound
       else {
         throw error

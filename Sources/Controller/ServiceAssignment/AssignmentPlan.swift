@@ -39,15 +39,15 @@ package struct AssignmentPlan: Sendable, Hashable {
   ///   - services: All Services in the cluster.
   ///   - loadBalancerClass: The class that the controller handles, or empty for Services without a class.
   ///   - newLoadBalancerClass: The class that it would handle, or `nil` if the class does not change.
-  ///   - obstacle: Returns the reason why a configuration does not announce a Service even though its pool has an
+  ///   - unannouncedReason: Returns the reason why a configuration does not announce a Service even though its pool has an
   ///     advertisement, or nil if there is none.
   package init(
     services: [Service], before: ConfigurationAssessment, after: ConfigurationAssessment,
     loadBalancerClass: String = "", newLoadBalancerClass: String? = nil,
-    obstacle: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
+    unannouncedReason: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
   ) {
     var simulation = AssignmentSimulation(services, loadBalancerClass: loadBalancerClass)
-    simulation.settle(before)
+    simulation.runToConvergence(before)
     let old = simulation.services
     let newClass = newLoadBalancerClass ?? loadBalancerClass
     if newClass != loadBalancerClass {
@@ -63,12 +63,13 @@ package struct AssignmentPlan: Sendable, Hashable {
       }
     }
     let incoming = simulation.services
-    simulation.settle(after)
+    simulation.runToConvergence(after)
     for (name, service) in simulation.services {
       guard let previous = old[name] ?? incoming[name],
         let change = Change(
           previous, service, reason: simulation.reasons[name] ?? "",
-          before: before.configuration, after: after.configuration, obstacle: obstacle)
+          before: before.configuration, after: after.configuration,
+          unannouncedReason: unannouncedReason)
       else { continue }
       changes.append(change)
     }
@@ -93,7 +94,7 @@ package struct AssignmentPlan: Sendable, Hashable {
   ) {
     var simulation = AssignmentSimulation(services, loadBalancerClass: loadBalancerClass)
     let before = simulation.services
-    simulation.settle(assessment)
+    simulation.runToConvergence(assessment)
     let configuration = assessment.configuration
     changes = simulation.services.compactMap { name, service in
       Change(
@@ -127,7 +128,7 @@ extension AssignmentPlan.Change {
   fileprivate init?(
     _ old: Service, _ new: Service, reason: String, before: ValidatedConfiguration,
     after: ValidatedConfiguration?,
-    obstacle: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
+    unannouncedReason: (Service, ValidatedConfiguration) -> String? = { _, _ in nil }
   ) {
     service = old.namespacedName
     self.before = old.ingressIPs
@@ -141,12 +142,12 @@ extension AssignmentPlan.Change {
     case (false, true): kind = .loses
     case (false, false) where self.before != self.after: kind = .changes
     case (false, false):
-      guard before.announces(self.before), obstacle(old, before) == nil else { return nil }
+      guard before.announces(self.before), unannouncedReason(old, before) == nil else { return nil }
       kind = .notAnnounced
       guard let after else { return }
       guard
         let cause = after.announces(self.after)
-          ? obstacle(new, after)
+          ? unannouncedReason(new, after)
           : poolsAfter.isEmpty
             ? "no pool would contain it" : "no advertisement would select its pool"
       else { return nil }
@@ -177,22 +178,22 @@ private struct AssignmentSimulation {
   private(set) var reasons: [NamespacedName: String] = [:]
   private var convergence: ServiceConvergence
   /// The Services of other classes, whose addresses are not allocated.
-  private let others: [Service]
+  private let otherClassServices: [Service]
 
   init(_ services: [Service], loadBalancerClass: String) {
     let convergence = ServiceConvergence(loadBalancerClass: loadBalancerClass)
-    let own = services.filter { convergence.isOurs($0) }
+    let own = services.filter { convergence.isManaged($0) }
     self.services = Dictionary(own.map { ($0.namespacedName, $0) }) { first, _ in first }
-    others = services.filter { !convergence.isOurs($0) }
+    otherClassServices = services.filter { !convergence.isManaged($0) }
     self.convergence = convergence
   }
 
   /// Applies the configuration and converges the Services until nothing changes.
-  mutating func settle(_ assessment: ConfigurationAssessment) {
+  mutating func runToConvergence(_ assessment: ConfigurationAssessment) {
     reasons = [:]
     _ = convergence.configure(assessment)
-    convergence.adopt(services.values + others)
-    let order = services.values.map { convergence.age(of: $0) }.sorted()
+    convergence.adopt(services.values + otherClassServices)
+    let order = services.values.map { convergence.creationOrder(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)
     // Every round but the last serves at least one Service. The bound guards against rules that never converge.
     for _ in 0...services.count {
@@ -201,8 +202,8 @@ private struct AssignmentSimulation {
         queue = []
         for name in round { queue += converge(name) }
       }
-      guard convergence.hasNewsForWaiters else { return }
-      queue = convergence.serveWaiters().map(\.namespacedName)
+      guard convergence.shouldRetryPending else { return }
+      queue = convergence.retryPending().map(\.namespacedName)
     }
   }
 

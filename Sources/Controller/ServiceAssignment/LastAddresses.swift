@@ -19,12 +19,12 @@ struct LastAddresses: Sendable, Hashable, CustomStringConvertible {
   init?(_ text: String) {
     let parts = text.split(separator: "=", omittingEmptySubsequences: false)
     let names = parts[0].split(separator: "/")
-    guard parts.count == 2, names.count == 2, let addresses = [IPAddress](list: parts[1]),
-      addresses.count <= 2 * ServiceIntent.mostAddresses
+    guard parts.count == 2, names.count == 2, let addresses = [IPAddress](commaSeparated: parts[1]),
+      addresses.count <= 2 * ServiceIntent.maximumAddressesPerFamily
     else { return nil }
     service = NamespacedName(namespace: String(names[0]), name: String(names[1]))
     self.addresses = addresses
   }
 
-  var description: String { "\(service)=\(addresses.list)" }
+  var description: String { "\(service)=\(addresses.commaSeparated)" }
 }

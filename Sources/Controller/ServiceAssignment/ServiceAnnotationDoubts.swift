@@ -4,25 +4,25 @@ import MetalLBAPI
 extension ObjectMeta {
   /// Warnings about annotations and labels that appear to be meant for MetalLB but have no effect, each with a
   /// suggested fix.
-  var annotationDoubts: [String] {
+  var annotationWarnings: [String] {
     let groups = ["metallb.io", ServiceAnnotation.deprecatedPrefix]
     func name(_ key: String) -> String? {
       let parts = key.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
       return parts.count == 2 && groups.contains(String(parts[0])) ? String(parts[1]) : nil
     }
-    let unknown = annotations.keys.filter(ServiceAnnotation.mayBeOurs).sorted().compactMap {
+    let unknown = annotations.keys.filter(ServiceAnnotation.hasMetalLBPrefix).sorted().compactMap {
       key -> String? in
       guard let name = name(key) else { return nil }
       let known = ServiceAnnotation(rawValue: name)
       guard known?.key != key, known == nil || known?.deprecatedKey == nil else { return nil }
       let remedy =
-        (known ?? ServiceAnnotation(meant: name)).map { "use \($0.key) instead" } ?? "remove it"
+        (known ?? ServiceAnnotation(closestTo: name)).map { "use \($0.key) instead" } ?? "remove it"
       return "annotation \(key) is not recognized and has no effect: \(remedy)"
     }
-    let misplaced = labels.keys.filter(ServiceAnnotation.mayBeOurs).sorted().compactMap {
+    let misplaced = labels.keys.filter(ServiceAnnotation.hasMetalLBPrefix).sorted().compactMap {
       key -> String? in
       guard let name = name(key) else { return nil }
-      let annotation = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(meant: name)
+      let annotation = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(closestTo: name)
       return annotation.map { "label \(key) has no effect: use the annotation \($0.key) instead" }
     }
     return unknown + misplaced
@@ -31,7 +31,7 @@ extension ObjectMeta {
 
 extension ServiceAnnotation {
   /// Common incorrect annotation names that are not typos.
-  private static let otherNames: [String: Self] = [
+  private static let commonMistakes: [String: Self] = [
     "pool": .addressPool, "pool-name": .addressPool, "ip-address-pool": .addressPool,
     "ip": .loadBalancerIPs, "ips": .loadBalancerIPs, "ip-address": .loadBalancerIPs,
     "address": .loadBalancerIPs, "load-balancer-ip": .loadBalancerIPs,
@@ -39,16 +39,17 @@ extension ServiceAnnotation {
   ]
 
   /// Finds the annotation that was most likely intended. Returns `nil` if there is no clear match.
-  fileprivate init?(meant name: String) {
+  fileprivate init?(closestTo name: String) {
     let names = Self.allCases.filter {
       ![.allocatedFromPool, .configuredOnNodes, .lastAddresses].contains($0)
     }.map {
       ($0.rawValue, $0)
     }
-    let known = Dictionary(uniqueKeysWithValues: names).merging(Self.otherNames) { first, _ in first
+    let known = Dictionary(uniqueKeysWithValues: names).merging(Self.commonMistakes) { first, _ in
+      first
     }
-    let meant = Set(name.nearestNames(among: known.keys).compactMap { known[$0] })
-    guard let annotation = meant.first, meant.count == 1 else { return nil }
+    let matches = Set(name.closestMatches(among: known.keys).compactMap { known[$0] })
+    guard let annotation = matches.first, matches.count == 1 else { return nil }
     self = annotation
   }
 }

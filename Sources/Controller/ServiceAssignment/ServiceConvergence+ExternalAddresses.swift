@@ -7,7 +7,7 @@ import NetworkAddresses
 /// The rules for addresses that users or other controllers write into a Service, as Gateway implementations do.
 extension ServiceConvergence {
   /// The maximum number of addresses of one Service that get a warning. Kubernetes does not limit their number.
-  private static let warningLimit = 8
+  private static let maximumWarnings = 8
 
   /// Keeps the Service's `externalIPs`, and the status addresses of a Service of another class, from being allocated to
   /// other Services.
@@ -15,7 +15,9 @@ extension ServiceConvergence {
     var texts = service.spec?.externalIPs ?? []
     let key = ServiceKey(service.namespacedName)
     // A Service that changed its class may still show the addresses that this controller assigned.
-    if !isOurs(service), service.spec?.type == .loadBalancer, allocator.assignment(of: key) == nil {
+    if !isManaged(service), service.spec?.type == .loadBalancer,
+      allocator.assignment(of: key) == nil
+    {
       texts += service.ingressIPs
     }
     allocator.setExternalUse(
@@ -26,7 +28,7 @@ extension ServiceConvergence {
   /// Service requests nothing else. If they cover only one of two IP families, the other family is added afterwards.
   func requestingExternalIPs(of service: Service, _ request: ServiceRequest) -> ServiceRequest {
     guard let texts = service.spec?.externalIPs, request.requestedAddresses.isEmpty,
-      request.requestedPool == nil, request.count == 1
+      request.requestedPool == nil, request.addressesPerFamily == 1
     else { return request }
     let candidates = texts.compactMap { IPAddress($0) }.filter { address in
       guard let pool = configuration.pool(containing: address) else { return false }
@@ -47,7 +49,7 @@ extension ServiceConvergence {
   func externalIPWarnings(for service: Service, assigned: [IPAddress]) -> [ServiceEvent] {
     let unassigned = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
       .filter { !assigned.contains($0) }
-    return unassigned.prefix(Self.warningLimit).compactMap { address in
+    return unassigned.prefix(Self.maximumWarnings).compactMap { address in
       let cause: String
       if let pool = configuration.pool(containing: address) {
         cause =
@@ -75,7 +77,7 @@ extension ServiceConvergence {
       configuration.pools.contains(where: { $0.extensions.announceForClasses.contains(name) })
     else { return [] }
     let addresses = service.ingressIPs.compactMap { IPAddress($0) }
-    return addresses.prefix(Self.warningLimit).compactMap { address in
+    return addresses.prefix(Self.maximumWarnings).compactMap { address in
       let cause: String
       if let pool = configuration.pool(containing: address) {
         if !pool.extensions.announceForClasses.contains(name) {

@@ -10,7 +10,7 @@ extension ServiceConvergence {
     let deleted = allocator.retentions.values.map { retention in
       RetainedAddresses(
         service: retention.service.namespacedName, addresses: retention.addresses,
-        since: Timestamp(seconds: retention.since.components.seconds))
+        retainedSince: Timestamp(seconds: retention.since.components.seconds))
     }
     guard configuration.pools.contains(where: { $0.extensions.retainFor != nil }) else {
       return deleted
@@ -18,7 +18,7 @@ extension ServiceConvergence {
     return deleted
       + records.keys.compactMap { key in
         retainableAddresses(of: key).map {
-          RetainedAddresses(service: key.namespacedName, addresses: $0, since: nil)
+          RetainedAddresses(service: key.namespacedName, addresses: $0, retainedSince: nil)
         }
       }
   }
@@ -41,7 +41,7 @@ extension ServiceConvergence {
       allocator.retain(
         Retention(
           service: ServiceKey(entry.service), addresses: entry.addresses,
-          since: entry.since.map { .seconds($0.seconds) } ?? sinceEpoch))
+          since: entry.retainedSince.map { .seconds($0.seconds) } ?? sinceEpoch))
     }
   }
 
@@ -49,7 +49,7 @@ extension ServiceConvergence {
   mutating func releaseAndRetain(_ key: ServiceKey) {
     let addresses = retainableAddresses(of: key)
     allocator.release(key)
-    waiting[key] = nil
+    pendingRequests[key] = nil
     records[key] = nil
     guard let addresses else { return }
     allocator.retain(Retention(service: key, addresses: addresses, since: sinceEpoch))
@@ -57,8 +57,8 @@ extension ServiceConvergence {
 
   /// Retains the addresses of a deleted pool that set `retainFor`, because tools may delete the pool before its Services.
   /// The retention ends as soon as the Service gets any address.
-  mutating func retain(_ losses: [Allocator.Loss], from before: Allocator) {
-    for loss in losses where before.retentionPeriod(of: loss.addresses) != nil {
+  mutating func retain(_ lostClaims: [Allocator.LostClaim], from before: Allocator) {
+    for loss in lostClaims where before.retentionPeriod(of: loss.addresses) != nil {
       guard case .notInAnyPool = loss.cause else { continue }
       allocator.retain(
         Retention(service: loss.service, addresses: loss.addresses, since: sinceEpoch))
@@ -70,10 +70,10 @@ extension ServiceConvergence {
     let cause =
       request.requestedAddresses.isEmpty
       ? "the pool has no free addresses" : "this Service requests it"
-    return (allocator.displaced[request.service] ?? []).map { retention in
+    return (allocator.displacedRetentions[request.service] ?? []).map { retention in
       ServiceEvent(
         .retentionOverridden,
-        "\(retention.addresses.list) is no longer retained for the deleted Service \(retention.service), because \(cause)"
+        "\(retention.addresses.commaSeparated) is no longer retained for the deleted Service \(retention.service), because \(cause)"
       )
     }
   }

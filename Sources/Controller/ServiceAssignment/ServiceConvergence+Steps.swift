@@ -12,57 +12,61 @@ extension ServiceConvergence {
     guard isConfigured else { return ServiceDecision(outcome: .ignored) }
     let key = ServiceKey(service.namespacedName)
     recordExternalUse(of: service)
-    guard isOurs(service) else { return convergeOtherClass(service, key) }
-    let age = age(of: service)
-    records[key, default: Record(age: age)].age = age
-    records[key]?.telling = nil
+    guard isManaged(service) else { return convergeOtherClass(service, key) }
+    let creationOrder = creationOrder(of: service)
+    records[key, default: Record(creationOrder: creationOrder)].creationOrder = creationOrder
+    records[key]?.pendingEvent = nil
     let intent = intent(of: service)
-    var pass = Pass(service: service, key: key, intent: intent, view: view(of: service, intent))
-    let outcome = decide(&pass)
-    var holders = AddressHoldersAnnotation()
+    var context = DecisionContext(
+      service: service, key: key, intent: intent, view: statusView(of: service, intent))
+    let outcome = decide(&context)
+    var holders = ConfiguredOnNodesAnnotation()
     if case .assigned(let assignment) = outcome {
-      holders = holdersAnnotation(for: assignment.addresses, intent)
-      if records[key]?.telling == nil { warnIfOccupied(assignment.addresses, holders, &pass) }
+      holders = configuredOnNodesAnnotation(for: assignment.addresses, intent)
+      if records[key]?.pendingEvent == nil {
+        warnIfOccupied(assignment.addresses, holders, &context)
+      }
     }
-    if case .assigned(let assignment) = outcome, records[key]?.telling == nil,
-      !pass.view.foreignEntries.isEmpty
+    if case .assigned(let assignment) = outcome, records[key]?.pendingEvent == nil,
+      !context.view.unmanagedAddresses.isEmpty
     {
-      let entries = pass.view.foreignEntries.map { "\"\($0)\"" }.joined(separator: ", ")
-      tell(
+      let entries = context.view.unmanagedAddresses.map { "\"\($0)\"" }.joined(separator: ", ")
+      reportOnce(
         .foreignIngress,
-        "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(cleaning(key, assignment.addresses))",
-        &pass)
+        "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(statusCleanupCommand(key, assignment.addresses))",
+        &context)
     }
     var decision = ServiceDecision(
-      outcome: outcome, events: pass.events, evicted: pass.evicted, retryAfter: pass.retryAfter)
+      outcome: outcome, events: context.events, evicted: context.evicted,
+      retryAfter: context.retryAfter)
     switch outcome {
     case .ignored, .kept: break
     case .assigned(let assignment):
-      decision.update = pass.view.assigning(assignment.addresses, pool: assignment.pool)
-      let outdated = pass.view.outdatedAddresses.map { "\"\($0)\"" }.joined(separator: " ")
+      decision.update = context.view.assigning(assignment.addresses, pool: assignment.pool)
+      let outdated = context.view.staleAddresses.map { "\"\($0)\"" }.joined(separator: " ")
       if decision.update != nil, !outdated.isEmpty {
         decision.events.append(
           ServiceEvent(
             .clearAssignment, "releasing current IP [\(outdated)] because it is not in any pool"))
       }
-      let annotation = holders.holders.isEmpty ? nil : "\(holders)"
+      let annotation = holders.nodesByAddress.isEmpty ? nil : "\(holders)"
       if annotation != intent.annotations.configuredOnNodes {
         var update = decision.update ?? service
         update.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = annotation
         decision.update = update
       }
     case .released:
-      decision.update = pass.view.cleared()
+      decision.update = context.view.cleared()
     case .failed:
-      if let kept = pass.kept {
-        decision.update = pass.view.assigning(kept.addresses, pool: kept.pool)
-      } else if !pass.keepsStatus {
-        decision.update = pass.view.cleared()
+      if let kept = context.keptAssignment {
+        decision.update = context.view.assigning(kept.addresses, pool: kept.pool)
+      } else if !context.keepsStatus {
+        decision.update = context.view.cleared()
       }
     }
-    decision.events += doubts(about: pass, outcome)
+    decision.events += newWarnings(for: context, outcome)
     if decision.update != nil {
-      records[key]?.isOutdated = true
+      records[key]?.isStatusStale = true
       decision.events += service.metadata.deprecatedAnnotationKeys.map {
         ServiceEvent(
           .deprecatedAnnotation,
@@ -77,7 +81,7 @@ extension ServiceConvergence {
   {
     // A change of type also removes the class, but our addresses must still be released.
     if allocator.assignment(of: key) != nil {
-      let view = view(of: service)
+      let view = statusView(of: service)
       releaseAndRetain(key)
       return ServiceDecision(outcome: .released, update: view.cleared())
     }
@@ -89,58 +93,63 @@ extension ServiceConvergence {
 
   /// Records a warning for the first address that belongs to the cluster itself.
   private mutating func warnIfOccupied(
-    _ addresses: [IPAddress], _ configured: AddressHoldersAnnotation, _ pass: inout Pass
+    _ addresses: [IPAddress], _ configured: ConfiguredOnNodesAnnotation,
+    _ context: inout DecisionContext
   ) {
     let advice = "request a different address unless this is intended"
     for address in addresses {
       if let node = occupied.nodes[address] {
-        return tell(
+        return reportOnce(
           .addressOfNode,
           "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
-          &pass)
-      } else if let nodes = configured.holders[address] {
-        return tell(
+          &context)
+      } else if let nodes = configured.nodesByAddress[address] {
+        return reportOnce(
           .addressOfNode,
           "\(address) is configured on a network interface of \(nodes.sorted().joined(separator: ", ")): no other node will announce it, and traffic to it on the Service's ports goes to the Service; \(advice)",
-          &pass)
+          &context)
       } else if occupied.apiServers.contains(address) {
-        return tell(
+        return reportOnce(
           .addressOfAPIServer,
           "\(address) is an address of the API server: announcing it can cut off the nodes from the control plane; \(advice)",
-          &pass)
+          &context)
       } else if occupied.clusterIPs.contains(address)
         || occupied.serviceNetworks.contains(where: { $0.contains(address) })
       {
-        return tell(
+        return reportOnce(
           .addressInServiceNetwork,
           "\(address) is in the Service network: it can collide with the cluster IP of a Service; \(advice)",
-          &pass)
+          &context)
       }
     }
   }
 
   /// Returns a warning for each annotation or external IP that has no effect, unless it was already reported.
-  private mutating func doubts(about pass: Pass, _ outcome: ServiceDecision.Outcome)
+  private mutating func newWarnings(
+    for context: DecisionContext, _ outcome: ServiceDecision.Outcome
+  )
     -> [ServiceEvent]
   {
-    guard let told = records[pass.key]?.toldDoubts else { return [] }
-    var doubts = pass.service.metadata.annotationDoubts.map { ServiceEvent(.unknownAnnotation, $0) }
-    if let text = pass.intent.annotations.lastAddresses, LastAddresses(text) == nil {
-      doubts.append(
+    guard let reportedEvent = records[context.key]?.reportedWarnings else { return [] }
+    var warnings = context.service.metadata.annotationWarnings.map {
+      ServiceEvent(.unknownAnnotation, $0)
+    }
+    if let text = context.intent.annotations.lastAddresses, LastAddresses(text) == nil {
+      warnings.append(
         ServiceEvent(
           .invalidAnnotation,
           "annotation \(ServiceAnnotation.lastAddresses.key) is ignored because it does not have the form NAMESPACE/NAME=ADDRESS; the controller maintains this annotation, so remove it from your manifest"
         ))
     }
     if case .assigned(let assignment) = outcome {
-      doubts += externalIPWarnings(for: pass.service, assigned: assignment.addresses)
+      warnings += externalIPWarnings(for: context.service, assigned: assignment.addresses)
     }
-    records[pass.key]?.doubts = doubts
-    return doubts.filter { !told.contains($0) }
+    records[context.key]?.pendingWarnings = warnings
+    return warnings.filter { !reportedEvent.contains($0) }
   }
 
   /// The intermediate results of one decision.
-  private struct Pass {
+  private struct DecisionContext {
     let service: Service
     let key: ServiceKey
     let intent: ServiceIntent
@@ -150,54 +159,58 @@ extension ServiceConvergence {
     /// Whether a failure leaves the status as it is.
     var keepsStatus = false
     /// The addresses that the Service keeps despite a failure.
-    var kept: Allocator.Assignment?
+    var keptAssignment: Allocator.Assignment?
     var retryAfter: Duration?
   }
 
-  private mutating func decide(_ pass: inout Pass) -> ServiceDecision.Outcome {
-    guard pass.service.spec?.type == .loadBalancer else {
-      releaseAndRetain(pass.key)
+  private mutating func decide(_ context: inout DecisionContext) -> ServiceDecision.Outcome {
+    guard context.service.spec?.type == .loadBalancer else {
+      releaseAndRetain(context.key)
       return .released
     }
-    guard allocator.poolCount > 0 || mayMissPools else {
+    guard allocator.poolCount > 0 || mayBeMissingPools else {
       // The pools may be about to be restored, so the Service keeps its addresses.
-      giveUp(pass.key)
-      pass.keepsStatus = true
-      records[pass.key]?.outlivedPools = true
-      return fail(.noPools, &pass)
+      releaseClaim(context.key)
+      context.keepsStatus = true
+      records[context.key]?.keptAddressesWithoutPools = true
+      return fail(.noPools, &context)
     }
-    switch pass.intent.families {
-    case .failure(let fault):
-      if case .unusableClusterIPs = fault { pass.keepsStatus = true } else { giveUp(pass.key) }
-      return fail(.families(fault), &pass)
+    switch context.intent.families {
+    case .failure(let error):
+      if case .invalidClusterIPs = error {
+        context.keepsStatus = true
+      } else {
+        releaseClaim(context.key)
+      }
+      return fail(.families(error), &context)
     case .success(let families):
-      return decide(families, &pass)
+      return decide(families, &context)
     }
   }
 
   private mutating func decide(
-    _ families: FamilyDemand, _ pass: inout Pass
+    _ families: FamilyRequirement, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
-    let intent = pass.intent
-    if case .unclear = pass.view.addresses {
-      giveUp(pass.key)
+    let intent = context.intent
+    if case .ambiguous = context.view.addresses {
+      releaseClaim(context.key)
       return .kept([])
     }
-    if let (pool, delay) = awaitedPool(families, pass) {
-      giveUp(pass.key)
-      (pass.keepsStatus, pass.retryAfter) = (true, delay)
-      return fail(.waitingForPool(pool), &pass)
+    if let (pool, delay) = awaitedPool(families, context) {
+      releaseClaim(context.key)
+      (context.keepsStatus, context.retryAfter) = (true, delay)
+      return fail(.waitingForPool(pool), &context)
     }
-    var current = present(families, &pass)
+    var current = currentAddresses(families, &context)
     if !current.isEmpty {
-      switch keep(current, intent.request(families), &pass) {
+      switch claimCurrentAddresses(current, intent.request(families), &context) {
       case .success(let assignment):
-        if let wanted = intent.requestedPool, wanted != assignment.pool { current = [] }
-      case .failure(.notInAnyPool) where mayMissPools:
-        giveUp(pass.key)
+        if let requested = intent.requestedPool, requested != assignment.pool { current = [] }
+      case .failure(.notInAnyPool) where mayBeMissingPools:
+        releaseClaim(context.key)
         return .kept(current)
       case .failure(let error):
-        pass.events.append(
+        context.events.append(
           ServiceEvent(
             .clearAssignment,
             "current IP \(quoted(current)) not allowed, will attempt a new IP assignment: \(error)")
@@ -208,21 +221,21 @@ extension ServiceConvergence {
     let requested: [IPAddress]
     switch intent.requestedAddresses {
     case .success(let addresses): requested = addresses
-    case .failure(let fault):
+    case .failure(let error):
       // Do not keep an address that is claimed but not yet written to the status.
-      if !current.isEmpty, pass.view.addresses != .none {
-        pass.kept = allocator.assignment(of: pass.key)
+      if !current.isEmpty, context.view.addresses != .none {
+        context.keptAssignment = allocator.assignment(of: context.key)
       } else {
-        giveUp(pass.key)
+        releaseClaim(context.key)
       }
-      return fail(.request(fault), &pass)
+      return fail(.request(error), &context)
     }
     if !requested.isEmpty, Set(requested) != Set(current) { current = [] }
     let request = intent.request(families, addresses: requested)
     guard !current.isEmpty else {
-      return allocate(request, as: requestingExternalIPs(of: pass.service, request), &pass)
+      return allocate(request, as: requestingExternalIPs(of: context.service, request), &context)
     }
-    return complete(request, isNew: false, &pass)
+    return completeAssignment(request, isNew: false, &context)
   }
 
   /// How long a Service waits for the pool of its previous addresses. Tools restore pools one at a time.
@@ -230,18 +243,21 @@ extension ServiceConvergence {
 
   /// Returns the missing pool that the Service should wait for, and the remaining time. A Service waits only if it is
   /// not being announced, because it was restored without a status or because all pools were deleted.
-  private mutating func awaitedPool(_ families: FamilyDemand, _ pass: Pass) -> (String, Duration)? {
-    guard let now, let pool = pass.intent.annotations.allocatedFromPool,
-      configuration.pool(named: pool) == nil, allocator.assignment(of: pass.key) == nil,
-      let record = records[pass.key], record.outlivedPools || pass.view.addresses == .none,
-      pass.intent.requestedPool == nil, pass.intent.requestedAddresses == .success([])
+  private mutating func awaitedPool(_ families: FamilyRequirement, _ context: DecisionContext) -> (
+    String, Duration
+  )? {
+    guard let now, let pool = context.intent.annotations.allocatedFromPool,
+      configuration.pool(named: pool) == nil, allocator.assignment(of: context.key) == nil,
+      let record = records[context.key],
+      record.keptAddressesWithoutPools || context.view.addresses == .none,
+      context.intent.requestedPool == nil, context.intent.requestedAddresses == .success([])
     else { return nil }
-    let previous = pass.intent.request(families).preferredAddresses
+    let previous = context.intent.request(families).preferredAddresses
     guard !previous.isEmpty, previous.allSatisfy({ allocator.pool(of: $0) == nil }) else {
       return nil
     }
     let since = record.waitingSince ?? now
-    records[pass.key]?.waitingSince = since
+    records[context.key]?.waitingSince = since
     let remaining =
       Self.poolGracePeriod - now.duration(since: max(since, lastPoolAddition ?? since))
     return remaining > .zero ? (pool, remaining) : nil
@@ -249,22 +265,22 @@ extension ServiceConvergence {
 
   /// Returns the Service's current addresses that are in the requested families. A valid address is kept even if
   /// another has to be added or removed.
-  private mutating func present(
-    _ families: FamilyDemand, _ pass: inout Pass
+  private mutating func currentAddresses(
+    _ families: FamilyRequirement, _ context: inout DecisionContext
   ) -> [IPAddress] {
     let addresses: [IPAddress]
-    switch pass.view.addresses {
+    switch context.view.addresses {
     case .none:
       // A claim without a status either has not been written yet or was cleared by another client.
-      guard records[pass.key]?.isUnwritten == true else { return [] }
-      addresses = allocator.assignment(of: pass.key)?.addresses ?? []
+      guard records[context.key]?.needsStatusWrite == true else { return [] }
+      addresses = allocator.assignment(of: context.key)?.addresses ?? []
     case .held(let held):
       addresses = held
-    case .nonsense(let texts):
-      pass.events.append(
+    case .invalid(let texts):
+      context.events.append(
         ServiceEvent(.noLBIPsIPFamily, "the addresses \(texts) in the Service status are invalid"))
       return []
-    case .unclear:
+    case .ambiguous:
       return []
     }
     return addresses.filter { families.families.contains($0.family) }
@@ -273,22 +289,22 @@ extension ServiceConvergence {
   /// Claims the Service's current addresses. If two Services are found to have the same address, the older one keeps
   /// it. The exception is a Service with an earlier claim or a pending update: its own change caused the conflict, so
   /// it loses the address.
-  private mutating func keep(
-    _ addresses: [IPAddress], _ request: ServiceRequest, _ pass: inout Pass
+  private mutating func claimCurrentAddresses(
+    _ addresses: [IPAddress], _ request: ServiceRequest, _ context: inout DecisionContext
   ) -> Result<Allocator.Assignment, AllocationError> {
     let isDiscovery =
-      allocator.assignment(of: pass.key) == nil && records[pass.key]?.isOutdated == false
+      allocator.assignment(of: context.key) == nil && records[context.key]?.isStatusStale == false
     while true {
       do {
         return .success(try allocator.assign(request, to: addresses))
       } catch .held(let address, let holder, let conflict) {
-        guard isDiscovery, let own = records[pass.key]?.age,
-          let other = records[holder]?.age, own < other
+        guard isDiscovery, let own = records[context.key]?.creationOrder,
+          let other = records[holder]?.creationOrder, own < other
         else {
           return .failure(.held(address, by: holder, conflict))
         }
         allocator.release(holder)
-        pass.evicted.append(holder)
+        context.evicted.append(holder)
       } catch {
         return .failure(error)
       }
@@ -297,114 +313,122 @@ extension ServiceConvergence {
 
   /// - Parameter first: The request for the first addresses, if it is narrower than `request`.
   private mutating func allocate(
-    _ request: ServiceRequest, as first: ServiceRequest? = nil, _ pass: inout Pass
+    _ request: ServiceRequest, as first: ServiceRequest? = nil, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     var first = first ?? request
     // The claim is newer than the annotation, and also covers a Service that was deleted and immediately recreated.
-    if let claim = allocator.assignment(of: pass.key) { first.preferredAddresses = claim.addresses }
+    if let claim = allocator.assignment(of: context.key) {
+      first.preferredAddresses = claim.addresses
+    }
     do {
       try allocator.allocate(first)
-      return complete(request, isNew: true, &pass)
+      return completeAssignment(request, isNew: true, &context)
     } catch {
-      allocator.release(pass.key)
-      let outcome = fail(.allocation(error), &pass)
-      waiting[pass.key] = first
+      allocator.release(context.key)
+      let outcome = fail(.allocation(error), &context)
+      pendingRequests[context.key] = first
       return outcome
     }
   }
 
   /// Adds the second family if the Service needs it. A Service that requests specific addresses gets only those.
-  private mutating func complete(
-    _ request: ServiceRequest, isNew: Bool, _ pass: inout Pass
+  private mutating func completeAssignment(
+    _ request: ServiceRequest, isNew: Bool, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
-    guard let assignment = allocator.assignment(of: pass.key) else {
-      giveUp(pass.key)
-      return fail(.internalError, &pass)
+    guard let assignment = allocator.assignment(of: context.key) else {
+      releaseClaim(context.key)
+      return fail(.internalError, &context)
     }
     let families = Set(assignment.addresses.map(\.family)).count
     let isComplete = families == request.families.families.count
-    if request.count > 1, isComplete || request.families.prefersDual {
-      return grow(assignment, request, isNew: isNew, &pass)
+    if request.addressesPerFamily > 1, isComplete || request.families.prefersDualStack {
+      return addRemainingAddresses(assignment, request, isNew: isNew, &context)
     }
-    guard !isComplete else { return assigned(assignment, isNew: isNew, &pass) }
-    guard request.families.prefersDual else {
+    guard !isComplete else { return finishAssignment(assignment, isNew: isNew, &context) }
+    guard request.families.prefersDualStack else {
       // Both families are required. Keep the current address if its pool also has the other family.
-      guard request.requestedAddresses.isEmpty, let pair = try? allocator.extend(request) else {
-        return allocate(request, &pass)
+      guard request.requestedAddresses.isEmpty, let pair = try? allocator.addSecondFamily(request)
+      else {
+        return allocate(request, &context)
       }
-      return request.count > 1
-        ? grow(pair, request, isNew: true, &pass) : assigned(pair, isNew: true, &pass)
+      return request.addressesPerFamily > 1
+        ? addRemainingAddresses(pair, request, isNew: true, &context)
+        : finishAssignment(pair, isNew: true, &context)
     }
     guard request.requestedAddresses.isEmpty else {
-      return assigned(assignment, isNew: isNew, &pass)
+      return finishAssignment(assignment, isNew: isNew, &context)
     }
     do {
-      return assigned(try allocator.extend(request), isNew: true, &pass)
+      return finishAssignment(try allocator.addSecondFamily(request), isNew: true, &context)
     } catch {
-      let outcome = assigned(assignment, isNew: isNew, &pass)
-      tell(.additionalAssignFailed, "Failed to assign an additional IP: \(error)", &pass)
-      waiting[pass.key] = request
+      let outcome = finishAssignment(assignment, isNew: isNew, &context)
+      reportOnce(.additionalAssignFailed, "Failed to assign an additional IP: \(error)", &context)
+      pendingRequests[context.key] = request
       return outcome
     }
   }
 
   /// Adds addresses until the Service has the requested number or its pool is exhausted.
-  private mutating func grow(
-    _ assignment: Allocator.Assignment, _ request: ServiceRequest, isNew: Bool, _ pass: inout Pass
+  private mutating func addRemainingAddresses(
+    _ assignment: Allocator.Assignment, _ request: ServiceRequest, isNew: Bool,
+    _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
-    let count = request.count * request.families.families.count
+    let count = request.addressesPerFamily * request.families.families.count
     var grown = assignment
     do {
-      while grown.addresses.count < count { grown = try allocator.grow(request) }
-      return assigned(grown, isNew: isNew || grown != assignment, &pass)
+      while grown.addresses.count < count { grown = try allocator.addAddress(request) }
+      return finishAssignment(grown, isNew: isNew || grown != assignment, &context)
     } catch {
-      let outcome = assigned(grown, isNew: isNew || grown != assignment, &pass)
-      tell(
+      let outcome = finishAssignment(grown, isNew: isNew || grown != assignment, &context)
+      reportOnce(
         .additionalAssignFailed,
-        "Failed to assign \(count) IPs, assigned only \(grown.addresses.count): \(error)", &pass)
-      waiting[pass.key] = request
+        "Failed to assign \(count) IPs, assigned only \(grown.addresses.count): \(error)", &context)
+      pendingRequests[context.key] = request
       return outcome
     }
   }
 
   // MARK: Outcomes
 
-  private mutating func assigned(
-    _ assignment: Allocator.Assignment, isNew: Bool, _ pass: inout Pass
+  private mutating func finishAssignment(
+    _ assignment: Allocator.Assignment, isNew: Bool, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
-    waiting[pass.key] = nil
-    records[pass.key]?.outlivedPools = false
-    records[pass.key]?.waitingSince = nil
-    if isNew { records[pass.key]?.isUnwritten = true }
-    if records[pass.key]?.isUnwritten == true {
-      pass.events.append(
+    pendingRequests[context.key] = nil
+    records[context.key]?.keptAddressesWithoutPools = false
+    records[context.key]?.waitingSince = nil
+    if isNew { records[context.key]?.needsStatusWrite = true }
+    if records[context.key]?.needsStatusWrite == true {
+      context.events.append(
         ServiceEvent(.ipAllocated, "Assigned IP \(quoted(assignment.addresses))"))
-      if allocator.displaced[pass.key] != nil, let request = request(of: pass.service) {
-        pass.events += displacementEvents(for: request)
+      if allocator.displacedRetentions[context.key] != nil,
+        let request = request(of: context.service)
+      {
+        context.events += displacementEvents(for: request)
       }
     }
     return .assigned(assignment)
   }
 
   private mutating func fail(
-    _ failure: ServiceDecision.Failure, _ pass: inout Pass
+    _ failure: ServiceDecision.Failure, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
-    tell(failure.row.event, "Failed to allocate IP for \"\(pass.key)\": \(failure)", &pass)
+    reportOnce(
+      failure.details.event, "Failed to allocate IP for \"\(context.key)\": \(failure)", &context)
     return .failed(failure)
   }
 
   /// Records an event, unless it repeats the last one.
-  private mutating func tell(
-    _ reason: ServiceEvent.Reason, _ message: String, _ pass: inout Pass
+  private mutating func reportOnce(
+    _ reason: ServiceEvent.Reason, _ message: String, _ context: inout DecisionContext
   ) {
     let text = "\(reason.rawValue) \(message)"
-    records[pass.key]?.telling = text
-    guard records[pass.key]?.told != text else { return }
-    pass.events.append(ServiceEvent(reason, message))
+    records[context.key]?.pendingEvent = text
+    guard records[context.key]?.reportedEvent != text else { return }
+    context.events.append(ServiceEvent(reason, message))
   }
 
   /// Returns a `kubectl` command that removes every address except ours from the status.
-  private func cleaning(_ key: ServiceKey, _ addresses: [IPAddress]) -> String {
+  private func statusCleanupCommand(_ key: ServiceKey, _ addresses: [IPAddress]) -> String {
     let entries = addresses.map { "{\"ip\":\"\($0)\"}" }.joined(separator: ",")
     return """
       kubectl -n \(key.namespace) patch service \(key.name) --subresource=status --type=merge \
@@ -412,10 +436,10 @@ extension ServiceConvergence {
       """
   }
 
-  private mutating func giveUp(_ key: ServiceKey) {
+  private mutating func releaseClaim(_ key: ServiceKey) {
     allocator.release(key)
-    waiting[key] = nil
-    records[key]?.isUnwritten = false
+    pendingRequests[key] = nil
+    records[key]?.needsStatusWrite = false
   }
 
   private func quoted(_ addresses: [IPAddress]) -> String {

@@ -25,11 +25,11 @@ package struct ServiceConvergence: Sendable {
   /// Whether a configuration has been applied. No decisions are made until then.
   package private(set) var isConfigured = false
   /// Whether pools may be missing because of configuration errors. If so, Services keep addresses that no pool covers.
-  private(set) var mayMissPools = false
+  private(set) var mayBeMissingPools = false
   var records: [ServiceKey: Record] = [:]
   /// The requests of Services that are waiting for an address or for additional addresses.
-  var waiting: [ServiceKey: ServiceRequest] = [:]
-  private var servedAvailability: UInt64 = 0
+  var pendingRequests: [ServiceKey: ServiceRequest] = [:]
+  private var lastRetryGeneration: UInt64 = 0
   private(set) var configuration = ValidatedConfiguration()
   /// The current time, which the caller sets before each call. Without it, nothing expires and no Service waits for a
   /// missing pool, which is what a prediction needs.
@@ -42,35 +42,35 @@ package struct ServiceConvergence: Sendable {
   /// The cluster's own addresses. They are assigned only on explicit request, with a warning event.
   private(set) var occupied = OccupiedAddresses()
   /// The nodes on which each address is configured, including nodes whose speaker is restarting.
-  var configuredHolders: [IPAddress: Set<String>] = [:]
+  var nodesByConfiguredAddress: [IPAddress: Set<String>] = [:]
 
   /// The per-Service state that is kept between decisions.
   struct Record {
-    var age: Age
+    var creationOrder: CreationOrder
     /// Whether the claim has yet to be written to the Service.
-    var isUnwritten = false
+    var needsStatusWrite = false
     /// Whether there is an unconfirmed decision, so that the status of the Service is outdated.
-    var isOutdated = false
+    var isStatusStale = false
     /// The last failure or warning reported, which is remembered so that it is not repeated on every pass.
-    var told: String?
-    /// Becomes `told` when the decision is confirmed.
-    var telling: String?
+    var reportedEvent: String?
+    /// Becomes `reportedEvent` when the decision is confirmed.
+    var pendingEvent: String?
     /// Warnings about settings that have no effect: those already reported, and those from the current decision.
-    var toldDoubts: [ServiceEvent] = []
-    var doubts: [ServiceEvent] = []
+    var reportedWarnings: [ServiceEvent] = []
+    var pendingWarnings: [ServiceEvent] = []
     /// Whether the Service kept its addresses because no pool existed.
-    var outlivedPools = false
+    var keptAddressesWithoutPools = false
     /// When the Service began to wait for the pool of its previous addresses.
     var waitingSince: Timestamp?
   }
 
   /// The age of a Service, which breaks ties when two Services have the same address.
-  struct Age: Comparable {
+  struct CreationOrder: Comparable {
     var created: Timestamp?
     var key: ServiceKey
 
     /// Orders older Services first. A Service without a creation timestamp has not been stored yet, so it sorts last.
-    static func < (left: Age, right: Age) -> Bool {
+    static func < (left: CreationOrder, right: CreationOrder) -> Bool {
       switch (left.created, right.created) {
       case (let own?, let others?) where own != others: own < others
       case (.some, nil): true
@@ -88,10 +88,10 @@ package struct ServiceConvergence: Sendable {
 
   /// Replaces the pools. Every Service has to be adopted and converged afterwards.
   /// - Returns: the claims that no pool covers any more.
-  package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.Loss] {
+  package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
     if !isConfigured { restore(assessment.retained) }
     isConfigured = true
-    mayMissPools = assessment.mayMissAddresses
+    mayBeMissingPools = assessment.mayBeMissingAddresses
     if assessment.configuration.pools.contains(where: { configuration.pool(named: $0.name) == nil })
     {
       lastPoolAddition = now
@@ -99,35 +99,36 @@ package struct ServiceConvergence: Sendable {
     configuration = assessment.configuration
     _ = setOccupied(assessment.occupied)
     let before = allocator
-    let losses = allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
-    retain(losses, from: before)
-    return losses
+    let lostClaims = allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
+    retain(lostClaims, from: before)
+    return lostClaims
   }
 
-  /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
+  /// Claims the current addresses of Services, oldest first. ``waitForConvergence(_:)`` handles addresses that cannot be claimed.
   ///
   /// Services without an address then get the addresses that they request or had before, so that automatic allocation
   /// cannot take those. Pass all Services, including those of other types and classes.
   package mutating func adopt(_ services: some Collection<Service>) {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []
-    let holders = services.filter { isOurs($0) && $0.spec?.type == .loadBalancer }
+    let holders = services.filter { isManaged($0) && $0.spec?.type == .loadBalancer }
     // Sort indices instead of Services, which are large values: sorting thousands of them would take most of the time.
-    let order = holders.indices.map { (age: age(of: holders[$0]), index: $0) }
+    let order = holders.indices.map { (age: creationOrder(of: holders[$0]), index: $0) }
       .sorted { $0.age < $1.age }
-    for (age, index) in order {
+    for (creationOrder, index) in order {
       let service = holders[index]
-      records[age.key, default: Record(age: age)].age = age
+      records[creationOrder.key, default: Record(creationOrder: creationOrder)].creationOrder =
+        creationOrder
       // The status may have only the entries of another load balancer, which do not count as an address.
       if service.status?.loadBalancer?.ingress != nil {
         let intent = intent(of: service)
-        let current = view(of: service, intent).addresses
+        let current = statusView(of: service, intent).addresses
         if case .held(let addresses) = current, case .success(let families) = intent.families {
           _ = try? allocator.assign(intent.request(families), to: addresses)
         }
         guard current == .none else { continue }
       }
-      if allocator.assignment(of: age.key) == nil, let request = request(of: service) {
+      if allocator.assignment(of: creationOrder.key) == nil, let request = request(of: service) {
         pending.append(request)
       }
     }
@@ -139,18 +140,18 @@ package struct ServiceConvergence: Sendable {
   /// - Parameter requests: The requests of Services without a claim, oldest first.
   /// - Returns: The Services that received addresses.
   private mutating func allocateSpecificAddresses(_ requests: [ServiceRequest]) -> [ServiceKey] {
-    var served: [ServiceKey] = []
+    var allocated: [ServiceKey] = []
     for isExplicit in [true, false] {
       for request in requests where request.requestedAddresses.isEmpty != isExplicit {
-        guard isExplicit || allocator.canGrantPreference(of: request),
+        guard isExplicit || allocator.canAllocatePreferredAddresses(for: request),
           (try? allocator.allocate(request)) != nil
         else { continue }
-        waiting[request.service] = nil
-        records[request.service]?.isUnwritten = true
-        served.append(request.service)
+        pendingRequests[request.service] = nil
+        records[request.service]?.needsStatusWrite = true
+        allocated.append(request.service)
       }
     }
-    return served
+    return allocated
   }
 
   /// Releases the state of a Service that was deleted.
@@ -165,9 +166,9 @@ package struct ServiceConvergence: Sendable {
   ///   have one of their addresses.
   package mutating func setOccupied(_ new: OccupiedAddresses) -> [ServiceKey] {
     guard new != occupied else { return [] }
-    let moved = updateConfiguredHolders(new.configured)
-    let reserved = new.clusterIPs.union(new.apiServers).union(new.nodes.nodes.keys)
-      .union(configuredHolders.keys)
+    let moved = updateInterfaceAddresses(new.interfaceAddresses)
+    let reserved = new.clusterIPs.union(new.apiServers).union(new.nodes.nodeByAddress.keys)
+      .union(nodesByConfiguredAddress.keys)
     let added = reserved.subtracting(allocator.reserved).union(moved)
     occupied = new
     allocator.reserve(reserved, networks: new.serviceNetworks)
@@ -198,53 +199,53 @@ package struct ServiceConvergence: Sendable {
   /// Confirms that the last decision about the Service is written and its events are recorded.
   package mutating func confirm(_ key: ServiceKey) {
     guard var record = records[key] else { return }
-    record.isUnwritten = false
-    record.isOutdated = false
-    record.told = record.telling
-    record.toldDoubts = record.doubts
+    record.needsStatusWrite = false
+    record.isStatusStale = false
+    record.reportedEvent = record.pendingEvent
+    record.reportedWarnings = record.pendingWarnings
     records[key] = record
     allocator.clearDisplaced(by: key)
   }
 
   /// Whether capacity has become available since the waiting Services were last retried.
-  package var hasNewsForWaiters: Bool {
-    !waiting.isEmpty && allocator.availability != servedAvailability
+  package var shouldRetryPending: Bool {
+    !pendingRequests.isEmpty && allocator.availabilityGeneration != lastRetryGeneration
   }
 
-  var waitingCount: Int { waiting.count }
+  var pendingCount: Int { pendingRequests.count }
 
   /// Assigns free addresses to waiting Services: explicit requests, then previous addresses, then the rest, each
   /// oldest first.
   /// - Returns: the Services that got an address; they have to be converged.
-  package mutating func serveWaiters() -> [ServiceKey] {
-    let order = waiting.keys.compactMap { records[$0]?.age }.sorted()
-    var served = allocateSpecificAddresses(
-      order.compactMap { allocator.assignment(of: $0.key) == nil ? waiting[$0.key] : nil })
+  package mutating func retryPending() -> [ServiceKey] {
+    let order = pendingRequests.keys.compactMap { records[$0]?.creationOrder }.sorted()
+    var allocated = allocateSpecificAddresses(
+      order.compactMap { allocator.assignment(of: $0.key) == nil ? pendingRequests[$0.key] : nil })
     for key in order.map(\.key) {
-      guard let request = waiting[key] else { continue }
+      guard let request = pendingRequests[key] else { continue }
       do {
         if allocator.assignment(of: key) == nil {
           try allocator.allocate(request)
-        } else if request.count > 1 {
-          try allocator.grow(request)
+        } else if request.addressesPerFamily > 1 {
+          try allocator.addAddress(request)
         } else {
-          try allocator.extend(request)
+          try allocator.addSecondFamily(request)
         }
-        waiting[key] = nil
-        records[key]?.isUnwritten = true
-        served.append(key)
+        pendingRequests[key] = nil
+        records[key]?.needsStatusWrite = true
+        allocated.append(key)
       } catch {
         continue
       }
     }
-    servedAvailability = allocator.availability
-    return served
+    lastRetryGeneration = allocator.availabilityGeneration
+    return allocated
   }
 
   // MARK: Queries
 
   /// Whether the Service's class is the one we serve.
-  package func isOurs(_ service: Service) -> Bool {
+  package func isManaged(_ service: Service) -> Bool {
     service.hasClass(loadBalancerClass ?? "")
   }
 
@@ -270,19 +271,20 @@ package struct ServiceConvergence: Sendable {
     return intent
   }
 
-  package func view(of service: Service) -> ServiceStatusView {
-    view(of: service, ServiceIntent(service))
+  package func statusView(of service: Service) -> ServiceStatusView {
+    statusView(of: service, ServiceIntent(service))
   }
 
-  func view(of service: Service, _ intent: ServiceIntent) -> ServiceStatusView {
+  func statusView(of service: Service, _ intent: ServiceIntent) -> ServiceStatusView {
     let held = allocator.assignment(of: ServiceKey(service.namespacedName))?.addresses ?? []
     return ServiceStatusView(
       service, intent, isKnown: { held.contains($0) || allocator.pool(of: $0) != nil },
-      mayMissPools: mayMissPools)
+      mayBeMissingPools: mayBeMissingPools)
   }
 
-  func age(of service: Service) -> Age {
-    Age(created: service.metadata.creationTimestamp, key: ServiceKey(service.namespacedName))
+  func creationOrder(of service: Service) -> CreationOrder {
+    CreationOrder(
+      created: service.metadata.creationTimestamp, key: ServiceKey(service.namespacedName))
   }
 }
 

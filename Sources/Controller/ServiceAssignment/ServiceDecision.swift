@@ -21,8 +21,8 @@ package struct ServiceDecision: Sendable, Equatable {
     case noPools
     /// The pool of the previous addresses is missing, and may be about to be restored.
     case waitingForPool(String)
-    case families(ServiceIntent.FamilyFault)
-    case request(ServiceIntent.RequestFault)
+    case families(ServiceIntent.FamilyError)
+    case request(ServiceIntent.RequestError)
     case allocation(AllocationError)
     case internalError
   }
@@ -87,7 +87,7 @@ package struct ServiceEvent: Sendable, Hashable {
 
 extension ServiceDecision.Failure: CustomStringConvertible {
   /// The event reason, the machine-readable reason and the human-readable message.
-  package var row: (event: ServiceEvent.Reason, word: RefusalWord, sentence: String) {
+  package var details: (event: ServiceEvent.Reason, word: PendingReason, sentence: String) {
     switch self {
     case .noPools: (.allocationFailed, .noPool, "no address pools are configured")
     case .waitingForPool(let name):
@@ -95,13 +95,13 @@ extension ServiceDecision.Failure: CustomStringConvertible {
         .allocationFailed, .unknownPool,
         "the Service's previous addresses came from pool \"\(name)\", which does not exist; waiting briefly for that pool before assigning other addresses"
       )
-    case .families(let fault):
+    case .families(let error):
       (
-        fault == .notDualStack ? .notEnoughClusterIPs : .noClusterIPsIPFamily, .familyMismatch,
-        "\(fault)"
+        error == .notDualStack ? .notEnoughClusterIPs : .noClusterIPsIPFamily, .familyMismatch,
+        "\(error)"
       )
-    case .request(let fault): (.loadBalancerFailed, .invalidRequest, "\(fault)")
-    case .allocation(let error): (.allocationFailed, error.row.word, error.row.sentence)
+    case .request(let error): (.loadBalancerFailed, .invalidRequest, "\(error)")
+    case .allocation(let error): (.allocationFailed, error.details.word, error.details.sentence)
     case .internalError:
       (
         .internalError, .controllerSilent,
@@ -110,5 +110,5 @@ extension ServiceDecision.Failure: CustomStringConvertible {
     }
   }
 
-  package var description: String { row.sentence }
+  package var description: String { details.sentence }
 }

@@ -6,32 +6,32 @@ package import NetworkAddresses
 /// What a Service requests, parsed from its spec, labels and annotations.
 package struct ServiceIntent: Sendable, Hashable {
   /// The reason why a Service's address families cannot be determined.
-  package enum FamilyFault: Error, Sendable, Hashable {
+  package enum FamilyError: Error, Sendable, Hashable {
     case noClusterIP
     /// The cluster IPs are `None` or malformed, two are in the same family, or there are more than two.
-    case unusableClusterIPs([String])
+    case invalidClusterIPs([String])
     /// The policy is `RequireDualStack`, but there are fewer than two cluster IPs.
     case notDualStack
   }
 
   /// The reason why an address request is invalid.
-  package enum RequestFault: Error, Sendable, Hashable {
+  package enum RequestError: Error, Sendable, Hashable {
     case bothFieldAndAnnotation
-    case notAnAddress(String)
+    case invalidAddress(String)
     case tooManyAddresses([String])
     case sameFamily(IPAddress, IPAddress)
     /// The address count annotation has an invalid value.
-    case notACount(String)
-    case severalAndShared
-    case severalAndRequested
+    case invalidCount(String)
+    case countWithSharingKey
+    case countWithRequestedAddresses
   }
 
   /// The maximum number of addresses per family for one Service.
-  static let mostAddresses = 16
+  static let maximumAddressesPerFamily = 16
 
   let annotations: ServiceAnnotations
-  var families: Result<FamilyDemand, FamilyFault>
-  var requestedAddresses: Result<[IPAddress], RequestFault>
+  var families: Result<FamilyRequirement, FamilyError>
+  var requestedAddresses: Result<[IPAddress], RequestError>
   /// The base request, which ``request(_:addresses:)`` completes with families and requested addresses.
   private var request: ServiceRequest
 
@@ -53,10 +53,10 @@ package struct ServiceIntent: Sendable, Hashable {
       ports: (spec.ports ?? []).map(ServicePort.init),
       sharing: SharingIdentity(
         key: annotations.sharingKey ?? "",
-        backend: Self.backend(of: spec)),
+        backendKey: Self.backendKey(of: spec)),
       families: .single(.ipv4),
       requestedPool: annotations.pool)
-    request.count = (try? Self.count(annotations)) ?? Self.mostAddresses
+    request.addressesPerFamily = (try? Self.count(annotations)) ?? Self.maximumAddressesPerFamily
     if let last = annotations.lastAddresses.flatMap(LastAddresses.init),
       last.service == service.namespacedName
     {
@@ -66,11 +66,11 @@ package struct ServiceIntent: Sendable, Hashable {
 
   /// The number of addresses per family that the Service may keep. If the count annotation is invalid, this is the
   /// maximum, so that no address is lost.
-  var limit: Int { request.count }
+  var addressLimit: Int { request.addressesPerFamily }
 
-  private static func count(_ annotations: ServiceAnnotations) throws(RequestFault) -> Int {
-    guard let count = annotations.count, 1...mostAddresses ~= count else {
-      throw .notACount(annotations.writtenCount ?? "")
+  private static func count(_ annotations: ServiceAnnotations) throws(RequestError) -> Int {
+    guard let count = annotations.addressCount, 1...maximumAddressesPerFamily ~= count else {
+      throw .invalidCount(annotations.rawAddressCount ?? "")
     }
     return count
   }
@@ -82,7 +82,7 @@ package struct ServiceIntent: Sendable, Hashable {
 
   /// The request for the allocator.
   func request(
-    _ families: FamilyDemand, addresses: [IPAddress] = []
+    _ families: FamilyRequirement, addresses: [IPAddress] = []
   ) -> ServiceRequest {
     var request = request
     request.families = families
@@ -92,7 +92,7 @@ package struct ServiceIntent: Sendable, Hashable {
 
   /// Derives the families from the cluster IPs. In a single-stack cluster, `PreferDualStack` means that cluster's
   /// family.
-  private static func families(of spec: Service.Spec) throws(FamilyFault) -> FamilyDemand {
+  private static func families(of spec: Service.Spec) throws(FamilyError) -> FamilyRequirement {
     var texts = (spec.clusterIPs ?? []).filter { !$0.isEmpty }
     if texts.isEmpty, let single = spec.clusterIP, !single.isEmpty { texts = [single] }
     let isRequired = spec.ipFamilyPolicy == .requireDualStack
@@ -100,10 +100,10 @@ package struct ServiceIntent: Sendable, Hashable {
     guard texts.count > 1 || !isRequired else { throw .notDualStack }
     let addresses = texts.compactMap { IPAddress($0) }
     guard addresses.count == texts.count, let first = addresses.first, addresses.count <= 2 else {
-      throw .unusableClusterIPs(texts)
+      throw .invalidClusterIPs(texts)
     }
     guard addresses.count == 2 else { return .single(first.family) }
-    guard addresses[0].family != addresses[1].family else { throw .unusableClusterIPs(texts) }
+    guard addresses[0].family != addresses[1].family else { throw .invalidClusterIPs(texts) }
     let primary: AddressFamily =
       switch spec.ipFamilies?.first {
       case .ipv4: .ipv4
@@ -116,15 +116,15 @@ package struct ServiceIntent: Sendable, Hashable {
 
   private static func requestedAddresses(
     _ field: String?, _ annotations: ServiceAnnotations
-  ) throws(RequestFault) -> [IPAddress] {
+  ) throws(RequestError) -> [IPAddress] {
     let field = field.flatMap { $0.isEmpty ? nil : $0 }
     let annotation = annotations.addresses
     if try count(annotations) > 1 {
       // Services that share an address must be on the same node.
       guard annotations.sharingKey == nil else {
-        throw .severalAndShared
+        throw .countWithSharingKey
       }
-      guard field == nil, annotation == nil else { throw .severalAndRequested }
+      guard field == nil, annotation == nil else { throw .countWithRequestedAddresses }
     }
     guard field == nil || annotation == nil else { throw .bothFieldAndAnnotation }
     var texts: [String] = []
@@ -136,7 +136,7 @@ package struct ServiceIntent: Sendable, Hashable {
     guard texts.count <= 2 else { throw .tooManyAddresses(texts) }
     var addresses: [IPAddress] = []
     for text in texts {
-      guard let address = IPAddress(text) else { throw .notAnAddress(text) }
+      guard let address = IPAddress(text) else { throw .invalidAddress(text) }
       addresses.append(address)
     }
     if addresses.count == 2, addresses[0].family == addresses[1].family {
@@ -147,7 +147,7 @@ package struct ServiceIntent: Sendable, Hashable {
 
   /// Returns the backend part of the sharing identity. Services with `externalTrafficPolicy: Local` may share an
   /// address only if they select the same Pods, because the Pods determine which nodes can receive traffic.
-  private static func backend(of spec: Service.Spec) -> String {
+  private static func backendKey(of spec: Service.Spec) -> String {
     guard spec.externalTrafficPolicy == .local else { return "" }
     return (spec.selector ?? [:]).sorted { $0.key < $1.key }
       .map { "\($0.key)=\($0.value)" }.joined(separator: ",")
@@ -168,9 +168,9 @@ extension ServicePort {
   }
 }
 
-extension FamilyDemand {
+extension FamilyRequirement {
   /// Whether the Service prefers two families but can run with one.
-  var prefersDual: Bool {
+  var prefersDualStack: Bool {
     switch self {
     case .preferDual: true
     case .single, .requireDual: false
@@ -185,11 +185,11 @@ extension Substring {
   }
 }
 
-extension ServiceIntent.FamilyFault: CustomStringConvertible {
+extension ServiceIntent.FamilyError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .noClusterIP: "the Service has no cluster IP"
-    case .unusableClusterIPs(let texts):
+    case .invalidClusterIPs(let texts):
       "the cluster IPs \(texts) are invalid: expected one address, or one IPv4 and one IPv6 address"
     case .notDualStack:
       "ipFamilyPolicy is RequireDualStack, but the Service has fewer than two cluster IPs"
@@ -197,21 +197,22 @@ extension ServiceIntent.FamilyFault: CustomStringConvertible {
   }
 }
 
-extension ServiceIntent.RequestFault: CustomStringConvertible {
+extension ServiceIntent.RequestError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .bothFieldAndAnnotation:
       "spec.loadBalancerIP and the annotation \(ServiceAnnotation.loadBalancerIPs.key) are mutually exclusive: remove one of them"
-    case .notAnAddress(let text): "\"\(text)\" is not a valid IP address\(text.strayCharacterHint)"
+    case .invalidAddress(let text):
+      "\"\(text)\" is not a valid IP address\(text.strayCharacterHint)"
     case .tooManyAddresses(let texts):
       "\(texts.count) addresses were requested: request one address, or one IPv4 and one IPv6 address"
     case .sameFamily(let first, let second):
       "\(first) and \(second) are in the same IP family: request at most one address per family"
-    case .notACount(let text):
-      "the annotation \(ServiceAnnotation.addressCount.key) has the invalid value \"\(text)\": must be a number between 1 and \(ServiceIntent.mostAddresses)"
-    case .severalAndShared:
+    case .invalidCount(let text):
+      "the annotation \(ServiceAnnotation.addressCount.key) has the invalid value \"\(text)\": must be a number between 1 and \(ServiceIntent.maximumAddressesPerFamily)"
+    case .countWithSharingKey:
       "a Service with multiple addresses cannot share them: remove either the annotation \(ServiceAnnotation.addressCount.key) or \(ServiceAnnotation.allowSharedIP.key)"
-    case .severalAndRequested:
+    case .countWithRequestedAddresses:
       "a Service cannot request both specific addresses and an address count: remove either the annotation \(ServiceAnnotation.addressCount.key) or the requested addresses"
     }
   }

@@ -17,75 +17,76 @@ package struct ServiceStatusView: Sendable {
     /// Our addresses in status order, up to the Service's limit per family.
     case held([IPAddress])
     /// The entries contain text that is not an IP address.
-    case nonsense([String])
+    case invalid([String])
     /// Some of these addresses are ours, but which ones cannot be determined while pools are missing.
-    case unclear([String])
+    case ambiguous([String])
   }
 
   private let service: Service
   /// Our entries, in status order.
-  private let own: [Service.LoadBalancerIngress]
-  private let foreign: [Service.LoadBalancerIngress]
+  private let managedIngress: [Service.LoadBalancerIngress]
+  private let unmanagedIngress: [Service.LoadBalancerIngress]
   /// Addresses of a deleted pool, from a controller that wrote no annotation.
-  private let outdated: [Service.LoadBalancerIngress]
+  private let staleIngress: [Service.LoadBalancerIngress]
   /// Whether a missing pool may make it unclear which addresses are ours.
-  private let mayBeUnclear: Bool
+  private let mayBeAmbiguous: Bool
   /// The number of addresses of each family that the Service may have.
-  private let limit: Int
+  private let addressLimit: Int
 
   /// Splits the status of a Service.
   ///
   /// - Parameters:
   ///   - isKnown: Returns whether an address is held for the Service or belongs to a pool.
-  ///   - mayMissPools: Whether pools may be missing because of configuration errors.
+  ///   - mayBeMissingPools: Whether pools may be missing because of configuration errors.
   init(
-    _ service: Service, _ intent: ServiceIntent, isKnown: (IPAddress) -> Bool, mayMissPools: Bool
+    _ service: Service, _ intent: ServiceIntent, isKnown: (IPAddress) -> Bool,
+    mayBeMissingPools: Bool
   ) {
     self.service = service
-    let limit = intent.limit
-    self.limit = limit
+    let limit = intent.addressLimit
+    self.addressLimit = limit
     let entries = service.status?.loadBalancer?.ingress ?? []
     let withAddress = entries.filter { $0.ip?.isEmpty == false }
     let known = withAddress.filter { entry in
       entry.ip.flatMap { IPAddress($0) }.map(isKnown) ?? true
     }
-    let isMarked = intent.annotations.allocatedFromPool != nil
-    let isPlausible = Self.isPlausible(withAddress, limit)
-    let takesAll =
+    let hasPoolAnnotation = intent.annotations.allocatedFromPool != nil
+    let isWellFormed = Self.isWellFormed(withAddress, limit)
+    let managesAll =
       known.isEmpty
-      ? isMarked || mayMissPools && isPlausible
-      : (isMarked || mayMissPools) && isPlausible && withAddress.count > 1
-    let own = takesAll ? withAddress : known
-    mayBeUnclear = mayMissPools && known.isEmpty
-    self.own = own
+      ? hasPoolAnnotation || mayBeMissingPools && isWellFormed
+      : (hasPoolAnnotation || mayBeMissingPools) && isWellFormed && withAddress.count > 1
+    let own = managesAll ? withAddress : known
+    mayBeAmbiguous = mayBeMissingPools && known.isEmpty
+    self.managedIngress = own
     let others = entries.filter { entry in !own.contains(entry) }
     let isOutdated =
-      own.isEmpty && isPlausible && withAddress.count == entries.count
+      own.isEmpty && isWellFormed && withAddress.count == entries.count
       && !service.metadata.finalizers.contains(Self.cloudFinalizer)
-    (outdated, foreign) = isOutdated ? (others, []) : ([], others)
+    (staleIngress, unmanagedIngress) = isOutdated ? (others, []) : ([], others)
   }
 
   /// The finalizer that cloud providers and K3s set on Services whose load balancer they manage.
   private static let cloudFinalizer = "service.kubernetes.io/load-balancer-cleanup"
 
   /// Returns whether all entries are IP addresses and no family exceeds the limit.
-  private static func isPlausible(_ entries: [Service.LoadBalancerIngress], _ limit: Int) -> Bool {
+  private static func isWellFormed(_ entries: [Service.LoadBalancerIngress], _ limit: Int) -> Bool {
     let families = entries.compactMap { $0.ip.flatMap { IPAddress($0) }?.family }
     return families.count == entries.count
       && AddressFamily.allCases.allSatisfy { family in families.count { $0 == family } <= limit }
   }
 
   package var addresses: Addresses {
-    let texts = own.compactMap(\.ip)
+    let texts = managedIngress.compactMap(\.ip)
     let parsed = texts.compactMap { IPAddress($0) }
     if texts.isEmpty { return .none }
     var counts: [AddressFamily: Int] = [:]
     let first = parsed.filter { address in
       counts[address.family, default: 0] += 1
-      return counts[address.family, default: 0] <= limit
+      return counts[address.family, default: 0] <= addressLimit
     }
-    guard parsed.count == texts.count, first.count == parsed.count || !mayBeUnclear else {
-      return mayBeUnclear ? .unclear(texts) : .nonsense(texts)
+    guard parsed.count == texts.count, first.count == parsed.count || !mayBeAmbiguous else {
+      return mayBeAmbiguous ? .ambiguous(texts) : .invalid(texts)
     }
     // Another load balancer may have left several addresses of one family. Keep the first, which is the one that
     // clients use.
@@ -93,41 +94,46 @@ package struct ServiceStatusView: Sendable {
   }
 
   /// The addresses or hostnames in other controllers' entries. Entries with neither are omitted.
-  package var foreignEntries: [String] {
-    foreign.compactMap { $0.ip?.isEmpty == false ? $0.ip : $0.hostname }
+  package var unmanagedAddresses: [String] {
+    unmanagedIngress.compactMap { $0.ip?.isEmpty == false ? $0.ip : $0.hostname }
   }
 
   /// Addresses that are removed as soon as the Service has others.
-  var outdatedAddresses: [String] { outdated.compactMap(\.ip) }
+  var staleAddresses: [String] { staleIngress.compactMap(\.ip) }
 
   /// Returns the Service with these addresses and the annotations that record them, or `nil` if it is already up to date.
   func assigning(_ addresses: [IPAddress], pool: String) -> Service? {
     let entries = addresses.map { address in
-      own.first { $0.ip.flatMap { IPAddress($0) } == address }
+      managedIngress.first { $0.ip.flatMap { IPAddress($0) } == address }
         ?? Service.LoadBalancerIngress(ip: address.description)
     }
-    return changed(to: entries, pool: pool)
+    return updatedService(to: entries, pool: pool)
   }
 
   /// Returns the Service without our addresses and pool annotation, or `nil` if there is nothing to remove.
-  func cleared() -> Service? { changed(to: [], pool: nil) }
+  func cleared() -> Service? { updatedService(to: [], pool: nil) }
 
-  private func changed(to entries: [Service.LoadBalancerIngress], pool: String?) -> Service? {
+  private func updatedService(to entries: [Service.LoadBalancerIngress], pool: String?) -> Service?
+  {
     var annotations = service.metadata.annotations
     annotations[ServiceAnnotation.allocatedFromPool.key] = pool
     // The most recent addresses stay in the annotation after they are released.
-    let last = (entries.isEmpty ? own : entries).compactMap { $0.ip.flatMap { IPAddress($0) } }
+    let last = (entries.isEmpty ? managedIngress : entries).compactMap {
+      $0.ip.flatMap { IPAddress($0) }
+    }
     if !last.isEmpty {
       annotations[ServiceAnnotation.lastAddresses.key] =
         LastAddresses(service: service.namespacedName, addresses: last).description
     }
-    guard entries != own || annotations != service.metadata.annotations else { return nil }
+    guard entries != managedIngress || annotations != service.metadata.annotations else {
+      return nil
+    }
     var changed = service
     changed.metadata.annotations = annotations
     if entries.isEmpty {
       changed.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = nil
     }
-    let ingress = entries + foreign + (entries.isEmpty ? outdated : [])
+    let ingress = entries + unmanagedIngress + (entries.isEmpty ? staleIngress : [])
     var status = changed.status ?? Service.Status()
     status.loadBalancer = Service.LoadBalancerStatus(ingress: ingress.isEmpty ? nil : ingress)
     changed.status = status

@@ -7,7 +7,7 @@ extension ClusterNetwork {
   /// - Parameters:
   ///   - diagnosisDelay: How long to wait before testing whether a firewall blocks this machine.
   ///   - checkReadiness: Throws while the server is not ready.
-  /// - Throws: ``ClusterObstacle/firewall(_:)`` if only hosts in the lab can connect, or `LabError.timedOut`.
+  /// - Throws: ``ClusterRequirementError/blockedByFirewall(_:)`` if only hosts in the lab can connect, or `LabError.timedOut`.
   package func waitForAPIServer(
     at address: IPAddress, port: Int, diagnosisDelay: Duration = .seconds(20), timeout: Duration,
     checkReadiness: () async throws -> Void
@@ -19,7 +19,7 @@ extension ClusterNetwork {
       } catch {
         let elapsed = ContinuousClock.now - start
         if elapsed >= diagnosisDelay, try await isBlockedFromMachine(address, port: port) {
-          throw ClusterObstacle.firewall("\(address)")
+          throw ClusterRequirementError.blockedByFirewall("\(address)")
         }
         guard elapsed < timeout else {
           throw LabError.timedOut("the API server to become ready: \(error)")
@@ -34,7 +34,7 @@ extension ClusterNetwork {
   /// The machine must be tested second. An earlier failure proves nothing, because the server may have started since then.
   private func isBlockedFromMachine(_ address: IPAddress, port: Int) async throws -> Bool {
     let connect = ["timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/\(address)/\(port)"]
-    guard try await client.attempt(connect).status.isSuccess else { return false }
-    return try await !Tool.attempt(connect).status.isSuccess
+    guard try await client.runUnchecked(connect).status.isSuccess else { return false }
+    return try await !CommandRunner.runUnchecked(connect).status.isSuccess
   }
 }

@@ -31,7 +31,7 @@ extension ClusterNetwork {
       LinkEnd(bridge, "router", bridge: "lan"),
       LinkEnd(
         namespace, "eth0", addresses: [topology.router],
-        hardwareAddress: MACAddress("02:4c:42:00:00:03")))
+        macAddress: MACAddress("02:4c:42:00:00:03")))
     let router = LabRouter(
       software, in: namespace, of: lab,
       configuration: RouterConfiguration(
@@ -44,7 +44,7 @@ extension ClusterNetwork {
     if let routed = topology.routedLoadBalancers {
       try await client.addRoute(to: routed, via: topology.router.address)
       // `metallb explain` connects to Services from this machine. The kernel removes the route together with the interface.
-      try await Tool.run([
+      try await CommandRunner.run([
         "ip", "route", "replace", "\(routed)", "via", "\(topology.router.address)", "dev",
         machineInterface,
       ])

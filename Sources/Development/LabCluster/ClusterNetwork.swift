@@ -28,7 +28,7 @@ package struct ClusterNetwork: Sendable {
         "no subnet is available for the lab: all candidates in 172.29.0.0/18 and 10.180.0.0-10.243.255.255 "
           + "overlap with a route on this machine or are used by another lab"
       case .tooManyNodes(let count):
-        "cannot create \(count) nodes: the number must be between 1 and \(ClusterTopology.nodeLimit)"
+        "cannot create \(count) nodes: the number must be between 1 and \(ClusterTopology.maximumNodeCount)"
       }
     }
   }
@@ -36,7 +36,7 @@ package struct ClusterNetwork: Sendable {
   package static func build(
     in lab: Lab, nodes count: Int, isDualStack: Bool = false
   ) async throws -> ClusterNetwork {
-    guard 1...ClusterTopology.nodeLimit ~= count else { throw Failure.tooManyNodes(count) }
+    guard 1...ClusterTopology.maximumNodeCount ~= count else { throw Failure.tooManyNodes(count) }
     let topology = try await chooseTopology(in: lab, nodes: count, isDualStack: isDualStack)
     let bridge = try await lab.addNamespace("switch")
     try await lab.addBridge("lan", in: bridge)
@@ -46,8 +46,8 @@ package struct ClusterNetwork: Sendable {
     try await lab.connect(
       LinkEnd(bridge, "client", bridge: "lan"),
       LinkEnd(
-        client, "eth0", addresses: [topology.client] + (topology.second.map { [$0.client] } ?? []),
-        hardwareAddress: MACAddress("02:4c:42:00:00:02")))
+        client, "eth0", addresses: [topology.client] + (topology.ipv6.map { [$0.client] } ?? []),
+        macAddress: MACAddress("02:4c:42:00:00:02")))
     var nodes: [String: LabNamespace] = [:]
     for (index, node) in topology.nodes.enumerated() {
       let namespace = try await lab.addNamespace(node.name)
@@ -56,8 +56,8 @@ package struct ClusterNetwork: Sendable {
         LinkEnd(bridge, node.name, bridge: "lan"),
         LinkEnd(
           namespace, "eth0",
-          addresses: [node.address] + (node.second.map { [$0.address] } ?? []),
-          hardwareAddress: MACAddress(bytes: bytes)))
+          addresses: [node.address] + (node.ipv6.map { [$0.address] } ?? []),
+          macAddress: MACAddress(bytes: bytes)))
       nodes[node.name] = namespace
       for key in ["net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"] {
         try await namespace.setSysctl(key, "1")
@@ -71,7 +71,7 @@ package struct ClusterNetwork: Sendable {
       lab: lab, topology: topology, client: client, nodes: nodes, bridge: bridge,
       machineInterface: interface)
     for node in topology.nodes { try await network.addRoutes(to: node) }
-    try await Tool.run(
+    try await CommandRunner.run(
       ["ip", "-batch", "-"],
       input: topology.nodes.map {
         "route replace \($0.pods) via \($0.address.address) dev \(interface)\n"
@@ -82,7 +82,7 @@ package struct ClusterNetwork: Sendable {
   private static func chooseTopology(
     in lab: Lab, nodes count: Int, isDualStack: Bool
   ) async throws -> ClusterTopology {
-    let routes = try await Tool.run(["ip", "-4", "route", "show", "table", "all"])
+    let routes = try await CommandRunner.run(["ip", "-4", "route", "show", "table", "all"])
     let used = ClusterTopology.destinations(inRoutes: routes)
     for topology in ClusterTopology.candidates(
       nodes: count, isDualStack: isDualStack, avoiding: used)
@@ -100,13 +100,13 @@ package struct ClusterNetwork: Sendable {
     try await nodes[node.name]?.ip(
       ["route replace default via \(topology.machine.address)"]
         + others.map { "route replace \($0.pods) via \($0.address.address)" }
-        + others.compactMap(\.second).map { "route replace \($0.pods) via \($0.address.address)" })
+        + others.compactMap(\.ipv6).map { "route replace \($0.pods) via \($0.address.address)" })
   }
 
   /// Returns the name of the node that has the MAC address.
   package func node(owning address: MACAddress) async throws -> String? {
     for (name, namespace) in nodes
-    where try await namespace.hardwareAddress(of: "eth0") == address {
+    where try await namespace.macAddress(of: "eth0") == address {
       return name
     }
     return nil

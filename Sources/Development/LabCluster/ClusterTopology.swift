@@ -18,16 +18,16 @@ package struct ClusterTopology: Sendable, Hashable {
     package let address: LabAddress
     package let pods: CIDRBlock
     /// The node's IPv6 addresses in a dual-stack cluster.
-    package let second: SecondFamily?
+    package let ipv6: NodeIPv6Addresses?
 
     /// The node's addresses in the format that the kubelet accepts.
     var addresses: String {
-      ([address] + (second.map { [$0.address] } ?? [])).map { "\($0.address)" }
+      ([address] + (ipv6.map { [$0.address] } ?? [])).map { "\($0.address)" }
         .joined(separator: ",")
     }
   }
 
-  package struct SecondFamily: Sendable, Hashable {
+  package struct NodeIPv6Addresses: Sendable, Hashable {
     package let address: LabAddress
     package let pods: CIDRBlock
   }
@@ -36,17 +36,17 @@ package struct ClusterTopology: Sendable, Hashable {
   package let machine: LabAddress
   package let client: LabAddress
   /// The address of the control plane host, which runs the API server.
-  package let control: LabAddress
+  package let controlPlane: LabAddress
   package let nodes: [Node]
   package let pods: CIDRBlock
   package let services: CIDRBlock
   /// Free addresses on the local network.
   package let loadBalancers: AddressRange
-  package let furtherLoadBalancers: AddressRange
+  package let secondaryLoadBalancers: AddressRange
   /// The IPv6 addresses of a dual-stack cluster.
-  package let second: IPv6Side?
+  package let ipv6: IPv6Networks?
 
-  package struct IPv6Side: Sendable, Hashable {
+  package struct IPv6Networks: Sendable, Hashable {
     package let client: LabAddress
     package let pods: CIDRBlock
     package let services: CIDRBlock
@@ -64,17 +64,17 @@ package struct ClusterTopology: Sendable, Hashable {
   }
 
   /// The Pod CIDRs of the whole cluster and the Service CIDRs, in the comma-separated format that Kubernetes accepts.
-  var allPods: String { ([pods] + (second.map { [$0.pods] } ?? [])).commaSeparated }
-  var allServices: String { ([services] + (second.map { [$0.services] } ?? [])).commaSeparated }
+  var podCIDRs: String { ([pods] + (ipv6.map { [$0.pods] } ?? [])).commaSeparated }
+  var serviceCIDRs: String { ([services] + (ipv6.map { [$0.services] } ?? [])).commaSeparated }
 
   /// The maximum number of nodes.
-  package static let nodeLimit = 50
-  static let choices = 64
+  package static let maximumNodeCount = 50
+  static let topologyCount = 64
 
   /// Creates the topology with a number from 0 to 63, which selects distinct networks. Returns nil if the number or the
   /// node count is out of range.
   package init?(number: Int, nodes count: Int, isDualStack: Bool = false) {
-    guard 0..<Self.choices ~= number, 1...Self.nodeLimit ~= count else { return nil }
+    guard 0..<Self.topologyCount ~= number, 1...Self.maximumNodeCount ~= count else { return nil }
     let base = UInt32(172) << 24 | 29 << 16 | UInt32(number) << 8
     let podBase = UInt32(10) << 24 | UInt32(180 + number) << 16
     func address(_ host: Int) -> IPAddress { .v4(IPv4Address(rawValue: base | UInt32(host))) }
@@ -82,29 +82,29 @@ package struct ClusterTopology: Sendable, Hashable {
       let pods = CIDRBlock(.v4(IPv4Address(rawValue: podBase)), prefixLength: 16),
       let services = CIDRBlock("10.96.0.0/16"),
       let loadBalancers = AddressRange(address(200), address(239)),
-      let furtherLoadBalancers = AddressRange(address(240), address(249))
+      let secondaryLoadBalancers = AddressRange(address(240), address(249))
     else { return nil }
-    second = isDualStack ? IPv6Side(number: number) : nil
+    ipv6 = isDualStack ? IPv6Networks(number: number) : nil
     self.network = network
     self.pods = pods
     self.services = services
     self.loadBalancers = loadBalancers
-    self.furtherLoadBalancers = furtherLoadBalancers
+    self.secondaryLoadBalancers = secondaryLoadBalancers
     machine = LabAddress(address(1), prefixLength: 24)
     client = LabAddress(address(2), prefixLength: 24)
-    control = LabAddress(address(4), prefixLength: 24)
+    controlPlane = LabAddress(address(4), prefixLength: 24)
     nodes = (1...count).compactMap { index in
       let block = IPv4Address(rawValue: podBase | UInt32(index) << 8)
-      var second: SecondFamily?
+      var ipv6: NodeIPv6Addresses?
       if isDualStack, let address = LabAddress("fd29:\(number)::\(10 + index)/64"),
         let pods = CIDRBlock("fd10:\(number):\(index)::/64")
       {
-        second = SecondFamily(address: address, pods: pods)
+        ipv6 = NodeIPv6Addresses(address: address, pods: pods)
       }
       return CIDRBlock(.v4(block), prefixLength: 24).map {
         Node(
           name: "node-\(index)", address: LabAddress(address(10 + index), prefixLength: 24),
-          pods: $0, second: second)
+          pods: $0, ipv6: ipv6)
       }
     }
   }
@@ -113,7 +113,7 @@ package struct ClusterTopology: Sendable, Hashable {
   static func candidates(
     nodes: Int, isDualStack: Bool = false, avoiding used: [CIDRBlock]
   ) -> [ClusterTopology] {
-    (0..<choices).compactMap {
+    (0..<topologyCount).compactMap {
       ClusterTopology(number: $0, nodes: nodes, isDualStack: isDualStack)
     }.filter { topology in
       !used.contains { $0.overlaps(topology.network) || $0.overlaps(topology.pods) }

@@ -6,30 +6,30 @@ internal import NetworkLab
 /// controllers to its children. Inside a container the hierarchies are often read-only, or the container's own
 /// processes prevent delegation.
 struct ControlGroups: Sendable {
-  static let needed = ["cpu", "cpuset", "memory", "pids"]
+  static let requiredControllers = ["cpu", "cpuset", "memory", "pids"]
 
   var root = "/sys/fs/cgroup"
 
   private var isUnified: Bool { LabFiles.exists("\(root)/cgroup.controllers") }
 
   /// Returns the reason why nodes cannot use cgroups, or nil if they can.
-  func obstacle() -> ClusterObstacle? {
+  func unmetRequirement() -> ClusterRequirementError? {
     guard isUnified else {
-      let missing = Self.needed.filter { !LabFiles.exists("\(root)/\($0)") }
-      guard missing.isEmpty else { return .controlGroupsMissing(missing) }
-      return Self.needed.map { "\(root)/\($0)" }.first { !LabFiles.isWritable($0) }
-        .map { .controlGroupsLocked($0) }
+      let missing = Self.requiredControllers.filter { !LabFiles.exists("\(root)/\($0)") }
+      guard missing.isEmpty else { return .cgroupControllersMissing(missing) }
+      return Self.requiredControllers.map { "\(root)/\($0)" }.first { !LabFiles.isWritable($0) }
+        .map { .cgroupsNotWritable($0) }
     }
     let present = words(in: "cgroup.controllers")
-    let missing = Self.needed.filter { !present.contains($0) }
-    guard missing.isEmpty else { return .controlGroupsMissing(missing) }
-    guard LabFiles.isWritable(root) else { return .controlGroupsLocked(root) }
+    let missing = Self.requiredControllers.filter { !present.contains($0) }
+    guard missing.isEmpty else { return .cgroupControllersMissing(missing) }
+    guard LabFiles.isWritable(root) else { return .cgroupsNotWritable(root) }
     let file = "cgroup.subtree_control"
-    for name in Self.needed where !words(in: file).contains(name) {
+    for name in Self.requiredControllers where !words(in: file).contains(name) {
       do {
         try LabFiles.append("+\(name)", to: "\(root)/\(file)")
       } catch {
-        return .controlGroupsLocked("\(root)/\(file)")
+        return .cgroupsNotWritable("\(root)/\(file)")
       }
     }
     return nil

@@ -3,26 +3,26 @@ internal import NetworkLab
 
 /// A cluster's etcd, API server, controller manager and scheduler, which run on a dedicated host.
 struct ControlPlane: Sendable {
-  let programs: KubernetesPrograms
+  let binaries: KubernetesBinaries
   let host: LabNamespace
   let address: IPAddress
   /// The Service CIDRs, one per IP family.
-  let services: String
-  /// The working directory. Its `pki` subdirectory contains the certificates (``ClusterIdentities``).
-  let folder: String
+  let serviceCIDRs: String
+  /// The working directory. Its `pki` subdirectory contains the certificates (``ClusterPKI``).
+  let directory: String
   /// The time without a heartbeat after which a Node becomes not ready, or nil for the Kubernetes default.
   let nodeGracePeriod: Duration?
 
   private var commands: [[String]] {
-    let pki = "\(folder)/pki"
+    let pki = "\(directory)/pki"
     let shared = ControlPlaneCommands(
-      identities: pki, storage: "http://127.0.0.1:2379", services: services)
+      pkiDirectory: pki, etcdURL: "http://127.0.0.1:2379", serviceCIDRs: serviceCIDRs)
     func client(_ name: String) -> [String] {
       ["kubeconfig", "authentication-kubeconfig", "authorization-kubeconfig"]
         .map { "--\($0)=\(pki)/\(name).conf" } + ["--leader-elect=false"]
     }
     return [
-      shared.etcd(folder: "\(folder)/etcd", peers: "http://127.0.0.1:2380"),
+      shared.etcd(directory: "\(directory)/etcd", peers: "http://127.0.0.1:2380"),
       shared.apiServer(address: "\(address)", port: 6443, authorization: "Node,RBAC") + [
         "--kubelet-client-certificate=\(pki)/admin.crt", "--kubelet-client-key=\(pki)/admin.key",
         "--kubelet-preferred-address-types=InternalIP",
@@ -33,7 +33,7 @@ struct ControlPlane: Sendable {
       ["kube-controller-manager"] + client("manager") + [
         "--use-service-account-credentials=true",
         "--service-account-private-key-file=\(pki)/accounts.key",
-        "--root-ca-file=\(pki)/ca.crt", "--flex-volume-plugin-dir=\(folder)/plugins",
+        "--root-ca-file=\(pki)/ca.crt", "--flex-volume-plugin-dir=\(directory)/plugins",
       ]
         + (nodeGracePeriod.map {
           [
@@ -50,9 +50,9 @@ struct ControlPlane: Sendable {
       for command in commands {
         group.addTask {
           var run = LabCommand(
-            in: host, [programs.path(command[0])] + command.dropFirst(),
-            environment: programs.environment, logPath: "\(folder)/\(command[0]).log")
-          run.workingDirectory = folder
+            in: host, [binaries.path(command[0])] + command.dropFirst(),
+            environment: binaries.environment, logPath: "\(directory)/\(command[0]).log")
+          run.workingDirectory = directory
           while true {
             _ = try await run.run()
             try await Task.sleep(for: .milliseconds(500))

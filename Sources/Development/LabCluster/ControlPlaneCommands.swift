@@ -1,39 +1,39 @@
 /// The command lines shared by all control planes, wherever they run.
 package struct ControlPlaneCommands: Sendable {
-  /// The directory that contains the files written by ``ClusterIdentities``.
-  package var identities: String
+  /// The directory that contains the files written by ``ClusterPKI``.
+  package var pkiDirectory: String
   /// The URL of etcd.
-  package var storage: String
+  package var etcdURL: String
   /// The comma-separated Service CIDRs, one per IP family.
-  package var services: String
+  package var serviceCIDRs: String
 
-  package init(identities: String, storage: String, services: String) {
-    self.identities = identities
-    self.storage = storage
-    self.services = services
+  package init(pkiDirectory: String, etcdURL: String, serviceCIDRs: String) {
+    self.pkiDirectory = pkiDirectory
+    self.etcdURL = etcdURL
+    self.serviceCIDRs = serviceCIDRs
   }
 
   /// - Parameters:
-  ///   - folder: The data directory. The data does not need to survive a crash of the machine.
+  ///   - directory: The data directory. The data does not need to survive a crash of the machine.
   ///   - peers: The peer URL, although there are no other members.
-  package func etcd(folder: String, peers: String) -> [String] {
+  package func etcd(directory: String, peers: String) -> [String] {
     [
-      "etcd", "--data-dir=\(folder)", "--unsafe-no-fsync", "--listen-client-urls=\(storage)",
-      "--advertise-client-urls=\(storage)", "--listen-peer-urls=\(peers)",
+      "etcd", "--data-dir=\(directory)", "--unsafe-no-fsync", "--listen-client-urls=\(etcdURL)",
+      "--advertise-client-urls=\(etcdURL)", "--listen-peer-urls=\(peers)",
     ]
   }
 
   /// - Parameter address: The address at which Pods reach the API server.
   package func apiServer(address: String, port: Int, authorization: String) -> [String] {
     [
-      "kube-apiserver", "--etcd-servers=\(storage)", "--secure-port=\(port)",
-      "--advertise-address=\(address)", "--tls-cert-file=\(identities)/api.crt",
-      "--tls-private-key-file=\(identities)/api.key", "--client-ca-file=\(identities)/ca.crt",
+      "kube-apiserver", "--etcd-servers=\(etcdURL)", "--secure-port=\(port)",
+      "--advertise-address=\(address)", "--tls-cert-file=\(pkiDirectory)/api.crt",
+      "--tls-private-key-file=\(pkiDirectory)/api.key", "--client-ca-file=\(pkiDirectory)/ca.crt",
       "--authorization-mode=\(authorization)", "--allow-privileged",
-      "--service-cluster-ip-range=\(services)",
+      "--service-cluster-ip-range=\(serviceCIDRs)",
       "--service-account-issuer=https://kubernetes.default.svc",
-      "--service-account-key-file=\(identities)/accounts.pub",
-      "--service-account-signing-key-file=\(identities)/accounts.key",
+      "--service-account-key-file=\(pkiDirectory)/accounts.pub",
+      "--service-account-signing-key-file=\(pkiDirectory)/accounts.key",
     ]
   }
 }

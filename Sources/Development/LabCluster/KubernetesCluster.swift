@@ -7,37 +7,39 @@ internal import NetworkLab
 /// The cluster has no DNS, storage or registry. Images come from archives that every node imports when it first starts.
 package final class KubernetesCluster: Sendable {
   package struct Settings: Sendable {
-    package var programs: KubernetesPrograms
+    package var binaries: KubernetesBinaries
     /// The container images, in addition to the pause image.
-    package var images: [ProgramArchive]
+    package var images: [ImageArchive]
     package var proxyMode = ProxyMode.nftables
     /// The time without a heartbeat after which a Node becomes not ready, or nil for the Kubernetes default of 40 to 50
     /// seconds.
     package var nodeGracePeriod: Duration?
 
-    package init(programs: KubernetesPrograms, images: [ProgramArchive]) {
-      self.programs = programs
+    package init(binaries: KubernetesBinaries, images: [ImageArchive]) {
+      self.binaries = binaries
       self.images = images
     }
   }
 
-  private let control: ControlPlane
+  private let controlPlane: ControlPlane
   private let nodes: [String: KubernetesNode]
   private let network: ClusterNetwork
   /// An administrator's kubeconfig.
   package let kubeconfig: String
 
   /// Returns the reason why this machine cannot run a cluster, or nil if no obstacle can be detected in advance.
-  package static func obstacle() -> ClusterObstacle? { ControlGroups().obstacle() }
+  package static func unmetRequirement() -> ClusterRequirementError? {
+    ControlGroups().unmetRequirement()
+  }
 
   /// Connects a control plane to the network of nodes, and prepares all files.
   package init(_ settings: Settings, on network: ClusterNetwork) async throws {
-    if let obstacle = Self.obstacle() { throw obstacle }
+    if let unmetRequirement = Self.unmetRequirement() { throw unmetRequirement }
     self.network = network
     let lab = network.lab
     let topology = network.topology
-    let folder = try await NodeDisk.make(for: lab, nodes: topology.nodes.count)
-    let address = topology.control.address
+    let directory = try await NodeDisk.make(for: lab, nodes: topology.nodes.count)
+    let address = topology.controlPlane.address
     guard let services = topology.services.first.advanced(by: 1) else {
       throw LabError.invalidName("\(topology.services)")
     }
@@ -45,53 +47,56 @@ package final class KubernetesCluster: Sendable {
     let host = try await lab.addNamespace("control")
     try await lab.connect(
       LinkEnd(network.bridge, "control", bridge: "lan"),
-      LinkEnd(host, "eth0", addresses: [topology.control]))
+      LinkEnd(host, "eth0", addresses: [topology.controlPlane]))
     try await host.ip(
       ["route replace default via \(topology.machine.address)"]
         + topology.nodes.map { "route replace \($0.pods) via \($0.address.address)" })
 
-    let identities = try ClusterIdentities(
-      folder: "\(folder)/pki", server: "https://\(address):6443", addresses: [address, services])
+    let identities = try ClusterPKI(
+      directory: "\(directory)/pki", server: "https://\(address):6443",
+      addresses: [address, services])
     kubeconfig = try identities.addAccount("admin", user: "admin", group: "system:masters")
     try identities.addAccount("manager", user: "system:kube-controller-manager")
     try identities.addAccount("scheduler", user: "system:kube-scheduler")
     try identities.addAccount("proxy", user: "system:kube-proxy")
-    control = ControlPlane(
-      programs: settings.programs, host: host, address: address, services: topology.allServices,
-      folder: folder, nodeGracePeriod: settings.nodeGracePeriod)
+    controlPlane = ControlPlane(
+      binaries: settings.binaries, host: host, address: address,
+      serviceCIDRs: topology.serviceCIDRs,
+      directory: directory, nodeGracePeriod: settings.nodeGracePeriod)
 
-    let pause = ProgramArchive(
+    let pause = ImageArchive(
       layers: [.init(files: ["/sleep": "/bin/sleep"])],
       images: [.init(name: NodeScript.pauseImage, entrypoint: ["/sleep", "infinity"])])
     var archives: [String] = []
     for (index, archive) in ([pause] + settings.images).enumerated() {
-      archives.append("\(folder)/images-\(index).tar")
+      archives.append("\(directory)/images-\(index).tar")
       try await archive.write(
-        to: archives[index], folder: "\(folder)/images-\(index)",
-        sharedFiles: "\(folder)/image-files", in: host)
+        to: archives[index], directory: "\(directory)/images-\(index)",
+        sharedFiles: "\(directory)/image-files", in: host)
     }
     try lab.journal.append(.cgroup(lab.name))
-    let environment = settings.programs.environment.merging([
-      "ALL_PODS": "\(topology.pods)", "CLUSTER_CIDR": topology.allPods,
-      "SERVICES": "\(topology.services.first)", "LAB": folder,
-      "PKI": "\(folder)/pki", "PROGRAMS": settings.programs.folder, "CGROUP": lab.name,
+    let environment = settings.binaries.environment.merging([
+      "ALL_PODS": "\(topology.pods)", "CLUSTER_CIDR": topology.podCIDRs,
+      "SERVICES": "\(topology.services.first)", "LAB": directory,
+      "PKI": "\(directory)/pki", "PROGRAMS": settings.binaries.directory, "CGROUP": lab.name,
       "NODES": "\(topology.nodes.count)", "ARCHIVES": archives.joined(separator: " "),
-      "HEARTBEAT": Self.heartbeat(gracePeriod: settings.nodeGracePeriod),
+      "HEARTBEAT": Self.heartbeatConfiguration(gracePeriod: settings.nodeGracePeriod),
     ]) { $1 }
     var nodes: [String: KubernetesNode] = [:]
-    for plan in topology.nodes {
-      guard let namespace = network.nodes[plan.name] else { continue }
+    for spec in topology.nodes {
+      guard let namespace = network.nodes[spec.name] else { continue }
       try identities.addAccount(
-        plan.name, user: "system:node:\(plan.name)", group: "system:nodes")
-      nodes[plan.name] = try KubernetesNode(
-        plan, in: namespace, folder: folder, proxyMode: settings.proxyMode, environment: environment
+        spec.name, user: "system:node:\(spec.name)", group: "system:nodes")
+      nodes[spec.name] = try KubernetesNode(
+        spec, in: namespace, directory: directory, proxyMode: settings.proxyMode,
+        environment: environment
       )
     }
     self.nodes = nodes
   }
 
   /// Returns a line of kubelet configuration that makes a node send four heartbeats per grace period.
-  static func heartbeat(gracePeriod: Duration?) -> String {
+  static func heartbeatConfiguration(gracePeriod: Duration?) -> String {
     guard let seconds = gracePeriod?.components.seconds else { return "" }
     return
       "nodeLeaseDurationSeconds: \(seconds)\nnodeStatusUpdateFrequency: \(max(1, seconds / 4))s"
@@ -100,7 +105,7 @@ package final class KubernetesCluster: Sendable {
   /// Runs the control plane and the nodes until the task is canceled.
   package func run() async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await self.control.run() }
+      group.addTask { try await self.controlPlane.run() }
       for node in nodes.values { group.addTask { try await node.run() } }
       try await group.waitForAll()
     }
@@ -114,21 +119,21 @@ package final class KubernetesCluster: Sendable {
   // MARK: Faults and changes
 
   /// Powers off a node without warning.
-  package func crash(_ name: String) async throws { try await node(name).cutPower() }
+  package func crash(_ name: String) async throws { try await node(name).powerOff() }
 
   /// Powers a crashed node back on.
   package func restart(_ name: String) async throws {
     let node = try node(name)
     try await node.namespace.setLink("eth0", up: true)
-    try await network.addRoutes(to: node.plan)
-    node.restorePower()
+    try await network.addRoutes(to: node.spec)
+    node.powerOn()
   }
 
   /// Takes the node's link down or brings it back up. Everything on the node keeps running.
   package func setLink(of name: String, up: Bool) async throws {
     let node = try node(name)
     try await node.namespace.setLink("eth0", up: up)
-    if up { try await network.addRoutes(to: node.plan) }
+    if up { try await network.addRoutes(to: node.spec) }
   }
 
   /// Changes the kube-proxy mode on all nodes by stopping kube-proxy, removing its rules and restarting it.
@@ -141,7 +146,7 @@ package final class KubernetesCluster: Sendable {
   /// - Parameter address: The new address, or nil to restore the node's original addresses.
   package func setAddress(of name: String, _ address: IPAddress?) async throws {
     let node = try node(name)
-    try await node.set(.address, to: address.map { "\($0)" } ?? node.plan.addresses)
+    try await node.set(.address, to: address.map { "\($0)" } ?? node.spec.addresses)
   }
 
   // MARK: Processes and logs
@@ -151,8 +156,8 @@ package final class KubernetesCluster: Sendable {
 
   /// Returns the last log lines of a node's components.
   package func logs(of name: String) -> String {
-    ["node", "containerd", "kubelet", "kube-proxy"].map { program in
-      "--- \(program) of \(name)\n\(nodes[name]?.lastLines(of: program, count: 5) ?? "")"
+    ["node", "containerd", "kubelet", "kube-proxy"].map { component in
+      "--- \(component) of \(name)\n\(nodes[name]?.lastLogLines(of: component, count: 5) ?? "")"
     }.joined(separator: "\n")
   }
 }

@@ -9,7 +9,7 @@ final class KubernetesNode: Sendable {
     case proxyMode = "proxy-mode"
 
     /// The component that reads the file.
-    var program: String {
+    var component: String {
       switch self {
       case .address: "kubelet"
       case .proxyMode: "kube-proxy"
@@ -17,36 +17,37 @@ final class KubernetesNode: Sendable {
     }
   }
 
-  let plan: ClusterTopology.Node
+  let spec: ClusterTopology.Node
   let namespace: LabNamespace
   /// The directory that serves as the node's disk.
-  private let folder: String
+  private let directory: String
   private let command: LabCommand
   private let state = Mutex(State())
 
   private struct State {
     var process: LabProcess?
-    var isOn = true
+    var isPoweredOn = true
     /// Wakes ``run()``.
-    var switched: CheckedContinuation<Void, Never>?
+    var powerOnContinuation: CheckedContinuation<Void, Never>?
   }
 
   /// - Parameter environment: The environment of ``NodeScript``, without the node-specific variables.
   init(
-    _ plan: ClusterTopology.Node, in namespace: LabNamespace, folder: String, proxyMode: ProxyMode,
+    _ spec: ClusterTopology.Node, in namespace: LabNamespace, directory: String,
+    proxyMode: ProxyMode,
     environment: [String: String]
   ) throws {
-    self.plan = plan
+    self.spec = spec
     self.namespace = namespace
-    self.folder = "\(folder)/\(plan.name)"
+    self.directory = "\(directory)/\(spec.name)"
     var environment = environment
-    environment["NODE"] = plan.name
-    environment["PODS"] = "\(plan.pods)"
-    let blocks = [plan.pods] + (plan.second.map { [$0.pods] } ?? [])
+    environment["NODE"] = spec.name
+    environment["PODS"] = "\(spec.pods)"
+    let blocks = [spec.pods] + (spec.ipv6.map { [$0.pods] } ?? [])
     environment["POD_RANGES"] = blocks.map { "[{\"subnet\": \"\($0)\"}]" }.joined(separator: ", ")
     environment["POD_ROUTES"] = ["0.0.0.0/0", "::/0"].prefix(blocks.count)
       .map { "{\"dst\": \"\($0)\"}" }.joined(separator: ", ")
-    environment["STATE"] = self.folder
+    environment["STATE"] = self.directory
     command = LabCommand(
       in: namespace,
       [
@@ -56,9 +57,9 @@ final class KubernetesNode: Sendable {
         exec unshare --mount --uts --ipc --pid --time --boottime="-$(cut -d. -f1 /proc/uptime)" --fork --kill-child \
           --mount-proc --propagation private bash -c "$0"
         """, NodeScript.text,
-      ], environment: environment, logPath: "\(self.folder)/node.log")
-    try LabFiles.makeDirectory(self.folder)
-    try write(plan.addresses, to: .address)
+      ], environment: environment, logPath: "\(self.directory)/node.log")
+    try LabFiles.makeDirectory(self.directory)
+    try write(spec.addresses, to: .address)
     try write(proxyMode.rawValue, to: .proxyMode)
   }
 
@@ -66,33 +67,33 @@ final class KubernetesNode: Sendable {
   func run() async throws {
     var failures = 0
     while !Task.isCancelled {
-      if state.withLock(\.isOn) {
+      if state.withLock(\.isPoweredOn) {
         let begin = ContinuousClock.now
         _ = try await command.run { process in state.withLock { $0.process = process } }
         state.withLock { $0.process = nil }
-        if !state.withLock(\.isOn) || Task.isCancelled { continue }
+        if !state.withLock(\.isPoweredOn) || Task.isCancelled { continue }
         failures = ContinuousClock.now - begin > .seconds(60) ? 0 : failures + 1
         guard failures < 3 else {
           throw LabError.commandFailed(
-            command: plan.name, status: "exited three times in a row",
-            message: lastLines(of: "node", count: 5))
+            command: spec.name, status: "exited three times in a row",
+            message: lastLogLines(of: "node", count: 5))
         }
         try await Task.sleep(for: .milliseconds(200))
       } else {
-        await waitForPower()
+        await waitForPowerOn()
       }
     }
   }
 
-  private func waitForPower() async {
+  private func waitForPowerOn() async {
     await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
-        let isOver = state.withLock { state in
-          guard !state.isOn, !Task.isCancelled else { return true }
-          state.switched = continuation
+        let shouldResume = state.withLock { state in
+          guard !state.isPoweredOn, !Task.isCancelled else { return true }
+          state.powerOnContinuation = continuation
           return false
         }
-        if isOver { continuation.resume() }
+        if shouldResume { continuation.resume() }
       }
     } onCancel: {
       wake()
@@ -101,27 +102,27 @@ final class KubernetesNode: Sendable {
 
   private func wake() {
     state.withLock { state in
-      defer { state.switched = nil }
-      return state.switched
+      defer { state.powerOnContinuation = nil }
+      return state.powerOnContinuation
     }?.resume()
   }
 
   /// Kills everything on the node immediately. Returns once all of its processes have exited and its kernel rules have
   /// been cleared.
-  func cutPower() async throws {
+  func powerOff() async throws {
     try await namespace.setLink("eth0", up: false)
     state.withLock { state in
-      state.isOn = false
+      state.isPoweredOn = false
       return state.process
     }?.send(.kill)
     try await namespace.killProcesses()
     try await namespace.nft("flush ruleset\n")
-    _ = try await namespace.attempt(["conntrack", "--flush"])
+    _ = try await namespace.runUnchecked(["conntrack", "--flush"])
   }
 
   /// Starts the node again with its disk unchanged.
-  func restorePower() {
-    state.withLock { $0.isOn = true }
+  func powerOn() {
+    state.withLock { $0.isPoweredOn = true }
     wake()
   }
 
@@ -131,21 +132,21 @@ final class KubernetesNode: Sendable {
   func set(_ setting: Setting, to value: String) async throws {
     try write(value, to: setting)
     for process in processes
-    where LabFiles.arguments(ofProcess: process).first == setting.program {
-      try await Tool.run(["kill", "\(process)"])
+    where LabFiles.arguments(ofProcess: process).first == setting.component {
+      try await CommandRunner.run(["kill", "\(process)"])
     }
   }
 
   private func write(_ value: String, to setting: Setting) throws {
-    try LabFiles.write("\(value)\n", to: "\(folder)/\(setting.rawValue)")
+    try LabFiles.write("\(value)\n", to: "\(directory)/\(setting.rawValue)")
   }
 
   /// All processes on the node, including those in Pods.
   var processes: [Int32] { state.withLock(\.process)?.descendants() ?? [] }
 
   /// Returns the last log lines of a component: `node` itself, `containerd`, `kubelet` or `kube-proxy`.
-  func lastLines(of program: String, count: Int) -> String {
-    let text = (try? LabFiles.read("\(folder)/\(program).log")) ?? ""
+  func lastLogLines(of component: String, count: Int) -> String {
+    let text = (try? LabFiles.read("\(directory)/\(component).log")) ?? ""
     return text.split(separator: "\n").suffix(count).joined(separator: "\n")
   }
 }

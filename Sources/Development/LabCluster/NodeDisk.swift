@@ -5,37 +5,42 @@ internal import NetworkLab
 /// containerd uses overlayfs to layer a container's files over its image. Not every file system supports that, for
 /// example one that is itself an overlay, as in a container. Nodes also stop accepting Pods when their disk is full.
 enum NodeDisk {
-  private static let common = "/var/lib/metallb-lab"
+  private static let baseDirectory = "/var/lib/metallb-lab"
 
   /// Returns the space in bytes that is needed for images and for the data that containers and etcd write.
-  static func need(nodes: Int) -> UInt64 { 1_000_000_000 + UInt64(nodes) * 500_000_000 }
+  static func requiredBytes(nodes: Int) -> UInt64 { 1_000_000_000 + UInt64(nodes) * 500_000_000 }
 
   /// Creates the directory, which is removed together with the lab.
   static func make(for lab: Lab, nodes: Int) async throws -> String {
     var reasons: [String] = []
-    for folder in ["\(common)/\(lab.name)", "\(lab.directory)/kubernetes"] {
-      try lab.journal.append(.directory(folder))
-      do { try LabFiles.makeDirectory(folder) } catch {
+    for directory in ["\(baseDirectory)/\(lab.name)", "\(lab.directory)/kubernetes"] {
+      try lab.journal.append(.directory(directory))
+      do { try LabFiles.makeDirectory(directory) } catch {
         reasons.append("\(error)")
         continue
       }
-      guard let reason = try await fault(of: folder, need: need(nodes: nodes)) else {
-        return folder
+      guard
+        let reason = try await unsuitabilityReason(
+          for: directory, requiredBytes: requiredBytes(nodes: nodes))
+      else {
+        return directory
       }
       reasons.append(reason)
-      try LabFiles.remove(folder)
+      try LabFiles.remove(directory)
     }
-    throw ClusterObstacle.noDisk(reasons)
+    throw ClusterRequirementError.noSuitableStorage(reasons)
   }
 
   /// Returns the reason why a directory is unsuitable, or nil if it is suitable.
-  static func fault(of folder: String, need: UInt64) async throws -> String? {
-    let free = LabFiles.freeBytes(in: folder)
-    guard free >= need else {
+  static func unsuitabilityReason(for directory: String, requiredBytes: UInt64) async throws
+    -> String?
+  {
+    let free = LabFiles.freeBytes(in: directory)
+    guard free >= requiredBytes else {
       return
-        "\(folder) has \(free / 1_000_000) MB free, but the lab requires \(need / 1_000_000) MB"
+        "\(directory) has \(free / 1_000_000) MB free, but the lab requires \(requiredBytes / 1_000_000) MB"
     }
-    let overlay = try await Tool.attempt([
+    let overlay = try await CommandRunner.runUnchecked([
       "unshare", "--mount", "sh", "-c",
       """
       cd "$0" && mkdir lower upper work all || exit
@@ -43,9 +48,9 @@ enum NodeDisk {
       umount all 2>/dev/null
       rm -rf lower upper work all
       exit $status
-      """, folder,
+      """, directory,
     ])
     return overlay.status.isSuccess
-      ? nil : "\(folder) does not support overlayfs (mount a different file system there)"
+      ? nil : "\(directory) does not support overlayfs (mount a different file system there)"
   }
 }

@@ -8,7 +8,7 @@ struct CapturedSessions: Sendable, Hashable {
   /// The number of sessions that each node opened.
   private(set) var counts: [IPv4Address: Int] = [:]
   /// The nodes that opened a session before their previous session was closed, which indicates two speakers.
-  private(set) var doubled: Set<IPv4Address> = []
+  private(set) var overlappingNodes: Set<IPv4Address> = []
 
   /// - Parameter router: The router's address. The other end of each session is a node.
   init(in frames: [CapturedFrame], with router: IPv4Address) {
@@ -19,13 +19,13 @@ struct CapturedSessions: Sendable, Hashable {
       let node = isFromNode ? segment.source : segment.destination
       // Either side may have initiated the connection, so identify it by its ephemeral port.
       let connection = segment.ports.first { $0 != Self.port } ?? Self.port
-      if segment.isLast {
+      if segment.isClosing {
         open[node]?.remove(connection)
       } else if isFromNode, segment.isOpenMessage,
         open[node, default: []].insert(connection).inserted
       {
         counts[node, default: 0] += 1
-        if open[node, default: []].count > 1 { doubled.insert(node) }
+        if open[node, default: []].count > 1 { overlappingNodes.insert(node) }
       }
     }
   }
@@ -36,7 +36,7 @@ struct CapturedSessions: Sendable, Hashable {
     var destination: IPv4Address
     var ports: [UInt16]
     /// Whether FIN or RST is set.
-    var isLast: Bool
+    var isClosing: Bool
     /// Whether the payload starts with an OPEN message (RFC 4271 §4.1).
     var isOpenMessage: Bool
 
@@ -54,7 +54,7 @@ struct CapturedSessions: Sendable, Hashable {
       source = address(packet + 12)
       destination = address(packet + 16)
       ports = [word(segment), word(segment + 2)]
-      isLast = frame[segment + 13] & 0b101 != 0
+      isClosing = frame[segment + 13] & 0b101 != 0
       let message = frame.dropFirst(segment + Int(frame[segment + 12] >> 4) * 4).prefix(19)
       isOpenMessage =
         message.count == 19 && message.prefix(16).allSatisfy { $0 == 0xff } && message.last == 1

@@ -5,7 +5,7 @@ internal import NetworkLab
 
 extension LabSession {
   /// Returns diagnostics for a failed scenario: the Pods, the warnings, and the end of each log.
-  package func diagnosis() async -> String {
+  package func diagnostics() async -> String {
     var lines: [String] = []
     let pods = (try? await client.list(Pod.self).items) ?? []
     for pod in pods.sorted(by: { $0.namespacedName < $1.namespacedName }) {
@@ -28,7 +28,8 @@ extension LabSession {
           "/api/v1/namespaces/\(pod.metadata.namespace ?? "")/pods/\(pod.metadata.name)/log"
           + "?tailLines=15&container=\(status.name)"
         lines.append("--- \(pod.namespacedName) \(status.name)")
-        lines.append((try? await client.timeout(.seconds(5)).text(path)) ?? "no logs available")
+        lines.append(
+          (try? await client.withTimeout(.seconds(5)).getText(path)) ?? "no logs available")
       }
     }
     let nodes = (try? await client.list(Node.self).items) ?? []

@@ -27,7 +27,7 @@ package struct EchoServer: ServiceLifecycle.Service {
     let (node, pod) = (node, pod)
     let server = RequestServer(
       address: ListenAddress(host: host, port: port), connections: .http1(),
-      limits: ConnectionLimits(total: 10_000, perClient: 10_000, idleTime: .seconds(600)),
+      limits: ConnectionLimits(total: 10_000, perClient: 10_000, idleTimeout: .seconds(600)),
       logger: logger
     ) { request, client in
       guard request.uri.path != "/stream" else {
@@ -36,8 +36,8 @@ package struct EchoServer: ServiceLifecycle.Service {
       guard request.uri.path != "/large" else {
         return .text(.ok, String(repeating: "x", count: 1_000_000), type: "text/plain")
       }
-      let answer = EchoAnswer(pod: pod, node: node, client: client?.ipAddress ?? "unknown")
-      var response = Response.text(.ok, "\(answer)\n", type: "text/plain")
+      let echo = EchoResponse(pod: pod, node: node, client: client?.ipAddress ?? "unknown")
+      var response = Response.text(.ok, "\(echo)\n", type: "text/plain")
       // Use one connection per request, so that every request is load balanced.
       response.headers[.connection] = "close"
       return response
@@ -58,7 +58,7 @@ package struct EchoServer: ServiceLifecycle.Service {
 }
 
 /// A response of the echo server, such as `pod echo-x on node-2, client 172.29.0.2`.
-package struct EchoAnswer: Sendable, Hashable, CustomStringConvertible {
+package struct EchoResponse: Sendable, Hashable, CustomStringConvertible {
   package var pod: String
   /// The name of the node, if the Pod's spec passes it to the server.
   package var node: String?

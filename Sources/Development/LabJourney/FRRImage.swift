@@ -6,18 +6,18 @@ internal import OperatorRendering
 enum FRRImage {
   /// The image name that the operator uses.
   static var name: String { OperatorEnvironment.defaultFRRImage }
-  static let entrypoint = ["/sbin/tini", "--", start]
+  static let entrypoint = ["/sbin/tini", "--", startScript]
 
   static let tools = [
     RequiredTool(name: "vtysh", package: "frr"),
     RequiredTool(name: "python3", package: "python3"),
   ]
 
-  private static let start = "/usr/lib/frr/docker-start"
-  private static let folder = "/usr/lib/frr"
-  private static let reload = "\(folder)/frr-reload.py"
+  private static let startScript = "/usr/lib/frr/docker-start"
+  private static let directory = "/usr/lib/frr"
+  private static let reloadScript = "\(directory)/frr-reload.py"
   /// The daemons that the operator's configuration starts, and the tools that supervise them.
-  private static let programs = [
+  private static let binaries = [
     "watchfrr", "zebra", "bgpd", "bfdd", "staticd", "watchfrr.sh", "frrcommon.sh", "frr-reload.py",
   ]
   /// The commands that FRR's scripts and the Pod's containers run.
@@ -27,31 +27,31 @@ enum FRRImage {
     "kill", "ln", "ls", "mkdir", "mv", "ps", "readlink", "rm", "sed", "sleep", "stat", "touch",
   ]
 
-  static func layer() async throws -> ProgramArchive.Layer {
-    guard LabFiles.exists("\(folder)/watchfrr"), LabFiles.exists(reload) else {
+  static func layer() async throws -> ImageArchive.Layer {
+    guard LabFiles.exists("\(directory)/watchfrr"), LabFiles.exists(reloadScript) else {
       throw LabError.missingTools([
-        RequiredTool(name: "\(folder)/watchfrr", package: "frr"),
-        RequiredTool(name: reload, package: "frr-pythontools"),
+        RequiredTool(name: "\(directory)/watchfrr", package: "frr"),
+        RequiredTool(name: reloadScript, package: "frr-pythontools"),
       ])
     }
-    var layer = ProgramArchive.Layer(files: [
+    var layer = ImageArchive.Layer(files: [
       "/usr/bin/vtysh": "/usr/bin/vtysh", "/usr/bin/python3": "/usr/bin/python3",
     ])
-    for name in programs { layer.files["\(folder)/\(name)"] = "\(folder)/\(name)" }
+    for name in binaries { layer.files["\(directory)/\(name)"] = "\(directory)/\(name)" }
     for name in commands {
       layer.files["/bin/\(name)"] = LabRequirements.searchPath.map { "\($0)/\(name)" }
         .first(where: LabFiles.exists)
     }
     for path in try await modules() { layer.files[path] = path }
-    layer.folders = ["etc/frr", "run/frr", "var/log/frr", "var/lib/frr", "var/tmp/frr"]
+    layer.directories = ["etc/frr", "run/frr", "var/log/frr", "var/lib/frr", "var/tmp/frr"]
       .map { "/\($0)" }
     layer.links = ["/var/run": "../run"]
-    layer.texts = [
+    layer.textFiles = [
       "/etc/passwd": "root:x:0:0::/:/bin/sh\nfrr:x:100:101::/:/bin/sh\n",
       "/etc/group": "root:x:0:\nfrr:x:101:\nfrrvty:x:102:frr\n",
-      "/etc/pam.d/frr": RouterSoftware.frrUsers["/etc/pam.d/frr"] ?? "",
+      "/etc/pam.d/frr": RouterSoftware.frrUserFiles["/etc/pam.d/frr"] ?? "",
       "/sbin/tini": "#!/bin/sh\nshift\nexec \"$@\"\n",
-      start: """
+      startScript: """
       #!/bin/bash
       chown -R frr:frr /etc/frr /var/run/frr /var/lib/frr 2>/dev/null
       . /usr/lib/frr/frrcommon.sh
@@ -68,7 +68,7 @@ enum FRRImage {
     let script = """
       names = ["encodings", "glob", "os", "runpy", "sys"]
       encodings, glob, os, runpy, sys = map(__import__, names)
-      sys.argv = ["\(reload)", "--help"]
+      sys.argv = ["\(reloadScript)", "--help"]
       output, sys.stdout = sys.stdout, open(os.devnull, "w")
       try:
           runpy.run_path(sys.argv[0], run_name="__main__")
@@ -79,7 +79,8 @@ enum FRRImage {
       files |= set(glob.glob("/lib/*/security/pam_permit.so"))
       print("\\n".join(file for file in files if file.startswith("/")), file=output)
       """
-    return try await Tool.run(["/usr/bin/python3", "-c", script]).split(separator: "\n").map(
-      String.init)
+    return try await CommandRunner.run(["/usr/bin/python3", "-c", script]).split(separator: "\n")
+      .map(
+        String.init)
   }
 }

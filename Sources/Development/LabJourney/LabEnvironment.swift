@@ -48,7 +48,7 @@ package struct LabEnvironment: Sendable {
 
   /// An address pool on the lab's network, with its layer 2 advertisement.
   private var poolManifest: String {
-    let ranges = [topology.loadBalancers, topology.second?.loadBalancers].compactMap(\.self)
+    let ranges = [topology.loadBalancers, topology.ipv6?.loadBalancers].compactMap(\.self)
     return """
       apiVersion: metallb.io/v1beta1
       kind: IPAddressPool
@@ -78,7 +78,7 @@ package struct LabEnvironment: Sendable {
       "KUBECONFIG": kubeconfig,
       "LAB_NAME": name,
       "LAB_ADDRESSES": "\(topology.loadBalancers)",
-      "LAB_IPV6_ADDRESSES": topology.second.map { "\($0.loadBalancers)" },
+      "LAB_IPV6_ADDRESSES": topology.ipv6.map { "\($0.loadBalancers)" },
       "LAB_POOL_MANIFEST": poolPath,
       "LAB_CLIENT_NETNS": clientNamespace,
       "LAB_ROUTER_NETNS": router?.namespace,

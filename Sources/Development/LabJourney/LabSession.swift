@@ -35,12 +35,12 @@ package struct LabSession: Sendable {
 
 extension LabSession {
   /// Returns the reason why this machine cannot run a cluster or a scenario, or nil if it can.
-  package static func unmet(
+  package static func unmetRequirement(
     router: RouterSoftware? = nil, hasFRR: Bool = false
   ) -> (any Error)? {
-    let tools = KubernetesPrograms.tools + ClientHost.tools + (router?.tools ?? [])
-    return LabRequirements.unmet(further: tools + (hasFRR ? FRRImage.tools : []))
-      ?? KubernetesCluster.obstacle()
+    let tools = KubernetesBinaries.tools + ClientHost.tools + (router?.tools ?? [])
+    return LabRequirements.unmetRequirement(additionalTools: tools + (hasFRR ? FRRImage.tools : []))
+      ?? KubernetesCluster.unmetRequirement()
   }
 }
 
@@ -57,7 +57,9 @@ package func withLabSession<Value: Sendable>(
     let path = options.kubeconfig ?? "\(lab.directory)/kubeconfig"
     try LabFiles.write(cluster.kubeconfig, to: path, mode: 0o600)
     // Let users who run the lab with sudo run kubectl without it.
-    if let user = getenv("SUDO_UID") { try await Tool.run(["chown", String(cString: user), path]) }
+    if let user = getenv("SUDO_UID") {
+      try await CommandRunner.run(["chown", String(cString: user), path])
+    }
     let session = LabSession(
       lab: lab, network: network, cluster: cluster, router: router,
       client: APIClient(configuration: try .kubeconfig(path: path), userAgent: "metallb-lab"),
@@ -90,9 +92,9 @@ extension LabSession {
   /// Waits until the API server reports that it is ready.
   fileprivate func waitUntilServing() async throws {
     try await network.waitForAPIServer(
-      at: topology.control.address, port: 6443, timeout: .stepTimeout
+      at: topology.controlPlane.address, port: 6443, timeout: .stepTimeout
     ) {
-      _ = try await client.timeout(.seconds(2)).text("/readyz")
+      _ = try await client.withTimeout(.seconds(2)).getText("/readyz")
     }
   }
 

@@ -4,7 +4,7 @@ internal import KubernetesClient
 internal import Logging
 
 /// The reason why a scenario stopped early.
-package enum JourneyError: Error, Sendable, CustomStringConvertible {
+package enum ScenarioError: Error, Sendable, CustomStringConvertible {
   /// A wait timed out. `what` completes the phrase "waiting for", and `last` describes the last observed state.
   case timedOut(what: String, after: Duration, last: String)
   /// A step had an unexpected result.
@@ -20,12 +20,12 @@ package enum JourneyError: Error, Sendable, CustomStringConvertible {
 }
 
 extension APIClient {
-  /// Waits until an object satisfies `isRight`, and returns the object and the time at which it was observed. `isRight`
+  /// Waits until an object satisfies `predicate`, and returns the object and the time at which it was observed. `predicate`
   /// receives nil while the object does not exist.
   func wait<R: KubernetesResource>(
     for type: R.Type = R.self, _ name: String, namespace: String? = nil,
     until what: String, limit: Duration = .stepTimeout,
-    _ isRight: @escaping @Sendable (R?) -> Bool
+    _ predicate: @escaping @Sendable (R?) -> Bool
   ) async throws -> (object: R?, at: ContinuousClock.Instant) {
     let informer = Informer(
       client: self, type, namespace: namespace, fieldSelector: "metadata.name=\(name)",
@@ -41,18 +41,20 @@ extension APIClient {
       group.addTask {
         try await informer.waitForSync()
         if informer.store.count == 0 { yield.yield((nil, .now)) }
-        for await (object, moment) in states where isRight(object) { return (object, moment) }
+        for await (object, observedAt) in states where predicate(object) {
+          return (object, observedAt)
+        }
         throw CancellationError()
       }
       group.addTask {
         try await Task.sleep(for: limit)
-        throw JourneyError.timedOut(
+        throw ScenarioError.timedOut(
           what: "\(R.resource.kind) \(name) to \(what)", after: limit,
           last: informer.store.count == 0 ? "the object does not exist" : "")
       }
       defer { group.cancelAll() }
       while let result = try await group.next() {
-        if let (object, moment) = result { return (object, moment) }
+        if let (object, observedAt) = result { return (object, observedAt) }
       }
       throw CancellationError()
     }

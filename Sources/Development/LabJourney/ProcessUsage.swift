@@ -4,13 +4,13 @@ internal import NetworkLab
 /// The memory, file descriptor and thread usage of one MetalLB process.
 struct ProcessUsage: Sendable, Hashable {
   /// The paths of the binaries inside the containers.
-  static let programs = ["/manager", "/controller", "/speaker"]
+  static let binaries = ["/manager", "/controller", "/speaker"]
 
-  /// One of ``programs``.
-  var program: String
+  /// One of ``binaries``.
+  var binary: String
   var node: String
   var process: Int32
-  var memory: ProgramMemory.Amount
+  var memory: BinaryMemoryUsage.Usage
   var descriptors: Int
   var threads: Int
 
@@ -18,13 +18,13 @@ struct ProcessUsage: Sendable, Hashable {
   static func measure(in session: LabSession) -> [ProcessUsage] {
     session.topology.nodes.flatMap { node in
       session.cluster.processes(on: node.name).compactMap { process in
-        guard let program = LabFiles.arguments(ofProcess: process).first,
-          programs.contains(program),
+        guard let binary = LabFiles.arguments(ofProcess: process).first,
+          binaries.contains(binary),
           let status = try? LabFiles.read("/proc/\(process)/status"),
-          let memory = ProgramMemory.Amount(inStatus: status)
+          let memory = BinaryMemoryUsage.Usage(inStatus: status)
         else { return nil }
         return ProcessUsage(
-          program: program, node: node.name, process: process, memory: memory,
+          binary: binary, node: node.name, process: process, memory: memory,
           descriptors: LabFiles.list("/proc/\(process)/fd").count,
           threads: LabFiles.list("/proc/\(process)/task").count)
       }

@@ -18,17 +18,17 @@ package final class Timeline: Sendable {
     package var end: Duration
     package var duration: Duration
     package var isSuccess: Bool
-    package var figures: JSONObject
+    package var measurements: JSONObject
   }
 
   /// The result of a step, as human-readable text and machine-readable values.
   package struct Outcome: Sendable {
     package var text: String
-    package var figures: JSONObject
+    package var measurements: JSONObject
 
-    package init(_ text: String, _ figures: JSONObject = [:]) {
+    package init(_ text: String, _ measurements: JSONObject = [:]) {
       self.text = text
-      self.figures = figures
+      self.measurements = measurements
     }
   }
 
@@ -58,7 +58,7 @@ package final class Timeline: Sendable {
     showHeader()
     let begin = ContinuousClock.now
     do {
-      let (value, outcome) = try await showingProgress(title, since: begin, body)
+      let (value, outcome) = try await withProgress(title, since: begin, body)
       record(title, outcome, since: begin, isSuccess: true)
       return value
     } catch {
@@ -69,7 +69,7 @@ package final class Timeline: Sendable {
   }
 
   /// Runs `body` while showing a progress line with the elapsed time.
-  private func showingProgress<Value: Sendable>(
+  private func withProgress<Value: Sendable>(
     _ title: String, since begin: ContinuousClock.Instant,
     _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
@@ -80,8 +80,8 @@ package final class Timeline: Sendable {
         while !Task.isCancelled {
           let now = ContinuousClock.now
           self.write(
-            self.style.movingLine(
-              TimelineText.line(at: now - self.start, took: now - begin, title, "…")))
+            self.style.progressLine(
+              TimelineText.line(at: now - self.start, duration: now - begin, title, "…")))
           try? await Task.sleep(for: .milliseconds(100))
         }
         return nil
@@ -111,10 +111,10 @@ package final class Timeline: Sendable {
     let now = ContinuousClock.now
     let step = Step(
       title: title, result: outcome.text, end: now - start, duration: now - begin,
-      isSuccess: isSuccess, figures: outcome.figures)
+      isSuccess: isSuccess, measurements: outcome.measurements)
     state.withLock { $0.steps.append(step) }
     let lines = TimelineText.lines(step)
-    write((isSuccess ? lines : style.alarming(lines)) + "\n")
+    write((isSuccess ? lines : style.error(lines)) + "\n")
   }
 
   /// All steps and their results as JSON.
@@ -123,9 +123,9 @@ package final class Timeline: Sendable {
       steps.map { step in
         [
           "step": .string(step.title), "result": .string(step.result),
-          "ok": .bool(step.isSuccess), "endSeconds": .double(step.end.inMilliseconds),
-          "durationSeconds": .double(step.duration.inMilliseconds),
-          "figures": .object(step.figures),
+          "ok": .bool(step.isSuccess), "endSeconds": .double(step.end.roundedSeconds),
+          "durationSeconds": .double(step.duration.roundedSeconds),
+          "figures": .object(step.measurements),
         ]
       })
   }
@@ -133,7 +133,7 @@ package final class Timeline: Sendable {
 
 extension Duration {
   /// Seconds, to the millisecond.
-  package var inMilliseconds: Double { (inSeconds * 1000).rounded() / 1000 }
+  package var roundedSeconds: Double { (inSeconds * 1000).rounded() / 1000 }
 }
 
 /// The text of a timeline's lines.
@@ -146,7 +146,7 @@ enum TimelineText {
   }
 
   static func line(
-    at end: Duration, took duration: Duration, _ title: String, _ result: String
+    at end: Duration, duration: Duration, _ title: String, _ result: String
   ) -> String {
     pad(end.secondsText, 9, right: true) + pad(duration.secondsText, 10, right: true) + "  "
       + pad(title, titleWidth) + result
@@ -157,7 +157,7 @@ enum TimelineText {
     let indent = String(repeating: " ", count: 9 + 10 + 2 + titleWidth)
     let results = step.result.split(separator: "\n", omittingEmptySubsequences: false)
     let first = line(
-      at: step.end, took: step.duration, step.title,
+      at: step.end, duration: step.duration, step.title,
       (step.isSuccess ? "" : "FAILED: ") + (results.first ?? ""))
     return ([first] + results.dropFirst().map { indent + $0 }).joined(separator: "\n")
   }

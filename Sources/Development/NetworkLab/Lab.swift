@@ -19,15 +19,15 @@ package actor Lab {
   package nonisolated let directory: String
   package nonisolated let journal: LabJournal
 
-  private let folder: String
-  private var interfaces = 0
+  private let baseDirectory: String
+  private var interfaceCount = 0
 
-  init(name: String, folder: String) throws(LabError) {
+  init(name: String, baseDirectory: String) throws(LabError) {
     self.name = name
-    self.folder = folder
-    directory = "\(folder)/\(name)"
-    journal = LabJournal(path: "\(folder)/\(name)\(LabJournal.suffix)")
-    try LabFiles.makeDirectory(folder)
+    self.baseDirectory = baseDirectory
+    directory = "\(baseDirectory)/\(name)"
+    journal = LabJournal(path: "\(baseDirectory)/\(name)\(LabJournal.suffix)")
+    try LabFiles.makeDirectory(baseDirectory)
     let process = getpid()
     try journal.append(
       .process(id: process, startTime: LabJournal.startTime(ofProcess: process) ?? 0))
@@ -45,7 +45,7 @@ package actor Lab {
     }
     let namespace = LabNamespace(name: "\(name)-\(label)", label: label)
     try journal.append(.namespace(namespace.name))
-    try await Tool.run(["ip", "netns", "add", namespace.name])
+    try await CommandRunner.run(["ip", "netns", "add", namespace.name])
     try await namespace.ip(["link set dev lo up"])
     return namespace
   }
@@ -56,23 +56,23 @@ package actor Lab {
     try right.validate()
     try await left.namespace.ip(
       [
-        "link add name \(left.interface) \(left.hardwareAddressArgument)type veth "
-          + "peer name \(right.interface) \(right.hardwareAddressArgument)"
+        "link add name \(left.interface) \(left.macAddressArgument)type veth "
+          + "peer name \(right.interface) \(right.macAddressArgument)"
           + "netns \(right.namespace.name)"
       ] + left.setUpCommands)
     try await right.namespace.ip(right.setUpCommands)
-    try await left.awaitCarrier()
-    try await right.awaitCarrier()
+    try await left.waitForCarrier()
+    try await right.waitForCarrier()
   }
 
   /// Connects a namespace to this process's namespace, so that the machine joins the lab's network. Returns the name of
   /// the interface on the machine's side.
   package func connectHost(_ end: LinkEnd, address: LabAddress) async throws -> String {
     try end.validate()
-    let interface = "\(name)-\(interfaces)"
-    interfaces += 1
+    let interface = "\(name)-\(interfaceCount)"
+    interfaceCount += 1
     try journal.append(.interface(interface))
-    try await Tool.run(
+    try await CommandRunner.run(
       ["ip", "-batch", "-"],
       input: """
         link add name \(interface) type veth peer name \(end.interface) netns \(end.namespace.name)
@@ -81,7 +81,7 @@ package actor Lab {
 
         """)
     try await end.namespace.ip(end.setUpCommands)
-    try await end.awaitCarrier()
+    try await end.waitForCarrier()
     return interface
   }
 
@@ -97,15 +97,17 @@ package actor Lab {
   /// another lab has reserved it.
   ///
   /// A reservation is a symbolic link from the resource's name to the lab's name, which only one lab can create.
-  package func reserve(_ thing: String) throws(LabError) -> Bool {
-    guard !thing.isEmpty, thing.utf8.allSatisfy(\.isNameByte) else { throw .invalidName(thing) }
-    let path = "\(folder)/\(thing).reserved"
+  package func reserve(_ resource: String) throws(LabError) -> Bool {
+    guard !resource.isEmpty, resource.utf8.allSatisfy(\.isNameByte) else {
+      throw .invalidName(resource)
+    }
+    let path = "\(baseDirectory)/\(resource).reserved"
     if let holder = LabFiles.target(ofLink: path), holder != name,
-      !LabFiles.exists("\(folder)/\(holder)\(LabJournal.suffix)")
+      !LabFiles.exists("\(baseDirectory)/\(holder)\(LabJournal.suffix)")
     {
       try LabFiles.remove(path)  // Left behind by a lab that died between two steps.
     }
-    guard try LabFiles.linkUnlessThere(path, to: name) else { return false }
+    guard try LabFiles.linkIfAbsent(path, to: name) else { return false }
     try journal.append(.directory(path))
     return true
   }
@@ -121,18 +123,18 @@ package struct LinkEnd: Sendable, Hashable {
   package var interface: String
   package var addresses: [LabAddress]
   /// The MAC address. If nil, the kernel chooses a random address.
-  package var hardwareAddress: MACAddress?
+  package var macAddress: MACAddress?
   /// The bridge in the same namespace that the interface becomes a port of.
   package var bridge: String?
 
   package init(
     _ namespace: LabNamespace, _ interface: String, addresses: [LabAddress] = [],
-    hardwareAddress: MACAddress? = nil, bridge: String? = nil
+    macAddress: MACAddress? = nil, bridge: String? = nil
   ) {
     self.namespace = namespace
     self.interface = interface
     self.addresses = addresses
-    self.hardwareAddress = hardwareAddress
+    self.macAddress = macAddress
     self.bridge = bridge
   }
 
@@ -144,9 +146,9 @@ package struct LinkEnd: Sendable, Hashable {
 
   /// Waits for carrier. The kernel notifies bridges and sockets of carrier with a delay, of up to a second if links
   /// change often, and frames sent before then are lost.
-  func awaitCarrier() async throws {
+  func waitForCarrier() async throws {
     while true {
-      let line = try await Tool.run([
+      let line = try await CommandRunner.run([
         "ip", "-n", namespace.name, "-o", "link", "show", "dev", interface,
       ])
       if line.contains("state UP") { return }
@@ -154,7 +156,7 @@ package struct LinkEnd: Sendable, Hashable {
     }
   }
 
-  var hardwareAddressArgument: String { hardwareAddress.map { "address \($0) " } ?? "" }
+  var macAddressArgument: String { macAddress.map { "address \($0) " } ?? "" }
 
   var setUpCommands: [String] {
     (bridge.map { ["link set dev \(interface) master \($0)"] } ?? [])
@@ -177,18 +179,18 @@ extension UInt8 {
 }
 
 /// Creates a lab for the duration of `body`. Throws `LabError.notPrivileged` or `.missingTools` if no lab can run,
-/// which `LabRequirements.unmet()` checks in advance.
+/// which `LabRequirements.unmetRequirement()` checks in advance.
 ///
 /// Everything that the lab created has been removed when this function returns or throws. If this process dies first,
 /// the cleanup is done by the lab's guardian, a shell that waits for end of file on its standard input.
 @discardableResult
 package func withLab<Value: Sendable>(
-  folder: String = LabJournal.defaultFolder,
+  baseDirectory: String = LabJournal.defaultDirectory,
   _ body: (Lab) async throws -> Value
 ) async throws -> Value {
-  if let unmet = LabRequirements.unmet() { throw unmet }
+  if let unmetRequirement = LabRequirements.unmetRequirement() { throw unmetRequirement }
   let name = "mlab-\(String(UInt16.random(in: 0x1000...UInt16.max), radix: 16))"
-  let lab = try Lab(name: name, folder: folder)
+  let lab = try Lab(name: name, baseDirectory: baseDirectory)
   var options = PlatformOptions()
   options.createSession = true
   // When this task is canceled, the guardian ignores SIGTERM and exits together with the lab.

@@ -11,7 +11,7 @@ package enum LabError: Error, Sendable, Equatable {
   /// A name that the kernel or a file system would reject.
   case invalidName(String)
   /// A file of the lab could not be read or written; `code` is an errno.
-  case fileFailed(path: String, operation: String, code: Int32)
+  case fileOperationFailed(path: String, operation: String, code: Int32)
   /// The packet stream of a capture is malformed.
   case malformedCapture(String)
   /// A wait timed out.
@@ -30,7 +30,7 @@ extension LabError: CustomStringConvertible {
       "\(command) failed (\(status))\(message.isEmpty ? "" : ": \(message)")"
     case .invalidName(let name):
       "\"\(name)\" is not a valid namespace or interface name"
-    case .fileFailed(let path, let operation, let code):
+    case .fileOperationFailed(let path, let operation, let code):
       "could not \(operation) \(path): \(String(cString: strerror(code)))"
     case .malformedCapture(let reason):
       "invalid packet capture: \(reason)"

@@ -109,7 +109,7 @@ package enum LabFiles {
   }
 
   /// Creates a symbolic link. Returns false if the path already exists.
-  static func linkUnlessThere(_ path: String, to target: String) throws(LabError) -> Bool {
+  static func linkIfAbsent(_ path: String, to target: String) throws(LabError) -> Bool {
     if symlink(target, path) == 0 { return true }
     guard errno == EEXIST else { throw failure(path, "create the link") }
     return false
@@ -148,6 +148,6 @@ package enum LabFiles {
   }
 
   private static func failure(_ path: String, _ operation: String) -> LabError {
-    .fileFailed(path: path, operation: operation, code: errno)
+    .fileOperationFailed(path: path, operation: operation, code: errno)
   }
 }

@@ -14,7 +14,7 @@ package struct LabJournal: Sendable, Hashable {
   package let path: String
 
   /// The default directory for the journals and files of labs.
-  package static let defaultFolder = "/run/metallb-lab"
+  package static let defaultDirectory = "/run/metallb-lab"
   static let suffix = ".journal"
 
   /// The name of the lab that wrote the journal, such as `mlab-3f2a`.
@@ -43,7 +43,7 @@ package struct LabJournal: Sendable, Hashable {
   }
 
   /// The process that wrote the journal, if it still runs.
-  package func owner() throws(LabError) -> Int32? {
+  package func ownerProcessID() throws(LabError) -> Int32? {
     for case .process(let id, let startTime) in try entries()
     where Self.startTime(ofProcess: id) == startTime {
       return id
@@ -52,9 +52,9 @@ package struct LabJournal: Sendable, Hashable {
   }
 
   /// Returns the journals in a directory, for both running and interrupted labs.
-  package static func all(in folder: String = defaultFolder) -> [LabJournal] {
-    LabFiles.list(folder).filter { $0.hasSuffix(suffix) }.map {
-      LabJournal(path: "\(folder)/\($0)")
+  package static func all(in directory: String = defaultDirectory) -> [LabJournal] {
+    LabFiles.list(directory).filter { $0.hasSuffix(suffix) }.map {
+      LabJournal(path: "\(directory)/\($0)")
     }
   }
 
@@ -156,7 +156,7 @@ extension LabJournal {
 
   /// Removes everything in the journal, without checking whether its owner is still running.
   package func cleanUp() async throws {
-    let result = try await Tool.attempt(["sh", "-c", Self.cleanUpScript, "sh", path])
+    let result = try await CommandRunner.runUnchecked(["sh", "-c", Self.cleanUpScript, "sh", path])
     guard result.status.isSuccess else {
       throw LabError.commandFailed(
         command: "cleaning up lab \(labName)", status: "\(result.status)",
@@ -169,14 +169,14 @@ extension LabJournal {
   /// - Parameter limit: How long the process may take to exit before it is killed.
   /// - Returns: Whether a process was running the lab.
   @discardableResult
-  package func end(within limit: Duration) async throws -> Bool {
-    guard let owner = try? owner(), owner != getpid() else {
+  package func stop(within limit: Duration) async throws -> Bool {
+    guard let owner = try? ownerProcessID(), owner != getpid() else {
       try await cleanUp()
       return false
     }
     kill(owner, SIGTERM)
     let deadline = ContinuousClock.now.advanced(by: limit)
-    while LabFiles.exists(path), (try? self.owner()) == owner {
+    while LabFiles.exists(path), (try? self.ownerProcessID()) == owner {
       if ContinuousClock.now >= deadline { kill(owner, SIGKILL) }
       try await Task.sleep(for: .milliseconds(50))
     }

@@ -12,23 +12,25 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
   package var description: String { label }
 
   /// The command prefix that runs a command in this namespace.
-  package var enter: [String] { ["nsenter", "--net=\(path)", "--"] }
+  package var commandPrefix: [String] { ["nsenter", "--net=\(path)", "--"] }
 
   /// Runs a command in the namespace and returns its output. Throws if the command fails.
   @discardableResult
   package func run(_ command: [String], input: String = "") async throws -> String {
-    try await Tool.run(enter + command, input: input)
+    try await CommandRunner.run(commandPrefix + command, input: input)
   }
 
   /// Runs a command in the namespace and returns the result, even if the command fails.
-  package func attempt(_ command: [String], input: String = "") async throws -> Tool.Result {
-    try await Tool.attempt(enter + command, input: input)
+  package func runUnchecked(_ command: [String], input: String = "") async throws
+    -> CommandRunner.Result
+  {
+    try await CommandRunner.runUnchecked(commandPrefix + command, input: input)
   }
 
   /// Runs `ip` commands in a batch, each without the word `ip`, for example `["link set eth0 up"]`. The batch stops at
   /// the first failure.
   package func ip(_ commands: [String]) async throws {
-    try await Tool.run(
+    try await CommandRunner.run(
       ["ip", "-n", name, "-batch", "-"], input: commands.map { "\($0)\n" }.joined())
   }
 
@@ -59,9 +61,11 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
     try await run(["sh", "-c", "printf %s \"$1\" > \"$2\"", "sh", value, file])
   }
 
-  package func hardwareAddress(of interface: String) async throws -> MACAddress {
-    let output = try await Tool.run(["ip", "-n", name, "-o", "link", "show", "dev", interface])
-    guard let address = Self.hardwareAddress(inLink: output) else {
+  package func macAddress(of interface: String) async throws -> MACAddress {
+    let output = try await CommandRunner.run([
+      "ip", "-n", name, "-o", "link", "show", "dev", interface,
+    ])
+    guard let address = Self.macAddress(inLink: output) else {
       throw LabError.invalidName(interface)
     }
     return address
@@ -74,7 +78,7 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
   }
 
   /// Finds the word after `link/ether` in a line of `ip -o link`.
-  static func hardwareAddress(inLink line: String) -> MACAddress? {
+  static func macAddress(inLink line: String) -> MACAddress? {
     let words = line.split(whereSeparator: \.isWhitespace)
     guard let index = words.firstIndex(of: "link/ether"), index + 1 < words.endIndex else {
       return nil

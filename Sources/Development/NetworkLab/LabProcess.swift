@@ -30,8 +30,9 @@ package struct LabCommand: Sendable, Hashable {
   /// The complete command line, in which each wrapper execs the next.
   var arguments: [String] {
     let redirect = logPath.map { ["sh", "-c", "exec >> \"$0\" 2>&1; exec \"$@\"", $0] } ?? []
-    let changeFolder = workingDirectory.map { ["env", "--chdir=\($0)"] } ?? []
-    return redirect + namespace.enter + (sandbox?.enter ?? []) + changeFolder + command
+    let changeDirectory = workingDirectory.map { ["env", "--chdir=\($0)"] } ?? []
+    return redirect + namespace.commandPrefix + (sandbox?.commandPrefix ?? []) + changeDirectory
+      + command
   }
 
   /// Runs the command and returns its termination status.
@@ -41,14 +42,14 @@ package struct LabCommand: Sendable, Hashable {
   /// - Parameter started: Called with a handle for signaling the process once the command itself starts. It is not
   ///   called if setting up the sandbox fails.
   /// - Throws: `LabError.commandFailed` if the command could not be started.
-  package func run(started: (LabProcess) -> Void = { _ in }) async throws -> Tool.Status {
+  package func run(started: (LabProcess) -> Void = { _ in }) async throws -> CommandRunner.Status {
     var options = PlatformOptions()
     options.createSession = true
     let process = LabProcess()
     let files = Mutex<String?>(nil)
     // Daemons leave the process's session, so kill everything in the sandbox, as happens when a container stops.
     defer { if let files = files.withLock(\.self) { Self.killProcesses(in: files) } }
-    if let sandbox { try LabFiles.remove(sandbox.readyMark) }
+    if let sandbox { try LabFiles.remove(sandbox.readyFile) }
     do {
       let outcome = try await Subprocess.run(
         .name(arguments[0]), arguments: .init(Array(arguments.dropFirst())),
@@ -57,15 +58,15 @@ package struct LabCommand: Sendable, Hashable {
         ), platformOptions: options, input: .none, output: .discarded, error: .discarded
       ) { execution in
         let id = execution.processIdentifier.value
-        process.hasStarted(id)
-        guard try await isSetUp(process: id) else { return }
-        if sandbox != nil { files.withLock { $0 = Self.fileSystem(of: id) } }
+        process.markStarted(id)
+        guard try await waitForSandbox(process: id) else { return }
+        if sandbox != nil { files.withLock { $0 = Self.mountNamespace(of: id) } }
         started(process)
       }
-      process.hasEnded()
-      return Tool.Status(outcome.terminationStatus)
+      process.markExited()
+      return CommandRunner.Status(outcome.terminationStatus)
     } catch let error as SubprocessError {
-      process.hasEnded()
+      process.markExited()
       throw LabError.commandFailed(
         command: command.joined(separator: " "), status: "could not be started",
         message: String(describing: error))
@@ -76,33 +77,33 @@ package struct LabCommand: Sendable, Hashable {
 extension LabCommand {
   /// Polls until the sandbox is set up. Returns false if the process exits first. Waiting for a kernel event would
   /// require a thread, and the setup takes only tens of milliseconds.
-  private func isSetUp(process: Int32) async throws -> Bool {
+  private func waitForSandbox(process: Int32) async throws -> Bool {
     guard let sandbox else { return true }
     while true {
-      if let mark = try? LabFiles.read(sandbox.readyMark), !mark.isEmpty { return true }
-      if Self.hasEnded(process) { return false }
+      if let mark = try? LabFiles.read(sandbox.readyFile), !mark.isEmpty { return true }
+      if Self.hasExited(process) { return false }
       try await Task.sleep(for: .milliseconds(4))
     }
   }
 
   /// Returns the mount namespace of a process (namespaces(7)), or nil if the process has exited.
-  private static func fileSystem(of process: some CustomStringConvertible) -> String? {
+  private static func mountNamespace(of process: some CustomStringConvertible) -> String? {
     LabFiles.target(ofLink: "/proc/\(process)/ns/mnt")
   }
 
   /// Kills all processes in a sandbox, including any that they start in the meantime.
-  private static func killProcesses(in fileSystem: String) {
-    guard fileSystem != self.fileSystem(of: "self") else { return }
+  private static func killProcesses(in mountNamespace: String) {
+    guard mountNamespace != self.mountNamespace(of: "self") else { return }
     for _ in 0..<10 {
       let processes = LabFiles.list("/proc").compactMap { Int32($0) }
-        .filter { self.fileSystem(of: $0) == fileSystem }
+        .filter { self.mountNamespace(of: $0) == mountNamespace }
       if processes.isEmpty { return }
       for process in processes { kill(process, SIGKILL) }
     }
   }
 
   /// Returns whether a child is a zombie, which it remains until it is reaped (proc(5) `stat`).
-  private static func hasEnded(_ process: Int32) -> Bool {
+  private static func hasExited(_ process: Int32) -> Bool {
     guard let stat = try? LabFiles.read("/proc/\(process)/stat"),
       let end = stat.lastIndex(of: ")")
     else { return true }
@@ -159,14 +160,14 @@ package final class LabProcess: Sendable {
     }
   }
 
-  func hasStarted(_ id: Int32) { processID.withLock { $0 = id } }
-  func hasEnded() { processID.withLock { $0 = nil } }
+  func markStarted(_ id: Int32) { processID.withLock { $0 = id } }
+  func markExited() { processID.withLock { $0 = nil } }
 }
 
 extension LabNamespace {
   /// Returns the host process IDs of the processes in the namespace.
   package func processes() async throws -> [Int32] {
-    try await Tool.run(["ip", "netns", "pids", name]).split(separator: "\n").compactMap {
+    try await CommandRunner.run(["ip", "netns", "pids", name]).split(separator: "\n").compactMap {
       Int32($0)
     }
   }

@@ -30,12 +30,12 @@ package enum LabRequirements {
 
   /// Returns the reason why a lab cannot run here, or nil if it can.
   ///
-  /// - Parameter further: Tools that are required in addition to this module's tools.
-  package static func unmet(further: [RequiredTool] = []) -> LabError? {
+  /// - Parameter additionalTools: Tools that are required in addition to this module's tools.
+  package static func unmetRequirement(additionalTools: [RequiredTool] = []) -> LabError? {
     let status = (try? LabFiles.read("/proc/self/status")) ?? ""
     let missing = missingCapabilities(inStatus: status)
     if !missing.isEmpty { return .notPrivileged(missing: missing) }
-    let absent = missingTools(tools + further, path: searchPath)
+    let absent = missingTools(tools + additionalTools, path: searchPath)
     return absent.isEmpty ? nil : .missingTools(absent)
   }
 

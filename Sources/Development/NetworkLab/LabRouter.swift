@@ -7,7 +7,7 @@ package struct LabRouter: Sendable {
   package let namespace: LabNamespace
   package let configuration: RouterConfiguration
   /// The router's root file system. The log file is next to it.
-  private let folder: String
+  private let rootDirectory: String
 
   package init(
     _ software: RouterSoftware, in namespace: LabNamespace, of lab: Lab,
@@ -16,10 +16,10 @@ package struct LabRouter: Sendable {
     self.software = software
     self.namespace = namespace
     self.configuration = configuration
-    folder = "\(lab.directory)/\(namespace.label)"
+    rootDirectory = "\(lab.directory)/\(namespace.label)"
   }
 
-  package var logPath: String { "\(folder).log" }
+  package var logPath: String { "\(rootDirectory).log" }
 
   /// Applies the router's sysctls to the namespace.
   package func prepare() async throws {
@@ -54,7 +54,9 @@ package struct LabRouter: Sendable {
 
   /// Resets all BGP sessions.
   package func resetSessions() async throws {
-    try await Tool.run(["sh", "-c", "\(try await enterCommand()) \(software.reset)"])
+    try await CommandRunner.run([
+      "sh", "-c", "\(try await enterCommand()) \(software.resetCommand)",
+    ])
   }
 
   // MARK: Routes
@@ -63,7 +65,7 @@ package struct LabRouter: Sendable {
   package func nextHops(of address: IPAddress) async throws -> Set<IPAddress> {
     let family = address.family == .ipv4 ? "-4" : "-6"
     return Self.nextHops(
-      inRoutes: try await Tool.run([
+      inRoutes: try await CommandRunner.run([
         "ip", "-n", namespace.name, family, "-o", "route", "show", "to", "match", "\(address)",
         "proto", software == .frr ? "bgp" : "bird",
       ]))
@@ -78,18 +80,18 @@ package struct LabRouter: Sendable {
   // MARK: The process
 
   private var command: LabCommand {
-    var sandbox = Sandbox(root: folder)
+    var sandbox = Sandbox(root: rootDirectory)
     let text = configuration.text(for: software)
     switch software {
     case .frr:
-      sandbox.files = RouterSoftware.frrUsers.merging([
+      sandbox.files = RouterSoftware.frrUserFiles.merging([
         "/etc/frr/bgpd.conf": text, "/etc/frr/vtysh.conf": "", "/etc/frr/zebra.conf": "",
         "/etc/frr/bfdd.conf": "",
       ]) { $1 }
-      sandbox.folders = ["/run/frr", "/var/tmp"]
+      sandbox.directories = ["/run/frr", "/var/tmp"]
     case .bird:
       sandbox.files = ["/etc/bird/bird.conf": text]
-      sandbox.folders = ["/run/bird"]
+      sandbox.directories = ["/run/bird"]
     }
     return LabCommand(
       in: namespace, arguments, environment: ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin"],
@@ -110,7 +112,7 @@ package struct LabRouter: Sendable {
           until [ -S "/run/frr/$daemon.vty" ] || ! kill -0 $!; do sleep 0.02; done
         done
         wait -n
-        """, RouterSoftware.frrFolder,
+        """, RouterSoftware.frrDirectory,
       ]
     case .bird: ["bird", "-f", "-c", "/etc/bird/bird.conf"]
     }

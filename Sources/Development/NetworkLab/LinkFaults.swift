@@ -18,14 +18,14 @@ package enum LinkFaults {
 }
 
 extension LabNamespace {
-  /// Drops `percent` percent of the frames that arrive at the interface, until `heal` is called.
-  package func loseFrames(percent: Int, on interface: String) async throws {
-    try await heal()
+  /// Drops `percent` percent of the frames that arrive at the interface, until `stopDroppingFrames` is called.
+  package func dropFrames(percent: Int, on interface: String) async throws {
+    try await stopDroppingFrames()
     try await nft(LinkFaults.lossRuleset(percent: percent, interface: interface))
   }
 
   /// Stops dropping frames on all interfaces.
-  package func heal() async throws {
+  package func stopDroppingFrames() async throws {
     // Declaring the table first lets the deletion succeed when there was none.
     try await nft("table netdev lab-loss\ndelete table netdev lab-loss\n")
   }

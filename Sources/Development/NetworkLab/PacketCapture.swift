@@ -6,7 +6,7 @@ private import Synchronization
 /// The newest `limit` frames are kept. Timestamps come from the kernel, not from the time of reading.
 package final class PacketCapture: Sendable {
   private struct State {
-    var stream = PacketStream()
+    var stream = PcapParser()
     var frames: [CapturedFrame] = []
     var waiters: [Int: Waiter] = [:]
     var nextWaiter = 0
@@ -71,7 +71,7 @@ package final class PacketCapture: Sendable {
     for (waiter, frame) in resumed { waiter.continuation.resume(returning: frame) }
   }
 
-  func end() {
+  func finish() {
     let waiters = state.withLock { state in
       state.hasEnded = true
       defer { state.waiters = [:] }
@@ -94,7 +94,9 @@ extension LabNamespace {
   ) async throws -> Value {
     let capture = PacketCapture(limit: limit)
     let command =
-      enter + ["tcpdump", "--immediate-mode", "-U", "-n", "-i", interface, "-Z", "root", "-w", "-"]
+      commandPrefix + [
+        "tcpdump", "--immediate-mode", "-U", "-n", "-i", interface, "-Z", "root", "-w", "-",
+      ]
       + (filter.isEmpty ? [] : [filter])
     let outcome = try await Subprocess.run(
       .name(command[0]), arguments: .init(Array(command.dropFirst())),
@@ -105,7 +107,7 @@ extension LabNamespace {
         group.addTask {
           defer {
             begin.finish()
-            capture.end()
+            capture.finish()
           }
           for try await chunk in execution.standardOutput {
             try capture.append(chunk.withUnsafeBytes { Array($0) })

@@ -34,7 +34,7 @@ package struct RouterConfiguration: Sendable, Hashable {
   }
 
   /// The maximum number of next hops per prefix that BIRD accepts. FRR uses all next hops unless configured otherwise.
-  static let nextHops = 255
+  static let maximumNextHops = 255
 
   package func text(for software: RouterSoftware) -> String {
     switch software {
@@ -89,7 +89,8 @@ package struct RouterConfiguration: Sendable, Hashable {
     for family in AddressFamily.allCases {
       lines += [
         "protocol kernel {", "  \(Self.name(of: family)) { export where source = RTS_BGP; };",
-        "  # Spread traffic across all nodes (ECMP).", "  merge paths yes limit \(Self.nextHops);",
+        "  # Spread traffic across all nodes (ECMP).",
+        "  merge paths yes limit \(Self.maximumNextHops);",
         "}",
       ]
       let own = networks.filter { $0.family == family }

@@ -30,7 +30,7 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
   }
 
   /// The command that resets all BGP sessions.
-  var reset: String {
+  var resetCommand: String {
     switch self {
     case .frr: "vtysh -c 'clear bgp *'"
     case .bird: "birdc restart all"
@@ -41,10 +41,10 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
   package func version() async throws -> String {
     let command =
       switch self {
-      case .frr: ["\(Self.frrFolder)/bgpd", "--version"]
+      case .frr: ["\(Self.frrDirectory)/bgpd", "--version"]
       case .bird: ["bird", "--version"]
       }
-    let result = try await Tool.attempt(command)
+    let result = try await CommandRunner.runUnchecked(command)
     return String((result.output + result.error).split(separator: "\n").first ?? "")
   }
 
@@ -55,11 +55,11 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     return !["bgpd version 10.2", "bgpd version 10.3"].contains { version.hasPrefix($0) }
   }
 
-  static let frrFolder = "/usr/lib/frr"
+  static let frrDirectory = "/usr/lib/frr"
 
   /// Files that let FRR run in a sandbox, keyed by path. FRR switches to its own user, and vtysh uses PAM. Both users
   /// are root here, so they own all files.
-  package static let frrUsers = [
+  package static let frrUserFiles = [
     "/etc/passwd": "root:x:0:0::/:/bin/sh\nfrr:x:0:0::/:/bin/sh\n",
     "/etc/group": "root:x:0:\nfrr:x:0:\nfrrvty:x:0:frr\n",
     "/etc/pam.d/frr": "auth sufficient pam_permit.so\naccount sufficient pam_permit.so\n",

@@ -7,11 +7,11 @@ package struct Sandbox: Sendable, Hashable {
   /// Small text files by path, such as `/etc/hosts`.
   package var files: [String: String] = [:]
   /// The writable directories.
-  package var folders: [String] = []
+  package var directories: [String] = []
 
   /// The directories that are mounted read-only at their original paths. A symbolic link, such as `/bin` on systems
   /// with a merged `/usr`, is reproduced as a link. Missing directories are skipped.
-  private static let systemFolders = [
+  private static let systemDirectories = [
     "/usr", "/bin", "/sbin", "/lib", "/lib64", "/opt", "/etc/ssl", "/etc/alternatives",
   ]
 
@@ -19,19 +19,19 @@ package struct Sandbox: Sendable, Hashable {
 
   /// The command prefix that runs a command in the sandbox. It must be run as root in the right network namespace. The
   /// process ID stays the same from the first wrapper to the command itself.
-  package var enter: [String] {
+  package var commandPrefix: [String] {
     ["unshare", "--mount", "--propagation", "private", "--", "sh", "-c", script, "sh"]
   }
 
   /// A file that is written when the root is complete, immediately before the command starts.
-  var readyMark: String { "\(root).ready" }
+  var readyFile: String { "\(root).ready" }
 
   /// A script that builds the root, switches to it, and runs its arguments.
   var script: String {
     let root = Self.quoted(self.root)
     var lines = [
       "set -eu", "PATH=\"${PATH:-}:/usr/sbin:/sbin:/usr/bin:/bin\"", "export PATH", "umask 022",
-      "mkdir -p \(root)", "exec 9> \(Self.quoted(readyMark))",
+      "mkdir -p \(root)", "exec 9> \(Self.quoted(readyFile))",
       "mount -t tmpfs -o mode=0755 lab \(root)", "cd \(root)",
       "mkdir -p .machine proc sys dev etc tmp run var",
       "ln -s ../run var/run", "chmod 1777 tmp",
@@ -47,18 +47,18 @@ package struct Sandbox: Sendable, Hashable {
       "ln -s /proc/self/fd dev/fd", "ln -s fd/0 dev/stdin", "ln -s fd/1 dev/stdout",
       "ln -s fd/2 dev/stderr",
     ]
-    for folder in Self.systemFolders {
+    for directory in Self.systemDirectories {
       lines.append(
-        "if [ -L \(folder) ]; then cp -P \(folder) .\(folder); elif [ -d \(folder) ]; then "
-          + "mkdir -p .\(folder); mount -o bind,ro \(folder) .\(folder); fi")
+        "if [ -L \(directory) ]; then cp -P \(directory) .\(directory); elif [ -d \(directory) ]; then "
+          + "mkdir -p .\(directory); mount -o bind,ro \(directory) .\(directory); fi")
     }
     for (path, text) in files.sorted(by: { $0.key < $1.key }) {
       let parent = path.split(separator: "/").dropLast().joined(separator: "/")
       lines.append("mkdir -p \(Self.quoted("./" + parent))")
       lines.append("printf %s \(Self.quoted(text)) > \(Self.quoted("." + path))")
     }
-    for folder in folders {
-      let target = Self.quoted("." + folder)
+    for directory in directories {
+      let target = Self.quoted("." + directory)
       lines += ["mkdir -p \(target)", "mount -t tmpfs -o mode=1777 lab \(target)"]
     }
     lines += [

@@ -52,31 +52,31 @@ struct DemoCommand: AsyncParsableCommand {
   func run() async throws {
     let manifest = try self.manifest.map(LabFiles.read)
     let timeline = Timeline.standardOutput()
-    var changes: Set<Journey.Change> = []
+    var changes: Set<LabScenario.Change> = []
     if switchBackends { changes.insert(.backend) }
     if switchProxy { changes.insert(.proxy) }
-    try await untilSignalled { [changes] in
-      try await lab.withJourney(
+    try await runUntilSignal { [changes] in
+      try await lab.withScenario(
         timeline, router: routing.router, manifest: manifest, changes: changes
-      ) { journey, session in
+      ) { scenario, session in
         do {
-          let summary = try await journey.walk()
+          let summary = try await scenario.run()
           try report(timeline, summary, isComplete: true)
-          writeToStandardOutput("\n\(TerminalStyle.standardOutput().strong(summary.text))\n")
+          writeToStandardOutput("\n\(TerminalStyle.standardOutput().bold(summary.text))\n")
           if keep { try await lab.keepRunning(session) }
         } catch {
-          try report(timeline, JourneySummary(), isComplete: false)
+          try report(timeline, ScenarioSummary(), isComplete: false)
           throw error
         }
       }
     }
   }
 
-  private func report(_ timeline: Timeline, _ summary: JourneySummary, isComplete: Bool) throws {
+  private func report(_ timeline: Timeline, _ summary: ScenarioSummary, isComplete: Bool) throws {
     guard let json else { return }
     let document: JSONValue = [
       "ok": .bool(isComplete), "steps": timeline.json, "summary": summary.json,
     ]
-    try LabFiles.write(document.prettyText() + "\n", to: json)
+    try LabFiles.write(document.prettyPrinted() + "\n", to: json)
   }
 }

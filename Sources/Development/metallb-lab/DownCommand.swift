@@ -20,19 +20,23 @@ struct DownCommand: AsyncParsableCommand {
 
   private struct LabNotFound: Error, CustomStringConvertible {
     let name: String
-    var description: String { "lab \"\(name)\" not found in \(LabJournal.defaultFolder)" }
+    var description: String { "lab \"\(name)\" not found in \(LabJournal.defaultDirectory)" }
   }
 
   func run() async throws {
     // Cleaning up requires the same privileges as running a lab, but fewer tools.
-    if let unmet = LabRequirements.unmet(), case .notPrivileged = unmet { throw unmet }
+    if let unmetRequirement = LabRequirements.unmetRequirement(),
+      case .notPrivileged = unmetRequirement
+    {
+      throw unmetRequirement
+    }
     let journals = LabJournal.all().filter { names.isEmpty || names.contains($0.labName) }
     for name in names where !journals.contains(where: { $0.labName == name }) {
       throw LabNotFound(name: name)
     }
     if journals.isEmpty { print("No labs found.") }
     for journal in journals {
-      let wasRunning = try await journal.end(within: .seconds(30))
+      let wasRunning = try await journal.stop(within: .seconds(30))
       print("lab \(journal.labName) \(wasRunning ? "stopped" : "cleaned up")")
     }
   }

@@ -41,24 +41,24 @@ struct FailoverCommand: AsyncParsableCommand {
     guard 1...1000 ~= rounds else { throw ValidationError("--rounds must be between 1 and 1000.") }
     guard let cause else { return }
     guard
-      FailoverFigures.Cause(rawValue: cause) != nil || FailoverFigures.Fault(rawValue: cause) != nil
+      FailoverResults.Cause(rawValue: cause) != nil || FailoverResults.Fault(rawValue: cause) != nil
     else {
       let names =
-        FailoverFigures.Cause.allCases.map(\.rawValue)
-        + FailoverFigures.Fault.allCases.map(\.rawValue)
+        FailoverResults.Cause.allCases.map(\.rawValue)
+        + FailoverResults.Fault.allCases.map(\.rawValue)
       throw ValidationError("--cause must be one of: \(names.joined(separator: ", ")).")
     }
   }
 
   func run() async throws {
     let timeline = Timeline.standardOutput()
-    let causes = FailoverFigures.Cause.allCases.filter { $0.rawValue == cause ?? $0.rawValue }
-    let faults = FailoverFigures.Fault.allCases.filter { $0.rawValue == cause }
-    try await untilSignalled {
-      let figures = try await lab.withJourney(timeline) { journey, _ in
-        try await journey.measureFailovers(rounds: rounds, causes: causes, faults: faults)
+    let causes = FailoverResults.Cause.allCases.filter { $0.rawValue == cause ?? $0.rawValue }
+    let faults = FailoverResults.Fault.allCases.filter { $0.rawValue == cause }
+    try await runUntilSignal {
+      let results = try await lab.withScenario(timeline) { scenario, _ in
+        try await scenario.measureFailovers(rounds: rounds, causes: causes, faults: faults)
       }
-      try timeline.report(figures.text, figures.json, to: json)
+      try timeline.report(results.text, results.json, to: json)
     }
   }
 }

@@ -55,8 +55,8 @@ struct LabOptions: ParsableArguments {
   var upstream: String?
 
   func validate() throws {
-    guard 1...ClusterTopology.nodeLimit ~= nodes else {
-      throw ValidationError("--nodes must be between 1 and \(ClusterTopology.nodeLimit).")
+    guard 1...ClusterTopology.maximumNodeCount ~= nodes else {
+      throw ValidationError("--nodes must be between 1 and \(ClusterTopology.maximumNodeCount).")
     }
     guard 4...3600 ~= nodeGracePeriod ?? 4 else {
       throw ValidationError("--node-grace-period must be between 4 and 3600.")
@@ -78,7 +78,7 @@ struct LabOptions: ParsableArguments {
   }
 
   /// Locates the Kubernetes binaries.
-  func programs() throws -> KubernetesPrograms { try KubernetesPrograms(folder: kubernetes) }
+  func binaries() throws -> KubernetesBinaries { try KubernetesBinaries(directory: kubernetes) }
 
   /// Checks that this machine can run a lab, and returns the options for starting it.
   ///
@@ -87,13 +87,15 @@ struct LabOptions: ParsableArguments {
     router: RouterSoftware? = nil, hasFRR: Bool = false
   ) async throws -> LabSession.Options {
     let hasFRR = hasFRR || router == .frr
-    if let unmet = LabSession.unmet(router: router, hasFRR: hasFRR) { throw unmet }
+    if let unmetRequirement = LabSession.unmetRequirement(router: router, hasFRR: hasFRR) {
+      throw unmetRequirement
+    }
     var cluster = KubernetesCluster.Settings(
-      programs: try programs(),
+      binaries: try binaries(),
       images: [
-        try await ProgramImage.archive(
+        try await LabImages.archive(
           metallb: metallbPath(), names: [Installation.defaultImage] + image, hasFRR: hasFRR)
-      ] + (upstream.map { [ProgramImage.archive(ofUpstream: $0)] } ?? []))
+      ] + (upstream.map { [LabImages.archive(ofUpstream: $0)] } ?? []))
     cluster.proxyMode = proxy
     cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
     var options = LabSession.Options(cluster: cluster)
@@ -101,7 +103,7 @@ struct LabOptions: ParsableArguments {
     options.isDualStack = dualStack
     options.kubeconfig = kubeconfig
     options.router = router
-    for journal in LabJournal.all() where (try? journal.owner()) == nil {
+    for journal in LabJournal.all() where (try? journal.ownerProcessID()) == nil {
       writeToStandardError(
         "Warning: lab \(journal.labName) was not shut down cleanly. To remove it, run: hack/lab down \(journal.labName)"
       )
@@ -112,10 +114,10 @@ struct LabOptions: ParsableArguments {
   }
 
   /// Runs a scenario in a new lab, and prints the state of the cluster if the scenario fails.
-  func withJourney<Value: Sendable>(
+  func withScenario<Value: Sendable>(
     _ timeline: Timeline, router: RouterSoftware? = nil, manifest: String? = nil,
-    changes: Set<Journey.Change> = [],
-    _ body: @escaping @Sendable (Journey, LabSession) async throws -> Value
+    changes: Set<LabScenario.Change> = [],
+    _ body: @escaping @Sendable (LabScenario, LabSession) async throws -> Value
   ) async throws -> Value {
     let options = try await sessionOptions(router: router, hasFRR: changes.contains(.backend))
     let manifest =
@@ -125,11 +127,11 @@ struct LabOptions: ParsableArguments {
       ).manifest()
     return try await withLabSession(options) { session in
       do {
-        let journey = try Journey(
+        let scenario = try LabScenario(
           session: session, timeline: timeline, manifest: manifest, changes: changes)
-        return try await body(journey, session)
+        return try await body(scenario, session)
       } catch {
-        if !Task.isCancelled { writeToStandardError(await session.diagnosis()) }
+        if !Task.isCancelled { writeToStandardError(await session.diagnostics()) }
         throw error
       }
     }

@@ -59,17 +59,17 @@ extension Timeline {
 
   /// Prints the results, and also writes them to a JSON file if `path` is not nil.
   func report(_ text: String, _ summary: JSONValue, to path: String?) throws {
-    writeToStandardOutput("\n\(TerminalStyle.standardOutput().strong(text))\n")
+    writeToStandardOutput("\n\(TerminalStyle.standardOutput().bold(text))\n")
     guard let path else { return }
     let document: JSONValue = ["steps": json, "summary": summary]
-    try LabFiles.write(document.prettyText() + "\n", to: path)
+    try LabFiles.write(document.prettyPrinted() + "\n", to: path)
   }
 }
 
 /// Runs `body` until it returns, or until SIGINT or SIGTERM cancels it.
 ///
 /// - Throws: After a signal, the conventional exit status for that signal, once `body` has cleaned up.
-func untilSignalled(_ body: @escaping @Sendable () async throws -> Void) async throws {
+func runUntilSignal(_ body: @escaping @Sendable () async throws -> Void) async throws {
   try await withThrowingTaskGroup(of: UnixSignal?.self) { group in
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)
     group.addTask {

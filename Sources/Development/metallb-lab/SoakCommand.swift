@@ -33,12 +33,12 @@ struct SoakCommand: AsyncParsableCommand {
 
   func run() async throws {
     let timeline = Timeline.standardOutput()
-    try await untilSignalled {
-      let figures = try await lab.withJourney(timeline, router: routing.router) { journey, _ in
-        try await journey.soak(for: .seconds(hours * 3600))
+    try await runUntilSignal {
+      let results = try await lab.withScenario(timeline, router: routing.router) { scenario, _ in
+        try await scenario.soak(for: .seconds(hours * 3600))
       }
-      try timeline.report(figures.text, figures.json, to: json)
-      guard figures.faults.isEmpty else { throw ExitCode.failure }
+      try timeline.report(results.text, results.json, to: json)
+      guard results.failures.isEmpty else { throw ExitCode.failure }
     }
   }
 }

@@ -23,7 +23,7 @@ struct UpCommand: AsyncParsableCommand {
   @OptionGroup var routing: RouterOptions
 
   func run() async throws {
-    try await untilSignalled {
+    try await runUntilSignal {
       let options = try await lab.sessionOptions(router: routing.router)
       try await withLabSession(options) { session in
         try await session.waitUntilReady()
@@ -37,7 +37,7 @@ extension LabOptions {
   /// Makes the lab available to `hack/lab env`, prints how to use it, and waits until the task is cancelled.
   func keepRunning(_ session: LabSession) async throws {
     let environment = try await LabEnvironment(
-      session, metallb: metallbPath(), kubectl: programs().path("kubectl"))
+      session, metallb: metallbPath(), kubectl: binaries().path("kubectl"))
     try environment.write()
     writeToStandardOutput("\n\(environment.instructions)\n")
     try await Task.sleep(for: .seconds(Int64.max / 1_000_000_000))

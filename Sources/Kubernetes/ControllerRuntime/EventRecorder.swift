@@ -17,10 +17,10 @@ package enum EventType: String, Sendable, Hashable {
 ///
 /// Recording never blocks or fails: events go into a bounded queue that ``run()`` drains. When the queue is full,
 /// events are dropped and counted, Normal events before warnings. A repeated event increments the count of the existing
-/// event (see `EventAggregation`).
+/// event (see `EventCorrelator`).
 package final class EventRecorder: ServiceLifecycle.Service {
   /// The maximum number of attempts per event while the server is overloaded or unreachable.
-  private static let attempts = 4
+  private static let maximumAttempts = 4
   /// How long events are still sent after a graceful shutdown begins.
   private static let flushTimeout = Duration.seconds(2)
   /// The maximum time that an event waits for more urgent work, and the polling interval while it waits.
@@ -30,19 +30,19 @@ package final class EventRecorder: ServiceLifecycle.Service {
   private static let suppressionPeriod = Duration.seconds(60)
 
   private struct State {
-    var queue = Deque<EventFacts>()
+    var queue = Deque<EventContent>()
     /// The number of Normal events in the queue.
     var normalCount = 0
     var dropped = 0
-    var wake: AsyncStream<Void>.Continuation?
+    var wakeUp: AsyncStream<Void>.Continuation?
     /// Whether there is more urgent work for the same server.
     var isBusy: (@Sendable (_ waiting: Int) -> Bool)?
     /// The time until which events are suppressed because the server responded with 403 Forbidden.
     var suppressedUntil: ContinuousClock.Instant?
     /// The deadline for sending queued events during a graceful shutdown.
-    var end: ContinuousClock.Instant?
+    var flushDeadline: ContinuousClock.Instant?
 
-    mutating func remove(at index: Int) -> EventFacts {
+    mutating func remove(at index: Int) -> EventContent {
       if queue[index].type == .normal { normalCount -= 1 }
       return queue.remove(at: index)
     }
@@ -88,7 +88,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
   ) {
     // The API accepts messages of up to 1024 bytes.
     let message = message.utf8.count <= 1024 ? message : message.truncated(utf8: 1021) + "…"
-    let facts = EventFacts(object: object, type: type, reason: reason, message: message)
+    let content = EventContent(object: object, type: type, reason: reason, message: message)
     state.withLock { state in
       if state.queue.count >= capacity {
         state.dropped += 1
@@ -98,9 +98,9 @@ package final class EventRecorder: ServiceLifecycle.Service {
         else { return }
         _ = state.remove(at: last)
       }
-      state.queue.append(facts)
+      state.queue.append(content)
       if type == .normal { state.normalCount += 1 }
-      state.wake?.yield()
+      state.wakeUp?.yield()
     }
   }
 
@@ -116,50 +116,53 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
   /// Sends events until cancellation or graceful shutdown. A graceful shutdown flushes the queue for up to two seconds.
   package func run() async throws {
-    await withTaskExecutorPreference(RequestThread.shared) { await sendUntilShutdown() }
+    await withTaskExecutorPreference(EventLoopTaskExecutor.shared) { await sendUntilShutdown() }
   }
 
   private func sendUntilShutdown() async {
     let (wakes, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    state.withLock { $0.wake = wake }
+    state.withLock { $0.wakeUp = wake }
     wake.yield()
-    var aggregation = EventAggregation(component: component, host: host)
+    var correlator = EventCorrelator(component: component, host: host)
     await withGracefulShutdownHandler {
-      for await _ in wakes { await drain(&aggregation) }
+      for await _ in wakes { await drain(&correlator) }
       // The loop exits when the stream finishes or the task is canceled.
-      await drain(&aggregation)
+      await drain(&correlator)
     } onGracefulShutdown: {
       let end = self.time.now.advanced(by: Self.flushTimeout)
-      self.state.withLock { $0.end = end }
+      self.state.withLock { $0.flushDeadline = end }
       wake.finish()
     }
   }
 
-  private func drain(_ aggregation: inout EventAggregation) async {
+  private func drain(_ correlator: inout EventCorrelator) async {
     while !Task.isCancelled, state.withLock({ !$0.queue.isEmpty }) {
-      await waitForWork()
+      await waitWhileBusy()
       guard !Task.isCancelled else { return }
-      let facts = state.withLock { $0.remove(at: 0) }
+      let content = state.withLock { $0.remove(at: 0) }
       let now = time.now
       let isSuppressed = state.withLock { state in
-        state.end.map { now >= $0 } ?? false || state.suppressedUntil.map { now < $0 } ?? false
+        state.flushDeadline.map { now >= $0 } ?? false
+          || state.suppressedUntil.map { now < $0 } ?? false
       }
-      if isSuppressed { drop() } else { await send(facts, &aggregation) }
+      if isSuppressed { drop() } else { await send(content, &correlator) }
     }
   }
 
-  private func waitForWork() async {
+  private func waitWhileBusy() async {
     let end = time.now.advanced(by: Self.maximumDeferral)
     while time.now < end {
       // A shutdown does not wait for other work.
-      let (isBusy, waiting) = state.withLock { ($0.end == nil ? $0.isBusy : nil, $0.queue.count) }
+      let (isBusy, waiting) = state.withLock {
+        ($0.flushDeadline == nil ? $0.isBusy : nil, $0.queue.count)
+      }
       guard let isBusy, isBusy(waiting) else { return }
       do { try await time.sleep(for: Self.pollInterval) } catch { return }
     }
   }
 
-  private func send(_ facts: EventFacts, _ aggregation: inout EventAggregation) async {
-    var decision = aggregation.decide(facts, now: time.now, wall: time.wall)
+  private func send(_ content: EventContent, _ correlator: inout EventCorrelator) async {
+    var decision = correlator.decide(content, now: time.now, wallTime: time.wallClock)
     var failures = 0
     while true {
       do {
@@ -175,14 +178,16 @@ package final class EventRecorder: ServiceLifecycle.Service {
         }
         return
       } catch let error as KubernetesError {
-        if case .count(let facts, _, _, _, _) = decision, error.isNotFound {
-          decision = .create(aggregation.recreate(facts, now: time.now, wall: time.wall))
+        if case .count(let content, _, _, _, _) = decision, error.isNotFound {
+          decision = .create(correlator.recreate(content, now: time.now, wallTime: time.wallClock))
           continue
         }
         failures += 1
         // An earlier attempt created the event, but its response was lost.
         if failures > 1, error.isAlreadyExists { return }
-        guard error.isTransient, failures < Self.attempts else { return handleFailure(error) }
+        guard error.isTransient, failures < Self.maximumAttempts else {
+          return handleFailure(error)
+        }
         var generator = SystemRandomNumberGenerator()
         let delay = backoff.delay(afterFailures: failures, using: &generator)
         do {

@@ -24,25 +24,25 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   private let client: APIClient
   private let selection: Reflector<R>.Selection
   private let policy: ListPolicy
-  private let resync: Duration?
+  private let resyncPeriod: Duration?
   private let isOptional: Bool
-  private let start: Gate?
+  private let startLatch: Latch?
   private let transform: (@Sendable (inout R) -> Void)?
   private let time: TimeSource
   private let logger: Logger
-  private let synced = Gate()
+  private let synced = Latch()
   private let state = Mutex(State())
 
   private struct State {
     var handlers: [Handler] = []
     var ownWrites: OwnWrites?
     /// The error that currently prevents reading the kind.
-    var unavailable: KubernetesError?
+    var unavailableError: KubernetesError?
     var filter: InformerFilter?
     /// The length of the shortest filter that was rejected. Filters that are at least as long are ignored.
     var rejectedLength = Int.max
     /// Opens when the filter changes, to restart the reflector.
-    var filterChanged = Gate()
+    var filterChanged = Latch()
 
     var usableFilter: InformerFilter? { filter.flatMap { $0.length < rejectedLength ? $0 : nil } }
   }
@@ -53,7 +53,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   ///   - kind: The resource to read, if it differs from the type's resource, as with `PartialObject`.
   ///   - namespace: The namespace to watch, or `nil` for all namespaces.
   ///   - indexes: Secondary indexes for the store.
-  ///   - resync: The interval at which every object is redelivered to the handlers.
+  ///   - resyncPeriod: The interval at which every object is redelivered to the handlers.
   ///   - isOptional: Whether the kind may be unknown (404) or forbidden (403). If so, the store is treated as synced
   ///     and empty while the informer retries with backoff. A required kind stays unsynced instead. Either case is
   ///     logged once, as a warning unless an optional kind is unknown.
@@ -62,15 +62,15 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package init(
     client: APIClient, _ type: R.Type = R.self, kind: ResourceKind = R.resource,
     namespace: String? = nil, labelSelector: String? = nil, fieldSelector: String? = nil,
-    indexes: [StoreIndex<R>] = [], resync: Duration? = nil, isOptional: Bool = false,
-    startsAfter: Gate? = nil, listPolicy: ListPolicy = ListPolicy(),
+    indexes: [StoreIndex<R>] = [], resyncPeriod: Duration? = nil, isOptional: Bool = false,
+    startsAfter: Latch? = nil, listPolicy: ListPolicy = ListPolicy(),
     time: TimeSource = .system, logger: Logger, transform: (@Sendable (inout R) -> Void)? = nil
   ) {
     self.client = client
     self.kind = kind
-    self.resync = resync
+    self.resyncPeriod = resyncPeriod
     self.isOptional = isOptional
-    start = startsAfter
+    startLatch = startsAfter
     policy = listPolicy
     self.transform = transform
     self.time = time
@@ -107,10 +107,10 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// A running informer relists. The store keeps its objects until the new list is complete, and handlers see the
   /// difference as additions and deletions, so no change is lost.
   package func setFilter(_ filter: InformerFilter?) {
-    let changed = state.withLock { state -> Gate? in
+    let changed = state.withLock { state -> Latch? in
       let old = state.usableFilter
       state.filter = filter
-      return state.usableFilter == old ? nil : exchange(&state.filterChanged, with: Gate())
+      return state.usableFilter == old ? nil : exchange(&state.filterChanged, with: Latch())
     }
     changed?.open()
   }
@@ -119,18 +119,18 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package var hasSynced: Bool { synced.isOpen }
 
   /// The error (403 or 404) that prevents reading the kind, or `nil` if the kind is readable.
-  package var unavailable: KubernetesError? { state.withLock { $0.unavailable } }
+  package var unavailableError: KubernetesError? { state.withLock { $0.unavailableError } }
 
   /// Returns once the store has been filled; throws `CancellationError`.
   package func waitForSync() async throws {
-    if start?.isOpen ?? true { try await synced.wait() }
+    if startLatch?.isOpen ?? true { try await synced.wait() }
   }
 
   /// Lists and watches until graceful shutdown or cancellation. API errors are retried and never thrown.
   package func run() async throws {
     do {
       try await cancelWhenGracefulShutdown {
-        try await self.start?.wait()
+        try await self.startLatch?.wait()
         while true {
           try Task.checkCancellation()
           try await self.runUntilFilterChanges()
@@ -151,12 +151,14 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     ) { self.handle($0) }
     do {
       try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask(executorPreference: RequestThread.shared) { try await reflector.run() }
+        group.addTask(executorPreference: EventLoopTaskExecutor.shared) {
+          try await reflector.run()
+        }
         group.addTask { try await changed.wait() }
-        if let resync {
+        if let resyncPeriod {
           group.addTask {
             while true {
-              try await self.time.sleep(for: resync)
+              try await self.time.sleep(for: resyncPeriod)
               await reflector.resync()
             }
           }
@@ -164,7 +166,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
         try await group.next()
         group.cancelAll()
       }
-    } catch let rejection as Reflector<R>.FilterRejected {
+    } catch let rejection as Reflector<R>.FilterRejectedError {
       state.withLock { $0.rejectedLength = filter?.length ?? 0 }
       logger.info(
         "the API server or a proxy does not accept a selector; reading all objects instead",
@@ -172,16 +174,16 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     }
   }
 
-  private func handle(_ report: Reflector<R>.Report) {
-    switch report {
+  private func handle(_ notification: Reflector<R>.Notification) {
+    switch notification {
     case .changed(let change):
       for handler in state.withLock({ $0.handlers }) { handler(change) }
     case .listed:
-      let previous = state.withLock { exchange(&$0.unavailable, with: nil) }
+      let previous = state.withLock { exchange(&$0.unavailableError, with: nil) }
       if previous != nil { logger.info("the resource type is now available") }
       synced.open()
     case .unavailable(let error):
-      let previous = state.withLock { exchange(&$0.unavailable, with: error) }
+      let previous = state.withLock { exchange(&$0.unavailableError, with: error) }
       if previous?.failure != error.failure {
         // A missing optional kind is expected.
         logger.log(

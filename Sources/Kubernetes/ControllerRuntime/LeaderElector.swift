@@ -26,7 +26,7 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
 ///
 /// ``run()`` acquires the lease, renews it, and releases it on graceful shutdown. If it throws
 /// `LeaderElectionError.lost`, the caller discards its state and may run a new elector. Between renewals, leadership
-/// lasts until a deadline on the monotonic clock. Pass ``checkDeadline()`` to `APIClient.guardingWrites` so that no
+/// lasts until a deadline on the monotonic clock. Pass ``checkLeadership()`` to `APIClient.guardingWrites` so that no
 /// write is sent after the deadline, even if the process was paused.
 package final class LeaderElector: ServiceLifecycle.Service {
   /// The stages of an election, in order. A process that wins immediately skips `standby`.
@@ -47,7 +47,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   private let owner: @Sendable () async throws -> OwnerReference?
   private let mayRunUnelected: @Sendable () async throws -> Bool
   private let onRoleChange: @Sendable (Role) -> Void
-  private let leading = Gate()
+  private let leadershipAcquired = Latch()
   private let state: Mutex<State>
 
   private struct State {
@@ -55,7 +55,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     /// The record as it was last read or written.
     var record: Lease?
     /// Whether the server may have recorded this process as the holder, possibly by a request whose response was lost.
-    var mayHold = false
+    var mayHoldLease = false
     /// Whether this process runs without an election, because the server forbids Leases.
     var isUnelected = false
   }
@@ -76,7 +76,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     mayRunUnelected: @escaping @Sendable () async throws -> Bool = { false },
     onRoleChange: @escaping @Sendable (Role) -> Void = { _ in }
   ) {
-    self.client = client.timeout(timing.requestTimeout)
+    self.client = client.withTimeout(timing.requestTimeout)
     self.lease = lease
     self.identity = identity
     self.timing = timing
@@ -100,7 +100,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   package var isLeader: Bool { isLeader(at: time.now) }
 
   /// Throws unless this process is currently the leader. Call this immediately before every write.
-  package func checkDeadline() throws(LeaderElectionError) {
+  package func checkLeadership() throws(LeaderElectionError) {
     guard isLeader else { throw .notLeading(lease: lease) }
   }
 
@@ -111,7 +111,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   }
 
   /// Returns once this process has become the leader; throws `CancellationError`.
-  package func waitForLeadership() async throws { try await leading.wait() }
+  package func waitForLeadership() async throws { try await leadershipAcquired.wait() }
 
   /// Acquires the lease and keeps renewing it until graceful shutdown or cancellation, then releases it.
   ///
@@ -121,13 +121,13 @@ package final class LeaderElector: ServiceLifecycle.Service {
       try await cancelWhenGracefulShutdown {
         try await self.acquire()
         self.onRoleChange(.leader)
-        self.leading.open()
-        try await self.lead()
+        self.leadershipAcquired.open()
+        try await self.renewUntilLost()
       }
     } catch is CancellationError {
       await release()
     } catch {
-      state.withLock { $0.election.lose() }
+      state.withLock { $0.election.loseLeadership() }
       throw error
     }
   }
@@ -137,7 +137,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     var isStandby = false
     while true {
       do {
-        if try await attempt() {
+        if try await tryAcquireOrRenew() {
           logger.info("became the leader", metadata: ["identity": "\(identity)"])
           return
         }
@@ -163,7 +163,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     }
   }
 
-  private func lead() async throws {
+  private func renewUntilLost() async throws {
     if state.withLock({ $0.isUnelected }) {
       while true { try await time.sleep(for: .seconds(3600)) }
     }
@@ -173,7 +173,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
       let remaining = time.now.duration(to: deadline)
       do {
         // An attempt is useless after the deadline.
-        guard try await time.limit(remaining, { try await self.attempt() }) ?? true else { break }
+        guard try await time.withTimeout(remaining, { try await self.tryAcquireOrRenew() }) ?? true
+        else { break }
       } catch let error as KubernetesError {
         logger.warning(
           "cannot renew the lease",
@@ -184,7 +185,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   }
 
   /// Tries to acquire or renew the lease. Returns whether this process holds it.
-  private func attempt() async throws -> Bool {
+  private func tryAcquireOrRenew() async throws -> Bool {
     do {
       // The leader has a cached copy of the record, so a single request is enough.
       if let record = state.withLock({ $0.election.deadline == nil ? nil : $0.record }) {
@@ -203,30 +204,30 @@ package final class LeaderElector: ServiceLifecycle.Service {
 
   private func write(_ current: Lease?) async throws -> Bool {
     let sentAt = time.now
-    let wall = time.wall
+    let wallTime = time.wallClock
     let isHeld = state.withLock { $0.election.deadline != nil }
     let stored: Lease
-    switch state.withLock({ $0.election.next(current, now: sentAt, wall: wall) }) {
+    switch state.withLock({ $0.election.nextStep(for: current, now: sentAt, wallTime: wallTime) }) {
     case .create(let lease):
-      let lease = try await owned(lease)
-      state.withLock { $0.mayHold = true }
+      let lease = try await addingOwner(to: lease)
+      state.withLock { $0.mayHoldLease = true }
       stored = try await client.create(lease)
     case .update(let lease):
-      let lease = isHeld ? lease : try await owned(lease)
-      state.withLock { $0.mayHold = true }
+      let lease = isHeld ? lease : try await addingOwner(to: lease)
+      state.withLock { $0.mayHoldLease = true }
       stored = try await client.update(lease)
     case .wait:
-      state.withLock { $0.election.lose() }
+      state.withLock { $0.election.loseLeadership() }
       return false
     }
     state.withLock { state in
       state.record = stored
-      state.election.written(stored, sentAt: sentAt)
+      state.election.recordWrite(stored, sentAt: sentAt)
     }
     return true
   }
 
-  private func owned(_ lease: Lease) async throws -> Lease {
+  private func addingOwner(to lease: Lease) async throws -> Lease {
     var lease = lease
     if lease.metadata.ownerReferences.isEmpty {
       lease.metadata.ownerReferences = try await owner().map { [$0] } ?? []
@@ -238,16 +239,17 @@ package final class LeaderElector: ServiceLifecycle.Service {
   /// because the current task is canceled; the request timeouts bound its duration.
   private func release() async {
     let mayHold = state.withLock { state in
-      state.election.lose()
-      return state.mayHold
+      state.election.loseLeadership()
+      return state.mayHoldLease
     }
     guard mayHold else { return }
     let outcome = await Task {
       // An in-flight renewal may or may not have succeeded, so read the record again.
       try await retryOnConflict {
         let current = try await client.get(Lease.self, lease.name, namespace: lease.namespace)
-        let wall = time.wall
-        guard let record = state.withLock({ $0.election.release(current, wall: wall) }) else {
+        let wallTime = time.wallClock
+        guard let record = state.withLock({ $0.election.release(current, wallTime: wallTime) })
+        else {
           return
         }
         _ = try await client.update(record)

@@ -43,7 +43,7 @@ struct LeaseElection {
 
   private struct Observation {
     var record: Lease.Spec
-    var at: Instant
+    var time: Instant
   }
 
   let lease: NamespacedName
@@ -65,61 +65,61 @@ struct LeaseElection {
   var holder: String { observation?.record.holderIdentity ?? "" }
 
   /// Returns the next step for the current lease. `current` is `nil` if the lease does not exist.
-  mutating func next(_ current: Lease?, now: Instant, wall: Timestamp) -> Step {
+  mutating func nextStep(for current: Lease?, now: Instant, wallTime: Timestamp) -> Step {
     guard var lease = current else {
       var spec = Lease.Spec()
       spec.leaseTransitions = 0
-      take(&spec, wall: wall)
+      acquire(&spec, wallTime: wallTime)
       return .create(
         Lease(
           metadata: ObjectMeta(name: self.lease.name, namespace: self.lease.namespace), spec: spec))
     }
     var spec = lease.spec ?? Lease.Spec()
-    if observation?.record != spec { observation = Observation(record: spec, at: now) }
+    if observation?.record != spec { observation = Observation(record: spec, time: now) }
     let holder = spec.holderIdentity ?? ""
     if !holder.isEmpty, holder != identity, let observation {
       let duration = Duration.seconds(spec.leaseDurationSeconds ?? 0)
-      guard observation.at.advanced(by: duration) <= now else { return .wait }
+      guard observation.time.advanced(by: duration) <= now else { return .wait }
     }
     if holder == identity {
-      spec.renewTime = MicroTime(wall)
+      spec.renewTime = MicroTime(wallTime)
       spec.leaseDurationSeconds = durationSeconds
     } else {
       spec.leaseTransitions = (spec.leaseTransitions ?? 0) + 1
-      take(&spec, wall: wall)
+      acquire(&spec, wallTime: wallTime)
     }
     lease.spec = spec
     return .update(lease)
   }
 
-  private func take(_ spec: inout Lease.Spec, wall: Timestamp) {
+  private func acquire(_ spec: inout Lease.Spec, wallTime: Timestamp) {
     spec.holderIdentity = identity
     spec.leaseDurationSeconds = durationSeconds
-    spec.acquireTime = MicroTime(wall)
-    spec.renewTime = MicroTime(wall)
+    spec.acquireTime = MicroTime(wallTime)
+    spec.renewTime = MicroTime(wallTime)
   }
 
   /// The API accepts whole seconds, at least one.
   private var durationSeconds: Int { max(1, Int(timing.duration.components.seconds)) }
 
   /// Records that the server stored the lease from a request that was sent at `sentAt`.
-  mutating func written(_ lease: Lease, sentAt: Instant) {
-    observation = lease.spec.map { Observation(record: $0, at: sentAt) }
+  mutating func recordWrite(_ lease: Lease, sentAt: Instant) {
+    observation = lease.spec.map { Observation(record: $0, time: sentAt) }
     deadline = sentAt.advanced(by: timing.renewDeadline)
   }
 
   /// Gives up leadership. Returns the record that releases the lease, or `nil` if this process is not the holder.
-  mutating func release(_ current: Lease, wall: Timestamp) -> Lease? {
+  mutating func release(_ current: Lease, wallTime: Timestamp) -> Lease? {
     deadline = nil
     guard current.spec?.holderIdentity == identity else { return nil }
     var lease = current
     lease.spec?.holderIdentity = ""
     // Zero is not valid. Candidates do not wait for a lease without a holder.
     lease.spec?.leaseDurationSeconds = 1
-    lease.spec?.renewTime = MicroTime(wall)
+    lease.spec?.renewTime = MicroTime(wallTime)
     return lease
   }
 
   /// Records that this process is no longer the leader, for example because another process holds the lease.
-  mutating func lose() { deadline = nil }
+  mutating func loseLeadership() { deadline = nil }
 }

@@ -22,7 +22,7 @@ package final class Manager: Service {
   private let onReconcile: @Sendable (_ name: String, _ succeeded: Bool) -> Void
   private let services = Mutex<[any Service]>([])
   /// One gate per reconciler, which opens when the caches of its watches have synced.
-  private let syncGates = Mutex<[Gate]>([])
+  private let syncLatches = Mutex<[Latch]>([])
 
   /// Creates a manager without services or reconcilers.
   ///
@@ -45,12 +45,12 @@ package final class Manager: Service {
   }
 
   /// Whether the caches of all reconcilers have synced.
-  package var hasSynced: Bool { syncGates.withLock { $0 }.allSatisfy(\.isOpen) }
+  package var hasSynced: Bool { syncLatches.withLock { $0 }.allSatisfy(\.isOpen) }
 
   /// Returns a client whose writes fail unless this process is the leader.
   package func guardingWrites(of client: APIClient) -> APIClient {
     guard let elector else { return client }
-    return client.guardingWrites { try elector.checkDeadline() }
+    return client.guardingWrites { try elector.checkLeadership() }
   }
 
   /// Creates the queue of a ``Reconciler``.
@@ -86,24 +86,24 @@ package final class Manager: Service {
   ///
   /// - Parameter name: The value of the `controller` key in log messages.
   package func add(_ reconciler: some Reconciler, name: String) {
-    let (queue, watches, synced) = (reconciler.queue, reconciler.watches, Gate())
+    let (queue, watches, synced) = (reconciler.queue, reconciler.watches, Latch())
     for watch in watches { watch.subscribe { queue.add($0) } }
-    syncGates.withLock { $0.append(synced) }
+    syncLatches.withLock { $0.append(synced) }
     let controller = Controller(
       name: name, queue: queue, concurrency: reconciler.concurrency, logger: logger,
       ready: { [weak self, elector] in
         for watch in watches { try await watch.waitForSync() }
         synced.open()
-        for gate in self?.sharedSyncGates ?? [] { try await gate.wait() }
+        for latch in self?.sharedSyncLatches ?? [] { try await latch.wait() }
         try await elector?.waitForLeadership()
         try await reconciler.waitUntilReady()
       },
       reconcile: { [serialLock, onReconcile] key in
-        let turn = try await serialLock?.lock()
+        let lockLatch = try await serialLock?.lock()
         var succeeded = false
         defer {
           onReconcile(name, succeeded)
-          turn?.open()
+          lockLatch?.open()
         }
         let result = try await reconciler.reconcile(key)
         succeeded = true
@@ -120,7 +120,7 @@ package final class Manager: Service {
   }
 
   /// The gates that every reconciler waits for.
-  private var sharedSyncGates: [Gate] { serialLock == nil ? [] : syncGates.withLock { $0 } }
+  private var sharedSyncLatches: [Latch] { serialLock == nil ? [] : syncLatches.withLock { $0 } }
 
   /// Runs everything that was added until graceful shutdown or cancellation. Call this only once.
   ///
@@ -164,13 +164,13 @@ private struct LeaderServices: Service {
 
 /// A first-in, first-out lock that can be held across suspension points.
 private final class AsyncLock: Sendable {
-  private let last = Mutex<Gate?>(nil)
+  private let last = Mutex<Latch?>(nil)
 
   /// Waits for all earlier holders. Open the returned gate to unlock.
-  func lock() async throws -> Gate {
-    let turn = Gate()
-    try await last.withLock { exchange(&$0, with: turn) }?.wait()
-    return turn
+  func lock() async throws -> Latch {
+    let lockLatch = Latch()
+    try await last.withLock { exchange(&$0, with: lockLatch) }?.wait()
+    return lockLatch
   }
 }
 

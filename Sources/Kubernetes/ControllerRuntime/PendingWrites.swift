@@ -42,9 +42,9 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 
   /// Records the creation of an object with a server-generated name, which could not be registered in advance.
   ///
-  /// - Parameter shown: The informer's object with that name, if any.
-  package mutating func add(_ key: Key, created object: Object, shown: Object?) {
-    states[key] = shown == nil ? .written(object) : nil
+  /// - Parameter cached: The informer's object with that name, if any.
+  package mutating func add(_ key: Key, created object: Object, cached: Object?) {
+    states[key] = cached == nil ? .written(object) : nil
   }
 
   /// Records a failed write.
@@ -79,17 +79,17 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
   }
 
   /// The latest known version of an object.
-  package func current(_ key: Key, shown: Object?) -> Object? {
+  package func current(_ key: Key, cached: Object?) -> Object? {
     switch states[key] {
-    case .written: written(key, after: shown?.metadata) ?? shown
+    case .written: lastWrite(of: key, newerThan: cached?.metadata) ?? cached
     case .deleted: nil
-    case .writing, nil: shown
+    case .writing, nil: cached
     }
   }
 
-  /// Returns the response to the last write if it is newer than `shown`.
-  package func written(_ key: Key, after shown: ObjectMeta? = nil) -> Object? {
-    guard case .written(let object) = states[key], (shown?.version ?? 0) < object.metadata.version
+  /// Returns the response to the last write if it is newer than `cached`.
+  package func lastWrite(of key: Key, newerThan cached: ObjectMeta? = nil) -> Object? {
+    guard case .written(let object) = states[key], (cached?.version ?? 0) < object.metadata.version
     else { return nil }
     return object
   }
@@ -103,8 +103,8 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
   }
 
   /// Discards the pending writes of objects that no longer exist.
-  package mutating func removeAll(where isGone: (Key) -> Bool) {
-    states = states.filter { !isGone($0.key) }
+  package mutating func removeAll(where isDeleted: (Key) -> Bool) {
+    states = states.filter { !isDeleted($0.key) }
   }
 }
 

@@ -67,7 +67,7 @@ package struct ReconcileConcurrency: Sendable {
   let workers: Int
   let executor: (any TaskExecutor)?
 
-  /// - Parameter executor: The workers' preferred executor. Use `RequestThread.shared` if a reconcile does little more
+  /// - Parameter executor: The workers' preferred executor. Use `EventLoopTaskExecutor.shared` if a reconcile does little more
   ///   than send a request.
   package init(workers: Int = 1, executor: (any TaskExecutor)? = nil) {
     self.workers = max(1, workers)

@@ -33,12 +33,12 @@ actor Reflector<R: KubernetesResource> {
   }
 
   /// The server or a proxy has rejected a request because of the ``InformerFilter``.
-  struct FilterRejected: Error {
+  struct FilterRejectedError: Error {
     var cause: KubernetesError
   }
 
   /// A notification to the informer.
-  enum Report: Sendable {
+  enum Notification: Sendable {
     case changed(Change<R>)
     /// The store holds a complete list.
     case listed
@@ -60,7 +60,7 @@ actor Reflector<R: KubernetesResource> {
   private let store: Store<R>
   private let time: TimeSource
   private let logger: Logger
-  private let report: @Sendable (Report) -> Void
+  private let notify: @Sendable (Notification) -> Void
   private let policy: ListPolicy
   private var machine: WatchStateMachine<R>
   /// Whether the last list succeeded, so that the next one is a relist.
@@ -76,7 +76,8 @@ actor Reflector<R: KubernetesResource> {
   init(
     client: APIClient, selection: Selection, policy: ListPolicy, ownWrites: Informer<R>.OwnWrites?,
     transform: (@Sendable (inout R) -> Void)?,
-    store: Store<R>, time: TimeSource, logger: Logger, report: @escaping @Sendable (Report) -> Void
+    store: Store<R>, time: TimeSource, logger: Logger,
+    notify: @escaping @Sendable (Notification) -> Void
   ) {
     self.client = client
     self.selection = selection
@@ -88,10 +89,10 @@ actor Reflector<R: KubernetesResource> {
     self.store = store
     self.time = time
     self.logger = logger
-    self.report = report
+    self.notify = notify
   }
 
-  /// Lists and watches until the task is canceled, then throws `CancellationError`. Also throws ``FilterRejected``.
+  /// Lists and watches until the task is canceled, then throws `CancellationError`. Also throws ``FilterRejectedError``.
   func run() async throws {
     var operation = perform(step(.start))
     while true {
@@ -103,11 +104,11 @@ actor Reflector<R: KubernetesResource> {
       }
       switch operation {
       case .list: operation = perform(step(try await list()))
-      case .watch(let options, let silence):
-        operation = try await watch(options, silence: silence)
+      case .watch(let options, let timeout):
+        operation = try await watch(options, timeout: timeout)
       case .wait(let delay):
         try await time.sleep(for: delay)
-        operation = perform(step(.waited))
+        operation = perform(step(.waitFinished))
       case .renewCredentials, .replace, .upsert, .remove, .report, nil:
         assertionFailure("the step has no next operation")
         return
@@ -118,7 +119,7 @@ actor Reflector<R: KubernetesResource> {
   /// Calls the handlers with every object again.
   func resync() {
     for (key, object) in store.snapshot {
-      report(.changed(Change(key: key, old: object, new: object)))
+      notify(.changed(Change(key: key, old: object, new: object)))
     }
   }
 
@@ -133,15 +134,15 @@ actor Reflector<R: KubernetesResource> {
     for action in actions {
       switch action {
       case .replace(let snapshot):
-        for change in store.replace(snapshot) { report(.changed(change)) }
+        for change in store.replace(snapshot) { notify(.changed(change)) }
         logger.debug("listed", metadata: ["objects": "\(snapshot.objects.count)"])
         (hasListed, acceptsGzip) = (true, policy.isCompressed)
-        report(.listed)
+        notify(.listed)
       case .upsert(let object):
-        if let change = store.upsert(object) { report(.changed(change)) }
+        if let change = store.upsert(object) { notify(.changed(change)) }
       case .remove(let key):
-        if let change = store.remove(key) { report(.changed(change)) }
-      case .report(let error, let retry): describe(error, retry: retry)
+        if let change = store.remove(key) { notify(.changed(change)) }
+      case .report(let error, let retry): logFailure(error, retry: retry)
       case .renewCredentials: client.renewCredentials()
       case .list, .watch, .wait: operation = action
       }
@@ -180,25 +181,25 @@ actor Reflector<R: KubernetesResource> {
   ///
   /// Some proxies reset the connection instead of rejecting a long URL. That looks like an outage of the API server, so
   /// a reset counts only if a request with a short URL succeeds.
-  private func checkFilter(_ error: KubernetesError) async throws(FilterRejected) {
+  private func checkFilter(_ error: KubernetesError) async throws(FilterRejectedError) {
     guard selection.isFiltered else { return }
     if error.failure == .connection,
       selection.labelSelector?.utf8.count ?? 0 > Self.safeSelectorLength
     {
-      let isReachable = (try? await client.json("/version")) != nil
+      let isReachable = (try? await client.getJSON("/version")) != nil
       resetCount = isReachable ? resetCount + 1 : 0
     }
     if error.failure == .badRequest || resetCount >= Self.maximumResets {
-      throw FilterRejected(cause: error)
+      throw FilterRejectedError(cause: error)
     }
   }
 
-  /// Reads a watch until the state machine requests another operation or `silence` has elapsed.
-  private func watch(_ options: WatchOptions, silence: Duration) async throws -> Action? {
+  /// Reads a watch until the state machine requests another operation or `timeout` has elapsed.
+  private func watch(_ options: WatchOptions, timeout: Duration) async throws -> Action? {
     let operation = try await withThrowingTaskGroup(of: Action?.self) { group in
       group.addTask { try await self.read(options) }
       group.addTask { [time] in
-        try await time.sleep(for: silence)
+        try await time.sleep(for: timeout)
         return nil
       }
       var operation = try await group.next() ?? nil
@@ -211,7 +212,7 @@ actor Reflector<R: KubernetesResource> {
     }
     if let operation { return operation }
     try Task.checkCancellation()
-    return perform(step(.watchSilent))
+    return perform(step(.watchTimedOut))
   }
 
   private func read(_ options: WatchOptions) async throws -> Action? {
@@ -227,7 +228,7 @@ actor Reflector<R: KubernetesResource> {
       // Long lists of different kinds are decoded in parallel. Objects that our own writes will replace are decoded on
       // the request thread instead, because malloc reuses freed memory only within a thread's arena.
       let executor: any TaskExecutor =
-        ownWrites == nil ? globalConcurrentExecutor : RequestThread.shared
+        ownWrites == nil ? globalConcurrentExecutor : EventLoopTaskExecutor.shared
       let (operation, rest) = try await withTaskExecutorPreference(executor) {
         var events = stream.encoded.makeAsyncIterator()
         return (try await readList(&events), events)
@@ -245,7 +246,7 @@ actor Reflector<R: KubernetesResource> {
   /// Reads the existing objects at the start of a watch, if it has any.
   private func readList(_ events: inout EncodedWatchEvents.Iterator) async throws -> Action? {
     while machine.isStreamingList {
-      guard let event = try await events.next(isolation: self) else { return try end() }
+      guard let event = try await events.next(isolation: self) else { return try handleWatchEnd() }
       if let operation = perform(step(.received(read(event)))) { return operation }
     }
     return nil
@@ -261,15 +262,15 @@ actor Reflector<R: KubernetesResource> {
       }
       idleSince = time.now
     }
-    return try end()
+    return try handleWatchEnd()
   }
 
-  private func end() throws -> Action? {
+  private func handleWatchEnd() throws -> Action? {
     try Task.checkCancellation()
     return perform(step(.watchEnded))
   }
 
-  private func read(_ event: EncodedWatchEvent) -> WatchDelivery<R> {
+  private func read(_ event: EncodedWatchEvent) -> DecodedWatchEvent<R> {
     switch event {
     case .added(let object), .modified(let object):
       guard let ownWrites, !machine.isStreamingList else { return decode(object) }
@@ -290,7 +291,7 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  private nonisolated func decode(_ value: EncodedObject) -> WatchDelivery<R> {
+  private nonisolated func decode(_ value: EncodedObject) -> DecodedWatchEvent<R> {
     do {
       var object = try value.decode(R.self)
       transform?(&object)
@@ -305,8 +306,8 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  private func describe(_ error: KubernetesError, retry: Duration?) {
-    if error.isNotFound || error.isForbidden { report(.unavailable(error)) }
+  private func logFailure(_ error: KubernetesError, retry: Duration?) {
+    if error.isNotFound || error.isForbidden { notify(.unavailable(error)) }
     var metadata: Logger.Metadata = ["error": "\(error.plainText)"]
     metadata["retryIn"] = retry.map { "\($0)" }
     // Errors that are retried immediately are routine for a watch.

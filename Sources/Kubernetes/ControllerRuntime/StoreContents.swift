@@ -41,8 +41,8 @@ struct StoreContents<R: KubernetesResource> {
         return Change(key: key, old: nil, new: object)
       }
     }
-    let gone = objects.keys.filter { replacement[$0] == nil && !kept.contains($0) }
-    var changes = gone.compactMap { remove($0) }
+    let removed = objects.keys.filter { replacement[$0] == nil && !kept.contains($0) }
+    var changes = removed.compactMap { remove($0) }
     for object in replacement.values {
       if let change = upsert(object) { changes.append(change) }
     }

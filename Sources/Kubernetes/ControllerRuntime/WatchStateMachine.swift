@@ -40,21 +40,21 @@ struct WatchStateMachine<R: KubernetesResource> {
     /// A list or watch failed, either when opening or midstream.
     case failed(KubernetesError)
     case watchOpened
-    case received(WatchDelivery<R>)
+    case received(DecodedWatchEvent<R>)
     /// The server closed the watch.
     case watchEnded
     /// The watch stayed open for longer than the requested timeout.
-    case watchSilent
+    case watchTimedOut
     /// The delay of the last `wait` action has elapsed.
-    case waited
+    case waitFinished
   }
 
   /// An instruction to the driver. Actions are performed in order, and the last action of a step is the next operation,
   /// unless an open watch continues.
   enum Action: Sendable, Equatable {
     case list
-    /// Open a watch, and report `watchSilent` if it is still open after `silence`.
-    case watch(WatchOptions, silence: Duration)
+    /// Open a watch, and report `watchTimedOut` if it is still open after `silence`.
+    case watch(WatchOptions, timeout: Duration)
     case wait(Duration)
     case renewCredentials
     /// Replace the whole copy.
@@ -70,41 +70,41 @@ struct WatchStateMachine<R: KubernetesResource> {
     case listing
     /// A list is being read into `collected`.
     case streaming
-    case watching(Watching)
+    case watching(WatchState)
     case waitingToList
     case waitingToWatch(version: String)
   }
 
-  private struct Watching {
+  private struct WatchState {
     var version: String
     var openedAt: Instant?
-    var hasReceived = false
+    var hasReceivedEvent = false
   }
 
   /// A watch that closes sooner than this without an event is treated as failed. This avoids a busy loop when the
   /// server accepts watches and immediately closes them.
-  static var shortestWatch: Duration { .seconds(1) }
+  static var minimumWatchDuration: Duration { .seconds(1) }
   /// How long the server may exceed the requested timeout.
-  static var silenceMargin: Duration { .seconds(15) }
+  static var timeoutMargin: Duration { .seconds(15) }
   /// The longest `Retry-After` that is honored.
-  static var longestRetryAfter: Duration { .seconds(300) }
+  static var maximumRetryAfter: Duration { .seconds(300) }
 
   /// The backoff while the server initializes its watch cache, for example after a CRD is created. The server requests
   /// a delay of one second but needs only milliseconds.
-  private static var fillingCache: Backoff {
+  private static var watchCacheBackoff: Backoff {
     Backoff(initial: .milliseconds(20), cap: .milliseconds(640), jitter: 0)
   }
-  /// The number of attempts that use `fillingCache`. Later attempts honor `Retry-After`.
-  private static var fillingCacheAttempts: Int { 6 }
+  /// The number of attempts that use `watchCacheBackoff`. Later attempts honor `Retry-After`.
+  private static var maximumWatchCacheAttempts: Int { 6 }
 
   private let backoff: Backoff
   private var streamsLists: Bool
   /// Whether the next attempt uses a regular list because the last streaming list failed.
-  private var listsNext = false
+  private var fallsBackToList = false
   private var state = State.idle
   /// The objects of an incomplete streaming list. They are stored outside `state` so that they can be mutated in place.
   private var collected = WatchSnapshot<R>()
-  private var failures = 0
+  private var failureCount = 0
   /// The number of consecutive 401 responses.
   private var unauthorizedCount = 0
 
@@ -123,23 +123,23 @@ struct WatchStateMachine<R: KubernetesResource> {
     _ event: Event, now: Instant, using generator: inout some RandomNumberGenerator
   ) -> [Action] {
     switch (state, event) {
-    case (.idle, .start): return [startOver(&generator)]
-    case (.waitingToList, .waited): return [startOver(&generator)]
-    case (.waitingToWatch(let version), .waited): return [watch(from: version, &generator)]
+    case (.idle, .start): return [startListing(&generator)]
+    case (.waitingToList, .waitFinished): return [startListing(&generator)]
+    case (.waitingToWatch(let version), .waitFinished): return [watch(from: version, &generator)]
 
     case (.listing, .listed(let snapshot)):
-      (failures, unauthorizedCount) = (0, 0)
+      (failureCount, unauthorizedCount) = (0, 0)
       return [.replace(snapshot), watch(from: snapshot.version, &generator)]
-    case (.listing, .failed(let error)): return failed(error, version: nil, &generator)
+    case (.listing, .failed(let error)): return handleFailure(error, version: nil, &generator)
 
     case (.streaming, .watchOpened): return []
     case (.streaming, .received(let delivery)):
-      return streamed(delivery, now: now, &generator)
-    case (.streaming, .failed(let error)): return streamFailed(error, &generator)
-    case (.streaming, .watchEnded), (.streaming, .watchSilent):
+      return handleInitialEvent(delivery, now: now, &generator)
+    case (.streaming, .failed(let error)): return handleStreamingListFailure(error, &generator)
+    case (.streaming, .watchEnded), (.streaming, .watchTimedOut):
       let error = KubernetesError(
         .connection, detail: "the watch closed before all initial objects were received")
-      return streamFailed(error, &generator)
+      return handleStreamingListFailure(error, &generator)
 
     case (.watching(var watching), .watchOpened):
       watching.openedAt = now
@@ -147,12 +147,12 @@ struct WatchStateMachine<R: KubernetesResource> {
       state = .watching(watching)
       return []
     case (.watching(let watching), .received(let delivery)):
-      return received(delivery, watching, &generator)
+      return handleEvent(delivery, watching, &generator)
     case (.watching(let watching), .failed(let error)):
-      return failed(error, version: watching.version, &generator)
+      return handleFailure(error, version: watching.version, &generator)
     case (.watching(let watching), .watchEnded):
-      return ended(watching, now: now, &generator)
-    case (.watching(let watching), .watchSilent):
+      return handleWatchEnd(watching, now: now, &generator)
+    case (.watching(let watching), .watchTimedOut):
       return [watch(from: watching.version, &generator)]
 
     case (.idle, _), (.listing, _), (.streaming, _), (.watching, _), (.waitingToList, _),
@@ -162,9 +162,9 @@ struct WatchStateMachine<R: KubernetesResource> {
     }
   }
 
-  private mutating func startOver(_ generator: inout some RandomNumberGenerator) -> Action {
-    guard streamsLists, !listsNext else {
-      listsNext = false
+  private mutating func startListing(_ generator: inout some RandomNumberGenerator) -> Action {
+    guard streamsLists, !fallsBackToList else {
+      fallsBackToList = false
       state = .listing
       return .list
     }
@@ -176,7 +176,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   private mutating func watch(
     from version: String, _ generator: inout some RandomNumberGenerator
   ) -> Action {
-    state = .watching(Watching(version: version))
+    state = .watching(WatchState(version: version))
     return watchAction(version: version, &generator)
   }
 
@@ -189,11 +189,11 @@ struct WatchStateMachine<R: KubernetesResource> {
     return .watch(
       WatchOptions(
         resourceVersion: version, timeoutSeconds: seconds, sendsInitialEvents: version == nil),
-      silence: .seconds(seconds) + Self.silenceMargin)
+      timeout: .seconds(seconds) + Self.timeoutMargin)
   }
 
-  private mutating func streamed(
-    _ delivery: WatchDelivery<R>, now: Instant, _ generator: inout some RandomNumberGenerator
+  private mutating func handleInitialEvent(
+    _ delivery: DecodedWatchEvent<R>, now: Instant, _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
     switch delivery {
     case .upsert(let object, let version):
@@ -209,44 +209,44 @@ struct WatchStateMachine<R: KubernetesResource> {
     case .bookmark(let version, let isEndOfInitialEvents):
       collected.version = version
       guard isEndOfInitialEvents else { break }
-      (failures, unauthorizedCount) = (0, 0)
-      state = .watching(Watching(version: version, openedAt: now, hasReceived: true))
+      (failureCount, unauthorizedCount) = (0, 0)
+      state = .watching(WatchState(version: version, openedAt: now, hasReceivedEvent: true))
       defer { collected = WatchSnapshot() }
       return [.replace(collected)]
     case .error(let status):
-      return streamFailed(KubernetesError(status, request: "watch"), &generator)
+      return handleStreamingListFailure(KubernetesError(status, request: "watch"), &generator)
     }
     return []
   }
 
-  private mutating func streamFailed(
+  private mutating func handleStreamingListFailure(
     _ error: KubernetesError, _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
     switch error.failure {
     case .badRequest, .invalid:
       // Streaming lists are disabled, or the server predates them.
       streamsLists = false
-      return [startOver(&generator)]
+      return [startListing(&generator)]
     case .serverError, .timeout, .malformedResponse:
-      listsNext = true
-      guard failures == 0, error.retryAfter == nil else { break }
-      failures = 1
-      return [.report(error, retry: nil), startOver(&generator)]
-    case .connection: listsNext = true
+      fallsBackToList = true
+      guard failureCount == 0, error.retryAfter == nil else { break }
+      failureCount = 1
+      return [.report(error, retry: nil), startListing(&generator)]
+    case .connection: fallsBackToList = true
     case .unauthorized, .forbidden, .notFound, .methodNotAllowed, .gone, .alreadyExists, .conflict,
       .tooManyRequests, .credentials, .invalidRequest, .writeRefused:
       break
     }
-    return failed(error, version: nil, &generator)
+    return handleFailure(error, version: nil, &generator)
   }
 
-  private mutating func received(
-    _ delivery: WatchDelivery<R>, _ watching: Watching,
+  private mutating func handleEvent(
+    _ delivery: DecodedWatchEvent<R>, _ watching: WatchState,
     _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
     var watching = watching
-    watching.hasReceived = true
-    failures = 0
+    watching.hasReceivedEvent = true
+    failureCount = 0
     let action: Action?
     switch delivery {
     case .upsert(let object, let version):
@@ -262,66 +262,66 @@ struct WatchStateMachine<R: KubernetesResource> {
       watching.version = version
       action = nil
     case .error(let status):
-      return failed(
+      return handleFailure(
         KubernetesError(status, request: "watch"), version: watching.version, &generator)
     }
     state = .watching(watching)
     return action.map { [$0] } ?? []
   }
 
-  private mutating func ended(
-    _ watching: Watching, now: Instant, _ generator: inout some RandomNumberGenerator
+  private mutating func handleWatchEnd(
+    _ watching: WatchState, now: Instant, _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
-    let lasted = watching.openedAt.map { $0.duration(to: now) } ?? .zero
-    if watching.hasReceived || lasted >= Self.shortestWatch {
-      failures = 0
+    let duration = watching.openedAt.map { $0.duration(to: now) } ?? .zero
+    if watching.hasReceivedEvent || duration >= Self.minimumWatchDuration {
+      failureCount = 0
       return [watch(from: watching.version, &generator)]
     }
     let error = KubernetesError(.connection, detail: "the server closed the watch immediately")
-    return failed(error, version: watching.version, &generator)
+    return handleFailure(error, version: watching.version, &generator)
   }
 
   /// Chooses the next actions after an error. `version` is the version to resume from, or `nil` if there is no complete
   /// list yet.
-  private mutating func failed(
+  private mutating func handleFailure(
     _ error: KubernetesError, version: String?, _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
-    failures += 1
+    failureCount += 1
     var resume = version
     var actions: [Action] = []
     switch error.failure {
     case .gone:
       resume = nil
       // A first 410 is normal after a long time without events.
-      if failures == 1 { return [.report(error, retry: nil), startOver(&generator)] }
+      if failureCount == 1 { return [.report(error, retry: nil), startListing(&generator)] }
     case .unauthorized:
       unauthorizedCount += 1
       actions.append(.renewCredentials)
       if unauthorizedCount == 1 {
-        return [.report(error, retry: nil)] + actions + [again(from: resume, &generator)]
+        return [.report(error, retry: nil)] + actions + [retryAction(from: resume, &generator)]
       }
     case .badRequest, .forbidden, .notFound, .methodNotAllowed, .alreadyExists, .conflict,
       .invalid, .tooManyRequests, .serverError, .timeout, .connection, .malformedResponse,
       .credentials, .invalidRequest, .writeRefused:
       if error.isVersionTooLarge { resume = nil }
     }
-    if error.isCacheFilling, failures <= Self.fillingCacheAttempts {
+    if error.isWatchCacheInitializing, failureCount <= Self.maximumWatchCacheAttempts {
       state = resume.map { .waitingToWatch(version: $0) } ?? .waitingToList
-      let delay = Self.fillingCache.delay(afterFailures: failures, using: &generator)
+      let delay = Self.watchCacheBackoff.delay(afterFailures: failureCount, using: &generator)
       return [.report(error, retry: nil), .wait(delay)]
     }
-    var delay = backoff.delay(afterFailures: failures, using: &generator)
+    var delay = backoff.delay(afterFailures: failureCount, using: &generator)
     if let retryAfter = error.retryAfter {
-      delay = max(delay, min(retryAfter, Self.longestRetryAfter))
+      delay = max(delay, min(retryAfter, Self.maximumRetryAfter))
     }
     state = resume.map { .waitingToWatch(version: $0) } ?? .waitingToList
     return [.report(error, retry: delay)] + actions + [.wait(delay)]
   }
 
-  private mutating func again(
+  private mutating func retryAction(
     from version: String?, _ generator: inout some RandomNumberGenerator
   ) -> Action {
-    guard let version else { return startOver(&generator) }
+    guard let version else { return startListing(&generator) }
     return watch(from: version, &generator)
   }
 }

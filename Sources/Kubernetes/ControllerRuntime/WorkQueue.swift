@@ -9,11 +9,11 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   private struct State {
     var core: WorkQueueCore<Key>
     var isShutDown = false
-    var nextWaiter: UInt64 = 0
+    var nextWaiterID: UInt64 = 0
     /// Workers that wait for a key, oldest first.
     var waiters: [(id: UInt64, continuation: CheckedContinuation<Key?, Never>)] = []
     /// Wakes ``run()`` when an earlier deadline appears.
-    var alarm: AsyncStream<Void>.Continuation?
+    var wakeUp: AsyncStream<Void>.Continuation?
     var nextDue: ContinuousClock.Instant?
   }
 
@@ -35,14 +35,14 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   /// Adds a key. Keys are dequeued highest priority first, and in FIFO order within a priority.
   package func add(_ key: Key, priority: Int = 0) {
-    change { $0.add(key, priority: priority) }
+    update { $0.add(key, priority: priority) }
   }
 
   /// Adds the key once `delay` has passed. If the key is already scheduled for an earlier time, that time is kept.
   package func add(_ key: Key, after delay: Duration, priority: Int = 0) {
     if delay <= .zero { return add(key, priority: priority) }
     let due = time.now.advanced(by: delay)
-    change { $0.add(key, due: due, priority: priority) }
+    update { $0.add(key, due: due, priority: priority) }
   }
 
   /// Adds the key after its backoff delay, which doubles with each call until `forget(_:)`. Returns the delay.
@@ -50,7 +50,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   func addRateLimited(_ key: Key) -> Duration {
     let now = time.now
     var delay = Duration.zero
-    change { core in
+    update { core in
       delay = core.nextDelay(key)
       core.add(key, due: now.advanced(by: delay), priority: 0)
     }
@@ -84,8 +84,8 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
       return key
     }
     let id = state.withLock { state in
-      state.nextWaiter += 1
-      return state.nextWaiter
+      state.nextWaiterID += 1
+      return state.nextWaiterID
     }
     return await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
@@ -106,7 +106,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   /// Marks a key as processed, whether or not it succeeded. If the key was added in the meantime, it is requeued.
-  func done(_ key: Key) { change { $0.done(key) } }
+  func done(_ key: Key) { update { $0.done(key) } }
 
   /// Wakes all waiting workers with `nil`. Queued keys are not removed.
   func shutDown() {
@@ -125,7 +125,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
       let (wakes, alarm) = AsyncStream.makeStream(
         of: Void.self, bufferingPolicy: .bufferingNewest(1))
       let due = state.withLock { state in
-        state.alarm = alarm
+        state.wakeUp = alarm
         return state.nextDue
       }
       await withTaskGroup(of: Void.self) { group in
@@ -134,25 +134,25 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
         await group.next()
         group.cancelAll()
       }
-      change { _ in }
+      update { _ in }
     }
   }
 
   /// Changes the core, queues delayed keys that are due, and passes ready keys to waiting workers.
-  private func change(_ body: (inout WorkQueueCore<Key>) -> Void) {
-    let isAwaited = state.withLock { state in
+  private func update(_ body: (inout WorkQueueCore<Key>) -> Void) {
+    let hasWaiters = state.withLock { state in
       body(&state.core)
       let due = state.core.delayedCount == 0 ? nil : state.core.advance(to: time.now)
       if due != state.nextDue {
         state.nextDue = due
-        state.alarm?.yield()
+        state.wakeUp?.yield()
       }
       return state.core.queuedCount > 0 && !state.waiters.isEmpty
     }
-    if isAwaited { handOver() }
+    if hasWaiters { dispatchToWaiters() }
   }
 
-  private func handOver() {
+  private func dispatchToWaiters() {
     var handovers: [(CheckedContinuation<Key?, Never>, Key)] = []
     state.withLock { state in
       while !state.waiters.isEmpty, let key = state.core.next() {

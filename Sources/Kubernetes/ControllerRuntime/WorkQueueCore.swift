@@ -3,11 +3,11 @@ internal import HeapModule
 
 /// A delayed addition. It stores a sequence number instead of the key, because a heap of a generic type is many times
 /// slower.
-private struct Delayed: Comparable {
+private struct DelayedEntry: Comparable {
   var due: ContinuousClock.Instant
   var order: UInt64
 
-  static func < (left: Delayed, right: Delayed) -> Bool {
+  static func < (left: DelayedEntry, right: DelayedEntry) -> Bool {
     left.due != right.due ? left.due < right.due : left.order < right.order
   }
 }
@@ -23,7 +23,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   typealias Instant = ContinuousClock.Instant
 
   /// The keys of one priority, in the order in which they became ready.
-  private struct Ready {
+  private struct PriorityBucket {
     var priority: Int
     var keys: Deque<(order: UInt64, key: Key)> = []
   }
@@ -36,16 +36,16 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   }
 
   /// The largest capacity, in keys, that an empty queue retains.
-  private static var keptCapacity: Int { 256 }
+  private static var maximumIdleCapacity: Int { 256 }
 
   let baseDelay: Duration
   let maximumDelay: Duration
   private var phases: [Key: Phase] = [:]
   /// The ready keys, highest priority first.
-  private var ready: [Ready] = []
-  private var delayed = Heap<Delayed>()
+  private var ready: [PriorityBucket] = []
+  private var delayed = Heap<DelayedEntry>()
   /// The valid delayed addition of each key; other heap entries are outdated.
-  private var dueTimes: [Key: Delayed] = [:]
+  private var dueTimes: [Key: DelayedEntry] = [:]
   private var delayedKeys: [UInt64: (key: Key, priority: Int)] = [:]
   private var failures: [Key: Int] = [:]
   private var counter: UInt64 = 0
@@ -77,7 +77,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     phases[key] = .queued(order: counter, priority: priority)
     let index = ready.firstIndex { $0.priority <= priority } ?? ready.count
     if index == ready.count || ready[index].priority != priority {
-      ready.insert(Ready(priority: priority), at: index)
+      ready.insert(PriorityBucket(priority: priority), at: index)
     }
     ready[index].keys.append((counter, key))
   }
@@ -88,7 +88,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
       delayedKeys[existing.order] = nil
     }
     counter += 1
-    let entry = Delayed(due: due, order: counter)
+    let entry = DelayedEntry(due: due, order: counter)
     dueTimes[key] = entry
     delayedKeys[counter] = (key, priority)
     delayed.insert(entry)
@@ -145,8 +145,8 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     case .queued, nil: assertionFailure("done(_:) was called for a key that is not being processed")
     }
     // Release the storage for the thousands of keys that arrive at startup, which can take megabytes.
-    if phases.isEmpty, phases.capacity > Self.keptCapacity { (phases, ready) = ([:], []) }
-    if dueTimes.isEmpty, dueTimes.capacity > Self.keptCapacity {
+    if phases.isEmpty, phases.capacity > Self.maximumIdleCapacity { (phases, ready) = ([:], []) }
+    if dueTimes.isEmpty, dueTimes.capacity > Self.maximumIdleCapacity {
       (delayed, dueTimes, delayedKeys) = (Heap(), [:], [:])
     }
   }

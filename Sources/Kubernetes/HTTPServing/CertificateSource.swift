@@ -15,21 +15,21 @@ package enum CertificateSource: Sendable {
   /// The paths of a certificate file and a key file.
   case files(certificate: String, key: String)
   /// A closure that returns the current certificate.
-  case changing(@Sendable () throws -> ServingCertificate)
+  case provider(@Sendable () throws -> ServingCertificate)
 
   /// Loads the current certificate. This may block on file I/O.
   package func load() throws(CertificateError) -> ServingCertificate {
     switch self {
     case .fixed(let certificate): return certificate
     case .directory(let path):
-      return try Self.load(path + "/tls.crt", path + "/tls.key", place: path)
+      return try Self.load(path + "/tls.crt", path + "/tls.key", location: path)
     case .files(let certificate, let key):
-      return try Self.load(certificate, key, place: certificate)
-    case .changing(let current):
+      return try Self.load(certificate, key, location: certificate)
+    case .provider(let current):
       do {
         return try current()
       } catch {
-        throw CertificateError(place: "memory", cause: error)
+        throw CertificateError(location: "memory", cause: error)
       }
     }
   }
@@ -37,14 +37,14 @@ package enum CertificateSource: Sendable {
 
 extension CertificateSource {
   private static func load(
-    _ certificate: String, _ key: String, place: String
+    _ certificate: String, _ key: String, location: String
   ) throws(CertificateError) -> ServingCertificate {
     do {
       return ServingCertificate(
         chain: try NIOSSLCertificate.fromPEMFile(certificate),
         key: try NIOSSLPrivateKey(file: key, format: .pem))
     } catch {
-      throw CertificateError(place: place, cause: error)
+      throw CertificateError(location: location, cause: error)
     }
   }
 }
@@ -52,11 +52,11 @@ extension CertificateSource {
 /// A failure to load a usable certificate and key.
 package struct CertificateError: Error, CustomStringConvertible {
   /// The directory, or the path of the certificate file.
-  package var place: String
+  package var location: String
   package var cause: any Error
 
   package var description: String {
-    "cannot load tls.crt and tls.key from \(place): \(cause.plainText)"
+    "cannot load tls.crt and tls.key from \(location): \(cause.plainText)"
   }
 }
 
@@ -84,7 +84,7 @@ package struct ServingCertificate: Sendable {
   static func selfSignedPEM(
     names: [String], at seconds: Int64
   ) throws -> (certificate: String, key: String) {
-    let key = try PrivateKey.p256()
+    let key = try PrivateKey.generateP256()
     // Make it a CA certificate so that a scraper can use it as its trust root.
     let certificate = try CertificateTemplate(
       .authority, CertificateSubject(commonName: names.first ?? "metallb"), dnsNames: names,
@@ -96,7 +96,7 @@ package struct ServingCertificate: Sendable {
 
 /// The most recently loaded certificate. It stays in use while loading fails, for example while files are being
 /// replaced.
-final class LatestCertificate: Sendable {
+final class CertificateReloader: Sendable {
   private let source: CertificateSource
   private let logger: Logger
   private let latest: Mutex<ServingCertificate>
@@ -126,9 +126,9 @@ final class LatestCertificate: Sendable {
 
 /// Returns a server configuration that reloads the certificate from `source` for each handshake.
 package func tlsConfiguration(
-  source: CertificateSource, limits: TLSLimits, logger: Logger
+  source: CertificateSource, options: ServerTLSOptions, logger: Logger
 ) throws(CertificateError) -> TLSConfiguration {
-  let latest = try LatestCertificate(source, logger: logger)
+  let latest = try CertificateReloader(source, logger: logger)
   let initial = latest.certificate
   var configuration = TLSConfiguration.makeServerConfiguration(
     certificateChain: initial.chain.map { .certificate($0) }, privateKey: .privateKey(initial.key))
@@ -136,7 +136,7 @@ package func tlsConfiguration(
   configuration.trustRoots = .certificates([])
   // Scrapers keep connections open, so a shutdown must not wait long for them.
   configuration.shutdownTimeout = .milliseconds(100)
-  limits.apply(to: &configuration)
+  options.apply(to: &configuration)
   if case .fixed = source { return configuration }
   configuration.sslContextCallback = { _, promise in
     let loaded = NIOThreadPool.singleton.runIfActive(eventLoop: promise.futureResult.eventLoop) {

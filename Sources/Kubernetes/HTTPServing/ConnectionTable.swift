@@ -11,33 +11,35 @@ struct ConnectionTable: Sendable {
   /// The connections of each client, the oldest first.
   private var connections: [Client: [UInt64]] = [:]
   private(set) var count = 0
-  private var lastNumber: UInt64 = 0
+  private var lastConnectionID: UInt64 = 0
 
   init(_ limits: ConnectionLimits) { self.limits = limits }
 
   /// Adds a connection. Returns its number and, if a connection was evicted, the number of the connection to close.
   mutating func add(from client: Client) -> (number: UInt64, surplus: UInt64?) {
-    lastNumber += 1
-    connections[client, default: []].append(lastNumber)
+    lastConnectionID += 1
+    connections[client, default: []].append(lastConnectionID)
     count += 1
-    let own = connections[client] ?? []
-    if own.count > limits.perClient { return (lastNumber, removeFirst(of: client)) }
-    guard count > limits.total else { return (lastNumber, nil) }
+    let clientConnections = connections[client] ?? []
+    if clientConnections.count > limits.perClient {
+      return (lastConnectionID, evictOldest(of: client))
+    }
+    guard count > limits.total else { return (lastConnectionID, nil) }
     let busiest = connections.max {
       ($0.value.count, $1.value.first ?? 0) < ($1.value.count, $0.value.first ?? 0)
     }
-    return (lastNumber, busiest.flatMap { removeFirst(of: $0.key) })
+    return (lastConnectionID, busiest.flatMap { evictOldest(of: $0.key) })
   }
 
-  private mutating func removeFirst(of client: Client) -> UInt64? {
+  private mutating func evictOldest(of client: Client) -> UInt64? {
     let first = connections[client]?.first
     if let first { remove(first, from: client) }
     return first
   }
 
   /// Removes a closed connection.
-  mutating func remove(_ number: UInt64, from client: Client) {
-    guard let index = connections[client]?.firstIndex(of: number) else { return }
+  mutating func remove(_ id: UInt64, from client: Client) {
+    guard let index = connections[client]?.firstIndex(of: id) else { return }
     connections[client]?.remove(at: index)
     if connections[client]?.isEmpty == true { connections[client] = nil }
     count -= 1
@@ -50,22 +52,23 @@ package struct ConnectionLimits: Sendable, Hashable {
   /// The maximum number of connections from one IP address.
   package var perClient: Int
   /// The idle timeout. It also limits how long a client may take to send a request head or read a response.
-  package var idleTime: Duration
+  package var idleTimeout: Duration
 
-  package init(total: Int, perClient: Int, idleTime: Duration) {
+  package init(total: Int, perClient: Int, idleTimeout: Duration) {
     self.total = total
     self.perClient = perClient
-    self.idleTime = idleTime
+    self.idleTimeout = idleTimeout
   }
 
   /// Returns these limits scaled to a file descriptor limit, leaving most descriptors for other work.
-  func fitting(descriptors: Int) -> ConnectionLimits {
+  func scaled(toDescriptorLimit: Int) -> ConnectionLimits {
     var limits = self
-    limits.total = max(4, min(total, descriptors / 4))
+    limits.total = max(4, min(total, toDescriptorLimit / 4))
     limits.perClient = max(2, min(perClient, limits.total / 2))
     return limits
   }
 
   /// The limits for metrics and health endpoints. Prometheus reconnects after an idle connection is closed.
-  package static let pages = ConnectionLimits(total: 128, perClient: 32, idleTime: .seconds(60))
+  package static let monitoring = ConnectionLimits(
+    total: 128, perClient: 32, idleTimeout: .seconds(60))
 }

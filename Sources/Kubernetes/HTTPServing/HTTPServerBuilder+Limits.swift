@@ -12,10 +12,10 @@ extension HTTPServerBuilder {
       let plain = HTTP1Channel(
         responder: responder,
         configuration: HTTP1Channel.Configuration(
-          additionalChannelHandlers: StallGuard.handlers(limits.idleTime),
-          idleTimeout: TimeAmount(limits.idleTime)))
-      guard let tls else { return LastingConnection(plain) }
-      return LastingConnection(try TLSChannel(plain, tlsConfiguration: tls))
+          additionalChannelHandlers: IdleTimeoutHandler.handlers(limits.idleTimeout),
+          idleTimeout: TimeAmount(limits.idleTimeout)))
+      guard let tls else { return RetainingChildChannel(plain) }
+      return RetainingChildChannel(try TLSChannel(plain, tlsConfiguration: tls))
     }
   }
 }

@@ -14,7 +14,7 @@ package struct HealthEndpoint: Service {
   private let readiness: Readiness
   private let logger: Logger
   private let onListening: @Sendable (Int) async -> Void
-  var limits = ConnectionLimits.pages
+  var limits = ConnectionLimits.monitoring
 
   /// - Parameter onListening: Called with the bound port once the socket is open, which is useful with port 0.
   package init(
@@ -29,11 +29,11 @@ package struct HealthEndpoint: Service {
 
   /// Serves until shutdown. Throws if it cannot listen at startup.
   package func run() async throws {
-    try await LastingServer(name: "health", logger: logger).run { listens in
+    try await ServerSupervisor(name: "health", logger: logger).run { didListen in
       let server = RequestServer(
         address: address, connections: .limited(limits), limits: limits, logger: logger
       ) { port in
-        listens()
+        didListen()
         await onListening(port)
       } respond: { request, _ in
         respond(to: request)
@@ -50,7 +50,7 @@ package struct HealthEndpoint: Service {
     case "/healthz":
       return .text(.ok, "ok")
     case "/readyz":
-      let failing = readiness.failing
+      let failing = readiness.failingChecks
       guard !failing.isEmpty else { return .text(.ok, "ok") }
       let lines = failing.map { "\($0.check): \($0.detail)" }
       return .text(.serviceUnavailable, lines.joined(separator: "\n"))

@@ -19,18 +19,18 @@ package struct ListenAddress: Sendable, Hashable {
   }
 
   /// Returns the wildcard address, which is dual-stack if the kernel supports IPv6.
-  package static func everywhere(port: Int) -> ListenAddress {
+  package static func wildcard(port: Int) -> ListenAddress {
     let hasIPv6 = access("/proc/net/if_inet6", R_OK) == 0
     return ListenAddress(host: hasIPv6 ? "::" : "0.0.0.0", port: port)
   }
 
   /// Runs a server that listens on this address.
   /// - Throws: ``ListenError`` if its socket cannot be opened.
-  func serving(_ run: () async throws -> Void) async throws {
+  func mappingBindErrors(_ run: () async throws -> Void) async throws {
     do {
       try await run()
-    } catch let error as IOError where ListenError.codes.contains(error.errnoCode) {
-      throw ListenError(address: self, isTaken: error.errnoCode == EADDRINUSE, cause: error)
+    } catch let error as IOError where ListenError.bindErrorCodes.contains(error.errnoCode) {
+      throw ListenError(address: self, isAddressInUse: error.errnoCode == EADDRINUSE, cause: error)
     }
   }
 }
@@ -38,15 +38,15 @@ package struct ListenAddress: Sendable, Hashable {
 /// A failure to listen on an address.
 package struct ListenError: Error, CustomStringConvertible {
   /// The `errno` values of a failed `bind`. No later server operation returns them.
-  fileprivate static let codes = [EADDRINUSE, EADDRNOTAVAIL, EACCES]
+  fileprivate static let bindErrorCodes = [EADDRINUSE, EADDRNOTAVAIL, EACCES]
 
   package var address: ListenAddress
   /// Whether another process is already listening on the address.
-  package var isTaken: Bool
+  package var isAddressInUse: Bool
   package var cause: any Error
 
   package var description: String {
-    isTaken
+    isAddressInUse
       ? "port \(address.port) is in use by another process: stop that process, or choose a different port"
       : "cannot listen on \(address.host) port \(address.port): \(cause.plainText)"
   }

@@ -42,7 +42,7 @@ package final class MetricsAuthorizer: Sendable {
 
   /// Creates an authorizer that queries the API server with a TokenReview and a SubjectAccessReview.
   package convenience init(client: APIClient, time: TimeSource = .system) {
-    let client = client.timeout(.seconds(5))
+    let client = client.withTimeout(.seconds(5))
     self.init(time: time) { token in
       let tokenReview = try await client.create(TokenReview(token: token))
       guard tokenReview.status?.authenticated == true, let user = tokenReview.status?.user else {

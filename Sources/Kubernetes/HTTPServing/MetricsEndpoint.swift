@@ -16,17 +16,17 @@ package struct MetricsEndpoint: Service {
   package enum Security: Sendable {
     case plain
     /// HTTPS. The certificate is read again for each connection, so a renewed one needs no restart.
-    case tls(CertificateSource, TLSLimits)
+    case tls(CertificateSource, ServerTLSOptions)
   }
 
   private let address: ListenAddress
   private let security: Security
   private let path: String
-  private let makePage: @Sendable () async throws -> String
+  private let renderMetrics: @Sendable () async throws -> String
   private let authorizer: MetricsAuthorizer?
   private let logger: Logger
   private let onListening: @Sendable (Int) async -> Void
-  var limits = ConnectionLimits.pages
+  var limits = ConnectionLimits.monitoring
   /// An optional unauthenticated liveness path. `check` returns the reason why the process is unhealthy, or `nil`.
   package var liveness: (path: String, check: @Sendable () async throws -> String?)?
 
@@ -35,17 +35,17 @@ package struct MetricsEndpoint: Service {
   /// - Parameters:
   ///   - path: The URL path of the metrics.
   ///   - authorizer: Authorizes clients. Pass `nil` to allow all clients.
-  ///   - makePage: Renders the metrics for each request.
+  ///   - renderMetrics: Renders the metrics for each request.
   package init(
     address: ListenAddress, security: Security, path: String = "/metrics",
     authorizer: MetricsAuthorizer?, logger: Logger,
     onListening: @escaping @Sendable (Int) async -> Void = { _ in },
-    makePage: @escaping @Sendable () async throws -> String
+    renderMetrics: @escaping @Sendable () async throws -> String
   ) {
     self.address = address
     self.security = security
     self.path = path
-    self.makePage = makePage
+    self.renderMetrics = renderMetrics
     self.authorizer = authorizer
     self.logger = logger
     self.onListening = onListening
@@ -75,13 +75,13 @@ package struct MetricsEndpoint: Service {
       case .plain: .limited(limits)
       case .tls(let source, let settings):
         .limited(
-          limits, try tlsConfiguration(source: source, limits: settings, logger: logger))
+          limits, try tlsConfiguration(source: source, options: settings, logger: logger))
       }
-    try await LastingServer(name: "metrics", logger: logger).run { listens in
+    try await ServerSupervisor(name: "metrics", logger: logger).run { didListen in
       let server = RequestServer(
         address: address, connections: connections, limits: limits, logger: logger
       ) { port in
-        listens()
+        didListen()
         await onListening(port)
       } respond: { request, _ in
         await respond(to: request)
@@ -91,12 +91,14 @@ package struct MetricsEndpoint: Service {
   }
 
   private func respond(to request: Request) async -> Response {
-    if let liveness, request.uri.path == liveness.path { return await answer(liveness.check) }
+    if let liveness, request.uri.path == liveness.path {
+      return await livenessResponse(liveness.check)
+    }
     guard request.uri.path == path else { return .text(.notFound, "not found") }
     guard request.method == .get else { return .text(.methodNotAllowed, "method not allowed") }
-    guard let authorizer else { return await page() }
+    guard let authorizer else { return await metricsResponse() }
     switch await authorizer.decide(authorization: request.headers[.authorization]) {
-    case .allowed: return await page()
+    case .allowed: return await metricsResponse()
     case .unauthenticated: return .text(.unauthorized, "Unauthorized")
     case .denied: return .text(.forbidden, "Forbidden")
     case .failed(let error):
@@ -107,7 +109,7 @@ package struct MetricsEndpoint: Service {
     }
   }
 
-  private func answer(_ check: @Sendable () async throws -> String?) async -> Response {
+  private func livenessResponse(_ check: @Sendable () async throws -> String?) async -> Response {
     do {
       guard let failure = try await check() else { return .text(.ok, "ok") }
       return .text(.notFound, failure)
@@ -116,9 +118,9 @@ package struct MetricsEndpoint: Service {
     }
   }
 
-  private func page() async -> Response {
+  private func metricsResponse() async -> Response {
     do {
-      return .text(.ok, try await makePage(), type: PrometheusRegistry.contentType)
+      return .text(.ok, try await renderMetrics(), type: PrometheusRegistry.contentType)
     } catch {
       logger.warning("cannot render the metrics", error: error)
       return .text(.internalServerError, error.plainText)

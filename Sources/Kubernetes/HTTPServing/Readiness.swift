@@ -12,7 +12,7 @@ package final class Readiness: Sendable {
   }
 
   private let failures: Mutex<[String: String]>
-  private let questions = Mutex<[String: @Sendable () -> String?]>([:])
+  private let dynamicChecks = Mutex<[String: @Sendable () -> String?]>([:])
 
   /// - Parameter checks: The names of all checks. Each check initially fails.
   package init(_ checks: [String]) {
@@ -29,16 +29,16 @@ package final class Readiness: Sendable {
 
   /// Registers a check that is evaluated for each `/readyz` request. `failure` returns the reason for failing, or
   /// `nil`.
-  package func check(_ check: String, failure: @escaping @Sendable () -> String?) {
+  package func register(_ check: String, failure: @escaping @Sendable () -> String?) {
     markReady(check)
-    questions.withLock { $0[check] = failure }
+    dynamicChecks.withLock { $0[check] = failure }
   }
 
   /// The failing checks, sorted by name. The array is empty when the process is ready.
-  package var failing: [Failure] {
-    let answers = questions.withLock { $0 }.compactMapValues { $0() }
+  package var failingChecks: [Failure] {
+    let results = dynamicChecks.withLock { $0 }.compactMapValues { $0() }
     return failures.withLock { $0 }
-      .merging(answers) { told, _ in told }
+      .merging(results) { recorded, _ in recorded }
       .map { Failure(check: $0.key, detail: $0.value) }
       .sorted { $0.check < $1.check }
   }

@@ -48,19 +48,19 @@ package struct RequestServer: ServiceLifecycle.Service {
       do {
         try await writer.write(response: response.head, body: response.body)
       } catch {
-        throw LostConnection(cause: error)
+        throw ResponseWriteError(cause: error)
       }
     } onServerRunning: { channel in
-      await ConnectionGate.install(on: channel, limits, logger: logger)
+      await ConnectionLimitHandler.install(on: channel, limits, logger: logger)
       await onListening(channel.localAddress?.port ?? 0)
     }
-    try await address.serving { try await server.run() }
+    try await address.mappingBindErrors { try await server.run() }
   }
 }
 
 /// A failure to deliver a response. The cause is wrapped because HummingbirdCore would react to a bare parser error by
 /// sending a second response.
-private struct LostConnection: Error {
+private struct ResponseWriteError: Error {
   var cause: any Error
 }
 

@@ -79,7 +79,7 @@ package struct AdmissionRequest: Sendable, Hashable {
 
 /// The response of an admission webhook.
 package struct AdmissionResponse: Sendable, Hashable {
-  package struct Refusal: Sendable, Hashable {
+  package struct Rejection: Sendable, Hashable {
     /// The message shown to the user after `admission webhook "…" denied the request:`.
     package var message: String
     /// HTTP status code.
@@ -89,15 +89,15 @@ package struct AdmissionResponse: Sendable, Hashable {
   }
 
   /// The reason for denying the request, or `nil` if it is allowed.
-  package var refusal: Refusal?
+  package var rejection: Rejection?
   /// Warnings for the user, which are shown even if the request is denied. The API server truncates long warnings.
   package var warnings: [String]
 
   /// The length, in characters, beyond which an API server may truncate a warning.
-  static let warningLimit = 256
+  static let maximumWarningLength = 256
 
-  package init(refusal: Refusal? = nil, warnings: [String] = []) {
-    self.refusal = refusal
+  package init(rejection: Rejection? = nil, warnings: [String] = []) {
+    self.rejection = rejection
     self.warnings = warnings
   }
 
@@ -108,30 +108,30 @@ package struct AdmissionResponse: Sendable, Hashable {
   /// Denies a request whose object violates a validation rule.
   package static func denied(_ message: String, warnings: [String] = []) -> AdmissionResponse {
     AdmissionResponse(
-      refusal: Refusal(message: message, code: 403, reason: "Forbidden"), warnings: warnings)
+      rejection: Rejection(message: message, code: 403, reason: "Forbidden"), warnings: warnings)
   }
 
   /// Denies a request whose object does not match the schema of its kind.
   package static func undecodable(_ message: String) -> AdmissionResponse {
-    AdmissionResponse(refusal: Refusal(message: message, code: 400, reason: "BadRequest"))
+    AdmissionResponse(rejection: Rejection(message: message, code: 400, reason: "BadRequest"))
   }
 
   /// Denies a request because of an internal error in the webhook.
   package static func failed(_ message: String) -> AdmissionResponse {
-    AdmissionResponse(refusal: Refusal(message: message, code: 500, reason: "InternalError"))
+    AdmissionResponse(rejection: Rejection(message: message, code: 500, reason: "InternalError"))
   }
 
   /// Returns the response body.
   package func review(uid: String) -> JSONValue {
-    var response: JSONObject = ["uid": .string(uid), "allowed": .bool(refusal == nil)]
-    if let refusal {
+    var response: JSONObject = ["uid": .string(uid), "allowed": .bool(rejection == nil)]
+    if let rejection {
       response["status"] = [
-        "metadata": .object([:]), "status": "Failure", "message": .string(refusal.message),
-        "reason": .string(refusal.reason), "code": .integer(Int64(refusal.code)),
+        "metadata": .object([:]), "status": "Failure", "message": .string(rejection.message),
+        "reason": .string(rejection.reason), "code": .integer(Int64(rejection.code)),
       ]
     }
     if !warnings.isEmpty {
-      response["warnings"] = .strings(warnings.map { $0.shortened(to: Self.warningLimit) })
+      response["warnings"] = .strings(warnings.map { $0.truncated(to: Self.maximumWarningLength) })
     }
     return [
       "apiVersion": .string(AdmissionRequest.apiVersion),
@@ -142,7 +142,7 @@ package struct AdmissionResponse: Sendable, Hashable {
 
 extension String {
   /// Returns the string, truncated with an ellipsis if it is longer than `limit` characters.
-  fileprivate func shortened(to limit: Int) -> String {
+  fileprivate func truncated(to limit: Int) -> String {
     count <= limit ? self : "\(prefix(limit - 1))…"
   }
 }

@@ -2,7 +2,7 @@
 extension Duration {
   /// Parses an optional sign followed by decimal numbers, each with a unit (`ns`, `us`, `µs`, `ms`, `s`, `m`, `h`). A
   /// bare `0` needs no unit. Returns `nil` if the text is invalid or overflows 64 bits of nanoseconds.
-  package init?(goText text: some StringProtocol) {
+  package init?(goDuration text: some StringProtocol) {
     var rest = Substring(text)
     let negative = rest.first == "-"
     if rest.first == "-" || rest.first == "+" { rest.removeFirst() }
@@ -29,7 +29,7 @@ extension Duration {
 
   /// The duration as Go formats it: hours, minutes and seconds, or a single smaller unit below one second. Zero is
   /// `0s`.
-  package var goText: String {
+  package var goDurationString: String {
     let (seconds, attoseconds) = components
     let sign = seconds < 0 || attoseconds < 0 ? "-" : ""
     let fraction = attoseconds.magnitude / 1_000_000_000

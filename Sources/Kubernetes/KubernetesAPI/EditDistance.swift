@@ -24,15 +24,19 @@ extension String {
 
   /// Returns the names that this string most likely misspells: those with the smallest edit distance, up to a distance
   /// of two. Case and punctuation are ignored.
-  package func nearestNames(among names: some Sequence<String>) -> [String] {
-    let own = bare
-    let distances = Set(names).map { (name: $0, distance: own.editDistance(to: $0.bare)) }
+  package func closestMatches(among names: some Sequence<String>) -> [String] {
+    let normalized = normalizedForComparison
+    let distances = Set(names).map {
+      (name: $0, distance: normalized.editDistance(to: $0.normalizedForComparison))
+    }
     // A short word must match more closely.
-    guard let least = distances.map(\.distance).min(), least <= Swift.min(2, own.count / 3) else {
+    guard let minimumDistance = distances.map(\.distance).min(),
+      minimumDistance <= Swift.min(2, normalized.count / 3)
+    else {
       return []
     }
-    return distances.filter { $0.distance == least }.map(\.name).sorted()
+    return distances.filter { $0.distance == minimumDistance }.map(\.name).sorted()
   }
 
-  private var bare: String { lowercased().filter { $0.isLetter || $0.isNumber } }
+  private var normalizedForComparison: String { lowercased().filter { $0.isLetter || $0.isNumber } }
 }

@@ -1,12 +1,12 @@
 /// An undecoded object or list from the API server.
 ///
 /// The server responds in Protobuf only if the request accepts it, and may respond in JSON even then. Methods throw
-/// `DecodingError`, `JSONParsingError`, `ProtobufError` or ``Fault``.
+/// `DecodingError`, `JSONParsingError`, `ProtobufError` or ``ParsingError``.
 package enum EncodedObject: Sendable {
   case json(JSONText)
   case protobuf(ProtobufMessage)
 
-  package enum Fault: Error, Hashable, CustomStringConvertible {
+  package enum ParsingError: Error, Hashable, CustomStringConvertible {
     case unexpectedProtobuf
     /// The named required field is missing.
     case missing(String)
@@ -35,7 +35,7 @@ package enum EncodedObject: Sendable {
   private init(envelope: ArraySlice<UInt8>) throws {
     guard envelope.starts(with: Self.magic),
       let contents = try ProtobufMessage(envelope.dropFirst(Self.magic.count))[2]
-    else { throw Fault.missing("object") }
+    else { throw ParsingError.missing("object") }
     self = .protobuf(try contents.message())
   }
 
@@ -54,12 +54,12 @@ package enum EncodedObject: Sendable {
         return (type, .json(object))
       }
     }
-    throw Fault.missing("type or object")
+    throw ParsingError.missing("type or object")
   }
 
   /// Returns the complete JSON value. Use this only for the response to a request that accepts nothing but JSON.
   package func value() throws -> JSONValue {
-    guard case .json(let text) = self else { throw Fault.unexpectedProtobuf }
+    guard case .json(let text) = self else { throw ParsingError.unexpectedProtobuf }
     return text.value
   }
 
@@ -67,7 +67,7 @@ package enum EncodedObject: Sendable {
     switch self {
     case .json(let text): return try text.decode()
     case .protobuf(let message):
-      guard let decoder = R.protobufDecoder else { throw Fault.unexpectedProtobuf }
+      guard let decoder = R.protobufDecoder else { throw ParsingError.unexpectedProtobuf }
       return try decoder(message)
     }
   }
@@ -114,7 +114,7 @@ package enum EncodedObject: Sendable {
   package func page() throws -> (metadata: ListMeta, items: [EncodedObject]) {
     switch self {
     case .json(let text):
-      guard let items = text["items"] else { throw Fault.missing("items") }
+      guard let items = text["items"] else { throw ParsingError.missing("items") }
       return (try text["metadata"]?.decode() ?? ListMeta(), (items.arrayValue ?? []).map(Self.json))
     case .protobuf(let message):
       var (rest, items) = (message, [EncodedObject]())

@@ -36,7 +36,7 @@ package struct JSONParsingError: Error, Hashable, Sendable, CustomStringConverti
 extension JSONValue {
   /// The maximum nesting depth of arrays and objects. It is far below Go's limit of 10,000 because parsing is
   /// recursive.
-  package static let depthLimit = 512
+  package static let maximumDepth = 512
 
   /// Parses `bytes` as exactly one JSON text (RFC 8259). If a key is repeated, the last value wins, as in Go's decoder.
   package init(parsing bytes: some Collection<UInt8>) throws(JSONParsingError) {
@@ -62,7 +62,7 @@ struct JSONParser: ~Escapable {
     var parser = JSONParser(bytes)
     guard bytes.count < Int32.max else { throw parser.error(.tooLong) }
     parser.tokens.reserveCapacity(min(bytes.count / 8, 1024))
-    try parser.value(depth: 0)
+    try parser.parseValue(depth: 0)
     guard parser.offset == bytes.count else { throw parser.error(.trailingBytes) }
     return parser.tokens
   }
@@ -77,7 +77,7 @@ struct JSONParser: ~Escapable {
       parser.offset += 1
       if byte != UInt8(ascii: "\\") {
         text.append(byte)
-      } else if let scalar = try? parser.escape() {
+      } else if let scalar = try? parser.parseEscape() {
         UTF8.encode(scalar) { text.append($0) }
       }
     }
@@ -93,7 +93,7 @@ struct JSONParser: ~Escapable {
     return bytes[offset]
   }
 
-  private mutating func skipSpace() {
+  private mutating func skipWhitespace() {
     while offset < bytes.count {
       switch bytes[offset] {
       case 0x20, 0x09, 0x0A, 0x0D: offset += 1
@@ -103,7 +103,7 @@ struct JSONParser: ~Escapable {
   }
 
   /// Records a token that extends from `start` to the current offset.
-  private mutating func add(_ kind: JSONText.Token.Kind, from start: Int) {
+  private mutating func appendToken(_ kind: JSONText.Token.Kind, from start: Int) {
     tokens.append(
       .init(kind: kind, start: Int32(start), end: Int32(offset), next: Int32(tokens.count + 1)))
   }
@@ -114,66 +114,68 @@ struct JSONParser: ~Escapable {
   }
 
   /// Parses a value and the whitespace around it.
-  private mutating func value(depth: Int) throws(JSONParsingError) {
-    skipSpace()
+  private mutating func parseValue(depth: Int) throws(JSONParsingError) {
+    skipWhitespace()
     switch try peek() {
-    case UInt8(ascii: "{"): try container(.object, until: UInt8(ascii: "}"), depth: depth + 1)
-    case UInt8(ascii: "["): try container(.array, until: UInt8(ascii: "]"), depth: depth + 1)
-    case UInt8(ascii: "\""): try string()
-    case UInt8(ascii: "t"): try literal("true", .true)
-    case UInt8(ascii: "f"): try literal("false", .false)
-    case UInt8(ascii: "n"): try literal("null", .null)
-    case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): try number()
+    case UInt8(ascii: "{"): try parseContainer(.object, until: UInt8(ascii: "}"), depth: depth + 1)
+    case UInt8(ascii: "["): try parseContainer(.array, until: UInt8(ascii: "]"), depth: depth + 1)
+    case UInt8(ascii: "\""): try parseString()
+    case UInt8(ascii: "t"): try parseLiteral("true", .true)
+    case UInt8(ascii: "f"): try parseLiteral("false", .false)
+    case UInt8(ascii: "n"): try parseLiteral("null", .null)
+    case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): try parseNumber()
     case let byte: throw error(.unexpectedByte(byte))
     }
-    skipSpace()
+    skipWhitespace()
   }
 
-  private mutating func literal(
+  private mutating func parseLiteral(
     _ text: StaticString, _ kind: JSONText.Token.Kind
   ) throws(JSONParsingError) {
     for index in 0..<text.utf8CodeUnitCount { try expect(text.utf8Start[index]) }
-    add(kind, from: offset)
+    appendToken(kind, from: offset)
   }
 
-  private mutating func container(
+  private mutating func parseContainer(
     _ kind: JSONText.Token.Kind, until closing: UInt8, depth: Int
   ) throws(JSONParsingError) {
-    guard depth <= JSONValue.depthLimit else { throw error(.tooDeep(limit: JSONValue.depthLimit)) }
+    guard depth <= JSONValue.maximumDepth else {
+      throw error(.tooDeep(limit: JSONValue.maximumDepth))
+    }
     let index = tokens.count
-    add(kind, from: offset)
+    appendToken(kind, from: offset)
     offset += 1
-    skipSpace()
+    skipWhitespace()
     while try peek() != closing {
       if tokens.count > index + 1 { try expect(UInt8(ascii: ",")) }
       if kind == .object {
-        skipSpace()
-        try string()
-        skipSpace()
+        skipWhitespace()
+        try parseString()
+        skipWhitespace()
         try expect(UInt8(ascii: ":"))
       }
-      try value(depth: depth)
+      try parseValue(depth: depth)
     }
     offset += 1
     tokens[index].next = Int32(tokens.count)
   }
 
   /// Parses a number (RFC 8259 §6).
-  private mutating func number() throws(JSONParsingError) {
+  private mutating func parseNumber() throws(JSONParsingError) {
     let start = offset
     var isInteger = true
     if bytes[offset] == UInt8(ascii: "-") { offset += 1 }
-    guard let first = digit() else { throw error(.invalidNumber) }
+    guard let first = peekDigit() else { throw error(.invalidNumber) }
     offset += 1
     if first != UInt8(ascii: "0") {
       skipDigits()
-    } else if digit() != nil {
+    } else if peekDigit() != nil {
       throw error(.invalidNumber)
     }
     if offset < bytes.count, bytes[offset] == UInt8(ascii: ".") {
       isInteger = false
       offset += 1
-      guard digit() != nil else { throw error(.invalidNumber) }
+      guard peekDigit() != nil else { throw error(.invalidNumber) }
       skipDigits()
     }
     if offset < bytes.count, bytes[offset] | 0x20 == UInt8(ascii: "e") {
@@ -184,10 +186,10 @@ struct JSONParser: ~Escapable {
       {
         offset += 1
       }
-      guard digit() != nil else { throw error(.invalidNumber) }
+      guard peekDigit() != nil else { throw error(.invalidNumber) }
       skipDigits()
     }
-    add(.number, from: start)
+    appendToken(.number, from: start)
     // An integer of up to 18 digits always fits in 64 bits.
     if isInteger, offset - start <= 18 { return }
     let text = bytes.extracting(start..<offset).withUnsafeBufferPointer {
@@ -196,7 +198,7 @@ struct JSONParser: ~Escapable {
     guard let value = Double(text), value.isFinite else { throw error(.invalidNumber) }
   }
 
-  private func digit() -> UInt8? {
+  private func peekDigit() -> UInt8? {
     guard offset < bytes.count, UInt8(ascii: "0")...UInt8(ascii: "9") ~= bytes[offset] else {
       return nil
     }
@@ -204,10 +206,10 @@ struct JSONParser: ~Escapable {
   }
 
   private mutating func skipDigits() {
-    while digit() != nil { offset += 1 }
+    while peekDigit() != nil { offset += 1 }
   }
 
-  private mutating func string() throws(JSONParsingError) {
+  private mutating func parseString() throws(JSONParsingError) {
     try expect(UInt8(ascii: "\""))
     let start = offset
     var (kind, isASCII) = (JSONText.Token.Kind.string, true)
@@ -216,13 +218,13 @@ struct JSONParser: ~Escapable {
       switch try peek() {
       case UInt8(ascii: "\""):
         if !isASCII { try checkUTF8(start..<offset) }
-        add(kind, from: start)
+        appendToken(kind, from: start)
         offset += 1
         return
       case UInt8(ascii: "\\"):
         kind = .escapedString
         offset += 1
-        _ = try escape()
+        _ = try parseEscape()
       case 0..<0x20: throw error(.controlCharacter)
       default:
         isASCII = false
@@ -262,7 +264,7 @@ struct JSONParser: ~Escapable {
   }
 
   /// Parses the escape sequence after a backslash.
-  private mutating func escape() throws(JSONParsingError) -> UnicodeScalar {
+  private mutating func parseEscape() throws(JSONParsingError) -> UnicodeScalar {
     let byte = try peek()
     offset += 1
     switch byte {
@@ -272,22 +274,22 @@ struct JSONParser: ~Escapable {
     case UInt8(ascii: "n"): return "\n"
     case UInt8(ascii: "r"): return "\r"
     case UInt8(ascii: "t"): return "\t"
-    case UInt8(ascii: "u"): return try unicodeEscape()
+    case UInt8(ascii: "u"): return try parseUnicodeEscape()
     default: throw error(.invalidEscape)
     }
   }
 
   /// Parses a Unicode escape (RFC 8259 §7). Surrogate pairs are combined, and a lone surrogate becomes U+FFFD, as in
   /// Go's decoder.
-  private mutating func unicodeEscape() throws(JSONParsingError) -> UnicodeScalar {
-    let first = try hex4()
+  private mutating func parseUnicodeEscape() throws(JSONParsingError) -> UnicodeScalar {
+    let first = try parseHexCodeUnit()
     guard 0xD800...0xDFFF ~= first else { return UnicodeScalar(first) ?? "\u{FFFD}" }
     guard first < 0xDC00, offset + 1 < bytes.count, bytes[offset] == UInt8(ascii: "\\"),
       bytes[offset + 1] == UInt8(ascii: "u")
     else { return "\u{FFFD}" }
     let resume = offset
     offset += 2
-    let second = try hex4()
+    let second = try parseHexCodeUnit()
     guard 0xDC00...0xDFFF ~= second else {
       offset = resume
       return "\u{FFFD}"
@@ -295,7 +297,7 @@ struct JSONParser: ~Escapable {
     return UnicodeScalar(0x10000 + (first - 0xD800) << 10 + (second - 0xDC00)) ?? "\u{FFFD}"
   }
 
-  private mutating func hex4() throws(JSONParsingError) -> UInt32 {
+  private mutating func parseHexCodeUnit() throws(JSONParsingError) -> UInt32 {
     var value: UInt32 = 0
     for _ in 0..<4 {
       let byte = try peek()

@@ -59,30 +59,30 @@ private struct JSONTextDecoder: Decoder {
   func decoder(of inner: JSONText) -> Self { Self(text: inner, root: root) }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
-    KeyedDecodingContainer(JSONKeyedDecoding(members: try JSONMembers(self)))
+    KeyedDecodingContainer(JSONKeyedDecodingContainer(members: try JSONMembers(self)))
   }
 
   func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
-    JSONUnkeyedDecoding(array: self, rest: try elements)
+    JSONUnkeyedDecodingContainer(array: self, rest: try elements)
   }
 
   func singleValueContainer() -> any SingleValueDecodingContainer { self }
 
   var elements: JSONText.Contents {
     get throws {
-      guard text.token.kind == .array else { throw mismatch([JSONValue].self, "a list") }
+      guard text.token.kind == .array else { throw typeMismatch([JSONValue].self, "a list") }
       return text.contents
     }
   }
 
   var members: JSONText.Contents {
     get throws {
-      guard text.token.kind == .object else { throw mismatch(JSONObject.self, "an object") }
+      guard text.token.kind == .object else { throw typeMismatch(JSONObject.self, "an object") }
       return text.contents
     }
   }
 
-  private func mismatch(_ type: Any.Type, _ expected: String) -> DecodingError {
+  private func typeMismatch(_ type: Any.Type, _ expected: String) -> DecodingError {
     let found =
       switch text.token.kind {
       case .null: "null"
@@ -101,24 +101,24 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
   func decodeNil() -> Bool { text.token.kind == .null }
 
   func decode(_ type: Bool.Type) throws -> Bool {
-    guard let value = text.value.boolValue else { throw mismatch(type, "a boolean") }
+    guard let value = text.value.boolValue else { throw typeMismatch(type, "a boolean") }
     return value
   }
 
   func decode(_ type: String.Type) throws -> String {
-    guard let value = text.stringValue else { throw mismatch(type, "a string") }
+    guard let value = text.stringValue else { throw typeMismatch(type, "a string") }
     return value
   }
 
   func decode(_ type: Double.Type) throws -> Double {
-    guard let value = text.value.doubleValue else { throw mismatch(type, "a number") }
+    guard let value = text.value.doubleValue else { throw typeMismatch(type, "a number") }
     return value
   }
 
   func decode(_ type: Float.Type) throws -> Float { Float(try decode(Double.self)) }
 
-  private func integer<Value: FixedWidthInteger>(_ type: Value.Type) throws -> Value {
-    guard let wide = text.value.integerValue else { throw mismatch(type, "an integer") }
+  private func decodeInteger<Value: FixedWidthInteger>(_ type: Value.Type) throws -> Value {
+    guard let wide = text.value.integerValue else { throw typeMismatch(type, "an integer") }
     guard let narrow = Value(exactly: wide) else {
       throw DecodingError.dataCorrupted(
         .init(codingPath: codingPath, debugDescription: "\(wide) is out of range"))
@@ -126,20 +126,20 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
     return narrow
   }
 
-  func decode(_ type: Int.Type) throws -> Int { try integer(type) }
-  func decode(_ type: Int8.Type) throws -> Int8 { try integer(type) }
-  func decode(_ type: Int16.Type) throws -> Int16 { try integer(type) }
-  func decode(_ type: Int32.Type) throws -> Int32 { try integer(type) }
-  func decode(_ type: Int64.Type) throws -> Int64 { try integer(type) }
-  func decode(_ type: UInt.Type) throws -> UInt { try integer(type) }
-  func decode(_ type: UInt8.Type) throws -> UInt8 { try integer(type) }
-  func decode(_ type: UInt16.Type) throws -> UInt16 { try integer(type) }
-  func decode(_ type: UInt32.Type) throws -> UInt32 { try integer(type) }
-  func decode(_ type: UInt64.Type) throws -> UInt64 { try integer(type) }
+  func decode(_ type: Int.Type) throws -> Int { try decodeInteger(type) }
+  func decode(_ type: Int8.Type) throws -> Int8 { try decodeInteger(type) }
+  func decode(_ type: Int16.Type) throws -> Int16 { try decodeInteger(type) }
+  func decode(_ type: Int32.Type) throws -> Int32 { try decodeInteger(type) }
+  func decode(_ type: Int64.Type) throws -> Int64 { try decodeInteger(type) }
+  func decode(_ type: UInt.Type) throws -> UInt { try decodeInteger(type) }
+  func decode(_ type: UInt8.Type) throws -> UInt8 { try decodeInteger(type) }
+  func decode(_ type: UInt16.Type) throws -> UInt16 { try decodeInteger(type) }
+  func decode(_ type: UInt32.Type) throws -> UInt32 { try decodeInteger(type) }
+  func decode(_ type: UInt64.Type) throws -> UInt64 { try decodeInteger(type) }
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     // Fast paths for collections that every object has. The standard library decodes them several times more slowly.
-    if type == [String: String].self { return try cast(stringsByName()) }
+    if type == [String: String].self { return try cast(decodeStringDictionary()) }
     if type == [String].self {
       return try cast(elements.map { try decoder(of: $0).decode(String.self) })
     }
@@ -153,7 +153,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
     try strings as? Value ?? Value(from: self)
   }
 
-  private func stringsByName() throws -> [String: String] {
+  private func decodeStringDictionary() throws -> [String: String] {
     var (strings, rest) = ([String: String](), try members)
     while let (name, value) = rest.nextMember() {
       strings[name] = try decoder(of: value).decode(String.self)
@@ -166,7 +166,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 private struct JSONMembers {
   /// The size of the largest object that is searched linearly for each key. Larger objects get a hash table, because
   /// decoding a dictionary would otherwise take quadratic time.
-  private static let searchLimit = 64
+  private static let linearSearchLimit = 64
 
   let object: JSONTextDecoder
   private var table: [String: JSONText]?
@@ -174,8 +174,8 @@ private struct JSONMembers {
   init(_ object: JSONTextDecoder) throws {
     self.object = object
     let members = try object.members
-    if object.text.token.next - object.text.index > 2 * Self.searchLimit,
-      members.count(where: { _ in true }) > 2 * Self.searchLimit
+    if object.text.token.next - object.text.index > 2 * Self.linearSearchLimit,
+      members.count(where: { _ in true }) > 2 * Self.linearSearchLimit
     {
       table = all
     }
@@ -193,7 +193,7 @@ private struct JSONMembers {
   }
 }
 
-private struct JSONKeyedDecoding<Key: CodingKey>: KeyedDecodingContainerProtocol {
+private struct JSONKeyedDecodingContainer<Key: CodingKey>: KeyedDecodingContainerProtocol {
   let members: JSONMembers
   var codingPath: [any CodingKey] { members.object.codingPath }
 
@@ -201,7 +201,7 @@ private struct JSONKeyedDecoding<Key: CodingKey>: KeyedDecodingContainerProtocol
 
   func contains(_ key: Key) -> Bool { members[key.stringValue] != nil }
 
-  private func required(_ key: Key) throws -> JSONTextDecoder {
+  private func requiredMember(for key: Key) throws -> JSONTextDecoder {
     guard let member = members[key.stringValue] else {
       throw DecodingError.keyNotFound(
         key, .init(codingPath: codingPath, debugDescription: "required value"))
@@ -209,51 +209,53 @@ private struct JSONKeyedDecoding<Key: CodingKey>: KeyedDecodingContainerProtocol
     return member
   }
 
-  private func present(_ key: Key) -> JSONTextDecoder? {
+  private func optionalMember(for key: Key) -> JSONTextDecoder? {
     members[key.stringValue].flatMap { $0.decodeNil() ? nil : $0 }
   }
 
-  func decodeNil(forKey key: Key) -> Bool { present(key) == nil }
+  func decodeNil(forKey key: Key) -> Bool { optionalMember(for: key) == nil }
 
   func decode(_ type: String.Type, forKey key: Key) throws -> String {
-    try required(key).decode(type)
+    try requiredMember(for: key).decode(type)
   }
-  func decode(_ type: Int.Type, forKey key: Key) throws -> Int { try required(key).decode(type) }
+  func decode(_ type: Int.Type, forKey key: Key) throws -> Int {
+    try requiredMember(for: key).decode(type)
+  }
   func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
-    try required(key).decode(type)
+    try requiredMember(for: key).decode(type)
   }
 
   // The default implementations look the key up three times.
   func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? {
-    try present(key)?.decode(type)
+    try optionalMember(for: key)?.decode(type)
   }
   func decodeIfPresent(_ type: Bool.Type, forKey key: Key) throws -> Bool? {
-    try present(key)?.decode(type)
+    try optionalMember(for: key)?.decode(type)
   }
   func decodeIfPresent(_ type: Int.Type, forKey key: Key) throws -> Int? {
-    try present(key)?.decode(type)
+    try optionalMember(for: key)?.decode(type)
   }
   func decodeIfPresent(_ type: Int64.Type, forKey key: Key) throws -> Int64? {
-    try present(key)?.decode(type)
+    try optionalMember(for: key)?.decode(type)
   }
   func decodeIfPresent<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value? {
-    guard let member = present(key) else { return nil }
+    guard let member = optionalMember(for: key) else { return nil }
     return try member.decode(type)
   }
 
   func nestedContainer<Nested: CodingKey>(
     keyedBy type: Nested.Type, forKey key: Key
   ) throws -> KeyedDecodingContainer<Nested> {
-    try required(key).container(keyedBy: type)
+    try requiredMember(for: key).container(keyedBy: type)
   }
   func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
-    try required(key).unkeyedContainer()
+    try requiredMember(for: key).unkeyedContainer()
   }
   func superDecoder() -> any Decoder { members.object }
-  func superDecoder(forKey key: Key) throws -> any Decoder { try required(key) }
+  func superDecoder(forKey key: Key) throws -> any Decoder { try requiredMember(for: key) }
 }
 
-private struct JSONUnkeyedDecoding: UnkeyedDecodingContainer {
+private struct JSONUnkeyedDecodingContainer: UnkeyedDecodingContainer {
   let array: JSONTextDecoder
   var rest: JSONText.Contents
   var currentIndex = 0

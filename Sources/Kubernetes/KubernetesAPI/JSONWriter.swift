@@ -39,7 +39,7 @@ extension JSONValue {
   package var jsonText: String { String(decoding: jsonBytes, as: UTF8.self) }
 
   /// Returns multiline JSON with `indent` spaces per level. `kubectl -o json` uses four.
-  package func prettyText(indent: Int = 2) -> String {
+  package func prettyPrinted(indent: Int = 2) -> String {
     var bytes: [UInt8] = []
     writePretty(to: &bytes, indent: indent, level: 0)
     bytes.append(UInt8(ascii: "\n"))

@@ -62,7 +62,7 @@ extension KubernetesResource {
 
   /// Returns ``jsonValue()`` in serialized form.
   package func jsonBytes() throws -> [UInt8] {
-    var bytes = try JSONOutput.bytes(of: self)
+    var bytes = try JSONByteEncoder.bytes(of: self)
     // Insert after the opening brace. The trailing comma is safe because every object has `metadata`.
     let head = #""apiVersion":"\#(Self.resource.apiVersion)","kind":"\#(Self.resource.kind)","#
     bytes.insert(contentsOf: Array(head.utf8), at: 1)

@@ -117,12 +117,12 @@ extension APIStatus.Cause: ProtobufDecodable {
 
 extension ProtobufField {
   /// The Unix times of the years 0 to 9999, which is the range that RFC 3339 can represent.
-  private static let years: ClosedRange<Int64> = -62_167_219_200...253_402_300_799
+  private static let validSecondsRange: ClosedRange<Int64> = -62_167_219_200...253_402_300_799
 
   /// `metav1.Time` in whole seconds; nil for the zero time, which is an empty message.
   func timestamp() throws(ProtobufError) -> Timestamp? {
     guard let seconds = try message()[1]?.int64() else { return nil }
-    guard Self.years.contains(seconds) else { throw .outOfRange(field: number) }
+    guard Self.validSecondsRange.contains(seconds) else { throw .outOfRange(field: number) }
     return Timestamp(seconds: seconds)
   }
 

@@ -40,28 +40,28 @@ package struct Quantity: Sendable, Hashable, Comparable {
     self.nanos = isNegative ? -nanos : nanos
   }
 
-  private enum Scale { case tens(Int), twos(Int) }
+  private enum Scale { case powerOfTen(Int), powerOfTwo(Int) }
 
   private static func scale(_ suffix: String) -> (Scale, Format)? {
     if let (_, power) = decimalSuffixes.first(where: { $0.0 == suffix }) {
-      return (.tens(power), .decimalSI)
+      return (.powerOfTen(power), .decimalSI)
     }
     if let (_, power) = binarySuffixes.first(where: { $0.0 == suffix }) {
-      return (.twos(power), .binarySI)
+      return (.powerOfTwo(power), .binarySI)
     }
     guard suffix.first == "e" || suffix.first == "E", let power = Int(suffix.dropFirst()),
       abs(power) <= 24
     else { return nil }
-    return (.tens(power), .decimalExponent)
+    return (.powerOfTen(power), .decimalExponent)
   }
 
-  /// Returns `digits` × 10^`tens` × `scale` in nanos, rounded up, or `nil` on overflow.
+  /// Returns `digits` × 10^`powerOfTen` × `scale` in nanos, rounded up, or `nil` on overflow.
   private static func nanos(_ digits: Int128, tens: Int, _ scale: Scale) -> Int128? {
     var value = digits
     var power = tens + 9
     switch scale {
-    case .tens(let more): power += more
-    case .twos(let bits):
+    case .powerOfTen(let more): power += more
+    case .powerOfTwo(let bits):
       let (product, overflow) = value.multipliedReportingOverflow(by: Int128(1) << Int128(bits))
       if overflow { return nil }
       value = product

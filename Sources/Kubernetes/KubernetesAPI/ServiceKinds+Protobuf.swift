@@ -151,8 +151,8 @@ extension EndpointSlice.Hints: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: forZones.append(Place(name: try field.message()[1]?.string() ?? ""))
-    case 2: forNodes.append(Place(name: try field.message()[1]?.string() ?? ""))
+    case 1: forZones.append(Target(name: try field.message()[1]?.string() ?? ""))
+    case 2: forNodes.append(Target(name: try field.message()[1]?.string() ?? ""))
     default: break
     }
   }

@@ -121,16 +121,16 @@ package struct EndpointSlice: KubernetesResource {
 
   /// The zones and nodes from which an endpoint should be used.
   package struct Hints: Codable, Sendable, Hashable {
-    package var forZones: [Place]?
-    package var forNodes: [Place]?
+    package var forZones: [Target]?
+    package var forNodes: [Target]?
 
-    package struct Place: Codable, Sendable, Hashable {
+    package struct Target: Codable, Sendable, Hashable {
       package var name: String
 
       package init(name: String) { self.name = name }
     }
 
-    package init(forZones: [Place]? = nil, forNodes: [Place]? = nil) {
+    package init(forZones: [Target]? = nil, forNodes: [Target]? = nil) {
       self.forZones = forZones
       self.forNodes = forNodes
     }

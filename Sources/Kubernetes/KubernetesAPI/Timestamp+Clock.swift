@@ -2,10 +2,10 @@ package import Timekeeping
 
 extension TimeSource {
   /// The current wall-clock time as a Kubernetes timestamp.
-  package var wall: Timestamp { Timestamp(microseconds: 0).advanced(by: sinceEpoch) }
+  package var wallClock: Timestamp { Timestamp(microseconds: 0).advanced(by: sinceEpoch) }
 }
 
 extension Timestamp {
   /// The system's wall clock.
-  package static var now: Timestamp { TimeSource.system.wall }
+  package static var now: Timestamp { TimeSource.system.wallClock }
 }

@@ -26,15 +26,15 @@ package struct Timestamp: Sendable, Hashable, Comparable {
   }
 
   /// `2026-01-31T23:59:59Z`
-  package var rfc3339: String { text(decimals: false) }
+  package var rfc3339: String { formatted(withMicroseconds: false) }
 
   /// `2026-01-31T23:59:59.000000Z`
-  package var rfc3339Micro: String { text(decimals: true) }
+  package var rfc3339Micro: String { formatted(withMicroseconds: true) }
 
-  private func text(decimals: Bool) -> String {
+  private func formatted(withMicroseconds: Bool) -> String {
     let (seconds, micros) = microseconds.flooredQuotientAndRemainder(dividingBy: 1_000_000)
     let (days, secondOfDay) = seconds.flooredQuotientAndRemainder(dividingBy: 86_400)
-    let (year, month, day) = Self.civil(fromDays: days)
+    let (year, month, day) = Self.civilDate(fromDays: days)
     var text: [UInt8] = []
     text.reserveCapacity(27)
     func add(_ value: Int64, digits: Int, then separator: Unicode.Scalar) {
@@ -53,8 +53,8 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     add(day, digits: 2, then: "T")
     add(secondOfDay / 3600, digits: 2, then: ":")
     add(secondOfDay / 60 % 60, digits: 2, then: ":")
-    add(secondOfDay % 60, digits: 2, then: decimals ? "." : "Z")
-    if decimals { add(micros, digits: 6, then: "Z") }
+    add(secondOfDay % 60, digits: 2, then: withMicroseconds ? "." : "Z")
+    if withMicroseconds { add(micros, digits: 6, then: "Z") }
     return String(decoding: text, as: UTF8.self)
   }
 
@@ -115,7 +115,7 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     return era * 146_097 + dayOfEra - 719_468
   }
 
-  private static func civil(fromDays days: Int64) -> (year: Int64, month: Int64, day: Int64) {
+  private static func civilDate(fromDays days: Int64) -> (year: Int64, month: Int64, day: Int64) {
     let (era, dayOfEra) = (days + 719_468).flooredQuotientAndRemainder(dividingBy: 146_097)
     let yearOfEra =
       (dayOfEra - dayOfEra / 1460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365

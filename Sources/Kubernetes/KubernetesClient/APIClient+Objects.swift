@@ -47,9 +47,9 @@ extension APIClient {
     do {
       return try await read(options)
     } catch let error as KubernetesError where error.isGone && options.resourceVersion == nil {
-      var whole = options
-      whole.limit = 0
-      return try await read(whole)
+      var unpaginated = options
+      unpaginated.limit = 0
+      return try await read(unpaginated)
     }
   }
 
@@ -60,9 +60,9 @@ extension APIClient {
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions(),
     _ body: (EncodedObject) throws -> Void
   ) async throws -> ListMeta {
-    var page = try await page(.list(kind, namespace: namespace, options: options, token: nil))
+    var page = try await fetchPage(.list(kind, namespace: namespace, options: options, token: nil))
     while let token = page.metadata.continue, !token.isEmpty {
-      async let next = self.page(
+      async let next = self.fetchPage(
         .list(kind, namespace: namespace, options: options, token: token))
       for item in page.items { try body(item) }
       page = try await next
@@ -75,16 +75,16 @@ extension APIClient {
   /// does not report the number.
   package func count(_ kind: ResourceKind) async throws -> Int? {
     let options = ListOptions(limit: 1, representation: .metadata)
-    let (metadata, items) = try await page(
+    let (metadata, items) = try await fetchPage(
       .list(kind, namespace: nil, options: options, token: nil))
     return metadata.continue ?? "" == ""
       ? items.count : metadata.remainingItemCount.map { Int($0) + items.count }
   }
 
-  private func page(_ request: APIRequest) async throws -> (
+  private func fetchPage(_ request: APIRequest) async throws -> (
     metadata: ListMeta, items: [EncodedObject]
   ) {
-    try await answer(to: request) { try $0.page() }
+    try await perform(request) { try $0.page() }
   }
 
   package func create(
@@ -163,7 +163,7 @@ extension APIRequest {
     _ kind: ResourceKind, namespace: String?, options: ListOptions, token: String?
   ) -> APIRequest {
     var request = APIRequest(.get, kind.path(namespace: namespace?.percentEncoded))
-    request.accept = options.representation.accept(isList: true)
+    request.accept = options.representation.acceptHeader(isList: true)
     request.acceptsGzip = options.acceptsGzip
     request.addQuery("labelSelector", options.labelSelector)
     request.addQuery("fieldSelector", options.fieldSelector)

@@ -6,7 +6,7 @@ extension APIClient {
   package func get<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil
   ) async throws -> R {
-    try await object(APIRequest(.get, R.resource.objectPath(namespace: namespace, name: name)))
+    try await fetchObject(APIRequest(.get, R.resource.objectPath(namespace: namespace, name: name)))
   }
 
   /// Gets an object, or returns `nil` if it does not exist (404).
@@ -26,7 +26,7 @@ extension APIClient {
     var options = options
     if options.representation != .metadata { options.representation = Representation(of: R.self) }
     let list = try await list(R.resource, namespace: namespace, options: options) { item in
-      try decoding { try item.decode(R.self) }
+      try mappingDecodingErrors { try item.decode(R.self) }
     }
     return ResourceList(metadata: list.metadata, items: list.items)
   }
@@ -65,14 +65,14 @@ extension APIClient {
     var request = APIRequest(
       method, path, contentType: "application/json", body: try encode(object))
     request.add(options)
-    return try await self.object(request)
+    return try await self.fetchObject(request)
   }
 
   package func patch<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil, _ patch: Patch,
     subresource: String? = nil, options: WriteOptions = WriteOptions()
   ) async throws -> R {
-    try await object(
+    try await fetchObject(
       .patch(
         R.resource, name, namespace: namespace, patch, subresource: subresource, options: options),
       isIdempotent: patch.isIdempotent)
@@ -123,17 +123,17 @@ extension APIClient {
   }
 
   /// Sends a request and decodes the response as an object.
-  private func object<R: KubernetesResource>(
+  private func fetchObject<R: KubernetesResource>(
     _ request: APIRequest, isIdempotent: Bool? = nil
   ) async throws -> R {
     var request = request
-    request.accept = Representation(of: R.self).accept(isList: false)
-    let answer = try await answer(to: request, isIdempotent: isIdempotent) { $0 }
-    return try decoding { try answer.decode() }
+    request.accept = Representation(of: R.self).acceptHeader(isList: false)
+    let response = try await perform(request, isIdempotent: isIdempotent) { $0 }
+    return try mappingDecodingErrors { try response.decode() }
   }
 
   /// Runs `body` and converts decoding errors to `malformedResponse` errors.
-  private func decoding<R: KubernetesResource>(_ body: () throws -> R) throws -> R {
+  private func mappingDecodingErrors<R: KubernetesResource>(_ body: () throws -> R) throws -> R {
     do {
       return try body()
     } catch {

@@ -7,7 +7,7 @@ package import Timekeeping
 /// A client for one Kubernetes API server.
 ///
 /// This is a value type. Copies share connections and credentials but have their own settings, so leader election can
-/// use `client.timeout(.seconds(4))` while other callers keep the 30 s default. Connections close when the last copy is
+/// use `client.withTimeout(.seconds(4))` while other callers keep the 30 s default. Connections close when the last copy is
 /// released.
 ///
 /// Requests are built as ``APIRequest`` values and return typed objects or `JSONValue`s. Every method throws
@@ -19,7 +19,7 @@ package import Timekeeping
 /// HTTP/2, Protobuf request bodies, proxies, and exec and port-forward streams are not supported.
 package struct APIClient: Sendable {
   /// The maximum number of attempts for one request.
-  static let attemptLimit = 4
+  static let maximumAttempts = 4
 
   let transport: Transport
   /// The configured namespace, from the kubeconfig context or the Pod.
@@ -49,7 +49,7 @@ package struct APIClient: Sendable {
   }
 
   /// Returns a copy of the client with a different request timeout.
-  package func timeout(_ timeout: Duration) -> APIClient {
+  package func withTimeout(_ timeout: Duration) -> APIClient {
     var copy = self
     copy.requestTimeout = timeout
     return copy
@@ -68,12 +68,12 @@ package struct APIClient: Sendable {
   /// Sends a request as is and parses the response. Throws if the status code is not 2xx.
   @discardableResult
   package func send(_ request: APIRequest, isIdempotent: Bool? = nil) async throws -> JSONValue {
-    try await answer(to: request, isIdempotent: isIdempotent) { try $0.value() }
+    try await perform(request, isIdempotent: isIdempotent) { try $0.value() }
   }
 
   /// Sends a request and converts the response with `read`. Errors from `read` become `malformedResponse` errors.
-  func answer<Value>(
-    to request: APIRequest, isIdempotent: Bool? = nil, _ read: (EncodedObject) throws -> Value
+  func perform<Value>(
+    _ request: APIRequest, isIdempotent: Bool? = nil, _ read: (EncodedObject) throws -> Value
   ) async throws -> Value {
     let response = try await exchange(request, isIdempotent: isIdempotent)
     do {
@@ -86,13 +86,15 @@ package struct APIClient: Sendable {
   }
 
   /// Returns the body of an endpoint that may not serve JSON, such as `/healthz` or `/metrics`.
-  package func text(_ path: String) async throws -> String {
+  package func getText(_ path: String) async throws -> String {
     let response = try await exchange(APIRequest(.get, path, accept: "*/*"), isIdempotent: nil)
     return String(buffer: response.body)
   }
 
   /// Gets a JSON document, such as `/version` or a discovery document.
-  package func json(_ path: String, accept: String = "application/json") async throws -> JSONValue {
+  package func getJSON(_ path: String, accept: String = "application/json") async throws
+    -> JSONValue
+  {
     try await send(APIRequest(.get, path, accept: accept))
   }
 
@@ -101,7 +103,7 @@ package struct APIClient: Sendable {
   ) async throws -> APIResponse {
     let isIdempotent = isIdempotent ?? request.method.isIdempotent
     let response = try await transport.time.withAlarm(after: requestTimeout) {
-      try await attempt(request, isIdempotent: isIdempotent, until: $0)
+      try await sendWithRetries(request, isIdempotent: isIdempotent, until: $0)
     }
     guard let response else {
       throw KubernetesError(
@@ -110,7 +112,7 @@ package struct APIClient: Sendable {
     return response
   }
 
-  private func attempt(
+  private func sendWithRetries(
     _ request: APIRequest, isIdempotent: Bool, until alarm: Alarm
   ) async throws -> APIResponse {
     var hasRenewed = false
@@ -122,7 +124,7 @@ package struct APIClient: Sendable {
       do {
         response = try await transport.send(request, until: alarm)
       } catch let error as KubernetesError
-        where error.isClosedConnection && request.method == .get && attempts < Self.attemptLimit
+        where error.isClosedConnection && request.method == .get && attempts < Self.maximumAttempts
       {
         continue
       }
@@ -132,14 +134,17 @@ package struct APIClient: Sendable {
         transport.credentials.invalidate()
         continue
       }
-      guard isIdempotent, attempts < Self.attemptLimit,
+      guard isIdempotent, attempts < Self.maximumAttempts,
         response.code == 429 || response.code == 503,
         let wait = response.retryAfter, transport.time.now.advanced(by: wait) < alarm.deadline
       else { throw Self.error(response, request) }
       // The watch cache initializes within milliseconds, although the server requests a delay of one second. Wait the
       // full delay only before the last attempt.
-      let isBrief = attempts < Self.attemptLimit - 1 && Self.error(response, request).isCacheFilling
-      try await transport.time.sleep(for: isBrief ? min(wait, .milliseconds(50 * attempts)) : wait)
+      let usesShortDelay =
+        attempts < Self.maximumAttempts - 1
+        && Self.error(response, request).isWatchCacheInitializing
+      try await transport.time.sleep(
+        for: usesShortDelay ? min(wait, .milliseconds(50 * attempts)) : wait)
     }
   }
 

@@ -23,7 +23,7 @@ package struct APIRequest: Sendable, Hashable {
     package var value: String
   }
 
-  static let protobufType = "application/vnd.kubernetes.protobuf"
+  static let protobufContentType = "application/vnd.kubernetes.protobuf"
 
   package var method: Method
   /// The absolute path, with percent-encoded components.

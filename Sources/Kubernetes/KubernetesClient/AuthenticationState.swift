@@ -4,7 +4,7 @@
 /// example when a token is rotated.
 struct AuthenticationState: Sendable {
   /// How long every response must have been a 401 before the failure is reported.
-  static let tolerance = Duration.seconds(30)
+  static let gracePeriod = Duration.seconds(30)
 
   private var firstRejection: ContinuousClock.Instant?
   private(set) var hasFailed = false
@@ -18,6 +18,6 @@ struct AuthenticationState: Sendable {
     }
     let first = firstRejection ?? now
     firstRejection = first
-    hasFailed = first.duration(to: now) >= Self.tolerance
+    hasFailed = first.duration(to: now) >= Self.gracePeriod
   }
 }

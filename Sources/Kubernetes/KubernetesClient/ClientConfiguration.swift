@@ -12,16 +12,16 @@ package struct ClientConfiguration: Sendable {
     /// The CA certificates that verify the server's certificate, or `nil` to use the system trust store.
     package var certificateAuthority: Source?
     /// Accept any certificate. For development only.
-    package var isVerificationSkipped: Bool
+    package var insecureSkipVerify: Bool
     /// The name to use for SNI and certificate verification, if it differs from the server's host.
     package var serverName: String?
 
     package init(
-      certificateAuthority: Source? = nil, isVerificationSkipped: Bool = false,
+      certificateAuthority: Source? = nil, insecureSkipVerify: Bool = false,
       serverName: String? = nil
     ) {
       self.certificateAuthority = certificateAuthority
-      self.isVerificationSkipped = isVerificationSkipped
+      self.insecureSkipVerify = insecureSkipVerify
       self.serverName = serverName
     }
   }
@@ -53,7 +53,7 @@ package struct ClientConfiguration: Sendable {
 }
 
 /// A failure to load a usable client configuration.
-package enum ConfigurationError: Error, Sendable, Hashable {
+package enum ClientConfigurationError: Error, Sendable, Hashable {
   /// Neither a kubeconfig nor a Pod's environment was found.
   case notFound(searched: [String])
   case unreadable(path: String, reason: String)
@@ -68,7 +68,7 @@ package enum ConfigurationError: Error, Sendable, Hashable {
   case notInCluster(missing: String)
 }
 
-extension ConfigurationError: CustomStringConvertible {
+extension ClientConfigurationError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .notFound(let searched):

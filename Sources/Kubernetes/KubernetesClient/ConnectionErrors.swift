@@ -4,15 +4,15 @@ internal import NIOSSL
 
 // `plainText` descriptions for HTTP and TLS errors. Every binary that uses either library links this target.
 
-extension HTTPClientError: ErrorInWords {
-  var words: String { shortDescription.lowercasedFirst }
+extension HTTPClientError: PlainTextError {
+  var plainDescription: String { shortDescription.lowercasedFirst }
 }
 
-extension NIOSSLError: ErrorInWords {
-  var words: String {
+extension NIOSSLError: PlainTextError {
+  var plainDescription: String {
     switch self {
-    case .handshakeFailed(let error): "the TLS handshake failed: \(error.words)"
-    case .shutdownFailed(let error): "the TLS connection failed: \(error.words)"
+    case .handshakeFailed(let error): "the TLS handshake failed: \(error.plainDescription)"
+    case .shutdownFailed(let error): "the TLS connection failed: \(error.plainDescription)"
     case .noSuchFilesystemObject: "no such file or directory"
     case .failedToLoadCertificate: "cannot load the certificate"
     case .failedToLoadPrivateKey: "cannot load the private key"
@@ -25,9 +25,9 @@ extension NIOSSLError: ErrorInWords {
   }
 }
 
-extension BoringSSLError: ErrorInWords {
+extension BoringSSLError: PlainTextError {
   /// The library's reason in lower case: `certificate verify failed`.
-  var words: String {
+  var plainDescription: String {
     switch self {
     case .sslError(let stack), .unknownError(let stack), .invalidSNIName(let stack),
       .failedToSetALPN(let stack):

@@ -18,7 +18,7 @@ struct RequestCredentials: Sendable {
 actor CredentialProvider {
   /// How long file contents are cached. Projected service account tokens are valid for at least ten minutes and are
   /// rotated at 80% of their lifetime, so one minute is short enough.
-  static let fileLifetime = Duration.seconds(60)
+  static let fileCacheLifetime = Duration.seconds(60)
 
   private let configuration: ClientConfiguration
   private let time: TimeSource
@@ -29,7 +29,7 @@ actor CredentialProvider {
   private enum Validity {
     case always
     case until(ContinuousClock.Instant)
-    case untilWall(Timestamp)
+    case untilTimestamp(Timestamp)
   }
 
   init(
@@ -42,16 +42,16 @@ actor CredentialProvider {
   }
 
   /// The cached credentials, or `nil` if ``credentials()`` must renew them.
-  nonisolated var valid: RequestCredentials? {
+  nonisolated var cachedCredentials: RequestCredentials? {
     current.withLock { $0.flatMap { isValid($0.validity) ? $0.credentials : nil } }
   }
 
   /// Returns valid credentials, renewing them if necessary. Throws a `KubernetesError` with failure `credentials`.
   func credentials() async throws -> RequestCredentials {
-    if let valid { return valid }
+    if let cachedCredentials { return cachedCredentials }
     do {
       return try await renew()
-    } catch let error as ConfigurationError {
+    } catch let error as ClientConfigurationError {
       throw KubernetesError(.credentials, detail: "\(error.plainText)", cause: error)
     } catch let error as NIOSSLError {
       throw KubernetesError(
@@ -66,14 +66,14 @@ actor CredentialProvider {
     switch validity {
     case .always: true
     case .until(let deadline): time.now < deadline
-    case .untilWall(let expiry): time.wall < expiry
+    case .untilTimestamp(let expiry): time.wallClock < expiry
     }
   }
 
   private func renew() async throws -> RequestCredentials {
     var credentials = RequestCredentials()
     var validity = Validity.always
-    let fileValidity = Validity.until(time.now.advanced(by: Self.fileLifetime))
+    let fileValidity = Validity.until(time.now.advanced(by: Self.fileCacheLifetime))
     var chain: [NIOSSLCertificateSource] = []
     var key: NIOSSLPrivateKeySource?
     if configuration.tls.certificateAuthority?.isFile ?? false { validity = fileValidity }
@@ -92,7 +92,7 @@ actor CredentialProvider {
       credentials.token = result.token
       if let pem = result.clientCertificate { chain = try Self.chain(pem.bytes) }
       if let pem = result.clientKey { key = try Self.key(pem.bytes) }
-      validity = result.expiration.map { .untilWall($0) } ?? .always
+      validity = result.expiration.map { .untilTimestamp($0) } ?? .always
     }
     credentials.tls = try tls(chain: chain, key: key)
     if let tls = credentials.tls, lastTLS.configuration?.bestEffortEquals(tls) != true {
@@ -123,7 +123,7 @@ actor CredentialProvider {
     if let authority = configuration.tls.certificateAuthority {
       tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(authority.read()))
     }
-    if configuration.tls.isVerificationSkipped { tls.certificateVerification = .none }
+    if configuration.tls.insecureSkipVerify { tls.certificateVerification = .none }
     tls.certificateChain = chain
     tls.privateKey = key
     return tls
@@ -133,7 +133,7 @@ actor CredentialProvider {
 extension ClientConfiguration.Source {
   var isFile: Bool { if case .file = self { true } else { false } }
 
-  func read() throws(ConfigurationError) -> [UInt8] {
+  func read() throws(ClientConfigurationError) -> [UInt8] {
     switch self {
     case .data(let secret): secret.bytes
     case .file(let path): try readFile(path)

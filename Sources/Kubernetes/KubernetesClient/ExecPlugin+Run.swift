@@ -15,7 +15,7 @@ typealias ExecPluginRunner =
 
 extension ExecPlugin {
   /// The maximum output size in bytes. A plugin that prints more is broken.
-  private static let outputLimit = 1024 * 1024
+  private static let maximumOutputSize = 1024 * 1024
 
   /// Runs the plugin and parses its output. Standard error is discarded because it may contain secrets.
   @Sendable
@@ -33,7 +33,7 @@ extension ExecPlugin {
         // env(1) accepts both paths and names in PATH, and exits with 127 if it cannot find the command.
         .name("env"), arguments: Arguments([plugin.command] + plugin.arguments),
         environment: .inherit.updating(variables),
-        output: .string(limit: outputLimit), error: .discarded)
+        output: .string(limit: maximumOutputSize), error: .discarded)
       guard result.terminationStatus.isSuccess else {
         switch result.terminationStatus {
         case .exited(let code): throw plugin.failure("exited with status \(code)")
@@ -61,7 +61,7 @@ extension ExecPlugin {
         cluster["certificate-authority-data"] = .string(encodeBase64(try authority.read()))
       }
       if let name = configuration.tls.serverName { cluster["tls-server-name"] = .string(name) }
-      if configuration.tls.isVerificationSkipped { cluster["insecure-skip-tls-verify"] = true }
+      if configuration.tls.insecureSkipVerify { cluster["insecure-skip-tls-verify"] = true }
       spec["cluster"] = cluster
     }
     return ["apiVersion": .string(apiVersion), "kind": "ExecCredential", "spec": spec]

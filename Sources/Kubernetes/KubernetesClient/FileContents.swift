@@ -5,7 +5,7 @@
 #endif
 
 /// Reads a small file, such as a certificate, token or kubeconfig, into memory.
-func readFile(_ path: String) throws(ConfigurationError) -> [UInt8] {
+func readFile(_ path: String) throws(ClientConfigurationError) -> [UInt8] {
   let descriptor = open(path, O_RDONLY | O_CLOEXEC)
   guard descriptor >= 0 else {
     throw .unreadable(path: path, reason: String(cString: strerror(errno)))

@@ -6,7 +6,7 @@ extension ClientConfiguration {
   /// the projected service account volume. The token file is reloaded as it rotates.
   package static func inCluster(
     environment: [String: String] = processEnvironment(), root: String = serviceAccountRoot
-  ) throws(ConfigurationError) -> ClientConfiguration {
+  ) throws(ClientConfigurationError) -> ClientConfiguration {
     guard let host = environment["KUBERNETES_SERVICE_HOST"], !host.isEmpty else {
       throw .notInCluster(missing: "KUBERNETES_SERVICE_HOST")
     }
@@ -29,12 +29,12 @@ extension ClientConfiguration {
   package static func automatic(
     kubeconfig: String? = nil, context: String? = nil,
     environment: [String: String] = processEnvironment()
-  ) throws(ConfigurationError) -> ClientConfiguration {
+  ) throws(ClientConfigurationError) -> ClientConfiguration {
     let named = kubeconfig.map { !$0.isEmpty } ?? false
     if named || !(environment["KUBECONFIG"] ?? "").isEmpty {
       return try .kubeconfig(path: kubeconfig, context: context, environment: environment)
     }
-    do throws(ConfigurationError) {
+    do throws(ClientConfigurationError) {
       return try .inCluster(environment: environment)
     } catch {
       guard let home = environment["HOME"], fileExists("\(home)/.kube/config") else {

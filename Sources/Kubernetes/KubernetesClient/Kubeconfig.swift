@@ -95,7 +95,7 @@ struct Kubeconfig: Decodable, Sendable {
   init() {}
 
   /// Parses a kubeconfig file. `path` is used in error messages and to resolve relative paths.
-  init(parsing bytes: [UInt8], path: String) throws(ConfigurationError) {
+  init(parsing bytes: [UInt8], path: String) throws(ClientConfigurationError) {
     do {
       let documents = try JSONValue.documents(yaml: String(decoding: bytes, as: UTF8.self))
       self = try documents.first?.decode(Kubeconfig.self) ?? Kubeconfig()
@@ -103,20 +103,20 @@ struct Kubeconfig: Decodable, Sendable {
       let reason = error.plainText
       throw .malformed(path: path, reason: reason)
     }
-    let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
-    for index in (clusters ?? []).indices { clusters?[index].folder = folder }
-    for index in (users ?? []).indices { users?[index].folder = folder }
+    let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
+    for index in (clusters ?? []).indices { clusters?[index].folder = directory }
+    for index in (users ?? []).indices { users?[index].folder = directory }
   }
 
   /// Merges another file as kubectl does: the first definition of each entry wins.
   mutating func merge(_ other: Kubeconfig) {
     if (currentContext ?? "").isEmpty { currentContext = other.currentContext }
-    contexts = Self.joined(contexts, other.contexts)
-    clusters = Self.joined(clusters, other.clusters)
-    users = Self.joined(users, other.users)
+    contexts = Self.merged(contexts, other.contexts)
+    clusters = Self.merged(clusters, other.clusters)
+    users = Self.merged(users, other.users)
   }
 
-  private static func joined<Value>(
+  private static func merged<Value>(
     _ first: [Named<Value>]?, _ second: [Named<Value>]?
   ) -> [Named<Value>] {
     let known = Set((first ?? []).map(\.name))
@@ -134,7 +134,7 @@ extension ClientConfiguration {
   package static func kubeconfig(
     path: String? = nil, context: String? = nil,
     environment: [String: String] = processEnvironment()
-  ) throws(ConfigurationError) -> ClientConfiguration {
+  ) throws(ClientConfigurationError) -> ClientConfiguration {
     var merged = Kubeconfig()
     if let path, !path.isEmpty {
       merged = try Kubeconfig(parsing: readFile(path), path: path)
@@ -152,13 +152,14 @@ extension ClientConfiguration {
   /// directory.
   package static func kubeconfig(
     text: String, context: String? = nil
-  ) throws(ConfigurationError) -> ClientConfiguration {
+  ) throws(ClientConfigurationError) -> ClientConfiguration {
     try Kubeconfig(parsing: Array(text.utf8), path: "kubeconfig").configuration(context: context)
   }
 }
 
 extension Kubeconfig {
-  func configuration(context name: String?) throws(ConfigurationError) -> ClientConfiguration {
+  func configuration(context name: String?) throws(ClientConfigurationError) -> ClientConfiguration
+  {
     let contextName = name ?? currentContext ?? ""
     guard let context = contexts?.first(where: { $0.name == contextName })?.value else {
       throw .missingContext(name: contextName)
@@ -179,13 +180,13 @@ extension Kubeconfig {
       tls: .init(
         certificateAuthority: try Self.source(
           data: cluster.certificateAuthorityData, file: cluster.certificateAuthority,
-          folder: named.folder, field: "certificate-authority-data"),
-        isVerificationSkipped: cluster.insecureSkipTLSVerify ?? false,
+          directory: named.folder, field: "certificate-authority-data"),
+        insecureSkipVerify: cluster.insecureSkipTLSVerify ?? false,
         serverName: cluster.tlsServerName.flatMap { $0.isEmpty ? nil : $0 }),
       credentials: try credentials(user: context.user ?? ""))
   }
 
-  private func credentials(user name: String) throws(ConfigurationError)
+  private func credentials(user name: String) throws(ClientConfigurationError)
     -> ClientConfiguration.Credentials
   {
     if name.isEmpty { return .none }
@@ -202,16 +203,17 @@ extension Kubeconfig {
       throw .unsupported(
         field: "auth-provider", fix: "use an exec plugin instead")
     }
-    if let exec = user.exec { return .exec(try Self.plugin(exec, folder: named.folder)) }
+    if let exec = user.exec { return .exec(try Self.plugin(exec, directory: named.folder)) }
     if let file = user.tokenFile, !file.isEmpty {
-      return .tokenFile(Self.absolute(file, folder: named.folder))
+      return .tokenFile(Self.absolutePath(file, directory: named.folder))
     }
     if let token = user.token, !token.isEmpty { return .token(SecretBytes(token)) }
     let certificate = try Self.source(
-      data: user.clientCertificateData, file: user.clientCertificate, folder: named.folder,
+      data: user.clientCertificateData, file: user.clientCertificate, directory: named.folder,
       field: "client-certificate-data")
     let key = try Self.source(
-      data: user.clientKeyData, file: user.clientKey, folder: named.folder, field: "client-key-data"
+      data: user.clientKeyData, file: user.clientKey, directory: named.folder,
+      field: "client-key-data"
     )
     switch (certificate, key) {
     case (nil, nil): return .none
@@ -224,8 +226,8 @@ extension Kubeconfig {
   }
 
   private static func plugin(
-    _ exec: Exec, folder: String
-  ) throws(ConfigurationError) -> ExecPlugin {
+    _ exec: Exec, directory: String
+  ) throws(ClientConfigurationError) -> ExecPlugin {
     let version = exec.apiVersion ?? ""
     guard
       version == "client.authentication.k8s.io/v1"
@@ -242,7 +244,8 @@ extension Kubeconfig {
     // A command that contains a slash is a path relative to the kubeconfig. Any other command is looked up in PATH.
     return ExecPlugin(
       apiVersion: version,
-      command: exec.command.contains("/") ? absolute(exec.command, folder: folder) : exec.command,
+      command: exec.command.contains("/")
+        ? absolutePath(exec.command, directory: directory) : exec.command,
       arguments: exec.args ?? [],
       environment: Dictionary(
         (exec.env ?? []).map { ($0.name, $0.value) }, uniquingKeysWith: { _, last in last }),
@@ -250,18 +253,18 @@ extension Kubeconfig {
   }
 
   private static func source(
-    data: String?, file: String?, folder: String, field: String
-  ) throws(ConfigurationError) -> ClientConfiguration.Source? {
+    data: String?, file: String?, directory: String, field: String
+  ) throws(ClientConfigurationError) -> ClientConfiguration.Source? {
     if let data, !data.isEmpty {
       guard let bytes = decodeBase64(data) else {
         throw .malformed(path: field, reason: "the value is not valid base64")
       }
       return .data(SecretBytes(bytes))
     }
-    return file.flatMap { $0.isEmpty ? nil : .file(absolute($0, folder: folder)) }
+    return file.flatMap { $0.isEmpty ? nil : .file(absolutePath($0, directory: directory)) }
   }
 
-  private static func absolute(_ path: String, folder: String) -> String {
-    path.hasPrefix("/") ? path : "\(folder)/\(path)"
+  private static func absolutePath(_ path: String, directory: String) -> String {
+    path.hasPrefix("/") ? path : "\(directory)/\(path)"
   }
 }

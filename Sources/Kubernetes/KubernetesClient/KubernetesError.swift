@@ -84,7 +84,7 @@ package struct KubernetesError: Error, Sendable {
   package var isForbidden: Bool { failure == .forbidden }
   /// Whether the user lacks an RBAC permission. This excludes 403 responses from webhooks and quotas, which no role can
   /// fix.
-  package var isMissingRight: Bool {
+  package var isRBACDenied: Bool {
     let others = ["denied the request", "denied request", "exceeded quota", "is being terminated"]
     return isForbidden && !others.contains { message.contains($0) }
   }
@@ -104,7 +104,7 @@ package struct KubernetesError: Error, Sendable {
   }
 
   /// Whether every other request would fail in the same way, because there is no connection or no valid credentials.
-  package var concernsAllRequests: Bool {
+  package var affectsAllRequests: Bool {
     switch failure {
     case .connection, .credentials, .unauthorized: true
     case .badRequest, .forbidden, .notFound, .methodNotAllowed, .alreadyExists, .conflict, .gone,
@@ -120,13 +120,13 @@ package struct KubernetesError: Error, Sendable {
 
 /// Equality ignores the causes of errors.
 extension KubernetesError: Hashable {
-  private var facts: [AnyHashable?] { [failure, request, code, status, retryAfter, detail] }
+  private var equalityKey: [AnyHashable?] { [failure, request, code, status, retryAfter, detail] }
 
   package static func == (left: KubernetesError, right: KubernetesError) -> Bool {
-    left.facts == right.facts
+    left.equalityKey == right.equalityKey
   }
 
-  package func hash(into hasher: inout Hasher) { hasher.combine(facts) }
+  package func hash(into hasher: inout Hasher) { hasher.combine(equalityKey) }
 }
 
 extension KubernetesError: CustomStringConvertible {
@@ -165,7 +165,7 @@ extension Error {
 extension KubernetesError {
   /// Whether the server's watch cache for the kind is still initializing. Kubernetes 1.31 and later reject lists and
   /// watches during that time, and only the message distinguishes this from an overloaded server.
-  package var isCacheFilling: Bool {
+  package var isWatchCacheInitializing: Bool {
     failure == .tooManyRequests && message.contains("storage is (re)initializing")
   }
 }

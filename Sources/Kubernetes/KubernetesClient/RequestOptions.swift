@@ -8,7 +8,7 @@ package enum Representation: Sendable, Hashable {
   /// JSON that contains only the `metadata`, `kind` and `apiVersion` of each object.
   case metadata
 
-  private static let protobufOrJSON = "\(APIRequest.protobufType),application/json"
+  private static let protobufOrJSON = "\(APIRequest.protobufContentType),application/json"
 
   /// Selects the cheapest complete representation that the type can decode.
   package init<R: KubernetesResource>(of type: R.Type) {
@@ -16,7 +16,7 @@ package enum Representation: Sendable, Hashable {
   }
 
   /// Returns the `Accept` header value (Kubernetes API concepts, "Alternate representations of resources").
-  func accept(isList: Bool) -> String {
+  func acceptHeader(isList: Bool) -> String {
     switch self {
     case .json: "application/json"
     case .protobuf: Self.protobufOrJSON

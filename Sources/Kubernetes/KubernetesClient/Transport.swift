@@ -32,7 +32,7 @@ final class ConnectionPool: Sendable {
   fileprivate init(_ options: HTTPClient.Configuration, tls: TLSConfiguration?) {
     var options = options
     options.tlsConfiguration = tls
-    http = HTTPClient(eventLoopGroup: RequestThread.shared.loop, configuration: options)
+    http = HTTPClient(eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
   }
 
   deinit { _ = http.shutdown() }
@@ -42,9 +42,9 @@ final class ConnectionPool: Sendable {
 /// broken connection stalls only one request and a watch cannot block other requests.
 final class Transport: Sendable {
   /// The maximum response size in bytes. A page of 500 of the largest objects fits within it.
-  static let bodyLimit = 512 * 1024 * 1024
+  static let maximumBodySize = 512 * 1024 * 1024
   /// The maximum size of a compressed response after decompression, in bytes. Informers read larger lists uncompressed.
-  static let decompressionLimit = 64 * 1024 * 1024
+  static let maximumDecompressedSize = 64 * 1024 * 1024
 
   let server: String
   let credentials: CredentialProvider
@@ -54,7 +54,7 @@ final class Transport: Sendable {
   private let hostHeader: String?
   private let options: HTTPClient.Configuration
   /// The connection pool for the most recent credentials.
-  private let latest = Mutex<(tlsGeneration: Int, pool: ConnectionPool)?>(nil)
+  private let currentPool = Mutex<(tlsGeneration: Int, pool: ConnectionPool)?>(nil)
 
   init(configuration: ClientConfiguration, userAgent: String, time: TimeSource) {
     self.userAgent = userAgent
@@ -68,11 +68,11 @@ final class Transport: Sendable {
     // Leave connection retries to the caller, which enforces the request timeout.
     options.connectionPool.retryConnectionEstablishment = false
     options.httpVersion = .http1Only
-    options.decompression = .enabled(limit: .size(Self.decompressionLimit))
+    options.decompression = .enabled(limit: .size(Self.maximumDecompressedSize))
     // Nothing collects trace spans, and creating one costs as much as writing a request.
     options.tracing.tracer = nil
     options.http1_1ConnectionDebugInitializer = { channel in
-      Self.detectDeadPeer(channel).flatMapThrowing { try RequestHeadHolder.add(to: channel) }
+      Self.enableKeepalive(channel).flatMapThrowing { try RequestHeadCoalescer.add(to: channel) }
     }
     if let name = configuration.tls.serverName,
       let address = ServerAddress(parsing: configuration.server)
@@ -95,7 +95,7 @@ final class Transport: Sendable {
   }
 
   /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which terminates its watch.
-  private static func detectDeadPeer(_ channel: any Channel) -> EventLoopFuture<Void> {
+  private static func enableKeepalive(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
       let idleTime = TCP_KEEPALIVE
     #else
@@ -120,10 +120,10 @@ final class Transport: Sendable {
       let message = try HTTPClient.Request(
         url: server + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
         headers: headers, body: request.body.map { .byteBuffer(ByteBuffer(bytes: $0)) })
-      guard !Task.isCancelled, !alarm.hasRung else { throw CancellationError() }
+      guard !Task.isCancelled, !alarm.hasFired else { throw CancellationError() }
       let task = pool.http.execute(
         request: message,
-        delegate: ResponseAccumulator(request: message, maxBodySize: Self.bodyLimit))
+        delegate: ResponseAccumulator(request: message, maxBodySize: Self.maximumBodySize))
       let response = try await alarm.wait {
         try await task.get()
       } interrupt: {
@@ -136,21 +136,21 @@ final class Transport: Sendable {
     } catch let error as ResponseAccumulator.ResponseTooBigError {
       throw KubernetesError(
         .malformedResponse, request: request.summary,
-        detail: "the response is larger than \(Self.bodyLimit) bytes", cause: error)
+        detail: "the response is larger than \(Self.maximumBodySize) bytes", cause: error)
     } catch {
       throw try Self.connectionError(error, request)
     }
   }
 
   /// Sends a GET request and returns a streaming response. The caller must retain the pool while it reads the body.
-  func start(
+  func startStreaming(
     _ request: APIRequest, until alarm: Alarm
   ) async throws -> (HTTPClientResponse, ConnectionPool) {
     let (headers, pool) = try await prepare(request, until: alarm)
     var message = HTTPClientRequest(url: server + request.target)
     message.headers = headers
     do {
-      let response = try await alarm.limit { [message] in
+      let response = try await alarm.run { [message] in
         try await pool.http.execute(message, deadline: .distantFuture)
       }
       record(response.status)
@@ -165,10 +165,10 @@ final class Transport: Sendable {
   ) async throws -> (HTTPHeaders, ConnectionPool) {
     let current: RequestCredentials
     do {
-      if let valid = credentials.valid {
+      if let valid = credentials.cachedCredentials {
         current = valid
       } else {
-        current = try await alarm.limit { [credentials] in try await credentials.credentials() }
+        current = try await alarm.run { [credentials] in try await credentials.credentials() }
       }
     } catch var error as KubernetesError {
       error.request = request.summary
@@ -186,7 +186,7 @@ final class Transport: Sendable {
   }
 
   private func pool(for credentials: RequestCredentials) -> ConnectionPool {
-    latest.withLock { latest in
+    currentPool.withLock { latest in
       if let latest, latest.tlsGeneration == credentials.tlsGeneration {
         return latest.pool
       }

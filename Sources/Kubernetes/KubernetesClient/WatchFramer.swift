@@ -29,7 +29,7 @@ struct WatchFramer {
   /// The offset of the next event.
   private var start = 0
   /// The offset up to which the next event has been searched for a line feed.
-  private var searched = 0
+  private var searchOffset = 0
 
   init(_ framing: Framing, limit: Int) {
     self.framing = framing
@@ -39,7 +39,7 @@ struct WatchFramer {
   mutating func append(_ received: ByteBuffer) {
     // Release the capacity left by a long list, because individual events do not need it.
     if start == bytes.count { bytes = [] } else { bytes.removeFirst(start) }
-    (start, searched) = (0, searched - start)
+    (start, searchOffset) = (0, searchOffset - start)
     received.withUnsafeReadableBytes { bytes.append(contentsOf: $0) }
   }
 
@@ -57,22 +57,22 @@ struct WatchFramer {
     let length = bytes[start..<body].reduce(0) { $0 << 8 | Int($1) }
     guard length <= limit else { throw EventTooLong(limit: limit) }
     guard body + length <= bytes.count else { return nil }
-    (start, searched) = (body + length, body + length)
+    (start, searchOffset) = (body + length, body + length)
     return Array(bytes[body..<start])
   }
 
   private mutating func nextLine() throws(EventTooLong) -> [UInt8]? {
     while true {
-      let end = bytes.withUnsafeBytes { [searched] bytes -> Int? in
+      let end = bytes.withUnsafeBytes { [searchOffset] bytes -> Int? in
         guard let base = bytes.baseAddress,
-          let found = memchr(base + searched, 0x0A, bytes.count - searched)
+          let found = memchr(base + searchOffset, 0x0A, bytes.count - searchOffset)
         else { return nil }
         return UnsafeRawPointer(found) - base
       }
-      searched = end ?? bytes.count
-      guard searched - start <= limit else { throw EventTooLong(limit: limit) }
+      searchOffset = end ?? bytes.count
+      guard searchOffset - start <= limit else { throw EventTooLong(limit: limit) }
       guard let end else { return nil }
-      defer { (start, searched) = (end + 1, end + 1) }
+      defer { (start, searchOffset) = (end + 1, end + 1) }
       if end > start { return Array(bytes[start..<end]) }
     }
   }

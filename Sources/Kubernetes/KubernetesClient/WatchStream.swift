@@ -88,17 +88,19 @@ package struct EncodedWatchEvents: AsyncSequence {
 
   /// The maximum event size in bytes. etcd rejects objects over 1.5 MB by default, and an object's JSON is at most a
   /// few times larger.
-  static let eventLimit = 16 * 1024 * 1024
+  static let maximumEventSize = 16 * 1024 * 1024
 
   let request: APIRequest
   let response: HTTPClientResponse
   let pool: ConnectionPool
 
   package func makeAsyncIterator() -> Iterator {
-    let isProtobuf = response.headers["Content-Type"].first?.hasPrefix(APIRequest.protobufType)
+    let isProtobuf = response.headers["Content-Type"].first?.hasPrefix(
+      APIRequest.protobufContentType)
     return Iterator(
       request: request, pool: pool, base: response.body.makeAsyncIterator(),
-      framer: WatchFramer(isProtobuf == true ? .lengthPrefixed : .lines, limit: Self.eventLimit))
+      framer: WatchFramer(
+        isProtobuf == true ? .lengthPrefixed : .lines, limit: Self.maximumEventSize))
   }
 
   package struct Iterator: AsyncIteratorProtocol {
@@ -144,13 +146,13 @@ extension APIClient {
   ) async throws -> WatchStream {
     let request = APIRequest.watch(kind, namespace: namespace, options: options)
     let response = try await transport.time.withAlarm(after: requestTimeout) { alarm in
-      let (response, pool) = try await transport.start(request, until: alarm)
+      let (response, pool) = try await transport.startStreaming(request, until: alarm)
       let code = Int(response.status.code)
       if 200..<300 ~= code { return (response, pool) }
       // A body that exceeds the limit cannot be a `Status`.
       let body: ByteBuffer
       do {
-        body = try await alarm.limit { try await response.body.collect(upTo: 1024 * 1024) }
+        body = try await alarm.run { try await response.body.collect(upTo: 1024 * 1024) }
       } catch {
         throw try Transport.connectionError(error, request)
       }
@@ -174,7 +176,7 @@ extension APIRequest {
     _ kind: ResourceKind, namespace: String?, options: WatchOptions
   ) -> APIRequest {
     var request = APIRequest(.get, kind.path(namespace: namespace?.percentEncoded))
-    request.accept = options.representation.accept(isList: false)
+    request.accept = options.representation.acceptHeader(isList: false)
     request.addQuery("watch", "true")
     request.addQuery("allowWatchBookmarks", "true")
     request.addQuery("labelSelector", options.labelSelector)
@@ -199,12 +201,12 @@ extension EncodedWatchEvent {
     case "BOOKMARK":
       let metadata = try object.metadata()
       guard let version = metadata.resourceVersion else {
-        throw EncodedObject.Fault.missing("resource version")
+        throw EncodedObject.ParsingError.missing("resource version")
       }
       let isEnd = metadata.annotations["k8s.io/initial-events-end"] == "true"
       self = .bookmark(resourceVersion: version, initialEventsEnd: isEnd)
     case "ERROR": self = .error(try object.status())
-    default: throw EncodedObject.Fault.unknownEventType(type)
+    default: throw EncodedObject.ParsingError.unknownEventType(type)
     }
   }
 }

@@ -6,7 +6,7 @@ extension JSONValue {
   ///
   /// `status` is removed from each object, because tools emit `status: {}` and it is not part of the desired state.
   ///
-  /// - Throws: ``YAMLReadingError``.
+  /// - Throws: ``YAMLError``.
   package static func objects(manifest text: String) throws -> [JSONValue] {
     try documents(yaml: text).flatMap(\.listItems).map { object in
       var object = object

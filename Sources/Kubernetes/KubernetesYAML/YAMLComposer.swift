@@ -5,15 +5,15 @@ extension YAMLNode {
   /// Parses the documents of a YAML text. An empty document is returned as null.
   ///
   /// - Parameter limit: The maximum number of documents to parse.
-  /// - Throws: ``YAMLReadingError`` for invalid syntax, duplicate keys in a mapping, or aliases or nesting that would
+  /// - Throws: ``YAMLError`` for invalid syntax, duplicate keys in a mapping, or aliases or nesting that would
   ///   exhaust memory or the stack.
   package static func documents(
     in text: String, limit: Int = .max
-  ) throws(YAMLReadingError) -> [YAMLNode] {
-    guard YAMLAliases(text).areFew else { throw .aliasing }
+  ) throws(YAMLError) -> [YAMLNode] {
+    guard YAMLAliasGuard(text).isWithinLimit else { throw .aliasing }
     var text = text
     return try text.withUTF8 { bytes in
-      Result { () throws(YAMLReadingError) in
+      Result { () throws(YAMLError) in
         let composer = try YAMLComposer(bytes)
         var documents: [YAMLNode] = []
         while documents.count < limit, let document = try composer.nextDocument() {
@@ -46,18 +46,18 @@ private final class YAMLComposer {
   private var anchors: [String: Composed] = [:]
   /// The maximum number of values. It is based on the input size, because without aliases each value takes at least one
   /// byte.
-  private let sizeLimit: Int
+  private let maximumNodeCount: Int
 
   /// - Parameter text: must outlive the composer.
-  init(_ text: UnsafeBufferPointer<UInt8>) throws(YAMLReadingError) {
-    sizeLimit = text.count + 100_000
+  init(_ text: UnsafeBufferPointer<UInt8>) throws(YAMLError) {
+    maximumNodeCount = text.count + 100_000
     parser = .allocate(capacity: 1)
     guard yaml_parser_initialize(parser) == 1 else {
-      throw YAMLReadingError(message: "out of memory")
+      throw YAMLError(message: "out of memory")
     }
     yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
     yaml_parser_set_input_string(parser, text.baseAddress, text.count)
-    _ = try next()  // the start of the stream
+    _ = try nextEvent()  // the start of the stream
   }
 
   deinit {
@@ -66,78 +66,78 @@ private final class YAMLComposer {
   }
 
   /// Returns the next document, or `nil` at the end of the stream.
-  func nextDocument() throws(YAMLReadingError) -> YAMLNode? {
-    guard try next().kind != .streamEnd else { return nil }
-    let document = try compose(next(), depth: 0)
+  func nextDocument() throws(YAMLError) -> YAMLNode? {
+    guard try nextEvent().kind != .streamEnd else { return nil }
+    let document = try compose(nextEvent(), depth: 0)
     anchors = [:]
-    _ = try next()  // the end of the document
+    _ = try nextEvent()  // the end of the document
     return document.node
   }
 
-  private func compose(_ event: Event, depth: Int) throws(YAMLReadingError) -> Composed {
-    guard depth <= JSONValue.depthLimit else {
-      throw YAMLReadingError(message: "nested too deeply", line: event.line, fault: .nesting)
+  private func compose(_ event: Event, depth: Int) throws(YAMLError) -> Composed {
+    guard depth <= JSONValue.maximumDepth else {
+      throw YAMLError(message: "nested too deeply", line: event.line, kind: .nesting)
     }
     var composed: Composed
     switch event.kind {
     case .scalar(let scalar):
       composed = Composed(node: YAMLNode(content: .scalar(scalar), line: event.line), size: 1)
-    case .sequenceStart: composed = try sequence(event, depth: depth)
-    case .mappingStart: composed = try mapping(event, depth: depth)
+    case .sequenceStart: composed = try composeSequence(event, depth: depth)
+    case .mappingStart: composed = try composeMapping(event, depth: depth)
     case .alias:
       guard let target = event.anchor.flatMap({ anchors[$0] }) else {
-        throw YAMLReadingError(message: "found undefined alias", line: event.line)
+        throw YAMLError(message: "found undefined alias", line: event.line)
       }
-      guard depth + target.height <= JSONValue.depthLimit else {
-        throw YAMLReadingError(message: "nested too deeply", line: event.line, fault: .nesting)
+      guard depth + target.height <= JSONValue.maximumDepth else {
+        throw YAMLError(message: "nested too deeply", line: event.line, kind: .nesting)
       }
       return target
     case .streamEnd, .end, .other:
-      throw YAMLReadingError(message: "a value is missing", line: event.line)
+      throw YAMLError(message: "a value is missing", line: event.line)
     }
-    guard composed.size <= sizeLimit else { throw .aliasing }
+    guard composed.size <= maximumNodeCount else { throw .aliasing }
     if let anchor = event.anchor { anchors[anchor] = composed }
     return composed
   }
 
-  private func sequence(_ start: Event, depth: Int) throws(YAMLReadingError) -> Composed {
+  private func composeSequence(_ start: Event, depth: Int) throws(YAMLError) -> Composed {
     var elements: [YAMLNode] = []
     var total = Composed(node: YAMLNode(content: .sequence([]), line: start.line), size: 1)
-    var event = try next()
+    var event = try nextEvent()
     while event.kind != .end {
       let element = try compose(event, depth: depth + 1)
       total.add(element)
       elements.append(element.node)
-      event = try next()
+      event = try nextEvent()
     }
     total.node.content = .sequence(elements)
     return total
   }
 
-  private func mapping(_ start: Event, depth: Int) throws(YAMLReadingError) -> Composed {
+  private func composeMapping(_ start: Event, depth: Int) throws(YAMLError) -> Composed {
     var members: [(key: YAMLNode, value: YAMLNode)] = []
     var lines: [String: Int] = [:]
     var total = Composed(node: YAMLNode(content: .mapping([]), line: start.line), size: 1)
-    var event = try next()
+    var event = try nextEvent()
     while event.kind != .end {
       let key = try compose(event, depth: depth + 1)
       if let name = key.node.text, let line = lines.updateValue(event.line, forKey: name) {
-        throw YAMLReadingError(
-          message: "duplicate key \"\(name)\"", line: line, fault: .duplicateKey(name))
+        throw YAMLError(
+          message: "duplicate key \"\(name)\"", line: line, kind: .duplicateKey(name))
       }
-      let value = try compose(next(), depth: depth + 1)
+      let value = try compose(nextEvent(), depth: depth + 1)
       total.add(key)
       total.add(value)
       members.append((key.node, value.node))
-      event = try next()
+      event = try nextEvent()
     }
     total.node.content = .mapping(members)
     return total
   }
 
-  private func next() throws(YAMLReadingError) -> Event {
+  private func nextEvent() throws(YAMLError) -> Event {
     var event = yaml_event_t()
-    guard yaml_parser_parse(parser, &event) == 1 else { throw YAMLReadingError(parser.pointee) }
+    guard yaml_parser_parse(parser, &event) == 1 else { throw YAMLError(parser.pointee) }
     defer { yaml_event_delete(&event) }
     return Event(event)
   }
@@ -188,13 +188,13 @@ private struct Event {
   }
 }
 
-extension YAMLReadingError {
+extension YAMLError {
   fileprivate init(_ parser: yaml_parser_t) {
     let problem = parser.problem.map { String(cString: $0) } ?? "out of memory"
     let line = Int(parser.problem_mark.line) + 1
     switch parser.error {
-    case YAML_SCANNER_ERROR: self.init(message: problem, line: line, fault: .scanner)
-    case YAML_PARSER_ERROR: self.init(message: problem, line: line, fault: .parser)
+    case YAML_SCANNER_ERROR: self.init(message: problem, line: line, kind: .scanner)
+    case YAML_PARSER_ERROR: self.init(message: problem, line: line, kind: .parser)
     default: self.init(message: problem)
     }
   }

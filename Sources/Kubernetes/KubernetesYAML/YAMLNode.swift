@@ -20,9 +20,9 @@ package struct YAMLNode: Sendable {
 }
 
 /// An error in a text that Kubernetes would not accept as YAML.
-package struct YAMLReadingError: Error, Hashable, Sendable, CustomStringConvertible {
+package struct YAMLError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The stage or check that rejected the text.
-  package enum Fault: Hashable, Sendable {
+  package enum Kind: Hashable, Sendable {
     case scanner
     case parser
     case duplicateKey(String)
@@ -35,20 +35,20 @@ package struct YAMLReadingError: Error, Hashable, Sendable, CustomStringConverti
   package var message: String
   /// The 1-based line number, if known.
   package var line: Int?
-  package var fault: Fault
+  package var kind: Kind
 
-  package init(message: String, line: Int? = nil, fault: Fault = .other) {
+  package init(message: String, line: Int? = nil, kind: Kind = .other) {
     self.message = message
     self.line = line
-    self.fault = fault
+    self.kind = kind
   }
 
   package var description: String { line.map { "line \($0): \(message)" } ?? message }
 }
 
-extension YAMLReadingError {
-  static let aliasing = YAMLReadingError(
+extension YAMLError {
+  static let aliasing = YAMLError(
     message:
       "excessive aliasing: replace the aliases (*name) with the values of their anchors (&name)",
-    fault: .aliasing)
+    kind: .aliasing)
 }

@@ -3,18 +3,18 @@ package import KubernetesAPI
 extension JSONValue {
   /// Parses a single YAML document. An empty text yields `null`.
   ///
-  /// - Throws: `YAMLReadingError` if the text is invalid or contains more than one document.
+  /// - Throws: `YAMLError` if the text is invalid or contains more than one document.
   package init(yaml text: String) throws {
     let documents = try JSONValue.documents(yaml: text)
     guard documents.count <= 1 else {
-      throw YAMLReadingError(message: "expected one document, found \(documents.count)")
+      throw YAMLError(message: "expected one document, found \(documents.count)")
     }
     self = documents.first ?? .null
   }
 
   /// Parses all non-empty documents of a YAML text. See ``YAMLScalar/value`` for how plain scalars are resolved.
   ///
-  /// - Throws: `YAMLReadingError`, as ``YAMLNode/documents(in:limit:)`` does.
+  /// - Throws: `YAMLError`, as ``YAMLNode/documents(in:limit:)`` does.
   package static func documents(yaml text: String) throws -> [JSONValue] {
     try YAMLNode.documents(in: text).map { try JSONValue($0) }.filter { !$0.isNull }
   }
@@ -27,14 +27,14 @@ extension JSONValue {
       case .bool(let flag): self = .bool(flag)
       case .integer(let number): self = .integer(number)
       case .double(let number): self = .double(number)
-      case .text: self = .string(scalar.text)
+      case .string: self = .string(scalar.text)
       }
     case .sequence(let elements): self = .array(try elements.map { try JSONValue($0) })
     case .mapping(let members):
       var object = JSONObject()
       for (key, value) in members {
         guard let name = key.text else {
-          throw YAMLReadingError(message: "a key must be a string", line: key.line)
+          throw YAMLError(message: "a key must be a string", line: key.line)
         }
         object[name] = try JSONValue(value)
       }

@@ -6,7 +6,7 @@ package struct YAMLScalar: Sendable, Hashable {
     case bool(Bool)
     case integer(Int64)
     case double(Double)
-    case text
+    case string
   }
 
   package var text: String
@@ -25,7 +25,7 @@ package struct YAMLScalar: Sendable, Hashable {
   /// booleans that Kubernetes manifests use. Base-60 numbers exist only in YAML 1.1 and are treated as strings, because
   /// `1234:1` is a BGP community.
   package var value: Value {
-    guard isPlain else { return .text }
+    guard isPlain else { return .string }
     let plain = PlainScalar(text)
     switch tag {
     case nil: return plain.value
@@ -34,20 +34,20 @@ package struct YAMLScalar: Sendable, Hashable {
     case "tag:yaml.org,2002:float":
       guard case .integer(let number) = plain.value else { return plain.value }
       return .double(Double(number))
-    default: return .text
+    default: return .string
     }
   }
 
   /// Returns whether every parser, including YAML 1.1 parsers, reads the unquoted text as a string.
-  static func isText(_ text: String) -> Bool { PlainScalar(text).isText }
+  static func isString(_ text: String) -> Bool { PlainScalar(text).isString }
 }
 
 /// The possible types of an unquoted scalar (yaml.org/type of YAML 1.1).
 private struct PlainScalar {
-  var value: YAMLScalar.Value = .text
+  var value: YAMLScalar.Value = .string
   /// Whether the scalar is unambiguously a string. This is `false` for dates, base-60 numbers, `=` and `<<`, even
   /// though they resolve to strings here.
-  var isText = false
+  var isString = false
 
   init(_ text: String) {
     switch text {
@@ -60,18 +60,18 @@ private struct PlainScalar {
       let bytes = Array(text.utf8)
       // The first character is enough to classify most strings.
       guard let first = bytes.first, first.isDigit || "+-.".utf8.contains(first) else {
-        isText = true
+        isString = true
         return
       }
       if let number = Self.number(bytes) {
         value = number
       } else {
-        isText = !Self.isSexagesimal(bytes) && !Self.isTimestamp(bytes)
+        isString = !Self.isSexagesimal(bytes) && !Self.isTimestamp(bytes)
       }
     }
   }
 
-  /// Parses a number. Returns `.text` for an integer that overflows, and `nil` if the text is not a number.
+  /// Parses a number. Returns `.string` for an integer that overflows, and `nil` if the text is not a number.
   private static func number(_ bytes: [UInt8]) -> YAMLScalar.Value? {
     let isNegative = bytes.first == UInt8(ascii: "-")
     let unsigned = bytes.dropFirst(isNegative || bytes.first == UInt8(ascii: "+") ? 1 : 0)
@@ -89,7 +89,7 @@ private struct PlainScalar {
       if rest.isEmpty, prefix == "0", text == "0" { return .integer(0) }
       guard !rest.isEmpty, rest.allSatisfy({ $0.isDigit(radix: radix) }) else { continue }
       return Int64((isNegative ? "-" : "") + String(Substring(rest)), radix: radix)
-        .map { .integer($0) } ?? .text
+        .map { .integer($0) } ?? .string
     }
     return isDecimal(unsigned, isSigned: unsigned.count < bytes.count)
       ? Double((isNegative ? "-" : "") + digits).map { .double($0) } : nil
@@ -99,12 +99,12 @@ private struct PlainScalar {
   private static func isDecimal(_ bytes: ArraySlice<UInt8>, isSigned: Bool) -> Bool {
     var rest = bytes
     if rest.first == UInt8(ascii: ".") {
-      guard !isSigned, rest.dropFirst().first?.isDigitOrLine ?? false else { return false }
+      guard !isSigned, rest.dropFirst().first?.isDigitOrUnderscore ?? false else { return false }
     } else {
       guard rest.first?.isDigit ?? false else { return false }
     }
-    rest = rest.drop { $0.isDigitOrLine }
-    if rest.first == UInt8(ascii: ".") { rest = rest.dropFirst().drop { $0.isDigitOrLine } }
+    rest = rest.drop { $0.isDigitOrUnderscore }
+    if rest.first == UInt8(ascii: ".") { rest = rest.dropFirst().drop { $0.isDigitOrUnderscore } }
     if let sign = rest.first, sign | 0x20 == UInt8(ascii: "e") {
       rest = rest.dropFirst()
       if let sign = rest.first, "+-".utf8.contains(sign) { rest = rest.dropFirst() }
@@ -122,10 +122,10 @@ private struct PlainScalar {
     let last = parts[parts.count - 1].split(
       separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
     if last.count == 2 {
-      guard last[1].allSatisfy(\.isDigitOrLine) else { return false }
+      guard last[1].allSatisfy(\.isDigitOrUnderscore) else { return false }
       parts[parts.count - 1] = last[0]
     }
-    return parts[0].allSatisfy(\.isDigitOrLine)
+    return parts[0].allSatisfy(\.isDigitOrUnderscore)
       && parts.dropFirst().allSatisfy { part in
         (1...2).contains(part.count) && part.allSatisfy(\.isDigit)
           && (part.count == 1 || (part.first ?? 0) < UInt8(ascii: "6"))
@@ -147,7 +147,7 @@ private struct PlainScalar {
 extension UInt8 {
   fileprivate var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
 
-  fileprivate var isDigitOrLine: Bool { isDigit || self == UInt8(ascii: "_") }
+  fileprivate var isDigitOrUnderscore: Bool { isDigit || self == UInt8(ascii: "_") }
 
   fileprivate func isDigit(radix: Int) -> Bool {
     switch radix {

@@ -32,7 +32,7 @@ private final class YAMLEmitter {
   init() throws {
     emitter = .allocate(capacity: 1)
     guard yaml_emitter_initialize(emitter) == 1 else {
-      throw YAMLReadingError(message: "out of memory")
+      throw YAMLError(message: "out of memory")
     }
     yaml_emitter_set_encoding(emitter, YAML_UTF8_ENCODING)
     yaml_emitter_set_unicode(emitter, 1)
@@ -86,7 +86,7 @@ private final class YAMLEmitter {
     let style =
       text.contains("\n")
       ? YAML_LITERAL_SCALAR_STYLE
-      : YAMLScalar.isText(text) ? YAML_ANY_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE
+      : YAMLScalar.isString(text) ? YAML_ANY_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE
     try emit(text, style)
   }
 
@@ -105,7 +105,7 @@ private final class YAMLEmitter {
     var event = yaml_event_t()
     guard prepare(&event) == 1, yaml_emitter_emit(emitter, &event) == 1 else {
       let problem = emitter.pointee.problem.map { String(cString: $0) }
-      throw YAMLReadingError(message: problem ?? "the value cannot be written as YAML")
+      throw YAMLError(message: problem ?? "the value cannot be written as YAML")
     }
   }
 }

@@ -8,7 +8,7 @@ final class BodyBudget: Sendable {
   init(bytes: Int) { remaining = Mutex(bytes) }
 
   /// The part of the budget that one body uses. It is returned when the share is released.
-  final class Share: Sendable {
+  final class Reservation: Sendable {
     private let budget: BodyBudget
     private let bytes = Mutex(0)
 
@@ -19,14 +19,14 @@ final class BodyBudget: Sendable {
       budget.remaining.withLock { $0 += bytes }
     }
 
-    /// Reserves `more` bytes. Returns `false` if the budget is exhausted.
-    func take(_ more: Int) -> Bool {
+    /// Reserves `count` bytes. Returns `false` if the budget is exhausted.
+    func reserve(_ count: Int) -> Bool {
       let isAvailable = budget.remaining.withLock { remaining in
-        guard more <= remaining else { return false }
-        remaining -= more
+        guard count <= remaining else { return false }
+        remaining -= count
         return true
       }
-      if isAvailable { bytes.withLock { $0 += more } }
+      if isAvailable { bytes.withLock { $0 += count } }
       return isAvailable
     }
   }

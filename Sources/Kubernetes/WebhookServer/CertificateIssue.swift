@@ -11,9 +11,9 @@ struct CertificatePolicy: Sendable, Hashable {
   /// How long before expiry a certificate is renewed. The effective value is capped at a third of its lifetime.
   var renewBefore = 90 * day
   /// How long a previous CA stays trusted alongside its successor.
-  var overlap = day
+  var trustOverlap = day
   /// How far the start of validity is backdated, to tolerate clients whose clocks are behind.
-  static let backdating: Int64 = 3600
+  static let clockSkewAllowance: Int64 = 3600
 }
 
 /// A CA certificate with its signing key.
@@ -26,11 +26,11 @@ struct SigningAuthority: Sendable {
   ///
   /// - Parameter now: The current Unix time.
   init(now: Int64, policy: CertificatePolicy) throws {
-    let key = try PrivateKey.rsa()
+    let key = try PrivateKey.generateRSA()
     certificate = try CertificateTemplate(
       .authority, CertificateSubject(commonName: "cert", organizations: ["metallb"]),
       dnsNames: ["cert"],
-      validity: now - CertificatePolicy.backdating..<now + policy.authorityLifetime
+      validity: now - CertificatePolicy.clockSkewAllowance..<now + policy.authorityLifetime
     ).selfSigned(with: key)
     self.key = SecretBytes(key.traditionalPEM)
   }
@@ -47,8 +47,8 @@ struct SigningAuthority: Sendable {
   func issue(
     names: [String], now: Int64, policy: CertificatePolicy
   ) throws -> (certificate: Certificate, key: SecretBytes) {
-    let key = try PrivateKey.p256()
-    let validity = now - CertificatePolicy.backdating..<now + policy.serverLifetime
+    let key = try PrivateKey.generateP256()
+    let validity = now - CertificatePolicy.clockSkewAllowance..<now + policy.serverLifetime
     let leaf = try CertificateTemplate(
       .server, CertificateSubject(commonName: names.first.map { String($0.prefix(64)) } ?? ""),
       dnsNames: names, validity: validity.clamped(to: certificate.validity)

@@ -20,7 +20,7 @@ struct CertificatePlanner: Sendable {
   static let maximumCheckInterval: Int64 = 12 * 3600
 
   /// The maximum number of previous CAs that stay trusted.
-  private static let previousAuthorityLimit = 3
+  private static let maximumPreviousAuthorities = 3
 
   /// Returns the next step for the Secret.
   ///
@@ -32,69 +32,72 @@ struct CertificatePlanner: Sendable {
   ) throws -> CertificatePlan {
     let now = now.seconds
     let stored = StoredCertificates(data ?? [:])
-    let present: WebhookCertificates
+    let current: WebhookCertificates
     do throws(UnusableCertificateError) {
-      present = try stored.usable(names: names, at: now)
+      current = try stored.validated(names: names, at: now)
     } catch {
       let reason = data == nil ? "the Secret does not exist" : error.description
-      return .write(try renewed(stored, served: served, now: now), reason: reason)
+      return .write(try renewCertificates(stored, served: served, now: now), reason: reason)
     }
-    guard let leaf = present.chain.first, let authority = present.authorities.first,
-      now < renewal(of: leaf), now < renewal(of: authority)
+    guard let leaf = current.chain.first, let authority = current.authorities.first,
+      now < renewalTime(of: leaf), now < renewalTime(of: authority)
     else {
       return .write(
-        try renewed(stored, served: served, now: now), reason: "the certificates expire soon")
+        try renewCertificates(stored, served: served, now: now),
+        reason: "the certificates expire soon")
     }
-    var nextCheck = min(now + Self.maximumCheckInterval, renewal(of: leaf), renewal(of: authority))
-    if present.authorities.count > 1, stored.canSign {
-      let end = authority.validity.lowerBound + CertificatePolicy.backdating + policy.overlap
+    var nextCheck = min(
+      now + Self.maximumCheckInterval, renewalTime(of: leaf), renewalTime(of: authority))
+    if current.authorities.count > 1, stored.canSign {
+      let end =
+        authority.validity.lowerBound + CertificatePolicy.clockSkewAllowance + policy.trustOverlap
       // Remove the previous CAs only once the server certificate is signed by the current CA.
-      if now >= end, present.chain.last.map({ $0.isSigned(by: authority) }) ?? false {
-        var trimmed = present
+      if now >= end, current.chain.last.map({ $0.isSigned(by: authority) }) ?? false {
+        var trimmed = current
         trimmed.authorities = [authority]
         return .write(trimmed, reason: "a previous CA is no longer needed")
       }
       if end > now { nextCheck = min(nextCheck, end) }
     }
-    return .keep(present, nextCheck: Timestamp(seconds: nextCheck))
+    return .keep(current, nextCheck: Timestamp(seconds: nextCheck))
   }
 
   /// Returns the Unix time at which the certificate is due for renewal.
-  private func renewal(of certificate: Certificate) -> Int64 {
+  private func renewalTime(of certificate: Certificate) -> Int64 {
     let validity = certificate.validity
     return validity.upperBound - min(policy.renewBefore, Int64(validity.count) / 3)
   }
 
   /// Issues a new server certificate. The current CA signs it if its key is available and it is not due for renewal;
   /// otherwise a new CA is generated.
-  private func renewed(
+  private func renewCertificates(
     _ stored: StoredCertificates, served: WebhookCertificates?, now: Int64
   ) throws -> WebhookCertificates {
     if stored.canSign, let certificate = stored.authorities.first, let key = stored.authorityKey,
-      certificate.validity.contains(now), now < renewal(of: certificate),
+      certificate.validity.contains(now), now < renewalTime(of: certificate),
       // An externally issued CA may have an unsupported key type, in which case a new CA replaces it.
-      let renewed = try? issued(
+      let renewed = try? issueCertificates(
         by: SigningAuthority(certificate: certificate, key: key),
-        earlier: Array(stored.authorities.dropFirst()), now: now)
+        previous: Array(stored.authorities.dropFirst()), now: now)
     {
       return renewed
     }
     // Previous CAs stay trusted while certificates that they signed may be in use.
-    var earlier: [Certificate] = []
+    var previous: [Certificate] = []
     for certificate in (served?.authorities ?? []) + stored.authorities
-    where certificate.validity.contains(now) && !earlier.contains(certificate) {
-      earlier.append(certificate)
+    where certificate.validity.contains(now) && !previous.contains(certificate) {
+      previous.append(certificate)
     }
     let authority = try SigningAuthority(now: now, policy: policy)
-    return try issued(by: authority, earlier: earlier, now: now)
+    return try issueCertificates(by: authority, previous: previous, now: now)
   }
 
-  private func issued(
-    by authority: SigningAuthority, earlier: [Certificate], now: Int64
+  private func issueCertificates(
+    by authority: SigningAuthority, previous: [Certificate], now: Int64
   ) throws -> WebhookCertificates {
     let leaf = try authority.issue(names: names, now: now, policy: policy)
     return WebhookCertificates(
-      authorities: [authority.certificate] + earlier.prefix(Self.previousAuthorityLimit),
+      authorities: [authority.certificate] + previous.prefix(Self.maximumPreviousAuthorities),
       authorityKey: authority.key, chain: [leaf.certificate], key: leaf.key)
   }
 }

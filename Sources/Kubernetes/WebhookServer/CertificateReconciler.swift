@@ -14,15 +14,15 @@ package import Timekeeping
 /// 1. `CertificatePlanner` checks the Secret, and any changes are stored. Replicas share the Secret, so a conflict
 ///    causes the plan to be recomputed.
 /// 2. Each target's CA bundle is set to exactly the CAs in the Secret. Other fields are left unchanged.
-/// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationTime`. Until
+/// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationDelay`. Until
 ///    then it serves the previous certificate, which is still trusted, so no call fails.
 package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle.Service {
   /// The field manager name, which matches upstream's.
   static let fieldManager = "MetalLB"
   /// The time allowed for API servers to pick up a changed webhook registration.
-  static let propagationTime = Duration.seconds(2)
+  static let propagationDelay = Duration.seconds(2)
 
-  package let served = ServedCertificate()
+  package let servedCertificate = ServedCertificate()
   package let trigger: Trigger
   private let manager: Manager
   private let secretName: NamespacedName
@@ -46,7 +46,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     /// Whether webhooks are disabled because reading the Secret is forbidden.
     var isDisabled = false
     /// The targets that this service account is not permitted to update.
-    var forbidden: Set<InjectionTarget> = []
+    var forbiddenTargets: Set<InjectionTarget> = []
     /// The last message logged about targets that cannot be updated.
     var lastPermissionError = ""
   }
@@ -78,7 +78,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   ) {
     secretName = secret
     self.planner = planner
-    self.client = client.timeout(.seconds(10))
+    self.client = client.withTimeout(.seconds(10))
     self.time = time
     self.logger = logger
     self.readiness = readiness
@@ -117,13 +117,14 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   private static let checkInterval = Duration.seconds(30)
 
   package func reconcile() async throws -> ReconcileResult {
-    if let error = secrets.unavailable {
+    if let error = secrets.unavailableError {
       disable(because: error)
       return .requeue(after: Self.checkInterval)
     }
     let secret = secrets.store[secretName]
     let plan = try planner.plan(
-      for: secret.map { $0.data ?? [:] }, served: served.certificates, now: time.wall)
+      for: secret.map { $0.data ?? [:] }, served: servedCertificate.certificates,
+      now: time.wallClock)
     switch plan {
     case .write(let certificates, let reason):
       let delay = state.withLock { $0.secretBackoff.delay(at: time.now) }
@@ -135,13 +136,13 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       // The informer will deliver the written Secret shortly, which triggers another reconcile.
       return .done
     case .keep(let certificates, let nextCheck):
-      let microseconds = nextCheck.microseconds - time.wall.microseconds
+      let microseconds = nextCheck.microseconds - time.wallClock.microseconds
       var next = max(.seconds(1), Duration.microseconds(microseconds))
       let wait = try await inject(certificates, secret)
       if let wait { next = min(next, wait) }
       if let wait = try serve(certificates) { next = min(next, wait) }
       // There is no event when an informer regains access to a target that does not exist.
-      if targets.contains(where: { $0.informer.unavailable?.isForbidden == true }) {
+      if targets.contains(where: { $0.informer.unavailableError?.isForbidden == true }) {
         next = min(next, Self.checkInterval)
       }
       return .requeue(after: next)
@@ -152,7 +153,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   private func disable(because error: KubernetesError) {
     guard !state.withLock({ exchange(&$0.isDisabled, with: true) }) else { return }
     logger.warning("not serving webhooks", metadata: ["reason": "\(error)"])
-    if served.certificates == nil { onDisabled() }
+    if servedCertificate.certificates == nil { onDisabled() }
   }
 
   // MARK: The Secret
@@ -204,7 +205,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
         let changed = object.injecting(bundle, service: target.service)
       else {
         // The target is gone or up to date, so it no longer matters that an update was forbidden.
-        _ = state.withLock { $0.forbidden.remove(target) }
+        _ = state.withLock { $0.forbiddenTargets.remove(target) }
         continue
       }
       let now = time.now
@@ -228,12 +229,12 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
         wait = .milliseconds(200)
         continue
       } catch let error as KubernetesError where error.isForbidden {
-        _ = state.withLock { $0.forbidden.insert(target) }
+        _ = state.withLock { $0.forbiddenTargets.insert(target) }
         wait = min(wait ?? Self.checkInterval, Self.checkInterval)
         continue
       }
       state.withLock { state in
-        state.forbidden.remove(target)
+        state.forbiddenTargets.remove(target)
         state.targetBackoffs[target, default: BackoffLimiter.repairs].record(at: now)
       }
       logger.info(
@@ -245,9 +246,9 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   /// Returns a message about missing RBAC permissions that prevent injecting the CA bundle, which makes webhook calls
   /// fail, or `nil` if none are missing. A changed message is also logged.
   private func permissionError() -> String? {
-    let forbidden = state.withLock { $0.forbidden }
+    let forbidden = state.withLock { $0.forbiddenTargets }
     let names = targets.filter { target, informer in
-      forbidden.contains(target) || informer.unavailable?.isForbidden ?? false
+      forbidden.contains(target) || informer.unavailableError?.isForbidden ?? false
     }.map(\.target.description)
     let text =
       names.isEmpty
@@ -275,27 +276,28 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       if state.trusted?.authority != authority { state.trusted = (authority, now) }
       return state.trusted.map { $0.since.duration(to: now) }
     }
-    let present = served.certificates
-    let isUsable = present.map { $0.isUsable(at: time.wall) } ?? false
+    let current = servedCertificate.certificates
+    let isUsable = current.map { $0.isUsable(at: time.wallClock) } ?? false
     var wait: Duration?
-    if present?.chain != certificates.chain {
-      if !isUsable || (trustedFor ?? .zero) >= Self.propagationTime {
-        try served.replace(certificates)
+    if current?.chain != certificates.chain {
+      if !isUsable || (trustedFor ?? .zero) >= Self.propagationDelay {
+        try servedCertificate.replace(certificates)
         logger.info("serving a new certificate")
       } else if let trustedFor {
-        wait = Self.propagationTime - trustedFor
+        wait = Self.propagationDelay - trustedFor
       }
-    } else if present != certificates {
-      try served.replace(certificates)
+    } else if current != certificates {
+      try servedCertificate.replace(certificates)
     }
-    report(waiting.map(\.target), isServed: served.certificates?.chain == certificates.chain)
+    reportReadiness(
+      waiting.map(\.target), isServed: servedCertificate.certificates?.chain == certificates.chain)
     return wait
   }
 
   /// Reports readiness once every target trusts the served certificate. Only missing RBAC permissions revoke it, until
   /// they are restored. Other problems are repaired automatically, and removing the server from the Service in the
   /// meantime would not help.
-  private func report(_ waiting: [InjectionTarget], isServed: Bool) {
+  private func reportReadiness(_ waiting: [InjectionTarget], isServed: Bool) {
     if let message = permissionError() {
       state.withLock { $0.isReady = false }
       return readiness(message)

@@ -20,7 +20,7 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
 
   /// Returns the target for a CRD's conversion webhook. A CRD without one needs no CA bundle.
   package static func conversion(
-    ofDefinition name: String, service: NamespacedName? = nil
+    ofCRD name: String, service: NamespacedName? = nil
   ) -> InjectionTarget {
     InjectionTarget(
       resource: ResourceKind(
@@ -59,8 +59,10 @@ struct InjectedObject: KubernetesResource {
   /// `nil` if it is already up to date.
   func injecting(_ bundle: String, service: NamespacedName? = nil) -> JSONValue? {
     let encoded = JSONValue.string(encodeBase64(Array(bundle.utf8)))
-    let isElsewhere = service.map(converts(elsewhereThan:)) ?? false
-    guard isElsewhere || bundles(of: value).contains(where: { $0 != bundle }) else { return nil }
+    let hasOtherService = service.map(hasConversionService(otherThan:)) ?? false
+    guard hasOtherService || bundles(of: value).contains(where: { $0 != bundle }) else {
+      return nil
+    }
     var changed = value
     if let webhooks = value["webhooks"]?.arrayValue {
       changed["webhooks"] = .array(
@@ -70,32 +72,37 @@ struct InjectedObject: KubernetesResource {
           return webhook
         })
     }
-    if value[path: Self.conversion] != nil {
-      changed[path: Self.conversion + ["caBundle"]] = encoded
+    if value[path: Self.conversionClientConfigPath] != nil {
+      changed[path: Self.conversionClientConfigPath + ["caBundle"]] = encoded
     }
-    if isElsewhere, let service {
-      changed[path: Self.conversion + ["service", "name"]] = .string(service.name)
-      changed[path: Self.conversion + ["service", "namespace"]] = .string(service.namespace)
+    if hasOtherService, let service {
+      changed[path: Self.conversionClientConfigPath + ["service", "name"]] = .string(service.name)
+      changed[path: Self.conversionClientConfigPath + ["service", "namespace"]] = .string(
+        service.namespace)
     }
     return changed
   }
 
   /// Returns whether the conversion webhook refers to a different Service. A webhook with a URL is user-managed and is
   /// left unchanged.
-  private func converts(elsewhereThan service: NamespacedName) -> Bool {
-    guard let registered = value[path: Self.conversion + ["service"]] else { return false }
+  private func hasConversionService(otherThan service: NamespacedName) -> Bool {
+    guard let registered = value[path: Self.conversionClientConfigPath + ["service"]] else {
+      return false
+    }
     return registered["name"] != .string(service.name)
       || registered["namespace"] != .string(service.namespace)
   }
 
-  private static let conversion = ["spec", "conversion", "webhook", "clientConfig"]
+  private static let conversionClientConfigPath = ["spec", "conversion", "webhook", "clientConfig"]
 
   /// Returns the decoded content of each `caBundle` field, with `nil` for a missing or invalid field.
   private func bundles(of value: JSONValue) -> [String?] {
-    var places = (value["webhooks"]?.arrayValue ?? []).map { $0["clientConfig"] ?? .null }
-    if let conversion = value[path: Self.conversion] { places.append(conversion) }
-    return places.map { place in
-      place["caBundle"]?.stringValue.flatMap { decodeBase64($0) }
+    var clientConfigs = (value["webhooks"]?.arrayValue ?? []).map { $0["clientConfig"] ?? .null }
+    if let conversion = value[path: Self.conversionClientConfigPath] {
+      clientConfigs.append(conversion)
+    }
+    return clientConfigs.map { clientConfig in
+      clientConfig["caBundle"]?.stringValue.flatMap { decodeBase64($0) }
         .map { String(decoding: $0, as: UTF8.self) }
     }
   }

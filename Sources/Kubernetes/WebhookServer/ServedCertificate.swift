@@ -11,16 +11,16 @@ package final class ServedCertificate: Sendable {
   }
 
   private let current = Mutex<Current?>(nil)
-  private let first = Gate()
+  private let firstAvailable = Latch()
 
   package init() {}
 
   /// Returns once there is a certificate to serve; throws `CancellationError`.
-  package func waitForFirst() async throws { try await first.wait() }
+  package func waitUntilAvailable() async throws { try await firstAvailable.wait() }
 
   /// The certificate source for the server. Loading from it fails until there is a certificate.
   package var source: CertificateSource {
-    .changing { [self] in
+    .provider { [self] in
       guard let serving = current.withLock({ $0?.serving }) else {
         throw UnusableCertificateError("no certificate is available yet")
       }
@@ -31,8 +31,8 @@ package final class ServedCertificate: Sendable {
   var certificates: WebhookCertificates? { current.withLock { $0?.certificates } }
 
   func replace(_ certificates: WebhookCertificates) throws {
-    let serving = try certificates.serving
+    let serving = try certificates.servingCertificate
     current.withLock { $0 = Current(certificates: certificates, serving: serving) }
-    first.open()
+    firstAvailable.open()
   }
 }

@@ -43,7 +43,7 @@ struct WebhookCertificates: Sendable, Hashable {
   }
 
   /// The certificate for a TLS server.
-  var serving: ServingCertificate {
+  var servingCertificate: ServingCertificate {
     get throws {
       ServingCertificate(
         chain: try NIOSSLCertificate.fromPEMBytes(Array(Self.pem(chain).utf8)),
@@ -72,12 +72,12 @@ struct StoredCertificates: Sendable {
   var key: SecretBytes?
 
   /// The maximum number of CAs that are accepted. A longer bundle is a mistake and slows down API servers.
-  private static let authorityLimit = 8
+  private static let maximumAuthorities = 8
 
   /// - Parameter data: The Secret's Base64-encoded data.
   init(_ data: [String: String]) {
     authorities = Self.certificates(data[WebhookCertificates.DataKey.authorities])
-    if authorities.count > Self.authorityLimit { authorities = [] }
+    if authorities.count > Self.maximumAuthorities { authorities = [] }
     authorityKey = Self.bytes(data[WebhookCertificates.DataKey.authorityKey])
     chain = Self.certificates(data[WebhookCertificates.DataKey.chain])
     key = Self.bytes(data[WebhookCertificates.DataKey.key])
@@ -98,12 +98,12 @@ struct StoredCertificates: Sendable {
     guard let authority = authorities.first, let key = authorityKey,
       let parsed = try? PrivateKey(pem: key.bytes)
     else { return false }
-    return parsed.publicKey == authority.publicKey && authority.isAuthority
+    return parsed.publicKey == authority.publicKey && authority.isCA
   }
 
   /// Returns the certificates if a client that trusts the CAs would accept the server under every name at Unix time
   /// `now`. Otherwise throws the reason.
-  func usable(names: [String], at now: Int64) throws(UnusableCertificateError)
+  func validated(names: [String], at now: Int64) throws(UnusableCertificateError)
     -> WebhookCertificates
   {
     guard let leaf = chain.first, let key else {

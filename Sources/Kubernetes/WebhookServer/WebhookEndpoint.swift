@@ -24,10 +24,10 @@ package import Timekeeping
 package struct WebhookEndpoint: ServiceLifecycle.Service {
   private let address: ListenAddress
   private let certificate: CertificateSource
-  private let limits: TLSLimits
+  private let limits: ServerTLSOptions
   private let usesHTTP2: Bool
   private let handlers: [String: WebhookHandler]
-  private let linger: Duration
+  private let shutdownDelay: Duration
   private let time: TimeSource
   private let logger: Logger
   private let ready: @Sendable () async throws -> Void
@@ -37,9 +37,9 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
   /// The limits are high because an API server opens one connection per concurrent request and keeps them open for a
   /// while.
   private static let limits = ConnectionLimits(
-    total: 1000, perClient: 500, idleTime: .seconds(120))
+    total: 1000, perClient: 500, idleTimeout: .seconds(120))
   /// The timeout for reading a request body.
-  private static let readingTime = Duration.seconds(10)
+  private static let bodyReadTimeout = Duration.seconds(10)
 
   /// Creates an endpoint.
   ///
@@ -47,13 +47,13 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
   ///   - certificate: Loaded for each connection, so renewal needs no restart and closes no connections.
   ///   - usesHTTP2: Whether clients may negotiate HTTP/2.
   ///   - handlers: The handlers, keyed by URL path.
-  ///   - linger: How long to keep serving after a graceful shutdown begins, because API servers take a moment to notice
+  ///   - shutdownDelay: How long to keep serving after a graceful shutdown begins, because API servers take a moment to notice
   ///     that this Pod has left its Service.
   ///   - ready: Returns when the server may start listening, that is, once the first certificate is available.
   ///   - onListening: Called with the bound port once the socket is open.
   package init(
-    address: ListenAddress, certificate: CertificateSource, limits: TLSLimits,
-    usesHTTP2: Bool = false, handlers: [String: WebhookHandler], linger: Duration = .zero,
+    address: ListenAddress, certificate: CertificateSource, limits: ServerTLSOptions,
+    usesHTTP2: Bool = false, handlers: [String: WebhookHandler], shutdownDelay: Duration = .zero,
     time: TimeSource = .system,
     logger: Logger, ready: @escaping @Sendable () async throws -> Void = {},
     onListening: @escaping @Sendable (Int) async -> Void = { _ in }
@@ -63,7 +63,7 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
     self.limits = limits
     self.usesHTTP2 = usesHTTP2
     self.handlers = handlers
-    self.linger = linger
+    self.shutdownDelay = shutdownDelay
     self.time = time
     self.logger = logger
     self.ready = ready
@@ -78,12 +78,12 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
     } catch is CancellationError {
       return
     }
-    let connections = try connections()
-    try await LastingServer(name: "webhooks", logger: logger).run { listens in
+    let connections = try makeServerBuilder()
+    try await ServerSupervisor(name: "webhooks", logger: logger).run { didListen in
       let server = RequestServer(
         address: address, connections: connections, limits: Self.limits, logger: logger
       ) { port in
-        listens()
+        didListen()
         await onListening(port)
       } respond: { request, _ in
         await respond(to: request)
@@ -92,24 +92,24 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
     }
   }
 
-  private func connections() throws -> HTTPServerBuilder {
-    let tls = try tlsConfiguration(source: certificate, limits: limits, logger: logger)
-    let http1 = HTTP1Channel.Configuration(idleTimeout: TimeAmount(Self.limits.idleTime))
+  private func makeServerBuilder() throws -> HTTPServerBuilder {
+    let tls = try tlsConfiguration(source: certificate, options: limits, logger: logger)
+    let http1 = HTTP1Channel.Configuration(idleTimeout: TimeAmount(Self.limits.idleTimeout))
     return HTTPServerBuilder { [usesHTTP2] responder in
       guard usesHTTP2 else {
-        return LastingConnection(
+        return RetainingChildChannel(
           try TLSChannel(
             HTTP1Channel(responder: responder, configuration: http1), tlsConfiguration: tls))
       }
-      return LastingConnection(
+      return RetainingChildChannel(
         try HTTP2UpgradeChannel(
           tlsConfiguration: tls,
-          configuration: .init(idleTimeout: Self.limits.idleTime, streamConfiguration: http1),
+          configuration: .init(idleTimeout: Self.limits.idleTimeout, streamConfiguration: http1),
           responder: responder))
     }
   }
 
-  /// Runs the server shielded from the process's graceful shutdown, and forwards the shutdown after `linger`.
+  /// Runs the server shielded from the process's graceful shutdown, and forwards the shutdown after `shutdownDelay`.
   private func serve(_ server: ServiceGroup) async throws {
     // Use a detached task, canceled below, because a child task would see the shutdown immediately.
     let serving = Task.detached { try await server.run() }
@@ -118,7 +118,7 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
         group.addTask { try await serving.value }
         group.addTask {
           try await gracefulShutdown()
-          try? await time.sleep(for: linger)
+          try? await time.sleep(for: shutdownDelay)
           await server.triggerGracefulShutdown()
           try await serving.value
         }
@@ -138,8 +138,8 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
       return .text(.unsupportedMediaType, "expected application/json")
     }
     let body: Body
-    do throws(BodyFailure) {
-      body = try await self.body(of: request, limit: handler.bodyLimit)
+    do throws(BodyReadError) {
+      body = try await self.readBody(of: request, limit: handler.maximumBodySize)
     } catch {
       return error.response
     }
@@ -155,52 +155,54 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
 
   // MARK: Bodies
 
-  private enum BodyFailure: Error {
+  private enum BodyReadError: Error {
     case tooLarge
     case busy
-    case tooSlow
-    case broken
+    case timedOut
+    case incomplete
 
     var response: Response {
       switch self {
       case .tooLarge: .text(.contentTooLarge, "the request body is too large")
       case .busy: .text(.serviceUnavailable, "too many requests are in progress")
-      case .tooSlow: .text(.requestTimeout, "timed out reading the request body")
-      case .broken: .text(.badRequest, "the request body is incomplete")
+      case .timedOut: .text(.requestTimeout, "timed out reading the request body")
+      case .incomplete: .text(.badRequest, "the request body is incomplete")
       }
     }
   }
 
   private struct Body: Sendable {
     var bytes = ByteBuffer()
-    let share: BodyBudget.Share
+    let reservation: BodyBudget.Reservation
   }
 
-  private func body(of request: Request, limit: Int) async throws(BodyFailure) -> Body {
+  private func readBody(of request: Request, limit: Int) async throws(BodyReadError) -> Body {
     if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > limit {
       throw .tooLarge
     }
-    let outcome: Result<Body, BodyFailure>?
+    let outcome: Result<Body, BodyReadError>?
     do {
-      outcome = try await time.limit(Self.readingTime) { await collect(request, limit: limit) }
+      outcome = try await time.withTimeout(Self.bodyReadTimeout) {
+        await collect(request, limit: limit)
+      }
     } catch {
-      throw .broken
+      throw .incomplete
     }
-    guard let outcome else { throw .tooSlow }
+    guard let outcome else { throw .timedOut }
     return try outcome.get()
   }
 
-  private func collect(_ request: Request, limit: Int) async -> Result<Body, BodyFailure> {
-    var body = Body(share: BodyBudget.Share(budget))
+  private func collect(_ request: Request, limit: Int) async -> Result<Body, BodyReadError> {
+    var body = Body(reservation: BodyBudget.Reservation(budget))
     do {
       for try await part in request.body {
         let size = part.readableBytes
         guard body.bytes.readableBytes + size <= limit else { return .failure(.tooLarge) }
-        guard body.share.take(size) else { return .failure(.busy) }
+        guard body.reservation.reserve(size) else { return .failure(.busy) }
         body.bytes.writeImmutableBuffer(part)
       }
     } catch {
-      return .failure(.broken)
+      return .failure(.incomplete)
     }
     return .success(body)
   }

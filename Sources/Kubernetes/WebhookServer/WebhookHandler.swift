@@ -10,7 +10,7 @@ package enum WebhookHandler: Sendable {
 
   /// The maximum body size in bytes. An admission review contains two copies of an object, each limited to 3 MiB by the
   /// API server. A conversion review contains a whole list.
-  var bodyLimit: Int {
+  var maximumBodySize: Int {
     switch self {
     case .admission: 8 << 20
     case .conversion: 64 << 20

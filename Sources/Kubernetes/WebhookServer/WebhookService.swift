@@ -19,22 +19,23 @@ package struct WebhookOptions: Sendable {
   /// The host name by which API servers call the server: `SERVICE.NAMESPACE.svc`.
   package var dnsName: String
   package var address: ListenAddress
-  package var limits: TLSLimits
+  package var tlsOptions: ServerTLSOptions
   /// Whether API servers may choose HTTP/2.
   package var usesHTTP2: Bool
   /// How long to keep serving after a graceful shutdown begins.
-  package var linger: Duration
+  package var shutdownDelay: Duration
 
   package init(
     certificates: Certificates, dnsName: String, address: ListenAddress,
-    limits: TLSLimits = TLSLimits(), usesHTTP2: Bool = false, linger: Duration = .zero
+    tlsOptions: ServerTLSOptions = ServerTLSOptions(), usesHTTP2: Bool = false,
+    shutdownDelay: Duration = .zero
   ) {
     self.certificates = certificates
     self.dnsName = dnsName
     self.address = address
-    self.limits = limits
+    self.tlsOptions = tlsOptions
     self.usesHTTP2 = usesHTTP2
-    self.linger = linger
+    self.shutdownDelay = shutdownDelay
   }
 }
 
@@ -76,23 +77,24 @@ package struct WebhookService: ServiceLifecycle.Service {
     case .issued(let secret, let targets):
       let reconciler = CertificateReconciler(
         secret: secret, names: [options.dnsName], targets: targets, client: client, time: time,
-        logger: logger, readiness: { report($0) }, onDisabled: { markDisabled() })
-      let endpoint = endpoint(reconciler.served.source) {
-        try await reconciler.served.waitForFirst()
+        logger: logger, readiness: { reportReadiness($0) }, onDisabled: { markDisabled() })
+      let endpoint = makeEndpoint(reconciler.servedCertificate.source) {
+        try await reconciler.servedCertificate.waitUntilAvailable()
       }
       try await ServiceGroup(running: [reconciler, endpoint], logger: logger).run()
     case .directory(let path):
       let source = CertificateSource.directory(path)
-      try await endpoint(source) { try await waitForFiles(source) }.run()
+      try await makeEndpoint(source) { try await waitForFiles(source) }.run()
     }
   }
 
-  private func endpoint(
+  private func makeEndpoint(
     _ source: CertificateSource, ready: @escaping @Sendable () async throws -> Void
   ) -> WebhookEndpoint {
     WebhookEndpoint(
-      address: options.address, certificate: source, limits: options.limits,
-      usesHTTP2: options.usesHTTP2, handlers: handlers, linger: options.linger, time: time,
+      address: options.address, certificate: source, limits: options.tlsOptions,
+      usesHTTP2: options.usesHTTP2, handlers: handlers, shutdownDelay: options.shutdownDelay,
+      time: time,
       logger: logger, ready: ready
     ) { port in
       readiness.markReady(Check.listening)
@@ -100,7 +102,7 @@ package struct WebhookService: ServiceLifecycle.Service {
     }
   }
 
-  private func report(_ failure: String?) {
+  private func reportReadiness(_ failure: String?) {
     if let failure {
       readiness.markFailing(Check.certificates, failure)
     } else {

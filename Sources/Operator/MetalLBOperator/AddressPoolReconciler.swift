@@ -15,11 +15,11 @@ struct AddressPoolReconciler: SingletonReconciler {
   let metalLBs: MetalLBObjects
   let addressPools: Informer<AddressPool>
   /// These objects are read to detect overlaps, and to check whether they replace all entries of a user's ConfigMap.
-  let currentObjects: CurrentObjects
+  let customResources: CustomResourceInformers
   /// All ConfigMaps of the namespace, including `config`.
   let configMaps: Informer<LiveObject>
   let objects: OwnedObjects
-  let status: StatusWriter
+  let statusWriter: StatusWriter
   let recorder: EventRecorder
   let logger: Logger
   let trigger: Trigger
@@ -29,13 +29,13 @@ struct AddressPoolReconciler: SingletonReconciler {
   private var namespace: String { metalLBs.namespace }
   private var configKey: ObjectKey { .configuration(in: namespace) }
 
-  var informers: [any AnyInformer] { [addressPools, configMaps] + currentObjects.informers }
+  var informers: [any AnyInformer] { [addressPools, configMaps] + customResources.informers }
 
   var watches: [Watch<Void>] {
     let (singleton, configKey, trigger) = (metalLBs.singleton, configKey, trigger)
     return [
       .changes(of: addressPools),
-      currentObjects.watch,
+      customResources.watch,
       // The creation and the deletion of the MetalLB resource decide whether there is a ConfigMap.
       .changes(of: metalLBs.informer) {
         $0.key == singleton && ($0.old == nil || $0.new?.isBeingDeleted ?? true)
@@ -64,31 +64,31 @@ struct AddressPoolReconciler: SingletonReconciler {
 
   private func renderPools() async throws {
     let pools = addressPools.store.values
-    let own = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
+    let localPools = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
     let configMap = objects.object(configKey) ?? configMaps.store[configKey.name]
-    let chartsConfigMap = configMap == nil ? configMaps.store.values.chartsConfigMap : nil
+    let legacyChartConfigMap = configMap == nil ? configMaps.store.values.legacyChartConfigMap : nil
     // Secrets are not read, so the passwords in them are not compared.
-    var sources = ConfigurationSources(addressPools: own)
-    currentObjects.fill(&sources)
+    var sources = ConfigurationSources(addressPools: localPools)
+    customResources.populate(&sources)
     let ownership =
-      chartsConfigMap.map { ConfigMapOwner.charts($0) }
+      legacyChartConfigMap.map { ConfigMapOwner.ownedByChart($0) }
       ?? ConfigMapOwner(configMap, sources: sources)
     let admission = AddressPoolAdmission(
-      pools: own, ipAddressPools: currentObjects.ipAddressPools.store.values,
+      pools: localPools, ipAddressPools: customResources.ipAddressPools.store.values,
       rendered: LegacyDocument.read(configMap?.legacyText ?? "").document.pools)
 
-    if ownership.isOurs {
-      try await write(admission.document, isEmpty: own.isEmpty, configMap)
+    if ownership.isManaged {
+      try await write(admission.document, isEmpty: localPools.isEmpty, configMap)
     }
-    for verdict in admission.verdicts {
+    for decision in admission.decisions {
       try await report(
-        Acceptance(verdict, ownership, configMap: configKey.name, isUsed: metalLBs.current != nil),
-        on: verdict.pool)
+        Acceptance(decision, ownership, configMap: configKey.name, isUsed: metalLBs.current != nil),
+        on: decision.pool)
     }
     for pool in pools where pool.metadata.namespace != namespace && !pool.isBeingDeleted {
       try await reportIgnored(pool)
     }
-    status.forget(
+    statusWriter.removeAll(
       except: Set(
         pools.compactMap(\.metadata.uid) + metalLBs.informer.store.values.compactMap(\.metadata.uid)
       )
@@ -120,7 +120,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   private func report(_ acceptance: Acceptance, on pool: AddressPool) async throws {
     let type = "Accepted"
     let status = ConditionStatus(acceptance.isAccepted)
-    let change = try await self.status.update(pool, conditions: pool.status?.conditions) {
+    let change = try await self.statusWriter.update(pool, conditions: pool.status?.conditions) {
       previous, now in
       let old = previous.first { $0.type == type }
       return [
@@ -149,7 +149,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   private func reportIgnored(_ pool: AddressPool) async throws {
     let reason = AddressPoolReason.incorrectNamespace.rawValue
     // The namespace may have an operator of its own, whose status must not be overwritten.
-    if let present = pool.status?.conditions?.first, present.reason != reason { return }
+    if let existing = pool.status?.conditions?.first, existing.reason != reason { return }
     try await report(
       Acceptance(
         isAccepted: false, reason: reason,
@@ -162,12 +162,12 @@ struct AddressPoolReconciler: SingletonReconciler {
 
 extension AddressPoolReconciler.Acceptance {
   fileprivate init(
-    _ verdict: AddressPoolAdmission.Verdict, _ ownership: ConfigMapOwner,
+    _ decision: AddressPoolAdmission.Decision, _ ownership: ConfigMapOwner,
     configMap name: NamespacedName, isUsed: Bool
   ) {
     let configMap = "ConfigMap \(name)"
     switch ownership {
-    case .users:
+    case .ownedByUser:
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
@@ -175,7 +175,7 @@ extension AddressPoolReconciler.Acceptance {
           the ConfigMap, or annotate it with \(LegacyConfigMap.adoptAnnotation)=true to let the \
           operator adopt it
           """)
-    case .charts(let name):
+    case .ownedByChart(let name):
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
         message: """
@@ -190,12 +190,12 @@ extension AddressPoolReconciler.Acceptance {
           the operator cannot adopt \(configMap) yet; create equivalent custom resources for \
           these entries: \(missing.joined(separator: ", "))
           """)
-    case .operators, .adopted:
-      if let fault = verdict.fault {
+    case .ownedByOperator, .adopted:
+      if let error = decision.error {
         let consequence =
-          verdict.entry == nil ? "the pool is ignored" : "the last valid version remains in use"
+          decision.entry == nil ? "the pool is ignored" : "the last valid version remains in use"
         self.init(
-          isAccepted: false, reason: fault.reason.rawValue, message: "\(fault) (\(consequence))")
+          isAccepted: false, reason: error.reason.rawValue, message: "\(error) (\(consequence))")
       } else {
         self.init(
           isAccepted: true, reason: AddressPoolReason.accepted.rawValue,

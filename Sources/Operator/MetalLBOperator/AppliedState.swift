@@ -12,11 +12,11 @@ enum AppliedState {
   ///   - desired: The object that would be applied.
   static func isCurrent(_ live: JSONValue, desired: JSONValue, manager: String) -> Bool {
     guard let fields = ManagedFields(live).applied(by: manager) else { return false }
-    return members(of: .object(fields), live, desired, skipping: ["apiVersion", "kind"]) {
+    return membersMatch(of: .object(fields), live, desired, skipping: ["apiVersion", "kind"]) {
       key, fields, live, desired in
       // The name and namespace are not managed fields.
       key == "metadata"
-        ? members(of: fields, live, desired, skipping: ["name", "namespace"], matches)
+        ? membersMatch(of: fields, live, desired, skipping: ["name", "namespace"], matches)
         : matches(key, fields, live, desired)
     }
   }
@@ -35,26 +35,28 @@ enum AppliedState {
     switch desired {
     case .object:
       let isQuantities = key == "limits" || key == "requests"
-      return members(of: fields, live, desired) { key, fields, live, desired in
+      return membersMatch(of: fields, live, desired) { key, fields, live, desired in
         isQuantities
           ? contains(live, desired, isQuantity: true) : matches(key, fields, live, desired)
       }
-    case .array(let items): return elements(of: fields, live.arrayValue ?? [], items)
+    case .array(let items): return elementsMatch(of: fields, live.arrayValue ?? [], items)
     case .null, .bool, .integer, .double, .string: return false
     }
   }
 
   /// Compares the members of an object, which are owned individually as `f:name`.
-  private static func members(
+  private static func membersMatch(
     of fields: JSONValue, _ live: JSONValue, _ desired: JSONValue, skipping: Set<String> = [],
     _ compare: Comparison
   ) -> Bool {
-    guard let wanted = desired.objectValue, let owned = fields.objectValue else { return false }
-    let isOwnedWanted = owned.keys.allSatisfy { key in
-      key == "." || (key.hasPrefix("f:") && wanted[String(key.dropFirst(2))] != nil)
+    guard let desiredMembers = desired.objectValue, let owned = fields.objectValue else {
+      return false
     }
-    return isOwnedWanted
-      && wanted.allSatisfy { key, value in
+    let ownsOnlyDesiredFields = owned.keys.allSatisfy { key in
+      key == "." || (key.hasPrefix("f:") && desiredMembers[String(key.dropFirst(2))] != nil)
+    }
+    return ownsOnlyDesiredFields
+      && desiredMembers.allSatisfy { key, value in
         guard !skipping.contains(key) else { return true }
         guard let fields = owned["f:\(key)"], let live = live[key] else { return false }
         return compare(key, fields, live, value)
@@ -62,7 +64,7 @@ enum AppliedState {
   }
 
   /// Compares the items of a list, which are owned by their keys as `k:{…}` or by value as `v:…`.
-  private static func elements(
+  private static func elementsMatch(
     of fields: JSONValue, _ live: [JSONValue], _ desired: [JSONValue]
   ) -> Bool {
     var owned = fields.objectValue ?? [:]
@@ -75,9 +77,9 @@ enum AppliedState {
         let selects = { (item: JSONValue) in
           selector.objectValue?.allSatisfy { item[$0] == nil || item[$0] == $1 } ?? false
         }
-        guard let item = desired.first(where: selects), let present = live.first(where: selects)
+        guard let item = desired.first(where: selects), let existing = live.first(where: selects)
         else { return false }
-        return matches("", fields, present, item)
+        return matches("", fields, existing, item)
       case "v:": return desired.contains(selector) && live.contains(selector)
       default: return false
       }

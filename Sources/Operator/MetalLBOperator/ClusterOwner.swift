@@ -23,7 +23,7 @@ final class ClusterOwner: Sendable {
   /// Reads the owner again, unless it is the namespace, which outlives the operator.
   func refresh() async throws {
     guard let previous = reference, previous.kind != Namespace.resource.kind else { return }
-    let owner = try await ClusterFacts.clusterOwner(client, environment)
+    let owner = try await ClusterInfo.clusterOwner(client, environment)
     // During an uninstallation, the owner is deleted first. With the namespace as their owner, objects would be left behind.
     if owner?.kind == previous.kind { current.withLock { $0 = owner } }
   }

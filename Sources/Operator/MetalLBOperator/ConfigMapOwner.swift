@@ -6,13 +6,13 @@ import OperatorRendering
 /// The owner of the ConfigMap `config`.
 enum ConfigMapOwner: Sendable, Hashable {
   /// The ConfigMap does not exist, or the operator rendered it.
-  case operators
+  case ownedByOperator
   /// Another client wrote it, and the operator may adopt it now.
   case adopted
   /// A user wrote it, so the operator must not change it.
-  case users
+  case ownedByUser
   /// No ConfigMap has the usual name, but the controller and the speakers read one from a legacy Helm chart instead.
-  case charts(NamespacedName)
+  case ownedByChart(NamespacedName)
   /// The operator should adopt it, but these entries would be lost.
   case adoptionPending(missing: [String])
 
@@ -21,35 +21,35 @@ enum ConfigMapOwner: Sendable, Hashable {
   ///   - sources: All objects that may replace its entries.
   init(_ object: LiveObject?, sources: @autoclosure () -> ConfigurationSources) {
     guard let object, !object.isRenderedConfigMap else {
-      self = .operators
+      self = .ownedByOperator
       return
     }
-    let isWanted = object.metadata.annotations[LegacyConfigMap.adoptAnnotation] == "true"
-    guard isWanted || object.isPredecessorsConfigMap else {
-      self = .users
+    let isAdoptionRequested = object.metadata.annotations[LegacyConfigMap.adoptAnnotation] == "true"
+    guard isAdoptionRequested || object.isFromLegacyOperator else {
+      self = .ownedByUser
       return
     }
     var sources = sources()
     sources.legacy = ConfigMap(
       metadata: object.metadata, data: [LegacyDocument.dataKey: object.legacyText])
     var assembler = ConfigurationAssembler()
-    let missing = assembler.assemble(sources).unclaimed.map(\.description)
+    let missing = assembler.assemble(sources).unmigratedEntries.map(\.description)
     self = missing.isEmpty ? .adopted : .adoptionPending(missing: missing)
   }
 
-  var isOurs: Bool {
+  var isManaged: Bool {
     switch self {
-    case .operators, .adopted: true
-    case .users, .charts, .adoptionPending: false
+    case .ownedByOperator, .adopted: true
+    case .ownedByUser, .ownedByChart, .adoptionPending: false
     }
   }
 }
 
 extension Sequence<LiveObject> {
   /// The name of a legacy chart's ConfigMap, if the controller and the speakers use it.
-  var chartsConfigMap: NamespacedName? {
+  var legacyChartConfigMap: NamespacedName? {
     compactMap(\.configMap).legacyConfiguration(named: LegacyDocument.configMapName)
-      .flatMap { $0.isOfLegacyChart ? $0.namespacedName : nil }
+      .flatMap { $0.isFromLegacyChart ? $0.namespacedName : nil }
   }
 }
 
@@ -66,8 +66,8 @@ extension LiveObject {
 
   /// Whether upstream's legacy operator wrote the ConfigMap. This is recognized by its field manager or, for the last
   /// versions of that operator, by an owner reference.
-  fileprivate var isPredecessorsConfigMap: Bool {
-    isOwnedByMetalLB || ManagedFields(value).isPredecessorOnly
+  fileprivate var isFromLegacyOperator: Bool {
+    isOwnedByMetalLB || ManagedFields(value).hasOnlyLegacyManager
   }
 
   /// The text of a ConfigMap `config`.

@@ -6,7 +6,7 @@ import MetalLBAPI
 /// Sets the status of MetalLB resources that are ignored because they have the wrong name or namespace.
 struct IgnoredMetalLBReconciler: Reconciler {
   let metalLBs: MetalLBObjects
-  let reporter: MetalLBReporter
+  let reporter: MetalLBStatusReporter
   let queue: WorkQueue<NamespacedName>
 
   var watches: [Watch<NamespacedName>] {

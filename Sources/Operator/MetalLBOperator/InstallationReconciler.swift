@@ -15,16 +15,16 @@ final class InstallationReconciler: SingletonReconciler {
   private let metalLBs: MetalLBObjects
   private let settings: OperatorSettings
   private let installer: WorkloadInstaller
-  private let imagePull: ImagePull
+  private let imagePull: ImagePullTracker
   private let speakers: RunningSpeakers
-  private let pods: PodDiagnosis
-  private let sweep: FRRConfigurationSweep
-  private let frrK8sDefinitions: FRRK8sDefinitions
+  private let podDiagnoser: PodDiagnoser
+  private let frrConfigurationCleaner: FRRConfigurationCleaner
+  private let frrK8sCRDs: FRRK8sCRDInstaller
   private let webhookServer: WebhookServerSettings
   /// `nil` on Kubernetes.
-  private let networkOperator: NetworkOperatorHandover?
+  private let networkOperator: NetworkOperatorClient?
   private let addressPools: AddressPoolReconciler
-  private let reporter: MetalLBReporter
+  private let reporter: MetalLBStatusReporter
   private let takeover: TakeoverCheck
   private let stalePods: StalePodRestarter
   private let metrics: OperatorMetrics
@@ -34,9 +34,9 @@ final class InstallationReconciler: SingletonReconciler {
   private let configFailure = Mutex<String?>(nil)
 
   init(
-    _ facts: ClusterFacts, options: OperatorOptions, metalLBs: MetalLBObjects,
+    _ clusterInfo: ClusterInfo, options: OperatorOptions, metalLBs: MetalLBObjects,
     objects: OwnedObjects, openShift: OpenShiftSettings?, addressPools: AddressPoolReconciler,
-    reporter: MetalLBReporter, client: APIClient, metrics: OperatorMetrics, manager: Manager
+    reporter: MetalLBStatusReporter, client: APIClient, metrics: OperatorMetrics, manager: Manager
   ) {
     let (environment, namespace) = (options.environment, metalLBs.namespace)
     let (time, logger) = (manager.time, manager.logger)
@@ -48,12 +48,14 @@ final class InstallationReconciler: SingletonReconciler {
     trigger = manager.makeTrigger(maximumDelay: Operator.maximumRetryDelay)
     settings = OperatorSettings(environment, openShift: openShift)
     installer = WorkloadInstaller(
-      settings: settings, facts: facts, objects: objects,
-      predecessor: PredecessorObjects(client: client, platform: facts.platform, logger: logger),
+      settings: settings, clusterInfo: clusterInfo, objects: objects,
+      upstreamCleaner: UpstreamObjectCleaner(
+        client: client, platform: clusterInfo.platform, logger: logger),
       priorities: reporter.priorities,
-      clusterOwner: ClusterOwner(facts.clusterOwner, client: client, environment: environment),
-      l2Advertisements: addressPools.currentObjects.l2Advertisements)
-    imagePull = ImagePull(
+      clusterOwner: ClusterOwner(
+        clusterInfo.clusterOwner, client: client, environment: environment),
+      l2Advertisements: addressPools.customResources.l2Advertisements)
+    imagePull = ImagePullTracker(
       settings: settings, objects: objects, client: client, time: time,
       onTimeout: { message in
         guard let metalLB = metalLBs.current else { return }
@@ -61,25 +63,26 @@ final class InstallationReconciler: SingletonReconciler {
           .warning, reason: EventReason.imagePullTimedOut.rawValue, message, on: metalLB)
       })
     speakers = RunningSpeakers(objects: objects, client: client, namespace: namespace)
-    pods = PodDiagnosis(
+    podDiagnoser = PodDiagnoser(
       objects: objects, client: client, namespace: namespace,
       interval: options.podDiagnosisInterval, time: time)
-    sweep = FRRConfigurationSweep(
+    frrConfigurationCleaner = FRRConfigurationCleaner(
       client: client, namespace: namespace, external: environment.externalFRRK8sNamespace,
-      sweepsBeforeRollout: environment.images.areUpstreams, logger: logger)
-    frrK8sDefinitions = FRRK8sDefinitions(client: client, logger: logger)
+      sweepsBeforeRollout: environment.images.areUpstreamImages, logger: logger)
+    frrK8sCRDs = FRRK8sCRDInstaller(client: client, logger: logger)
     webhookServer = WebhookServerSettings(
-      settings: settings, owner: facts.deployment, objects: objects, client: client,
-      restarts: options.restartsWebhookServers, logger: logger)
+      settings: settings, owner: clusterInfo.deployment, objects: objects, client: client,
+      restartsServers: options.restartsWebhookServers, logger: logger)
     networkOperator = openShift.map {
-      NetworkOperatorHandover(openShift: $0, client: client, logger: logger)
+      NetworkOperatorClient(openShift: $0, client: client, logger: logger)
     }
     takeover = TakeoverCheck(
-      settings: settings, platform: facts.platform, objects: objects, client: client, logger: logger
+      settings: settings, platform: clusterInfo.platform, objects: objects, client: client,
+      logger: logger
     )
     stalePods = StalePodRestarter(
       settings: settings, objects: objects, client: client, time: time, logger: logger)
-    deadline = Mutex(ProgressDeadline(limit: options.progressDeadline))
+    deadline = Mutex(ProgressDeadline(timeout: options.progressDeadline))
   }
 
   /// The informers of the installation and of the cluster settings that affect it.
@@ -139,7 +142,7 @@ final class InstallationReconciler: SingletonReconciler {
     guard invalid.isEmpty else {
       let text = invalid.map(\.description).joined(separator: "; ")
       try await reporter.report(
-        metalLB, .running(try installer.readiness(of: nil)),
+        metalLB, .running(try installer.rolloutState(of: nil)),
         .init(reason: .invalidSpec, message: text))
       return .done
     }
@@ -150,42 +153,46 @@ final class InstallationReconciler: SingletonReconciler {
       if let blocked = try await takeover.prepare(metalLB, backend) {
         try await reporter.report(metalLB, .unknown, blocked)
         // The operator does not watch the workloads of another installation.
-        return .requeue(after: pods.interval)
+        return .requeue(after: podDiagnoser.interval)
       }
-      let contradictions = environment.problems(of: spec, backend: backend)
-      guard contradictions.isEmpty else {
-        let text = contradictions.joined(separator: "; ")
+      let environmentProblems = environment.problems(of: spec, backend: backend)
+      guard environmentProblems.isEmpty else {
+        let text = environmentProblems.joined(separator: "; ")
         try await reporter.report(
-          metalLB, .running(try installer.readiness(of: backend)),
+          metalLB, .running(try installer.rolloutState(of: backend)),
           .init(reason: .invalidEnvironment, message: text))
         return .done
       }
-      try await frrK8sDefinitions.install(for: backend)
-      try await sweep.run(
-        leaving: running, for: backend,
+      try await frrK8sCRDs.install(for: backend)
+      try await frrConfigurationCleaner.run(
+        replacing: running, for: backend,
         targetNamespace: environment.frrK8sNamespace(of: spec, backend: backend))
-      let pull = restart.holdsSpeakers ? .finished : try await imagePull.progress(over: running)
+      let pull =
+        restart.pausesSpeakerRollout ? .finished : try await imagePull.progress(over: running)
       let unknownKinds = try await installer.install(
         metalLB, backend, over: running, isAwaitingImage: pull != .finished,
-        holdsSpeakers: restart.holdsSpeakers)
-      let readiness = try await readiness(of: backend, pull).waiting(for: restart.pending)
+        pausesSpeakerRollout: restart.pausesSpeakerRollout)
+      let rolloutState = try await rolloutState(of: backend, pull).addingPendingSteps(
+        restart.pending)
       let missingPods =
-        try await pods.rejection(for: backend)
-        ?? (readiness == .withoutNodes ? .withoutNodes(spec) : nil)
+        try await podDiagnoser.rejection(for: backend)
+        ?? (rolloutState == .noMatchingNodes ? .noMatchingNodes(spec) : nil)
       let problem =
         try await problem(with: backend, unknownKinds: unknownKinds, pull)
         ?? installer.nodeFailureProblem(metalLB, backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
-      if readiness.isSettled { try await sweep.finish(for: backend) }
-      let (conflict, timeout) = (self.conflict(), self.timeout(of: metalLB, readiness))
+      if rolloutState.isRolledOut { try await frrConfigurationCleaner.finish(for: backend) }
+      let (conflict, timeout) = (
+        self.conflictProblem(), self.deadlineProblem(of: metalLB, rolloutState)
+      )
       // A timeout is a symptom, so it ranks below its possible causes but above problems that do not affect a rollout.
       let cause = problem?.effect == .unrelatedToRollout ? nil : problem
       let problems = [restart.problem, missingPods, conflict, cause, timeout, problem]
-      try await reporter.report(metalLB, .running(readiness), problems.compactMap(\.self).first)
+      try await reporter.report(metalLB, .running(rolloutState), problems.compactMap(\.self).first)
       // There is no event when a Pod reports its image, when a Pod is rejected, or when a missing kind is installed.
       if pull != .finished { return .requeue(after: .seconds(5)) }
-      if !readiness.isSettled { return .requeue(after: pods.interval) }
+      if !rolloutState.isRolledOut { return .requeue(after: podDiagnoser.interval) }
       let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
       return isKindMissing || conflict != nil ? .requeue(after: .seconds(60)) : .done
     } catch is CancellationError {
@@ -201,30 +208,30 @@ final class InstallationReconciler: SingletonReconciler {
     let speaker = try await speakers.daemonSet()
     try await webhookServer.apply()
     try await installer.removeAll()
-    try await frrK8sDefinitions.install(for: nil)
+    try await frrK8sCRDs.install(for: nil)
     // The speakers of another MetalLB installation may own objects with the same names in the same frr-k8s.
-    let isOurs = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
-    guard isOurs, reporter.scanner.facts.otherMetalLB == nil else { return .done }
-    let isLast = try await speakers.haveExited()
-    try await sweep.runWithoutBackend(leaving: speaker, isLast: isLast)
-    return isLast ? .done : .requeue(after: .seconds(5))
+    let isManaged = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
+    guard isManaged, reporter.scanner.platformInfo.otherMetalLB == nil else { return .done }
+    let isFinal = try await speakers.haveExited()
+    try await frrConfigurationCleaner.runWithoutBackend(replacing: speaker, isFinal: isFinal)
+    return isFinal ? .done : .requeue(after: .seconds(5))
   }
 
   /// Returns the progress of the workloads, including the reasons why Pods are pending.
-  private func readiness(
-    of backend: BGPBackend, _ pull: ImagePull.Progress
-  ) async throws -> Readiness {
-    let readiness = try installer.readiness(of: backend)
-    guard case .waiting(let workloads) = readiness else {
+  private func rolloutState(
+    of backend: BGPBackend, _ pull: ImagePullTracker.Progress
+  ) async throws -> RolloutState {
+    let rolloutState = try installer.rolloutState(of: backend)
+    guard case .waiting(let workloads) = rolloutState else {
       return pull == .finished
-        ? readiness : .waiting("DaemonSet \(ComponentName.speakerImage): pulling the new image")
+        ? rolloutState : .waiting("DaemonSet \(ComponentName.speakerImage): pulling the new image")
     }
-    let details = try await pods.pendingPods(for: backend)
+    let details = try await podDiagnoser.pendingPods(for: backend)
     return .waiting(([workloads] + details).joined(separator: "; "))
   }
 
   /// Returns a problem if another client keeps reverting the operator's changes.
-  private func conflict() -> MetalLBConditions.Problem? {
+  private func conflictProblem() -> MetalLBConditions.Problem? {
     let conflicts = installer.objects.conflicts
     guard !conflicts.isEmpty else { return nil }
     return .init(
@@ -236,11 +243,13 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   /// Returns a problem if the rollout has stopped making progress.
-  private func timeout(of metalLB: MetalLB, _ readiness: Readiness) -> MetalLBConditions.Problem? {
+  private func deadlineProblem(of metalLB: MetalLB, _ rolloutState: RolloutState)
+    -> MetalLBConditions.Problem?
+  {
     let isExceeded = deadline.withLock {
-      $0.isExceeded(by: readiness, generation: metalLB.metadata.generation, now: time.now)
+      $0.isExceeded(by: rolloutState, generation: metalLB.metadata.generation, now: time.now)
     }
-    guard isExceeded, case .waiting(let state) = readiness else { return nil }
+    guard isExceeded, case .waiting(let state) = rolloutState else { return nil }
     return .init(
       reason: .progressDeadlineExceeded,
       message: """
@@ -251,14 +260,14 @@ final class InstallationReconciler: SingletonReconciler {
 
   /// The reason why the installation does not match the MetalLB object.
   private func problem(
-    with backend: BGPBackend, unknownKinds: [String], _ pull: ImagePull.Progress
+    with backend: BGPBackend, unknownKinds: [String], _ pull: ImagePullTracker.Progress
   ) async throws -> MetalLBConditions.Problem? {
     if let failure = configFailure.withLock({ $0 }) {
       return .init(reason: .failedToSync, message: failure)
     }
     if case .failed(let reason) = pull { return .init(reason: .imageUnavailable, message: reason) }
     let environment = settings.environment
-    if backend == .frrK8sExternal, environment.usesFRRK8sOfNetworkOperator,
+    if backend == .frrK8sExternal, environment.usesNetworkOperatorFRRK8s,
       let problem = try await networkOperator?.requestFRRK8s(
         minimum: environment.minimumNetworkOperatorVersion)
     {
@@ -277,7 +286,7 @@ final class InstallationReconciler: SingletonReconciler {
           operator
           """)
     }
-    return backend == .native ? nil : reporter.speakerReports.refusalByFRR
+    return backend == .native ? nil : reporter.speakerReports.frrRejection
   }
 
   /// Reports the error in the status, on a best-effort basis. The caller still retries and logs the error if this
@@ -286,10 +295,10 @@ final class InstallationReconciler: SingletonReconciler {
     let reason = MetalLBReason.failedToSync
     var problem = MetalLBConditions.Problem(
       reason: reason, message: "\(reason.rawValue): \(error.plainText)")
-    if let error = error.asKubernetesError, error.isMissingRight,
+    if let error = error.asKubernetesError, error.isRBACDenied,
       error.request.contains("/\(SecurityContextConstraints.resource.plural)/")
     {
-      problem = .withoutOpenShiftPermissions(error.message)
+      problem = .missingOpenShiftPermissions(error.message)
     }
     do {
       try await reporter.report(metalLB, .unknown, problem)

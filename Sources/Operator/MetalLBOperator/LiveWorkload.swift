@@ -7,15 +7,15 @@ struct LiveWorkload: Sendable, Hashable {
   var metadata: ObjectMeta
   var template: PodTemplateSpec?
   /// The number of Pods that should exist.
-  var desired: Int
+  var desiredCount: Int
   /// The number of Pods that exist. For a Deployment, only Pods of the current template count, because it creates the
   /// new Pods before it deletes the old Pods.
-  var created: Int
+  var createdCount: Int
   /// The number of Pods that have the current template.
-  var updated: Int
+  var updatedCount: Int
   /// Whether the numbers refer to the current spec.
   var isObserved: Bool
-  var isSettled: Bool
+  var isRolledOut: Bool
   /// Why a Deployment's controller failed to create a Pod. The status of a DaemonSet has no such information.
   var failure: String?
 
@@ -30,11 +30,11 @@ struct LiveWorkload: Sendable, Hashable {
     metadata = daemonSet.metadata
     key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
     template = daemonSet.spec?.template
-    desired = status?.desiredNumberScheduled ?? 0
-    created = status?.currentNumberScheduled ?? 0
-    updated = status?.updatedNumberScheduled ?? 0
+    desiredCount = status?.desiredNumberScheduled ?? 0
+    createdCount = status?.currentNumberScheduled ?? 0
+    updatedCount = status?.updatedNumberScheduled ?? 0
     isObserved = status?.observedGeneration == daemonSet.metadata.generation
-    isSettled = Readiness([.daemonSet(name, daemonSet)]).isSettled
+    isRolledOut = RolloutState([.daemonSet(name, daemonSet)]).isRolledOut
   }
 
   init(_ deployment: Deployment) {
@@ -42,25 +42,25 @@ struct LiveWorkload: Sendable, Hashable {
     metadata = deployment.metadata
     key = ObjectKey(Deployment.resource, deployment.namespacedName)
     template = deployment.spec?.template
-    desired = deployment.spec?.replicas ?? 1
-    created = status?.updatedReplicas ?? 0
-    updated = status?.updatedReplicas ?? 0
+    desiredCount = deployment.spec?.replicas ?? 1
+    createdCount = status?.updatedReplicas ?? 0
+    updatedCount = status?.updatedReplicas ?? 0
     isObserved = status?.observedGeneration == deployment.metadata.generation
-    isSettled = Readiness([.deployment(name, deployment)]).isSettled
+    isRolledOut = RolloutState([.deployment(name, deployment)]).isRolledOut
     let condition = status?.conditions?.first {
       $0["type"]?.stringValue == "ReplicaFailure" && $0["status"]?.stringValue == "True"
     }
     failure = condition?["message"]?.stringValue
   }
 
-  var hasAllPods: Bool { created >= desired }
+  var hasAllPods: Bool { createdCount >= desiredCount }
 
   /// Whether some Pods of a DaemonSet may still have an earlier template.
-  var hasOutdatedPods: Bool { created > 0 && (!isObserved || updated < created) }
+  var hasOutdatedPods: Bool { createdCount > 0 && (!isObserved || updatedCount < createdCount) }
 
-  /// The `PriorityVerdict` that the workload was rendered with.
-  var priority: PriorityVerdict {
-    PriorityVerdict(annotations: metadata.annotations, template: template)
+  /// The `PriorityAdmission` that the workload was rendered with.
+  var priority: PriorityAdmission {
+    PriorityAdmission(annotations: metadata.annotations, template: template)
   }
 }
 

@@ -30,11 +30,11 @@ struct ManagedFields {
 
   /// Whether the object still has fields that upstream's operator wrote before it switched to server-side apply. A
   /// forced apply only shares ownership of those fields and never removes them.
-  var hasPredecessor: Bool { entries.contains(where: Self.isPredecessor) }
+  var hasLegacyManager: Bool { entries.contains(where: Self.isLegacyManager) }
 
   /// Whether only upstream's older operator wrote the object.
-  var isPredecessorOnly: Bool {
-    !entries.isEmpty && entries.allSatisfy(Self.isPredecessor)
+  var hasOnlyLegacyManager: Bool {
+    !entries.isEmpty && entries.allSatisfy(Self.isLegacyManager)
   }
 
   /// Returns the entries with the predecessor's fields transferred to `manager`, or `nil` if there are no such fields
@@ -44,7 +44,7 @@ struct ManagedFields {
   ///   that installed it are also transferred.
   func takingOver(by manager: String, isFirst: Bool) -> [JSONValue]? {
     let isReplaced = { entry in
-      Self.isPredecessor(entry) || isFirst && Self.isInstallers(entry)
+      Self.isLegacyManager(entry) || isFirst && Self.isInstallerEntry(entry)
     }
     guard entries.contains(where: isReplaced),
       let index = entries.firstIndex(where: { Self.isApplied($0, by: manager) })
@@ -63,13 +63,13 @@ struct ManagedFields {
       && entry["subresource"] == nil
   }
 
-  private static func isPredecessor(_ entry: JSONValue) -> Bool {
-    entry["manager"]?.stringValue == FieldManager.predecessor && entry["operation"] == "Update"
+  private static func isLegacyManager(_ entry: JSONValue) -> Bool {
+    entry["manager"]?.stringValue == FieldManager.legacyUpstream && entry["operation"] == "Update"
       && entry["subresource"] == nil
   }
 
   /// Returns whether the entry was written by kubectl or Helm.
-  private static func isInstallers(_ entry: JSONValue) -> Bool {
+  private static func isInstallerEntry(_ entry: JSONValue) -> Bool {
     let installers: Set = [
       "kubectl-client-side-apply", "kubectl-create", "kubectl", "helm", "Helm",
     ]

@@ -5,7 +5,7 @@ import MetalLBAPI
 struct MetalLBConditions: Sendable, Hashable {
   /// The progress of the workloads.
   enum Workloads: Sendable, Hashable {
-    case running(Readiness)
+    case running(RolloutState)
     /// The progress is unknown: the workloads could not be updated, or do not belong to this object.
     case unknown
   }
@@ -18,7 +18,7 @@ struct MetalLBConditions: Sendable, Hashable {
   var workloads: Workloads
   /// The problem that sets the `Degraded` condition, if any.
   var problem: Problem?
-  var platform = PlatformVerdict.supported
+  var platform = PlatformSupport.supported
 
   /// Returns the conditions in a fixed order. A condition keeps its transition time while its status is unchanged.
   func conditions(
@@ -30,7 +30,7 @@ struct MetalLBConditions: Sendable, Hashable {
       return Condition(
         type: type.rawValue, status: status, observedGeneration: generation,
         lastTransitionTime: old?.status == status ? old?.lastTransitionTime ?? now : now,
-        reason: reason?.rawValue ?? type.rawValue, message: Self.limited(message))
+        reason: reason?.rawValue ?? type.rawValue, message: Self.truncated(message))
     }
   }
 
@@ -68,7 +68,7 @@ struct MetalLBConditions: Sendable, Hashable {
   }
 
   /// The schema allows 32768 characters.
-  private static func limited(_ message: String) -> String {
+  private static func truncated(_ message: String) -> String {
     message.count <= 32768 ? message : message.prefix(32767) + "…"
   }
 }
@@ -97,7 +97,7 @@ extension MetalLBConditions.Problem {
     "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
 
   /// The problem to report if the operator lacks permission to manage the speakers' SecurityContextConstraints.
-  static func withoutOpenShiftPermissions(_ message: String) -> Self {
+  static func missingOpenShiftPermissions(_ message: String) -> Self {
     Self(
       reason: .openShiftManifestRequired,
       message: """
@@ -107,7 +107,7 @@ extension MetalLBConditions.Problem {
   }
 
   /// The problem that no node can run a speaker, so no address is announced.
-  static func withoutNodes(_ spec: MetalLB.Spec) -> Self {
+  static func noMatchingNodes(_ spec: MetalLB.Spec) -> Self {
     let labels = (spec.nodeSelector ?? [:]).map { "\($0.key)=\($0.value)" }.sorted()
     let cause =
       labels.isEmpty

@@ -28,7 +28,7 @@ struct MetalLBObjects: Sendable {
 
   /// Why the operator cannot work at the moment.
   var failure: String? {
-    guard let error = informer.unavailable else { return nil }
+    guard let error = informer.unavailableError else { return nil }
     return error.isNotFound
       ? "the MetalLB CRD is not installed; apply the CRDs from the installation manifest"
       : "failed to list MetalLB resources: \(error)"

@@ -50,6 +50,7 @@ struct OpenShiftSettings: Sendable {
 
   var network: NetworkState {
     guard let network = networks.store.values.first else { return .missing }
-    return NetworkOperator.request(network.value).map { .notRequested($0) } ?? .requested
+    return NetworkOperator.enableFRRPatch(for: network.value).map { .notRequested($0) }
+      ?? .requested
   }
 }

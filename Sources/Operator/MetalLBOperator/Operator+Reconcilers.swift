@@ -9,7 +9,7 @@ import Synchronization
 
 extension Operator {
   /// Creates the manager for one term of leadership. Its informers also run while another replica is the leader.
-  func makeManager(_ facts: ClusterFacts, elector: LeaderElector?) -> Manager {
+  func makeManager(_ clusterInfo: ClusterInfo, elector: LeaderElector?) -> Manager {
     // The reconcilers share the owned objects and the status writer.
     let manager = Manager(
       elector: elector, isSerial: true, time: time, logger: logger,
@@ -19,34 +19,35 @@ extension Operator {
     let recorder = EventRecorder(
       client: client, component: "metallb-operator", time: time, logger: logger)
     let scanner = PlatformScanner(
-      client: client, namespace: namespace, version: facts.version,
+      client: client, namespace: namespace, version: clusterInfo.version,
       interval: options.platformScanInterval, time: time, logger: logger)
     let metalLBs = MetalLBObjects(
       informer: Informer(client: client, time: time, logger: logger), namespace: namespace)
     let objects = OwnedObjects(
-      client: client, kinds: OwnedKinds.all(on: facts.platform), namespace: namespace, time: time,
+      client: client, kinds: OwnedKinds.all(on: clusterInfo.platform), namespace: namespace,
+      time: time,
       logger: logger)
     let openShift =
-      facts.platform == .openshift
+      clusterInfo.platform == .openshift
       ? OpenShiftSettings(client: client, time: time, logger: logger) : nil
     openShift?.onTLSChange { [weak self] in self?.publish(tls: $0) }
-    let reporter = MetalLBReporter(
-      status: StatusWriter(client: client, time: time), recorder: recorder, scanner: scanner,
-      priorities: PriorityClasses(objects: objects, client: client, namespace: namespace),
+    let reporter = MetalLBStatusReporter(
+      statusWriter: StatusWriter(client: client, time: time), recorder: recorder, scanner: scanner,
+      priorities: PriorityClassResolver(objects: objects, client: client, namespace: namespace),
       speakerReports: SpeakerReports(
         client: client, namespace: namespace, time: time, logger: logger), logger: logger)
 
     let addressPools = AddressPoolReconciler(
       metalLBs: metalLBs,
       addressPools: Informer(client: client, isOptional: true, time: time, logger: logger),
-      currentObjects: CurrentObjects(
+      customResources: CustomResourceInformers(
         client: client, namespace: namespace, time: time, logger: logger),
       configMaps: Informer(
         client: client, kind: ConfigMap.resource, namespace: namespace, time: time, logger: logger),
-      objects: objects, status: reporter.status, recorder: recorder, logger: logger,
+      objects: objects, statusWriter: reporter.statusWriter, recorder: recorder, logger: logger,
       trigger: manager.makeTrigger(maximumDelay: Self.maximumRetryDelay))
     let installation = InstallationReconciler(
-      facts, options: options, metalLBs: metalLBs, objects: objects, openShift: openShift,
+      clusterInfo, options: options, metalLBs: metalLBs, objects: objects, openShift: openShift,
       addressPools: addressPools, reporter: reporter, client: client, metrics: metrics,
       manager: manager)
     let ignored = IgnoredMetalLBReconciler(

@@ -61,17 +61,17 @@ package final class Operator: ServiceLifecycle.Service {
   /// Runs until graceful shutdown or cancellation.
   /// - Throws: `LeaderElectionError.forbidden` if RBAC does not permit the use of Leases.
   package func run() async throws {
-    let facts = try? await cancelWhenGracefulShutdown { try await self.readFacts() }
-    guard let facts else { return }
+    let clusterInfo = try? await cancelWhenGracefulShutdown { try await self.readClusterInfo() }
+    guard let clusterInfo else { return }
     logger.info(
       "detected cluster platform",
       metadata: [
-        "platform": "\(facts.platform.rawValue)",
-        "version": "\(facts.version.map(\.description) ?? "unknown")",
+        "platform": "\(clusterInfo.platform.rawValue)",
+        "version": "\(clusterInfo.version.map(\.description) ?? "unknown")",
       ])
-    publish(tls: facts.tls)
+    publish(tls: clusterInfo.tls)
     try await Manager.runRejoiningElection {
-      makeManager(facts, elector: options.isLeaderElected ? makeElector(facts) : nil)
+      makeManager(clusterInfo, elector: options.usesLeaderElection ? makeElector(clusterInfo) : nil)
     }
   }
 
@@ -79,19 +79,19 @@ package final class Operator: ServiceLifecycle.Service {
   ///
   /// - Parameter tls: The cluster's settings, which override those from the environment.
   func publish(tls: OperatorEnvironment.TLSOptions?) {
-    let current = (tls ?? options.environment.tls).forServers
+    let current = (tls ?? options.environment.tls).normalizedForServers
     guard lastTLS.withLock({ exchange(&$0, with: current) }) != current else { return }
     tlsContinuation.yield(current)
   }
 
   /// Reads the cluster's properties, retrying until the API server is available. Throws only `CancellationError`.
-  private func readFacts() async throws -> ClusterFacts {
+  private func readClusterInfo() async throws -> ClusterInfo {
     let backoff = Backoff(initial: .milliseconds(200), cap: .seconds(15), jitter: 0.5)
     var failures = 0
     var generator = SystemRandomNumberGenerator()
     while true {
       do {
-        return try await ClusterFacts.read(client, environment: options.environment)
+        return try await ClusterInfo.read(client, environment: options.environment)
       } catch let error where !(error is CancellationError) {
         failures += 1
         let delay = backoff.delay(afterFailures: failures, using: &generator)
@@ -105,12 +105,12 @@ package final class Operator: ServiceLifecycle.Service {
 
   /// Creates the leader elector. The Deployment owns the Lease, because uninstalling also removes the permission to
   /// release it.
-  private func makeElector(_ facts: ClusterFacts) -> LeaderElector {
+  private func makeElector(_ clusterInfo: ClusterInfo) -> LeaderElector {
     LeaderElector(
       client: client,
       lease: NamespacedName(
         namespace: options.environment.namespace, name: OperatorOptions.leaseName),
       identity: options.identity, timing: options.leaseTiming, time: time, logger: logger,
-      owner: { facts.deployment })
+      owner: { clusterInfo.deployment })
   }
 }

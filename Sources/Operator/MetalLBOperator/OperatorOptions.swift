@@ -5,7 +5,7 @@ package import OperatorRendering
 package struct OperatorOptions: Sendable {
   package var environment: OperatorEnvironment
   /// Whether leader election is enabled, so that several replicas can run.
-  package var isLeaderElected: Bool
+  package var usesLeaderElection: Bool
   package var leaseTiming: LeaseTiming
   /// Whether to restart webhook servers that have outdated TLS settings.
   package var restartsWebhookServers = false
@@ -19,11 +19,11 @@ package struct OperatorOptions: Sendable {
   package var identity: String
 
   package init(
-    environment: OperatorEnvironment, isLeaderElected: Bool = false,
+    environment: OperatorEnvironment, usesLeaderElection: Bool = false,
     leaseTiming: LeaseTiming = LeaseTiming(), identity: String
   ) {
     self.environment = environment
-    self.isLeaderElected = isLeaderElected
+    self.usesLeaderElection = usesLeaderElection
     self.leaseTiming = leaseTiming
     self.identity = identity
   }

@@ -17,17 +17,17 @@ package struct OperatorWebhooks: Sendable {
 
   package init(client: APIClient, environment: OperatorEnvironment) {
     // The API server times out after ten seconds.
-    self.client = client.timeout(.seconds(5))
+    self.client = client.withTimeout(.seconds(5))
     self.environment = environment
   }
 
   /// The handlers, keyed by URL path.
   package var handlers: [String: WebhookHandler] {
     [
-      ValidatingWebhookName.metalLB.path: .admission { request in
+      ValidatingWebhookDescriptor.metalLB.path: .admission { request in
         await request.validated(MetalLB.self, comparesLabels: false) { validate($0) }
       },
-      ValidatingWebhookName.addressPool.path: .admission { request in
+      ValidatingWebhookDescriptor.addressPool.path: .admission { request in
         await request.validated(AddressPool.self, comparesLabels: false) { pool in
           await validate(pool, request)
         }
@@ -94,9 +94,9 @@ package struct OperatorWebhooks: Sendable {
     }
     let admission = AddressPoolAdmission(
       pools: others + [candidate], ipAddressPools: ipAddressPools, rendered: [])
-    let verdict = admission.verdicts.first { $0.pool.namespacedName == name }
-    if let fault = verdict?.fault { return .denied("\(fault)") }
-    var warnings = AddressPoolAdmission.doubts(about: pool)
+    let decision = admission.decisions.first { $0.pool.namespacedName == name }
+    if let error = decision?.error { return .denied("\(error)") }
+    var warnings = AddressPoolAdmission.warnings(for: pool)
     if !isInOwnNamespace {
       warnings.append(
         """

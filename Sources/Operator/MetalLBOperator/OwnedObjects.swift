@@ -68,7 +68,7 @@ final class OwnedObjects: Sendable {
   /// The last known state of an object; `nil` also for objects without the inventory label.
   func object(_ key: ObjectKey) -> LiveObject? {
     let store = informer(of: key.resource)?.store
-    return pending.withLock { $0.current(key, shown: store?[key.name]) }
+    return pending.withLock { $0.current(key, cached: store?[key.name]) }
   }
 
   func object<R: KubernetesResource>(_ name: String, namespace: String) throws -> R? {
@@ -78,7 +78,7 @@ final class OwnedObjects: Sendable {
 
   /// Whether the cluster has a kind, according to its informer.
   func isServed(_ kind: ResourceKind) -> Bool {
-    informer(of: kind)?.unavailable?.isNotFound != true
+    informer(of: kind)?.unavailableError?.isNotFound != true
   }
 
   /// The objects that another client keeps changing, as user-facing messages.
@@ -93,7 +93,7 @@ final class OwnedObjects: Sendable {
     let key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
     // A policy may also have removed the annotation.
     return daemonSet.metadata.annotations[AppliedImage.annotation]
-      ?? history.withLock { $0[key]?.applied }.flatMap(AppliedRecord.image)
+      ?? history.withLock { $0[key]?.applied }.flatMap(AppliedAnnotations.image)
       ?? daemonSet.spec?.template.spec.containers?.first { $0.name == daemonSet.metadata.name }?
       .image
   }
@@ -103,8 +103,8 @@ final class OwnedObjects: Sendable {
     let key = ObjectKey(object)
     let live = self.object(key)
     let wasApplied = history.withLock { $0[key]?.applied == object }
-    if let live, !ManagedFields(live.value).hasPredecessor,
-      AppliedRecord.isCurrent(live, object, wasApplied: wasApplied)
+    if let live, !ManagedFields(live.value).hasLegacyManager,
+      AppliedAnnotations.isCurrent(live, object, wasApplied: wasApplied)
     {
       return
     }
@@ -121,7 +121,7 @@ final class OwnedObjects: Sendable {
         written = try await write(object)
       }
       // Without a watch, the pending write would never be cleared.
-      if informer(of: key.resource)?.unavailable == nil {
+      if informer(of: key.resource)?.unavailableError == nil {
         pending.withLock { _ = $0.finish(key, written: written) }
       } else {
         pending.withLock { _ = $0.fail(key) }
@@ -171,8 +171,8 @@ final class OwnedObjects: Sendable {
   /// Removes all objects of the inventory except those that `isKept` selects.
   func prune(keeping isKept: (ObjectKey) -> Bool) async throws {
     for informer in informers {
-      for shown in informer.store.keys.sorted() {
-        let key = ObjectKey(informer.kind, shown)
+      for cachedName in informer.store.keys.sorted() {
+        let key = ObjectKey(informer.kind, cachedName)
         guard !isKept(key), let object = self.object(key),
           object.metadata.deletionTimestamp == nil
         else { continue }
@@ -207,7 +207,7 @@ final class OwnedObjects: Sendable {
   private func write(_ object: RenderedObject) async throws -> LiveObject {
     try LiveObject(
       await client.apply(
-        AppliedRecord.annotated(object), object.resource, fieldManager: FieldManager.objects,
+        AppliedAnnotations.annotated(object), object.resource, fieldManager: FieldManager.objects,
         force: true))
   }
 

@@ -19,11 +19,11 @@ final class PlatformScanner: ServiceLifecycle.Service {
   private let interval: Duration
   private let time: TimeSource
   private let logger: Logger
-  private let firstScan = Gate()
+  private let firstScan = Latch()
   private let state: Mutex<State>
 
   private struct State {
-    var facts: PlatformFacts
+    var platformInfo: PlatformInfo
     /// The kinds that could not be read at the last attempt.
     var unreadable: Set<String> = []
   }
@@ -33,15 +33,15 @@ final class PlatformScanner: ServiceLifecycle.Service {
     client: APIClient, namespace: String, version: KubernetesVersion?, interval: Duration,
     time: TimeSource, logger: Logger
   ) {
-    self.client = client.timeout(.seconds(30))
+    self.client = client.withTimeout(.seconds(30))
     self.namespace = namespace
     self.interval = interval
     self.time = time
     self.logger = logger
-    state = Mutex(State(facts: PlatformFacts(version: version)))
+    state = Mutex(State(platformInfo: PlatformInfo(version: version)))
   }
 
-  var facts: PlatformFacts { state.withLock { $0.facts } }
+  var platformInfo: PlatformInfo { state.withLock { $0.platformInfo } }
 
   /// Watches the findings. It has synced after the first scan, even if that scan failed.
   var watch: Watch<Void> {
@@ -64,7 +64,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   /// - Returns: Whether the API server responded. If it did not, the findings are unchanged.
   private func updateFindings() async throws -> Bool {
-    let found: PlatformFacts
+    let found: PlatformInfo
     do {
       found = try await scan()
     } catch is CancellationError {
@@ -73,48 +73,50 @@ final class PlatformScanner: ServiceLifecycle.Service {
       logger.debug("platform check failed", metadata: ["error": "\(error.plainText)"])
       return false
     }
-    if state.withLock({ exchange(&$0.facts, with: found) }) != found { changes.send(()) }
+    if state.withLock({ exchange(&$0.platformInfo, with: found) }) != found { changes.send(()) }
     return true
   }
 
-  private func scan() async throws -> PlatformFacts {
-    var facts = PlatformFacts(version: facts.version)
+  private func scan() async throws -> PlatformInfo {
+    var platformInfo = PlatformInfo(version: platformInfo.version)
     // The version is read each time, as the cluster may be upgraded.
-    try await reading("version") {
-      facts.version = KubernetesVersion(try await client.json("/version")) ?? facts.version
+    try await skippingIfForbidden("version") {
+      platformInfo.version =
+        KubernetesVersion(try await client.getJSON("/version")) ?? platformInfo.version
     }
     let options = ListOptions(limit: 100)
-    try await reading("nodes") {
+    try await skippingIfForbidden("nodes") {
       try await client.forEach(Node.resource, options: options) { node in
-        facts.add(try node.decode(Node.self))
+        platformInfo.add(try node.decode(Node.self))
       }
     }
     for kind in [DaemonSet.resource, Deployment.resource] {
-      try await reading(kind.plural) {
+      try await skippingIfForbidden(kind.plural) {
         try await client.forEach(kind, options: options) { object in
-          facts.add(workload: try object.value(), kind, ownNamespace: namespace)
+          platformInfo.add(workload: try object.value(), kind, ownNamespace: namespace)
         }
       }
     }
-    try await reading("kube-proxy") {
+    try await skippingIfForbidden("kube-proxy") {
       let name = "kube-proxy"
       if let map = try await client.find(ConfigMap.self, name, namespace: "kube-system") {
-        facts.add(kubeProxy: map)
+        platformInfo.add(kubeProxy: map)
       }
     }
-    return facts
+    return platformInfo
   }
 
   /// Runs a read. If it is forbidden, skips the kind and logs a warning once.
-  private func reading(_ what: String, _ body: () async throws -> Void) async throws {
+  private func skippingIfForbidden(_ resource: String, _ body: () async throws -> Void) async throws
+  {
     do {
       try await body()
-      _ = state.withLock { $0.unreadable.remove(what) }
+      _ = state.withLock { $0.unreadable.remove(resource) }
     } catch let error as KubernetesError where error.isForbidden {
-      guard state.withLock({ $0.unreadable.insert(what).inserted }) else { return }
+      guard state.withLock({ $0.unreadable.insert(resource).inserted }) else { return }
       logger.warning(
         "skipping part of the platform check: missing RBAC permissions",
-        metadata: ["what": "\(what)", "error": "\(error.plainText)"])
+        metadata: ["what": "\(resource)", "error": "\(error.plainText)"])
     }
   }
 }

@@ -3,22 +3,22 @@
 /// A DaemonSet has no progress deadline of its own, and the operator holds back some steps until a rollout has
 /// finished. One Pod that never becomes ready would otherwise delay those steps indefinitely without a warning.
 struct ProgressDeadline: Sendable {
-  private let limit: Duration
+  private let timeout: Duration
   private var generation: Int64?
   /// The states of the current rollout. Returning to an earlier state, as a crashing Pod does, is not progress.
   private var states: Set<String> = []
   private var lastProgress: ContinuousClock.Instant?
 
-  init(limit: Duration) { self.limit = limit }
+  init(timeout: Duration) { self.timeout = timeout }
 
   /// Records the state of the rollout of a MetalLB resource, and returns whether the deadline has passed.
   mutating func isExceeded(
-    by readiness: Readiness, generation: Int64?, now: ContinuousClock.Instant
+    by rolloutState: RolloutState, generation: Int64?, now: ContinuousClock.Instant
   ) -> Bool {
-    if generation != self.generation || readiness.isSettled { self = Self(limit: limit) }
+    if generation != self.generation || rolloutState.isRolledOut { self = Self(timeout: timeout) }
     self.generation = generation
-    guard case .waiting(let state) = readiness else { return false }
+    guard case .waiting(let state) = rolloutState else { return false }
     if states.insert(state).inserted { lastProgress = now }
-    return (lastProgress ?? now).duration(to: now) >= limit
+    return (lastProgress ?? now).duration(to: now) >= timeout
   }
 }

@@ -30,9 +30,9 @@ package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Serv
 
   /// - Returns: The next settings, or `nil` on shutdown.
   private func serve(_ settings: Settings) async throws -> Settings? {
-    let started = Gate()
+    let started = Latch()
     let group = ServiceGroup(
-      running: [Starter(started: started)] + (try makeServices(settings)), logger: logger)
+      running: [StartSignal(started: started)] + (try makeServices(settings)), logger: logger)
     return try await withThrowingTaskGroup(of: Settings?.self) { tasks in
       tasks.addTask {
         try await group.run()
@@ -60,8 +60,8 @@ package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Serv
   }
 
   /// Signals that its service group has started.
-  private struct Starter: ServiceLifecycle.Service {
-    let started: Gate
+  private struct StartSignal: ServiceLifecycle.Service {
+    let started: Latch
 
     func run() async throws {
       started.open()

@@ -16,9 +16,9 @@ struct SpeakerReports: Sendable {
   /// Watches the parts of the reports that appear in the status of the MetalLB resource.
   var watch: Watch<Void> {
     .changes(of: states) { change in
-      change.old?.refusalByFRR != change.new?.refusalByFRR
+      change.old?.frrRejection != change.new?.frrRejection
         || change.old?.contestedServices ?? [] != change.new?.contestedServices ?? []
-        || change.old?.hostRulesObstacle != change.new?.hostRulesObstacle
+        || change.old?.hostRulesFailure != change.new?.hostRulesFailure
     }
   }
 
@@ -28,13 +28,13 @@ struct SpeakerReports: Sendable {
   }
 
   /// Why nodes lack host rules even though they are enabled.
-  var hostRulesObstacles: [String] {
-    ConfigurationState.hostRulesObstacles(in: states.store.values)
+  var hostRulesFailures: [String] {
+    ConfigurationState.hostRulesFailures(in: states.store.values)
   }
 
   /// The problem that FRR rejects the configuration on some nodes. Those nodes send no new routes to their routers.
-  var refusalByFRR: MetalLBConditions.Problem? {
-    let rejections = ConfigurationState.refusalsByFRR(in: states.store.values)
+  var frrRejection: MetalLBConditions.Problem? {
+    let rejections = ConfigurationState.frrRejections(in: states.store.values)
     guard !rejections.isEmpty else { return nil }
     return .init(reason: .refusedByFRR, message: rejections.joined(separator: "; "))
   }

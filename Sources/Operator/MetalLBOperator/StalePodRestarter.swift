@@ -17,7 +17,7 @@ final class StalePodRestarter: Sendable {
     /// A description of each workload that still has stale Pods.
     var pending: [String] = []
     /// Whether the speakers' template must stay unchanged until their restart has finished.
-    var holdsSpeakers = false
+    var pausesSpeakerRollout = false
     /// The reason why Pods cannot get a valid token without the user's help.
     var problem: MetalLBConditions.Problem?
   }
@@ -27,7 +27,7 @@ final class StalePodRestarter: Sendable {
     var account: String
     var selector: String
     /// The number of Pods, for a DaemonSet.
-    var expected: Int?
+    var expectedPodCount: Int?
     var isSpeaker = false
   }
 
@@ -41,7 +41,7 @@ final class StalePodRestarter: Sendable {
   private let time: TimeSource
   private let logger: Logger
   /// The ServiceAccount UID that each workload had when it was last found to have no stale Pods.
-  private let checked = Mutex<[String: String]>([:])
+  private let checkedAccountUIDs = Mutex<[String: String]>([:])
 
   init(
     settings: OperatorSettings, objects: OwnedObjects, client: APIClient, time: TimeSource,
@@ -59,7 +59,7 @@ final class StalePodRestarter: Sendable {
   /// Deletes the next stale Pods. An API error is returned in the status, so that it does not block other changes.
   func run() async throws -> Status {
     var status = Status()
-    guard accounts.unavailable == nil else { return status }
+    guard accounts.unavailableError == nil else { return status }
     for workload in try workloads() {
       do {
         try await restart(workload, &status)
@@ -77,12 +77,14 @@ final class StalePodRestarter: Sendable {
     let namespace = settings.namespace
     let account = accounts.store[NamespacedName(namespace: namespace, name: workload.account)]
     let uid = account?.metadata.uid ?? ""
-    guard checked.withLock({ $0[workload.description] }) != uid else { return }
+    guard checkedAccountUIDs.withLock({ $0[workload.description] }) != uid else { return }
     let pods = try await client.list(
       Pod.self, namespace: namespace, options: ListOptions(labelSelector: workload.selector)
     ).items.filter { $0.spec?.serviceAccountName == workload.account }
     guard let account else {
-      guard !pods.isEmpty else { return checked.withLock { $0[workload.description] = uid } }
+      guard !pods.isEmpty else {
+        return checkedAccountUIDs.withLock { $0[workload.description] = uid }
+      }
       // Do not delete the Pods, because the API server would reject their replacements.
       status.problem = .init(
         reason: .serviceAccountMissing,
@@ -93,20 +95,23 @@ final class StalePodRestarter: Sendable {
           """)
       return
     }
-    let stale = StalePods(pods, account: account, expected: workload.expected, now: time.wall)
-    guard stale.count > 0 else { return checked.withLock { $0[workload.description] = uid } }
+    let stale = StalePods(
+      pods, account: account, expected: workload.expectedPodCount, now: time.wallClock)
+    guard stale.count > 0 else {
+      return checkedAccountUIDs.withLock { $0[workload.description] = uid }
+    }
     status.pending.append(
       """
       \(workload.description): restarting Pods because ServiceAccount \(workload.account) was \
       recreated, \(stale.count) remaining
       """)
-    for pod in stale.next {
+    for pod in stale.podsToDelete {
       guard try await client.deleteIfPresent(pod) else { continue }
       logger.info(
         "restarted Pod because its ServiceAccount was recreated",
         metadata: ["pod": "\(pod.metadata.name)", "serviceAccount": "\(workload.account)"])
     }
-    if workload.isSpeaker { status.holdsSpeakers = stale.isAdvancing }
+    if workload.isSpeaker { status.pausesSpeakerRollout = stale.isProgressing }
   }
 
   private func workloads() throws -> [Workload] {
@@ -116,7 +121,7 @@ final class StalePodRestarter: Sendable {
     let (namespace, names) = (settings.namespace, settings.environment.names)
     var workloads = [
       Workload(
-        description: "the webhook server", account: names(AccountName.webhookServer),
+        description: "the webhook server", account: names(ServiceAccountName.webhookServer),
         selector: WebhookServerPods.selector)
     ]
     for name in [ComponentName.controller, ComponentName.statusCleaner] {
@@ -134,7 +139,7 @@ final class StalePodRestarter: Sendable {
       workloads.append(
         Workload(
           description: "DaemonSet \(name)", account: account, selector: selector(spec.selector),
-          expected: daemonSet?.status?.desiredNumberScheduled ?? 0,
+          expectedPodCount: daemonSet?.status?.desiredNumberScheduled ?? 0,
           isSpeaker: name == ComponentName.speaker))
     }
     return workloads

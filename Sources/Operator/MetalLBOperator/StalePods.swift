@@ -12,9 +12,9 @@ struct StalePods: Sendable, Hashable {
   /// The number of stale Pods that are not terminating yet.
   private(set) var count = 0
   /// The Pods to delete now.
-  private(set) var next: [Pod] = []
+  private(set) var podsToDelete: [Pod] = []
   /// Whether the restart is making progress.
-  private(set) var isAdvancing = false
+  private(set) var isProgressing = false
 
   /// - Parameters:
   ///   - pods: The Pods of the workload.
@@ -37,14 +37,16 @@ struct StalePods: Sendable, Hashable {
     count = stale.count
     guard let first = stale.first else { return }
     guard let expected else {
-      (next, isAdvancing) = (stale, true)
+      (podsToDelete, isProgressing) = (stale, true)
       return
     }
     // A Pod on an unreachable node never finishes terminating.
     let isExiting = own.compactMap(\.metadata.deletionTimestamp).contains(where: isRecent)
     let replacements = active.filter { !isStale($0) }
-    if !isExiting, own.count >= expected, replacements.allSatisfy(\.isReady) { next = [first] }
+    if !isExiting, own.count >= expected, replacements.allSatisfy(\.isReady) {
+      podsToDelete = [first]
+    }
     let starts = [accountCreated] + replacements.compactMap(\.metadata.creationTimestamp)
-    isAdvancing = !next.isEmpty || isExiting || starts.contains(where: isRecent)
+    isProgressing = !podsToDelete.isEmpty || isExiting || starts.contains(where: isRecent)
   }
 }

@@ -27,15 +27,16 @@ final class StatusWriter: Sendable {
   ///   - make: Returns the new conditions, given the previous conditions and the current time.
   /// - Returns: The change that was written, or `nil` if nothing changed or the object is gone.
   func update<R: KubernetesResource>(
-    _ object: R, conditions present: [Condition]?, observedGeneration: Int64? = nil,
+    _ object: R, conditions existing: [Condition]?, observedGeneration: Int64? = nil,
     to make: (_ previous: [Condition], _ now: Timestamp) -> [Condition]
   ) async throws -> StatusChange? {
     let uid = object.metadata.uid ?? ""
     let stored =
-      try pending.withLock { $0.written(uid, after: object.metadata) }?.conditions ?? present ?? []
+      try pending.withLock { $0.lastWrite(of: uid, newerThan: object.metadata) }?.conditions
+      ?? existing ?? []
     let last = lastWrites.withLock { $0[uid] }
     let previous = last.flatMap { $0.stored == stored ? $0.sent : nil } ?? stored
-    let conditions = make(previous, time.wall)
+    let conditions = make(previous, time.wallClock)
     guard conditions != previous else { return nil }
     let value: JSONValue = [
       "apiVersion": .string(R.resource.apiVersion),
@@ -78,7 +79,7 @@ final class StatusWriter: Sendable {
   }
 
   /// Forgets deleted objects.
-  func forget(except uids: Set<String>) {
+  func removeAll(except uids: Set<String>) {
     pending.withLock { $0.removeAll { !uids.contains($0) } }
     lastWrites.withLock { $0 = $0.filter { uids.contains($0.key) } }
   }

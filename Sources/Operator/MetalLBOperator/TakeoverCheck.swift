@@ -17,9 +17,9 @@ struct TakeoverCheck: Sendable {
   /// - Returns: The reason to leave the workloads unchanged, or `nil` if the operator may proceed.
   func prepare(_ metalLB: MetalLB, _ backend: BGPBackend) async throws -> MetalLBConditions.Problem?
   {
-    let speaker = try await unmanaged(DaemonSet.resource, ComponentName.speaker)
+    let speaker = try await unmanagedWorkload(DaemonSet.resource, ComponentName.speaker)
     if metalLB.metadata.annotations[WorkloadTakeover.forceAnnotation] != "true" {
-      let controller = try await unmanaged(Deployment.resource, ComponentName.controller)
+      let controller = try await unmanagedWorkload(Deployment.resource, ComponentName.controller)
       var configMap: ConfigMap?
       if let name = speaker?.excludedInterfacesConfigMap {
         configMap = try await client.find(ConfigMap.self, name, namespace: settings.namespace)
@@ -46,7 +46,9 @@ struct TakeoverCheck: Sendable {
         """)
   }
 
-  private func unmanaged(_ kind: ResourceKind, _ name: String) async throws -> ExistingWorkload? {
+  private func unmanagedWorkload(_ kind: ResourceKind, _ name: String) async throws
+    -> ExistingWorkload?
+  {
     let key = ObjectKey(kind, NamespacedName(namespace: settings.namespace, name: name))
     guard objects.object(key) == nil else { return nil }
     do {

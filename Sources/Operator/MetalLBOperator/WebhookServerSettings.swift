@@ -15,22 +15,22 @@ final class WebhookServerSettings: Sendable {
   private let objects: OwnedObjects
   private let client: APIClient
   /// Whether to restart servers that have outdated settings.
-  private let restarts: Bool
+  private let restartsServers: Bool
   private let logger: Logger
   /// The last change of the settings for which older Pods were deleted.
-  private let seen = Mutex<Timestamp?>(nil)
+  private let lastHandledChange = Mutex<Timestamp?>(nil)
 
   /// - Parameter owner: The owner of the settings ConfigMap, so that both are deleted together.
   init(
     settings: OperatorSettings, owner: OwnerReference?, objects: OwnedObjects, client: APIClient,
-    restarts: Bool,
+    restartsServers: Bool,
     logger: Logger
   ) {
     self.settings = settings
     self.owner = owner
     self.objects = objects
     self.client = client
-    self.restarts = restarts
+    self.restartsServers = restartsServers
     self.logger = logger
   }
 
@@ -39,11 +39,11 @@ final class WebhookServerSettings: Sendable {
     let rendered = try TLSSettings.configMap(
       settings.environment.tls, namespace: settings.namespace, owner: owner)
     try await objects.apply(rendered)
-    guard restarts, let live = objects.object(ObjectKey(rendered)),
-      let changed = Self.lastChange(live), changed != seen.withLock({ $0 })
+    guard restartsServers, let live = objects.object(ObjectKey(rendered)),
+      let changed = Self.lastChange(live), changed != lastHandledChange.withLock({ $0 })
     else { return }
     try await deletePods(olderThan: changed)
-    seen.withLock { $0 = changed }
+    lastHandledChange.withLock { $0 = changed }
   }
 
   /// Returns when the settings last changed, or `nil` if they have always been empty, so that no server can be

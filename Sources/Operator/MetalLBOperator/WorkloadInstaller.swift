@@ -8,10 +8,10 @@ import OperatorRendering
 /// Installs the workloads for a MetalLB object: renders them, applies the changes, and removes leftovers.
 struct WorkloadInstaller: Sendable {
   let settings: OperatorSettings
-  let facts: ClusterFacts
+  let clusterInfo: ClusterInfo
   let objects: OwnedObjects
-  let predecessor: PredecessorObjects
-  let priorities: PriorityClasses
+  let upstreamCleaner: UpstreamObjectCleaner
+  let priorities: PriorityClassResolver
   let clusterOwner: ClusterOwner
   /// The advertisements whose floating IP hooks the network policies must allow.
   let l2Advertisements: Informer<L2Advertisement>
@@ -21,11 +21,11 @@ struct WorkloadInstaller: Sendable {
   /// - Parameters:
   ///   - running: The DaemonSet of the running speakers.
   ///   - isAwaitingImage: Whether to leave the speakers unchanged until the nodes have pulled the new image.
-  ///   - holdsSpeakers: Whether to leave the speakers unchanged because they are being restarted.
+  ///   - pausesSpeakerRollout: Whether to leave the speakers unchanged because they are being restarted.
   /// - Returns: The Prometheus Operator kinds that were skipped because the cluster has no CRD for them.
   func install(
     _ metalLB: MetalLB, _ backend: BGPBackend, over running: DaemonSet?, isAwaitingImage: Bool,
-    holdsSpeakers: Bool
+    pausesSpeakerRollout: Bool
   ) async throws -> [String] {
     var input = input(metalLB, backend)
     try await priorities.resolve(&input, over: running)
@@ -42,14 +42,14 @@ struct WorkloadInstaller: Sendable {
     }
     let speaker = ObjectKey(
       DaemonSet.resource, NamespacedName(namespace: namespace, name: ComponentName.speaker))
-    var speakersWait =
-      try isAwaitingFRRK8s(for: backend, over: running) || isAwaitingImage || holdsSpeakers
+    var defersSpeakers =
+      try isAwaitingFRRK8s(for: backend, over: running) || isAwaitingImage || pausesSpeakerRollout
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
     var hasLimits = true
     var lacksPrerequisite = false
     // If one object is rejected, the others are still applied.
-    for object in rendered where !speakersWait || ObjectKey(object) != speaker {
+    for object in rendered where !defersSpeakers || ObjectKey(object) != speaker {
       // The only permission that the operator grants must not exist without the policy that restricts it.
       if object.resource == ClusterRoleBinding.resource, !hasLimits { continue }
       // Do not replace running speakers with speakers that cannot start.
@@ -71,7 +71,7 @@ struct WorkloadInstaller: Sendable {
           error.asKubernetesError?.isTransient != true
         {
           // A quota or policy forbids the image pull Pods, but the upgrade can proceed without them.
-          speakersWait = try isAwaitingFRRK8s(for: backend, over: running)
+          defersSpeakers = try isAwaitingFRRK8s(for: backend, over: running)
           continue
         }
         failures.append(error)
@@ -84,17 +84,18 @@ struct WorkloadInstaller: Sendable {
     if let first = failures.first { throw first }
     var kept = Set(rendered.map { ObjectKey($0) } + [.configuration(in: namespace)])
     let speakers = try objects.workload(ComponentName.speaker, namespace: namespace)
-    let hasOldSpeakers = speakersWait || speakers?.hasOutdatedPods == true
+    let hasOldSpeakers = defersSpeakers || speakers?.hasOutdatedPods == true
     if hasOldSpeakers {
       let startup = NamespacedName(namespace: namespace, name: ObjectName.frrStartup)
       kept.insert(ObjectKey(ConfigMap.resource, startup))
     }
-    if speakersWait {
+    if defersSpeakers {
       // Without this DaemonSet, the next reconcile would start to pull the image again.
       let pull = NamespacedName(namespace: namespace, name: ComponentName.speakerImage)
       kept.insert(ObjectKey(DaemonSet.resource, pull))
     }
-    if speakersNeedFRRK8s(after: backend, areSettled: !speakersWait && speakers?.isSettled == true)
+    if speakersNeedFRRK8s(
+      after: backend, areRolledOut: !defersSpeakers && speakers?.isRolledOut == true)
     {
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })
@@ -103,15 +104,15 @@ struct WorkloadInstaller: Sendable {
     }
     try await objects.prune { kept.contains($0) || $0.belongsToOperator }
     if !hasOldSpeakers {
-      try await predecessor.removeLeftovers(namespace: namespace, keeping: kept)
+      try await upstreamCleaner.removeObsoleteObjects(namespace: namespace, keeping: kept)
     }
     return unknownKinds.sorted()
   }
 
   private func input(_ metalLB: MetalLB, _ backend: BGPBackend) -> RenderingInput {
     var input = RenderingInput(
-      metalLB: metalLB, environment: settings.environment, platform: facts.platform,
-      backend: backend, apiServerPorts: facts.apiServerPorts,
+      metalLB: metalLB, environment: settings.environment, platform: clusterInfo.platform,
+      backend: backend, apiServerPorts: clusterInfo.apiServerPorts,
       clusterOwner: clusterOwner.reference)
     input.floatingIPPorts = l2Advertisements.store.values.floatingIPPorts
     input.hasAdmissionPolicies =
@@ -121,7 +122,7 @@ struct WorkloadInstaller: Sendable {
 
   /// Returns why the `nodeFailure` option cannot be enabled even though the resource sets it.
   func nodeFailureProblem(_ metalLB: MetalLB, _ backend: BGPBackend) -> String? {
-    NodeFailure.obstacle(input(metalLB, backend))
+    NodeFailure.unsupportedReason(input(metalLB, backend))
   }
 
   // MARK: Switching backends
@@ -142,15 +143,15 @@ struct WorkloadInstaller: Sendable {
     guard backend == .frrK8s, let running, let old = BGPBackend(speaker: running), old != backend
     else { return false }
     let frrK8s: DaemonSet? = try objects.object(ComponentName.frrK8s, namespace: namespace)
-    return !Readiness([.daemonSet(ComponentName.frrK8s, frrK8s)]).isSettled
+    return !RolloutState([.daemonSet(ComponentName.frrK8s, frrK8s)]).isRolledOut
   }
 
   /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet. Upstream
   /// speakers do not stop frr-k8s from announcing, so with them frr-k8s must be removed first.
   ///
-  /// - Parameter areSettled: Whether the update of the speakers has completed.
-  private func speakersNeedFRRK8s(after backend: BGPBackend, areSettled: Bool) -> Bool {
-    guard backend != .frrK8s, !settings.environment.images.areUpstreams, !areSettled else {
+  /// - Parameter areRolledOut: Whether the update of the speakers has completed.
+  private func speakersNeedFRRK8s(after backend: BGPBackend, areRolledOut: Bool) -> Bool {
+    guard backend != .frrK8s, !settings.environment.images.areUpstreamImages, !areRolledOut else {
       return false
     }
     let frrK8s = NamespacedName(namespace: namespace, name: ComponentName.frrK8s)
@@ -160,15 +161,15 @@ struct WorkloadInstaller: Sendable {
   /// Removes everything, as there is no MetalLB object.
   func removeAll() async throws {
     try await objects.prune { $0.belongsToOperator }
-    try await predecessor.removeLeftovers(namespace: namespace, keeping: [])
+    try await upstreamCleaner.removeObsoleteObjects(namespace: namespace, keeping: [])
   }
 
   /// - Parameter backend: `nil` when unknown.
-  func readiness(of backend: BGPBackend?) throws -> Readiness {
+  func rolloutState(of backend: BGPBackend?) throws -> RolloutState {
     func object<R: KubernetesResource>(_ name: String) throws -> R? {
       try objects.object(name, namespace: namespace)
     }
-    var workloads: [Readiness.Workload] = [
+    var workloads: [RolloutState.Workload] = [
       .deployment(ComponentName.controller, try object(ComponentName.controller)),
       .daemonSet(ComponentName.speaker, try object(ComponentName.speaker)),
     ]
@@ -181,7 +182,7 @@ struct WorkloadInstaller: Sendable {
         .deployment(ComponentName.statusCleaner, try object(ComponentName.statusCleaner)),
       ]
     }
-    return Readiness(workloads)
+    return RolloutState(workloads)
   }
 }
 

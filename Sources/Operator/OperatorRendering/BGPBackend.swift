@@ -30,7 +30,7 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
       return backend
     }
     if let running = speaker.flatMap(BGPBackend.init(speaker:)) { return running }
-    return environment.usesFRRK8sOfNetworkOperator ? .frrK8sExternal : .native
+    return environment.usesNetworkOperatorFRRK8s ? .frrK8sExternal : .native
   }
 
   /// The backend of a `speaker` DaemonSet, of this operator or upstream's; `nil` when it has no container `speaker`.

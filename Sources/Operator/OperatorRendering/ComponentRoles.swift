@@ -14,7 +14,7 @@ extension Roles {
         .allow(Verbs.update, "configurationstates/status", group: metalLBGroup),
         // The speakers report address conflicts in these objects.
         .allow(Verbs.read, "servicel2statuses", group: metalLBGroup),
-      ] + PolicyRule.occupiedAddresses(Verbs.read))
+      ] + PolicyRule.clusterAddressRules(verbs: Verbs.read))
       + role(
         name, accounts: [name],
         [
@@ -96,7 +96,7 @@ extension Roles {
 
 extension PolicyRule {
   /// The rules for reading the Service network and the API server's addresses, which pools should not contain.
-  static func occupiedAddresses(_ verbs: [String]) -> [PolicyRule] {
+  static func clusterAddressRules(verbs: [String]) -> [PolicyRule] {
     [
       .allow(verbs, "servicecidrs", group: "networking.k8s.io"),
       .allow(verbs, "endpointslices", group: "discovery.k8s.io", named: ["kubernetes"]),

@@ -20,14 +20,14 @@ enum ControllerDeployment {
     pod.apply(configuration)
 
     let labels = ObjectLabel.pod(ComponentName.controller)
-    if input.reactsToNodeFailure { NodeFailure.spread(&pod, labels: labels) }
+    if input.usesFastNodeFailure { NodeFailure.addTopologySpread(&pod, labels: labels) }
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
         metadata: ObjectMeta(labels: labels, annotations: configuration?.annotations ?? [:]),
         spec: pod))
     spec.strategy = ["type": "RollingUpdate"]
-    if input.reactsToNodeFailure { spec.replicas = 2 }
+    if input.usesFastNodeFailure { spec.replicas = 2 }
     let name = ComponentName.controller
     var metadata = input.metadata(name, component: name)
     metadata.annotations = priority.annotations
@@ -50,7 +50,7 @@ enum ControllerDeployment {
         EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name"),
         EnvVar(name: "METALLB_ML_SECRET_NAME", value: ObjectName.memberlistSecret),
         EnvVar(name: "METALLB_DEPLOYMENT", value: ComponentName.controller),
-      ] + input.backendVariables + (input.reactsToNodeFailure ? [NodeFailure.variable] : [])
+      ] + input.backendVariables + (input.usesFastNodeFailure ? [NodeFailure.variable] : [])
     container.ports = [
       ContainerPort(
         name: "metricshttps", containerPort: input.environment.ports.metrics, protocol: .tcp)
@@ -73,7 +73,8 @@ enum ControllerDeployment {
       secretName: ObjectName.webhookCertificate, defaultMode: 0o644, optional: true)
     var volumes = [Volume(name: "cert", secret: certificate)]
     if input.platform == .openshift {
-      volumes.append(input.servingCertificate(secret: ObjectName.controllerServingCertificate))
+      volumes.append(
+        input.servingCertificateVolume(secret: ObjectName.controllerServingCertificate))
     }
     return volumes
   }

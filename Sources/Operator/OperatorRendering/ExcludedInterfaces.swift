@@ -18,7 +18,7 @@ enum ExcludedInterfaces {
 
   /// Returns the value of ``annotation``, or `nil` for the default list.
   static func checksum(_ input: RenderingInput) -> String? {
-    let added = additions(input)
+    let added = additionalPatterns(input)
     return added.isEmpty ? nil : String(JSONValue.strings(added).jsonBytes.stableHash, radix: 16)
   }
 
@@ -28,12 +28,12 @@ enum ExcludedInterfaces {
     return document?[key]?.arrayValue?.compactMap(\.stringValue) ?? []
   }
 
-  private static func additions(_ input: RenderingInput) -> [String] {
+  private static func additionalPatterns(_ input: RenderingInput) -> [String] {
     Set(input.spec.extensions?.excludedInterfaces ?? []).subtracting(patterns).sorted()
   }
 
   static func configMap(_ input: RenderingInput) throws -> ConfigMap {
-    let document: JSONValue = [key: .strings(patterns + additions(input))]
+    let document: JSONValue = [key: .strings(patterns + additionalPatterns(input))]
     return ConfigMap(
       metadata: input.metadata(ObjectName.excludedInterfaces, component: ComponentName.speaker),
       data: [fileName: try document.yamlText()])

@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// FRR and its sidecars. They run in the speaker's Pod with the `frr` backend, and in the frr-k8s Pod with the
-/// `frr-k8s` backend. They share the Pod's process namespace and several directories:
+/// FRR and its sidecars. They run in the speaker's Pod with the `frrContainer` backend, and in the frr-k8s Pod with the
+/// `frrContainer-k8s` backend. They share the Pod's process namespace and several directories:
 ///
 /// ```
 /// speaker, frr-k8s ──frr.conf──▶ reloader ──vtysh──▶ frr ──vtysh──▶ frr-metrics
@@ -13,7 +13,7 @@ struct FRRContainers {
   /// The resources of the FRR container, whose sessions drop if it is starved of CPU time.
   let resources: JSONValue?
   /// Whether frr-metrics comes from one of upstream's releases that serve metrics over HTTP.
-  var isPlain = false
+  var usesPlainHTTP = false
   /// Whether OpenShift issues a serving certificate for the metrics.
   private var hasCertificates: Bool { input.platform == .openshift }
 
@@ -21,9 +21,9 @@ struct FRRContainers {
 
   // MARK: Containers
 
-  /// The init container that copies FRR's startup files to a writable directory. In FRR's image, the user `frr` has UID
+  /// The init container that copies FRR's startup files to a writable directory. In FRR's image, the user `frrContainer` has UID
   /// 100 and GID 101.
-  var copyFiles: Container {
+  var copyFilesContainer: Container {
     var container = Container(name: "cp-frr-files", image: image)
     container.command = ["/bin/sh", "-c", "cp -rLf /tmp/frr/* /etc/frr/"]
     var context = SecurityContext()
@@ -38,14 +38,14 @@ struct FRRContainers {
   }
 
   /// The FRR container. With a shared process namespace, its entry point is not PID 1, so it needs a subreaper.
-  var frr: Container {
+  var frrContainer: Container {
     var container = Container(name: "frr", image: image)
     container.command = ["/bin/sh", "-c", "/sbin/tini -- /usr/lib/frr/docker-start"]
     container.env = [EnvVar(name: "TINI_SUBREAPER", value: "true")]
     container.resources = resources
-    container.livenessProbe = .http(endpoint, .liveness, initialDelay: 10, period: 10)
-    container.startupProbe = .http(endpoint, .startup, period: 5)
-    var context = Self.readOnly
+    container.livenessProbe = .http(healthEndpoint, .liveness, initialDelay: 10, period: 10)
+    container.startupProbe = .http(healthEndpoint, .startup, period: 5)
+    var context = Self.readOnlySecurityContext
     context.capabilities = .init(add: Self.capabilities)
     container.securityContext = context
     container.volumeMounts = [
@@ -58,7 +58,7 @@ struct FRRContainers {
   static let capabilities = ["NET_ADMIN", "NET_RAW", "SYS_ADMIN", "NET_BIND_SERVICE"]
 
   /// Applies each new configuration to FRR.
-  func reloader(_ context: SecurityContext?) -> Container {
+  func reloaderContainer(securityContext context: SecurityContext?) -> Container {
     var container = Container(name: "reloader", image: image)
     container.command = ["/etc/frr_reloader/frr-reloader.sh"]
     container.securityContext = context
@@ -69,11 +69,11 @@ struct FRRContainers {
   }
 
   /// Provides the metrics of sessions.
-  func metrics(_ context: SecurityContext?) -> Container {
+  func metricsContainer(securityContext context: SecurityContext?) -> Container {
     var container = Container(name: "frr-metrics", image: image)
     container.command = ["/etc/frr_metrics/frr-metrics"]
     container.args = ["--metrics-port=\(metricsPort)"]
-    if !isPlain {
+    if !usesPlainHTTP {
       container.args? += ["--metrics-bind-address=0.0.0.0"] + certificateArguments + input.tlsFlags
     }
     container.env = [EnvVar(name: "VTYSH_HISTFILE", value: "/dev/null")]
@@ -87,7 +87,7 @@ struct FRRContainers {
     return container
   }
 
-  static let readOnly: SecurityContext = {
+  static let readOnlySecurityContext: SecurityContext = {
     var context = SecurityContext()
     context.allowPrivilegeEscalation = false
     context.readOnlyRootFilesystem = true
@@ -103,8 +103,8 @@ struct FRRContainers {
   }
 
   /// The endpoint of frr-metrics that checks all daemons.
-  private var endpoint: Probe.HTTPGet {
-    .init(path: "/livez", port: .int(metricsPort), scheme: isPlain ? nil : "HTTPS")
+  private var healthEndpoint: Probe.HTTPGet {
+    .init(path: "/livez", port: .int(metricsPort), scheme: usesPlainHTTP ? nil : "HTTPS")
   }
 
   // MARK: Volumes

@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The DaemonSet `frr-k8s`: FRR on every node that has a speaker, configured by `FRRConfiguration` objects, of
+/// The DaemonSet `frrContainer-k8s`: FRR on every node that has a speaker, configured by `FRRConfiguration` objects, of
 /// which the speaker writes one.
 enum FRRK8sDaemonSet {
   static func render(_ input: RenderingInput) -> DaemonSet {
@@ -12,26 +12,29 @@ enum FRRK8sDaemonSet {
     pod.priorityClassName = priority.className
     let parts = FRRContainers(
       input: input, metricsPort: ports.frrK8sFRRMetrics, resources: priority.resources)
-    pod.serviceAccountName = input.environment.names(AccountName.frrK8s)
+    pod.serviceAccountName = input.environment.names(ServiceAccountName.frrK8s)
     pod.hostNetwork = true
     pod.shareProcessNamespace = true
     pod.terminationGracePeriodSeconds = 0
     pod.nodeSelector = PodSpec.nodeSelector(adding: input.spec.nodeSelector)
     pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
     pod.initContainers = [
-      parts.copyFiles,
-      copy("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
-      copy("cp-metrics", "/frr-metrics", to: .metrics, input),
-      copy("cp-frr-status", "/frr-status", to: .status, input),
+      parts.copyFilesContainer,
+      copyContainer("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
+      copyContainer("cp-metrics", "/frr-metrics", to: .metrics, input),
+      copyContainer("cp-frr-status", "/frr-status", to: .status, input),
     ]
     pod.containers = [
-      container(input, resources: configuration?.resources ?? priority.resources), parts.frr,
-      parts.reloader(nil), parts.metrics(nil), status(input),
+      container(input, resources: configuration?.resources ?? priority.resources),
+      parts.frrContainer,
+      parts.reloaderContainer(securityContext: nil), parts.metricsContainer(securityContext: nil),
+      statusContainer(input),
     ]
     pod.setSidecarResources(input.spec.extensions?.sidecarResources)
     pod.volumes = parts.volumes + [.emptyDir(name: FRRContainers.Directory.status.name)]
     if input.platform == .openshift {
-      pod.volumes?.append(input.servingCertificate(secret: ObjectName.frrK8sServingCertificate))
+      pod.volumes?.append(
+        input.servingCertificateVolume(secret: ObjectName.frrK8sServingCertificate))
     }
     pod.apply(configuration)
 
@@ -56,7 +59,7 @@ enum FRRK8sDaemonSet {
       [
         "--node-name=$(NODE_NAME)", "--namespace=$(NAMESPACE)",
         "--metrics-bind-address=0.0.0.0:\(ports.frrK8sMetrics)", "--log-level=\(input.logLevel)",
-      ] + blockArguments(input) + input.tlsArguments()
+      ] + alwaysBlockArguments(input) + input.tlsArguments()
     container.env =
       SpeakerDaemonSet.frrVariables + [
         EnvVar(name: "NODE_NAME", fieldPath: "spec.nodeName"),
@@ -78,13 +81,13 @@ enum FRRK8sDaemonSet {
 
   /// Returns the flag for prefixes that nodes never accept. They are sorted, so that reordering them does not cause a
   /// rollout.
-  private static func blockArguments(_ input: RenderingInput) -> [String] {
+  private static func alwaysBlockArguments(_ input: RenderingInput) -> [String] {
     let prefixes = (input.spec.frrk8sConfig?.alwaysBlock ?? []).map(\.trimmingSpaces).sorted()
     return prefixes.isEmpty ? [] : ["--always-block=\(prefixes.joined(separator: ","))"]
   }
 
   /// Returns the container that publishes session state as API objects.
-  private static func status(_ input: RenderingInput) -> Container {
+  private static func statusContainer(_ input: RenderingInput) -> Container {
     var container = Container(
       name: "frr-status", image: input.environment.images.effectiveFRR)
     container.command = ["/etc/frr_status/frr-status"]
@@ -102,7 +105,7 @@ enum FRRK8sDaemonSet {
     return container
   }
 
-  private static func copy(
+  private static func copyContainer(
     _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
     var container = Container(name: name, image: input.environment.images.effectiveFRRK8s)

@@ -5,7 +5,7 @@ extension Roles {
   /// The roles of frr-k8s and its status cleaner, for the backend `frr-k8s`. The cluster-scoped objects do not have
   /// upstream's names, because a separate frr-k8s installation uses those names.
   func frrK8sRoles() throws -> [RenderedObject] {
-    let accounts = [AccountName.frrK8s]
+    let accounts = [ServiceAccountName.frrK8s]
     let group = "frrk8s.metallb.io"
     let daemon = "frr-k8s-daemon-role"
     let binding = "frr-k8s-daemon-rolebinding"
@@ -38,7 +38,7 @@ extension Roles {
         ])
       + clusterRole(
         "\(namespace):frr-k8s-proxy", binding: "\(namespace):frr-k8s-proxy", accounts: accounts,
-        PolicyRule.reviews)
+        PolicyRule.authDelegation)
       + securityContextRoles(accounts)
   }
 
@@ -67,7 +67,7 @@ extension Roles {
     let rule = PolicyRule(nonResourceURLs: ["/metrics"], verbs: ["get"])
     return try clusterRole(
       "\(namespace):metrics-reader", binding: "\(namespace):metrics-reader",
-      accounts: [AccountName.metricsReader], [rule])
+      accounts: [ServiceAccountName.metricsReader], [rule])
       + [
         RenderedObject(
           ClusterRole(metadata: ObjectMeta(name: "metallb-metrics-reader"), rules: [rule]))

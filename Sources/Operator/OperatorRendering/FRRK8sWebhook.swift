@@ -10,7 +10,7 @@ package enum FRRK8sWebhook {
   static func render(_ input: RenderingInput) -> RenderedObject {
     var metadata: JSONValue = ["name": .string(ObjectName.frrK8sWebhookConfiguration)]
     if input.platform == .openshift {
-      metadata["annotations"] = [OpenShiftAnnotation.injectsAuthority: "true"]
+      metadata["annotations"] = [OpenShiftAnnotation.injectCABundle: "true"]
     }
     return RenderedObject(
       resource,

@@ -10,31 +10,31 @@ enum FRRStartup {
     return ConfigMap(
       metadata: ObjectMeta(name: ObjectName.frrStartup, namespace: input.namespace, labels: labels),
       data: [
-        "daemons": daemons(keepsRoutes: input.backend == .frrK8s),
+        "daemons": daemons(retainsRoutes: input.backend == .frrK8s),
         "vtysh.conf": "service integrated-vtysh-config\n",
-        "frr.conf": configuration,
+        "frr.conf": initialConfiguration,
       ])
   }
 
   /// The FRR daemons that are disabled, each with its VTY address.
-  private static let unused = [
+  private static let disabledDaemons = [
     ("ospfd", "127.0.0.1"), ("ospf6d", "::1"), ("ripd", "127.0.0.1"), ("ripngd", "::1"),
     ("isisd", "127.0.0.1"), ("pimd", "127.0.0.1"), ("ldpd", "127.0.0.1"), ("nhrpd", "127.0.0.1"),
     ("eigrpd", "127.0.0.1"), ("babeld", "127.0.0.1"), ("sharpd", "127.0.0.1"),
     ("pbrd", "127.0.0.1"), ("fabricd", "127.0.0.1"), ("vrrpd", "127.0.0.1"),
   ]
 
-  /// - Parameter keepsRoutes: whether zebra keeps the kernel's routes for two minutes after its start, so that a
+  /// - Parameter retainsRoutes: whether zebra keeps the kernel's routes for two minutes after its start, so that a
   ///   restart of FRR causes no interruption.
-  private static func daemons(keepsRoutes: Bool) -> String {
-    let zebra = keepsRoutes ? " -K 120" : ""
+  private static func daemons(retainsRoutes: Bool) -> String {
+    let zebra = retainsRoutes ? " -K 120" : ""
     let running = """
       # MetalLB needs bgpd for BGP and bfdd for BFD. FRR always starts zebra, staticd and watchfrr.
       bgpd=yes
       bfdd=yes
 
       """
-    let off = unused.map { "\($0.0)=no\n" }.joined()
+    let off = disabledDaemons.map { "\($0.0)=no\n" }.joined()
     // Port 0: bgpd connects to its peers and does not listen.
     let options = """
 
@@ -46,10 +46,10 @@ enum FRRStartup {
 
       """
     return running + off + options
-      + unused.map { "\($0.0)_options=\"-A \($0.1)\"\n" }.joined()
+      + disabledDaemons.map { "\($0.0)_options=\"-A \($0.1)\"\n" }.joined()
   }
 
-  private static let configuration = """
+  private static let initialConfiguration = """
     ! Initial configuration. The reloader replaces it with the generated configuration.
     frr version 8.0
     frr defaults traditional

@@ -12,26 +12,26 @@ enum ImageGeneration: Sendable, Hashable, Comparable {
   /// Our images and later upstream releases, which add periodic gratuitous ARP.
   case current
 
-  private static let firstWithObjects = SemanticVersion(0, 13, 0)
-  private static let firstWithSecureMetrics = SemanticVersion(0, 16, 0)
-  private static let firstWithHealthPort = SemanticVersion(0, 16, 1)
+  private static let firstVersionWithCRDs = SemanticVersion(0, 13, 0)
+  private static let firstVersionWithSecureMetrics = SemanticVersion(0, 16, 0)
+  private static let firstVersionWithHealthPort = SemanticVersion(0, 16, 1)
 
   /// - Parameter tag: The tag of an upstream image. A tag that is not a release, such as `main`, is treated as the
   ///   newest.
   init(upstreamTag tag: String?) {
     guard let tag,
       let version = SemanticVersion(tag.hasPrefix("v") ? String(tag.dropFirst()) : tag),
-      version <= Self.firstWithHealthPort
+      version <= Self.firstVersionWithHealthPort
     else {
       self = .current
       return
     }
-    if version < Self.firstWithObjects {
+    if version < Self.firstVersionWithCRDs {
       self = .configMap
-    } else if version < Self.firstWithSecureMetrics {
+    } else if version < Self.firstVersionWithSecureMetrics {
       self = .plainMetrics
     } else {
-      self = version < Self.firstWithHealthPort ? .secureMetrics : .healthPort
+      self = version < Self.firstVersionWithHealthPort ? .secureMetrics : .healthPort
     }
   }
 }
@@ -41,6 +41,6 @@ extension OperatorEnvironment.Images {
   var speakerGeneration: ImageGeneration { generation(speaker, ComponentName.speaker) }
 
   private func generation(_ image: ImageReference, _ component: String) -> ImageGeneration {
-    isUpstreams(image, component) ? ImageGeneration(upstreamTag: image.tag) : .current
+    isUpstreamImage(image, for: component) ? ImageGeneration(upstreamTag: image.tag) : .current
   }
 }

@@ -17,15 +17,15 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
   package init(_ text: String) throws(ImageReferenceError) {
     guard !text.isEmpty else { throw .empty }
     var rest = text[...]
-    digest = try Self.cutDigest(&rest)
-    tag = try Self.cutTag(&rest)
+    digest = try Self.removeDigest(&rest)
+    tag = try Self.removeTag(&rest)
     repository = String(rest)
     description = text
-    try Self.checkRepository(repository)
+    try Self.validateRepository(repository)
   }
 
   /// Removes `@sha256:…` from the end.
-  private static func cutDigest(
+  private static func removeDigest(
     _ rest: inout Substring
   ) throws(ImageReferenceError) -> String? {
     guard let at = rest.firstIndex(of: "@") else { return nil }
@@ -43,32 +43,33 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
   }
 
   /// Removes the tag from the end: the text after the last colon, unless that is a registry's port.
-  private static func cutTag(_ rest: inout Substring) throws(ImageReferenceError) -> String? {
+  private static func removeTag(_ rest: inout Substring) throws(ImageReferenceError) -> String? {
     guard let colon = rest.lastIndex(of: ":"), !rest[colon...].contains("/") else { return nil }
     let tag = rest[rest.index(after: colon)...]
     rest = rest[..<colon]
-    guard 1...128 ~= tag.utf8.count, let first = tag.first, isWord(first) || first == "_",
-      tag.allSatisfy({ isWord($0) || "_.-".contains($0) })
+    guard 1...128 ~= tag.utf8.count, let first = tag.first, isAlphanumeric(first) || first == "_",
+      tag.allSatisfy({ isAlphanumeric($0) || "_.-".contains($0) })
     else { throw .malformedTag(String(tag)) }
     return String(tag)
   }
 
-  private static func checkRepository(_ text: String) throws(ImageReferenceError) {
+  private static func validateRepository(_ text: String) throws(ImageReferenceError) {
     let components = text.split(separator: "/", omittingEmptySubsequences: false)
     let path = components.count > 1 ? components.dropFirst() : components[...]
     let isPathValid = path.allSatisfy { component in
       guard let first = component.first, let last = component.last else { return false }
-      return isWord(first) && isWord(last)
-        && component.allSatisfy { (isWord($0) && !$0.isUppercase) || "_.-".contains($0) }
+      return isAlphanumeric(first) && isAlphanumeric(last)
+        && component.allSatisfy { (isAlphanumeric($0) && !$0.isUppercase) || "_.-".contains($0) }
     }
     // The first of several components may be a registry: upper case, a port, or IPv6 in brackets.
     let isHostValid =
       components.count == 1
-      || components[0].allSatisfy { isWord($0) || "_.-:[]".contains($0) } && !components[0].isEmpty
+      || components[0].allSatisfy { isAlphanumeric($0) || "_.-:[]".contains($0) }
+        && !components[0].isEmpty
     guard isPathValid, isHostValid else { throw .malformedRepository(text) }
   }
 
-  private static func isWord(_ character: Character) -> Bool {
+  private static func isAlphanumeric(_ character: Character) -> Bool {
     character.isASCII && (character.isLetter || character.isNumber)
   }
 }

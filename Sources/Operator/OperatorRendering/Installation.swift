@@ -66,8 +66,9 @@ package struct Installation: Sendable {
   /// All objects except the CRDs, in an order that works with `kubectl apply`.
   package func objects() throws -> [RenderedObject] {
     let accounts = try [
-      AccountName.operator, ComponentName.controller, ComponentName.speaker, AccountName.frrK8s,
-      AccountName.metricsReader, AccountName.webhookServer,
+      ServiceAccountName.operator, ComponentName.controller, ComponentName.speaker,
+      ServiceAccountName.frrK8s,
+      ServiceAccountName.metricsReader, ServiceAccountName.webhookServer,
     ].map {
       try RenderedObject(ServiceAccount(metadata: ObjectMeta(name: $0, namespace: namespace)))
     }
@@ -77,7 +78,7 @@ package struct Installation: Sendable {
     ].map { name, pods in
       NetworkPolicies.policy(
         name, namespace: namespace, pods: pods,
-        egress: [.apiServer(apiServerPorts), .nameServers(platform)],
+        egress: [.apiServer(apiServerPorts), .dns(platform)],
         ingress: ["webhook", "metricshttps"])
     }
     policies.append(NetworkPolicies.tools(namespace: namespace))
@@ -91,7 +92,7 @@ package struct Installation: Sendable {
       ]
   }
 
-  func failurePolicy(of webhook: ValidatingWebhookName) -> WebhookFailurePolicy {
+  func failurePolicy(of webhook: ValidatingWebhookDescriptor) -> WebhookFailurePolicy {
     webhook.failurePolicy == .fail ? validationFailurePolicy : .ignore
   }
 

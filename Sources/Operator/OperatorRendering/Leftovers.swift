@@ -12,13 +12,13 @@ extension Installation {
   /// deletion would remove that configuration), or namespaces.
   ///
   /// - Parameter manifest: The applied manifest, or the output of `helm get manifest` for a release.
-  package func leftovers(of manifest: [JSONValue]) throws -> [JSONValue] {
+  package func obsoleteObjects(in manifest: [JSONValue]) throws -> [JSONValue] {
     let used = try usedObjects()
-    let references = manifest.filter { !Self.isKept($0) }.map(reference).filter {
+    let references = manifest.filter { !Self.isPreserved($0) }.map(reference).filter {
       !used.contains(Self.key($0))
     }
     let ranked = references.enumerated().sorted {
-      (Self.rank($0.element), $0.offset) < (Self.rank($1.element), $1.offset)
+      (Self.deletionOrder($0.element), $0.offset) < (Self.deletionOrder($1.element), $1.offset)
     }
     return ranked.map(\.element)
   }
@@ -43,7 +43,7 @@ extension Installation {
     return Set((try objects() + workloads).map { Self.key($0.value) } + read.map(Self.key))
   }
 
-  private static func isKept(_ object: JSONValue) -> Bool {
+  private static func isPreserved(_ object: JSONValue) -> Bool {
     let group = (object["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let kind = object["kind"]?.stringValue ?? ""
     // No supported cluster has PodSecurityPolicies.
@@ -58,13 +58,13 @@ extension Installation {
       "metadata": ["name": metadata?["name"] ?? ""],
     ]
     // Upstream also writes a namespace into cluster-scoped objects, and charts leave it out.
-    if !Self.clusterKinds.contains(object["kind"]?.stringValue ?? "") {
+    if !Self.clusterScopedKinds.contains(object["kind"]?.stringValue ?? "") {
       reference[path: ["metadata", "namespace"]] = metadata?["namespace"] ?? .string(namespace)
     }
     return reference
   }
 
-  private static let clusterKinds: Set = [
+  private static let clusterScopedKinds: Set = [
     "ClusterRole", "ClusterRoleBinding", "MutatingWebhookConfiguration",
     "ValidatingWebhookConfiguration", "PriorityClass", "SecurityContextConstraints",
   ]
@@ -75,7 +75,7 @@ extension Installation {
       .map { $0?.stringValue ?? "" }.joined(separator: "/")
   }
 
-  private static func rank(_ reference: JSONValue) -> Int {
+  private static func deletionOrder(_ reference: JSONValue) -> Int {
     switch reference["kind"]?.stringValue {
     case "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration": 0
     case "DaemonSet", "Deployment": 1

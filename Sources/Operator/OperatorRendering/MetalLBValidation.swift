@@ -20,11 +20,12 @@ package enum MetalLBValidation {
   ) -> [MetalLBProblem] {
     tolerationProblems(spec.controllerTolerations, field: "spec.controllerTolerations")
       + tolerationProblems(spec.speakerTolerations, field: "spec.speakerTolerations")
-      + AffinityCheck.problems(
+      + AffinityValidation.problems(
         spec.controllerConfig?.affinity, field: "spec.controllerConfig.affinity")
-      + AffinityCheck.problems(spec.speakerConfig?.affinity, field: "spec.speakerConfig.affinity")
-      + intervalProblems(spec) + backendProblems(spec, environment) + blockProblems(spec)
-      + collectorProblems(spec) + interfaceProblems(spec)
+      + AffinityValidation.problems(
+        spec.speakerConfig?.affinity, field: "spec.speakerConfig.affinity")
+      + intervalProblems(spec) + backendProblems(spec, environment) + alwaysBlockProblems(spec)
+      + bmpCollectorProblems(spec) + interfaceProblems(spec)
   }
 
   /// Checks tolerations. In `core/v1`, only `NoExecute` evicts Pods, so `tolerationSeconds` is meaningless for other
@@ -46,7 +47,7 @@ package enum MetalLBValidation {
 
   private static func intervalProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
     guard let text = spec.speakerGratuitousARPInterval, !text.isEmpty else { return [] }
-    if let interval = Duration(goText: text), interval >= .zero { return [] }
+    if let interval = Duration(goDuration: text), interval >= .zero { return [] }
     return [
       MetalLBProblem(
         field: "spec.speakerGratuitousARPInterval",
@@ -79,7 +80,7 @@ package enum MetalLBValidation {
     ]
   }
 
-  private static func collectorProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
+  private static func bmpCollectorProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
     guard let collector = spec.extensions?.bmpCollector else { return [] }
     var problems: [MetalLBProblem] = []
     if IPAddress(collector.address) == nil {
@@ -107,9 +108,9 @@ package enum MetalLBValidation {
     }
   }
 
-  private static func blockProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
+  private static func alwaysBlockProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
     (spec.frrk8sConfig?.alwaysBlock ?? []).enumerated().compactMap { index, text in
-      do throws(AddressNotationError) {
+      do throws(AddressParsingError) {
         _ = try CIDRBlock(notation: text.trimmingSpaces)
         return nil
       } catch {

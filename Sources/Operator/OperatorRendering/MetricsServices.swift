@@ -17,7 +17,7 @@ enum MetricsServices {
     ]
     if target == .frrK8s { annotations["prometheus.io/scheme"] = nil }
     if input.platform == .openshift {
-      annotations[OpenShiftAnnotation.servingCertificate] = target.certificate
+      annotations[OpenShiftAnnotation.servingCertificate] = target.certificateSecretName
     }
     var spec = Service.Spec()
     spec.clusterIP = "None"
@@ -64,7 +64,7 @@ enum MetricsTarget: String, CaseIterable {
   /// The labels in addition to the name.
   fileprivate var serviceLabels: [String: String] { self == .controller ? [:] : objectLabels }
 
-  fileprivate var certificate: String {
+  fileprivate var certificateSecretName: String {
     switch self {
     case .controller: ObjectName.controllerServingCertificate
     case .speaker: ObjectName.speakerServingCertificate

@@ -28,13 +28,14 @@ package enum Monitors {
 
   /// Returns the Secret for the token that PodMonitors present, which the API server populates. Its service account is
   /// part of the installation.
-  static func token(_ input: RenderingInput) -> Secret? {
+  static func tokenSecret(_ input: RenderingInput) -> Secret? {
     guard input.environment.monitors == .pods else { return nil }
     return Secret(
       metadata: ObjectMeta(
         name: ObjectName.metricsToken, namespace: input.namespace,
         annotations: [
-          "kubernetes.io/service-account.name": input.environment.names(AccountName.metricsReader)
+          "kubernetes.io/service-account.name": input.environment.names(
+            ServiceAccountName.metricsReader)
         ]),
       type: "kubernetes.io/service-account-token")
   }
@@ -50,7 +51,7 @@ package enum Monitors {
         endpoint["bearerTokenFile"] = "/var/run/secrets/kubernetes.io/serviceaccount/token"
         endpoint["tlsConfig"] = tlsConfig(target, input)
       }
-      if target == .frrK8s { endpoint["metricRelabelings"] = renaming }
+      if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
       return JSONValue.object(endpoint)
     }
     return object(
@@ -80,7 +81,7 @@ package enum Monitors {
         // A PodMonitor has no CA to verify the certificates against.
         endpoint["tlsConfig"] = ["insecureSkipVerify": true]
       }
-      if target == .frrK8s { endpoint["metricRelabelings"] = renaming }
+      if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
       return JSONValue.object(endpoint)
     }
     return object(
@@ -107,7 +108,7 @@ package enum Monitors {
   }
 
   /// Renames the session metrics of frr-k8s to the MetalLB names that dashboards expect.
-  private static let renaming: JSONValue = .array(
+  private static let frrK8sRelabelings: JSONValue = .array(
     ["bgp", "bfd"].map { family in
       [
         "action": "replace",

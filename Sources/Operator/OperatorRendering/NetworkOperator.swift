@@ -15,7 +15,7 @@ package enum NetworkOperator {
   package static let networkName = "cluster"
 
   package enum Capability: Sendable, Hashable {
-    case capable
+    case supported
     /// The network operator is too old, so the cluster must be upgraded. The value is a user-facing message.
     case tooOld(String)
     case unknown(String)
@@ -27,14 +27,14 @@ package enum NetworkOperator {
   package static func capability(
     _ object: JSONValue?, minimum: SemanticVersion?
   ) -> Capability {
-    guard let minimum else { return .capable }
+    guard let minimum else { return .supported }
     let versions = object?[path: ["status", "versions"]]?.arrayValue ?? []
     guard let text = versions.first(where: { $0["name"] == "operator" })?["version"]?.stringValue
     else { return .unknown("ClusterOperator \(objectName) does not report a version") }
     guard let version = SemanticVersion(text) else {
       return .unknown("ClusterOperator \(objectName) reports an invalid version \"\(text)\"")
     }
-    guard version < minimum else { return .capable }
+    guard version < minimum else { return .supported }
     return .tooOld(
       """
       Cluster Network Operator \(version) cannot deploy frr-k8s, which requires version \
@@ -43,7 +43,7 @@ package enum NetworkOperator {
   }
 
   /// The merge patch that requests FRR; `nil` when it is already requested.
-  package static func request(_ network: JSONValue) -> JSONValue? {
+  package static func enableFRRPatch(for network: JSONValue) -> JSONValue? {
     let path = ["spec", "additionalRoutingCapabilities", "providers"]
     let providers = network[path: path]?.arrayValue ?? []
     guard !providers.contains("FRR") else { return nil }

@@ -3,21 +3,21 @@ import MetalLBAPI
 
 /// A destination, on any host, that Pods in the namespace connect to. Each feature that makes outgoing connections has
 /// a case here and a rule in the network policies of its Pods.
-enum Destination: Sendable, Hashable {
+enum EgressDestination: Sendable, Hashable {
   /// The ports of the API server; empty for all TCP ports.
   case apiServer([Int])
   /// DNS servers, because the API server and other destinations may be configured by name.
-  case nameServers(Platform)
+  case dns(Platform)
   /// Endpoints that move floating IPs, by their ports.
   case floatingIPEndpoints([Int])
   /// All protocols and ports.
-  case anything
+  case all
 
   fileprivate var rule: NetworkPolicy.Rule {
     switch self {
     case .apiServer(let ports), .floatingIPEndpoints(let ports):
       return .init(ports: ports.isEmpty ? [.init()] : ports.map { .init(port: .int($0)) })
-    case .nameServers(let platform):
+    case .dns(let platform):
       // OpenShift's DNS servers listen on a different port than their Service, and some network plugins match on that
       // port.
       let ports = platform == .openshift ? [53, 5353] : [53]
@@ -25,7 +25,7 @@ enum Destination: Sendable, Hashable {
         ports: ports.flatMap { port in
           ["UDP", "TCP"].map { .init(protocol: $0, port: .int(port)) }
         })
-    case .anything: return .init()
+    case .all: return .init()
     }
   }
 }
@@ -39,7 +39,7 @@ enum NetworkPolicies {
     return policy(
       ComponentName.controller, namespace: input.namespace,
       pods: ObjectLabel.pod(ComponentName.controller),
-      egress: [.apiServer(input.apiServerPorts), .nameServers(input.platform)]
+      egress: [.apiServer(input.apiServerPorts), .dns(input.platform)]
         + (endpoints.isEmpty ? [] : [.floatingIPEndpoints(endpoints)]),
       ingress: ["metricshttps"])
   }
@@ -48,12 +48,12 @@ enum NetworkPolicies {
   /// `kubectl run metallb-tools` sets the label that it selects.
   static func tools(namespace: String) -> NetworkPolicy {
     policy(
-      "metallb-tools", namespace: namespace, pods: ["run": "metallb-tools"], egress: [.anything],
+      "metallb-tools", namespace: namespace, pods: ["run": "metallb-tools"], egress: [.all],
       ingress: [])
   }
 
   static func policy(
-    _ name: String, namespace: String, pods: [String: String], egress: [Destination],
+    _ name: String, namespace: String, pods: [String: String], egress: [EgressDestination],
     ingress: [IntOrString]
   ) -> NetworkPolicy {
     NetworkPolicy(
@@ -75,10 +75,10 @@ extension Sequence<L2Advertisement> {
 extension OperatorEnvironment {
   /// Returns the API server ports that the controller's network policy allows.
   ///
-  /// - Parameter found: The ports of the API server's endpoints. Some network plugins match on these, and others on the
+  /// - Parameter discovered: The ports of the API server's endpoints. Some network plugins match on these, and others on the
   ///   port of the `kubernetes` Service.
-  package func apiServerPorts(found: some Sequence<Int>) -> [Int] {
-    var ports = Set(found)
+  package func apiServerPorts(discovered: some Sequence<Int>) -> [Int] {
+    var ports = Set(discovered)
     ports.formUnion(ports.isEmpty ? RenderingInput.defaultAPIServerPorts : [443])
     ports.formUnion([apiServerPort, servicePort].compactMap(\.self))
     return ports.sorted()

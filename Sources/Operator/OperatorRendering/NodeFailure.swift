@@ -19,11 +19,11 @@ package enum NodeFailure {
   static let name = "metallb-node-failure"
   /// The environment variable that enables the option in the controller and the speakers.
   static let variable = EnvVar(
-    name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureMode.fast.lowercase)
+    name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureMode.fast.lowercaseValue)
 
   /// Renders the objects. The policy comes first, so that the permission never exists without its restrictions.
   static func render(_ input: RenderingInput) throws -> [RenderedObject] {
-    guard input.reactsToNodeFailure else { return [] }
+    guard input.usesFastNodeFailure else { return [] }
     let name = input.environment.names(Self.name)
     let account = input.environment.names(ComponentName.controller)
     let binding = ClusterRoleBinding(
@@ -63,7 +63,7 @@ package enum NodeFailure {
 
   /// Spreads the controller's Pods across nodes, because the leader may be on the node that fails. Nodes that do not
   /// accept the Pods are ignored, so in a cluster with a single usable node, both Pods run there.
-  static func spread(_ pod: inout PodSpec, labels: [String: String]) {
+  static func addTopologySpread(_ pod: inout PodSpec, labels: [String: String]) {
     pod.topologySpreadConstraints = [
       [
         "maxSkew": 1, "topologyKey": "kubernetes.io/hostname",
@@ -99,12 +99,12 @@ package enum NodeFailure {
       "MetalLB may only set a Pod's Ready condition to False"
     ),
     (
-      unchanged("status", except: ["conditions"]),
+      unchangedExpression("status", except: ["conditions"]),
       "MetalLB may only change a Pod's status.conditions"
     ),
     (
       // The API server controls the listed fields itself.
-      unchanged(
+      unchangedExpression(
         "metadata",
         except: [
           "managedFields", "resourceVersion", "generation", "deletionTimestamp",
@@ -114,7 +114,7 @@ package enum NodeFailure {
     ),
   ]
 
-  private static func unchanged(_ part: String, except names: [String]) -> String {
+  private static func unchangedExpression(_ part: String, except names: [String]) -> String {
     let names = "[\(names.map { "'\($0)'" }.joined(separator: ", "))]"
     let (new, old) = ("object.\(part)", "oldObject.\(part)")
     return """
@@ -126,8 +126,8 @@ package enum NodeFailure {
 
 extension NodeFailure {
   /// Returns why the option cannot be enabled even though the user has set it.
-  package static func obstacle(_ input: RenderingInput) -> String? {
-    guard input.wantsNodeFailure, !input.reactsToNodeFailure else { return nil }
+  package static func unsupportedReason(_ input: RenderingInput) -> String? {
+    guard input.requestsFastNodeFailure, !input.usesFastNodeFailure else { return nil }
     let cause =
       input.hasAdmissionPolicies
       ? "the upstream controller image does not support it"
@@ -144,13 +144,13 @@ extension NodeFailure {
 }
 
 extension RenderingInput {
-  fileprivate var wantsNodeFailure: Bool {
+  fileprivate var requestsFastNodeFailure: Bool {
     spec.extensions?.nodeFailure?.value == .fast
   }
 
   /// Whether the Pods of dead nodes are removed from Services immediately. Upstream's controller does not support this
   /// and cannot run with two replicas.
-  var reactsToNodeFailure: Bool {
-    wantsNodeFailure && hasAdmissionPolicies && !environment.images.hasUpstreamsController
+  var usesFastNodeFailure: Bool {
+    requestsFastNodeFailure && hasAdmissionPolicies && !environment.images.hasUpstreamController
   }
 }

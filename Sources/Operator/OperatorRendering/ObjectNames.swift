@@ -35,7 +35,7 @@ package enum ObjectName {
 }
 
 /// Service accounts whose name is not that of a component.
-package enum AccountName {
+package enum ServiceAccountName {
   package static let `operator` = "manager-account"
   package static let frrK8s = "frr-k8s-daemon"
   /// The account of the webhook server. It has permissions that the main controller does not need.
@@ -49,7 +49,7 @@ package enum FieldManager {
   package static let objects = "metallb-operator"
   package static let status = "metallb-operator-status"
   /// The field manager that upstream's operator used before it switched to server-side apply.
-  package static let predecessor = "manager"
+  package static let legacyUpstream = "manager"
 }
 
 /// The label that the operator uses to find its objects, so that it can delete those that it no longer renders. It is

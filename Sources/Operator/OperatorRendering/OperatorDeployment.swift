@@ -11,7 +11,7 @@ import MetalLBAPI
 /// needs a different selector, and with it a different name. OLM deletes the previous Deployment after an upgrade.
 package enum OperatorDeployment {
   package static let name = "metallb-operator-controller-manager"
-  package static let nameInBundle = "metallb-operator"
+  package static let bundleDeploymentName = "metallb-operator"
   /// The labels that identify the operator's Pods. They are the selector in the bundle, and must never change.
   static let podLabels = ObjectLabel.pod("operator")
 
@@ -19,11 +19,11 @@ package enum OperatorDeployment {
     let (name, selector) =
       switch installation.packaging {
       case .manifest: (Self.name, ["control-plane": "controller-manager"])
-      case .lifecycleManager: (nameInBundle, podLabels)
+      case .lifecycleManager: (bundleDeploymentName, podLabels)
       }
     return installation.deployment(
       name, selector: selector, labels: podLabels.merging(selector) { $1 },
-      account: AccountName.operator, container: container(installation))
+      account: ServiceAccountName.operator, container: container(installation))
   }
 
   private static func container(_ installation: Installation) -> Container {

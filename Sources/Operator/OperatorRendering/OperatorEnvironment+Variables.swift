@@ -18,7 +18,7 @@ extension OperatorEnvironment {
     let apiServerPort = reader.port("KUBERNETES_API_PORT")
     let servicePort = reader.port("KUBERNETES_SERVICE_PORT")
     let minimumVersion = reader.semanticVersion("CNO_MIN_FRRK8S_VERSION")
-    let saidToBeUpstreams = reader.choice("UPSTREAM_IMAGES")
+    let upstreamOverride = reader.boolean("UPSTREAM_IMAGES")
     guard let controller, let speaker, reader.problems.isEmpty else {
       throw OperatorEnvironmentError(problems: reader.problems)
     }
@@ -26,22 +26,22 @@ extension OperatorEnvironment {
       namespace: namespace,
       images: Images(controller: controller, speaker: speaker, frr: frr, frrK8s: frrK8s),
       ports: ports)
-    images.saidToBeUpstreams = saidToBeUpstreams
+    images.upstreamOverride = upstreamOverride
     self.monitors = monitors
     serviceMonitorsAreOptional = reader.serviceMonitorsAreOptional
-    hasPrometheusRules = reader.isOn("DEPLOY_PROMETHEUSRULES")
+    hasPrometheusRules = reader.isEnabled("DEPLOY_PROMETHEUSRULES")
     self.monitorLabels = monitorLabels
     self.prometheusRuleLabels = prometheusRuleLabels
     runbooksURL = reader.value("RUNBOOKS_URL") ?? Self.defaultRunbooksURL
-    hasNetworkPolicies = !reader.isOn("DISABLE_NETWORK_POLICIES")
-    ignoresExclusionLabel = reader.isOn("IGNORE_EXCLUDE_LB")
+    hasNetworkPolicies = !reader.isEnabled("DISABLE_NETWORK_POLICIES")
+    ignoresExclusionLabel = reader.isEnabled("IGNORE_EXCLUDE_LB")
     self.apiServerPort = apiServerPort
     self.servicePort = servicePort
     names = NameAffixes(
-      account: reader.value("SERVICE_ACCOUNT_NAME") ?? "", original: AccountName.operator)
+      account: reader.value("SERVICE_ACCOUNT_NAME") ?? "", original: ServiceAccountName.operator)
     self.tls = tls
     externalFRRK8sNamespace = reader.value("FRRK8S_EXTERNAL_NAMESPACE")
-    usesFRRK8sOfNetworkOperator = reader.isOn("DEPLOY_FRRK8S_FROM_CNO")
+    usesNetworkOperatorFRRK8s = reader.isEnabled("DEPLOY_FRRK8S_FROM_CNO")
     minimumNetworkOperatorVersion = minimumVersion
   }
 }
@@ -61,13 +61,13 @@ private struct VariableReader {
   }
 
   /// Returns whether a flag is enabled. As in upstream, only the value `true` enables it.
-  func isOn(_ name: String) -> Bool { variables[name] == "true" }
+  func isEnabled(_ name: String) -> Bool { variables[name] == "true" }
 
   /// Parses a Boolean variable, or returns `nil` if it is not set.
-  mutating func choice(_ name: String) -> Bool? {
+  mutating func boolean(_ name: String) -> Bool? {
     guard let text = value(name) else { return nil }
     if let choice = Bool(text) { return choice }
-    problems.append(.notASwitch(name: name, value: text))
+    problems.append(.invalidBoolean(name: name, value: text))
     return nil
   }
 
@@ -85,7 +85,7 @@ private struct VariableReader {
     do {
       return try ImageReference(text)
     } catch {
-      problems.append(.notAnImage(name: name, value: text, error))
+      problems.append(.invalidImage(name: name, value: text, error))
       return nil
     }
   }
@@ -93,7 +93,7 @@ private struct VariableReader {
   mutating func port(_ name: String) -> Int? {
     guard let text = value(name) else { return nil }
     if let port = Int(text), 1...65535 ~= port { return port }
-    problems.append(.notAPort(name: name, value: text))
+    problems.append(.invalidPort(name: name, value: text))
     return nil
   }
 
@@ -115,7 +115,7 @@ private struct VariableReader {
     ]
     for (index, (name, port)) in shared.enumerated() {
       for (other, otherPort) in shared[..<index] where otherPort == port {
-        problems.append(.samePort(other, name, port))
+        problems.append(.portConflict(other, name, port))
       }
     }
     return ports
@@ -124,12 +124,12 @@ private struct VariableReader {
   var serviceMonitorsAreOptional: Bool { variables["DEPLOY_SERVICEMONITORS"] == "auto" }
 
   mutating func monitors() -> OperatorEnvironment.Monitors {
-    switch (isOn("DEPLOY_SERVICEMONITORS"), isOn("DEPLOY_PODMONITORS")) {
+    switch (isEnabled("DEPLOY_SERVICEMONITORS"), isEnabled("DEPLOY_PODMONITORS")) {
     case (false, false): return serviceMonitorsAreOptional ? .services : .none
     case (true, false): return .services
     case (false, true): return .pods
     case (true, true):
-      problems.append(.contradiction("DEPLOY_SERVICEMONITORS=true", "DEPLOY_PODMONITORS=true"))
+      problems.append(.mutuallyExclusive("DEPLOY_SERVICEMONITORS=true", "DEPLOY_PODMONITORS=true"))
       return .none
     }
   }
@@ -154,10 +154,10 @@ private struct VariableReader {
     options.curvePreferences = variables["TLS_CURVE_PREFERENCES"] ?? ""
     options.minVersion = variables["TLS_MIN_VERSION"] ?? ""
     if !options.minVersion.isEmpty, !TLSNames.versions.contains(options.minVersion) {
-      problems.append(.notATLSVersion(options.minVersion))
+      problems.append(.invalidTLSVersion(options.minVersion))
     }
     for name in options.cipherSuiteNames where !TLSNames.cipherSuites.contains(name) {
-      problems.append(.notACipherSuite(name))
+      problems.append(.unknownCipherSuite(name))
     }
     let curves = options.curvePreferences.split(separator: ",", omittingEmptySubsequences: false)
       .map { UInt16($0) }
@@ -165,7 +165,7 @@ private struct VariableReader {
       Set(curves).count != curves.count
         || !curves.allSatisfy({ $0.map(TLSNames.curves.contains) ?? false })
     {
-      problems.append(.notACurveList(options.curvePreferences))
+      problems.append(.invalidCurveList(options.curvePreferences))
     }
     return options
   }
@@ -173,7 +173,7 @@ private struct VariableReader {
   mutating func semanticVersion(_ name: String) -> SemanticVersion? {
     guard let text = value(name) else { return nil }
     if let version = SemanticVersion(text) { return version }
-    problems.append(.notAVersion(name: name, value: text))
+    problems.append(.invalidVersion(name: name, value: text))
     return nil
   }
 }

@@ -31,7 +31,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
   /// The namespace of a separately installed frr-k8s.
   package var externalFRRK8sNamespace: String?
   /// Whether OpenShift's network operator runs frr-k8s.
-  package var usesFRRK8sOfNetworkOperator: Bool
+  package var usesNetworkOperatorFRRK8s: Bool
   /// The oldest version of the network operator that can run frr-k8s.
   package var minimumNetworkOperatorVersion: SemanticVersion?
 
@@ -49,7 +49,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     package var frr: ImageReference?
     package var frrK8s: ImageReference?
     /// Whether the controller and speaker images are upstream's, if the environment specifies this explicitly.
-    package var saidToBeUpstreams: Bool?
+    package var upstreamOverride: Bool?
 
     package init(
       controller: ImageReference, speaker: ImageReference, frr: ImageReference? = nil,
@@ -63,18 +63,18 @@ package struct OperatorEnvironment: Sendable, Hashable {
 
     /// Whether the controller and speaker images are upstream's. By default, this is inferred from their names:
     /// upstream has two images, `…/controller` and `…/speaker`, whereas this project has one.
-    package var areUpstreams: Bool {
-      isUpstreams(controller, ComponentName.controller)
-        && isUpstreams(speaker, ComponentName.speaker)
+    package var areUpstreamImages: Bool {
+      isUpstreamImage(controller, for: ComponentName.controller)
+        && isUpstreamImage(speaker, for: ComponentName.speaker)
     }
 
-    package var hasUpstreamsController: Bool {
-      isUpstreams(controller, ComponentName.controller)
+    package var hasUpstreamController: Bool {
+      isUpstreamImage(controller, for: ComponentName.controller)
     }
 
     /// Whether upstream built the image of one component.
-    func isUpstreams(_ image: ImageReference, _ component: String) -> Bool {
-      saidToBeUpstreams ?? (image.name == component)
+    func isUpstreamImage(_ image: ImageReference, for component: String) -> Bool {
+      upstreamOverride ?? (image.name == component)
     }
 
     /// The image of FRR: the configured one, else that of upstream's charts.
@@ -127,7 +127,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     hasNetworkPolicies = true
     ignoresExclusionLabel = false
     tls = TLSOptions()
-    usesFRRK8sOfNetworkOperator = false
+    usesNetworkOperatorFRRK8s = false
   }
 }
 
@@ -135,18 +135,18 @@ package struct OperatorEnvironment: Sendable, Hashable {
 package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertible {
   package enum Problem: Error, Hashable {
     case missing(String)
-    case notAPort(name: String, value: String)
-    case notAnImage(name: String, value: String, ImageReferenceError)
-    case notATLSVersion(String)
-    case notACurveList(String)
+    case invalidPort(name: String, value: String)
+    case invalidImage(name: String, value: String, ImageReferenceError)
+    case invalidTLSVersion(String)
+    case invalidCurveList(String)
     case invalidLabels(name: String, value: String)
-    case notACipherSuite(String)
-    case notAVersion(name: String, value: String)
-    case notASwitch(name: String, value: String)
+    case unknownCipherSuite(String)
+    case invalidVersion(name: String, value: String)
+    case invalidBoolean(name: String, value: String)
     /// Two settings are mutually exclusive.
-    case contradiction(String, String)
+    case mutuallyExclusive(String, String)
     /// Two listeners of one host on the same port.
-    case samePort(String, String, Int)
+    case portConflict(String, String, Int)
   }
 
   package var problems: [Problem]
@@ -161,28 +161,28 @@ extension OperatorEnvironmentError.Problem: CustomStringConvertible {
     switch self {
     case .missing(let name):
       "environment variable \(name) is not set"
-    case .notAPort(let name, let value):
+    case .invalidPort(let name, let value):
       "\(name)=\"\(value)\" is not a valid port; use a number from 1 to 65535"
-    case .notAnImage(let name, let value, let error):
+    case .invalidImage(let name, let value, let error):
       "\(name)=\"\(value)\" is not a valid image reference: \(error)"
-    case .notATLSVersion(let value):
+    case .invalidTLSVersion(let value):
       "TLS_MIN_VERSION=\"\(value)\" is not a TLS version; use VersionTLS10 to VersionTLS13"
-    case .notACurveList(let value):
+    case .invalidCurveList(let value):
       """
       TLS_CURVE_PREFERENCES="\(value)" is invalid; use a comma-separated list of supported \
       IANA group numbers without duplicates, such as 29,23
       """
     case .invalidLabels(let name, let value):
       "\(name)=\"\(value)\" is not a list of labels; use the format key=value,key=value"
-    case .notACipherSuite(let value):
+    case .unknownCipherSuite(let value):
       "TLS_CIPHER_SUITES contains the unknown cipher suite \"\(value)\"; use IANA names"
-    case .notAVersion(let name, let value):
+    case .invalidVersion(let name, let value):
       "\(name)=\"\(value)\" is not a semantic version"
-    case .notASwitch(let name, let value):
+    case .invalidBoolean(let name, let value):
       "\(name)=\"\(value)\" is not a boolean; use true or false"
-    case .contradiction(let first, let second):
+    case .mutuallyExclusive(let first, let second):
       "\(first) and \(second) are mutually exclusive; unset one of them"
-    case .samePort(let first, let second, let port):
+    case .portConflict(let first, let second, let port):
       "\(first) and \(second) are both \(port); listeners on the same host need different ports"
     }
   }

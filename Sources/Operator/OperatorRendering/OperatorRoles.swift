@@ -3,7 +3,7 @@ import MetalLBAPI
 
 extension Roles {
   func operatorRoles() throws -> [RenderedObject] {
-    let accounts = [AccountName.operator]
+    let accounts = [ServiceAccountName.operator]
     let cluster = try clusterRole(
       "metallb-manager-role", binding: "metallb-manager-rolebinding", accounts: accounts,
       clusterRules)
@@ -41,7 +41,7 @@ extension Roles {
         group: CustomResourceDefinitions.resource.group,
         named: CustomResourceDefinitions.frrK8s.map { "\($0.plural).\(frrK8sGroup)" }),
     ]
-    rules += nodeFailureRules + PolicyRule.reviews
+    rules += nodeFailureRules + PolicyRule.authDelegation
     if platform == .openshift { rules += openShiftRules }
     return rules
   }

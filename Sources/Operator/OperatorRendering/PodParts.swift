@@ -27,7 +27,7 @@ extension RenderingInput {
 
   /// The TLS flags of every server.
   var tlsFlags: [String] {
-    let tls = environment.tls.forServers
+    let tls = environment.tls.normalizedForServers
     return [
       ("--tls-cipher-suites", tls.cipherSuites),
       ("--tls-curve-preferences", tls.curvePreferences),
@@ -83,7 +83,7 @@ extension RenderingInput {
 
   /// Returns the volume for the certificate that OpenShift issues for the metrics Service. It is optional, because a
   /// speaker must announce even before it can serve metrics.
-  func servingCertificate(secret name: String) -> Volume {
+  func servingCertificateVolume(secret name: String) -> Volume {
     Volume(name: certificateMount.name, secret: .init(secretName: name, optional: true))
   }
 

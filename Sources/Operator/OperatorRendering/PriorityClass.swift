@@ -15,26 +15,26 @@ enum CriticalPriority: String {
 ///
 /// A rejection is permanent, because an exhausted quota would admit another Pod whenever one exits, and because every
 /// change restarts the Pods. The associated values are the API server's messages.
-package enum PriorityVerdict: Sendable, Hashable {
+package enum PriorityAdmission: Sendable, Hashable {
   case admitted
   /// Pods run with the class but without the default CPU request, typically because of a LimitRange.
   case requestRejected(String)
   /// Pods run without the class and the request. The API server can be configured to reserve these classes for other
   /// namespaces, and quotas can limit them.
-  case refused(String)
+  case classRejected(String)
   /// The operator cannot check. Pods run without the class and the request, which is better than not running at all.
   case unknown
 
   /// The workload annotation that records why its Pods run without the class, so that the verdict survives a restart of
   /// the operator.
-  package static let annotation = "metallb.io/priority-class-refused"
+  package static let classAnnotation = "metallb.io/priority-class-refused"
   /// The workload annotation that records why its Pods run without the default CPU request.
   package static let requestAnnotation = "metallb.io/cpu-request-rejected"
 
   /// Creates the verdict that a live workload was rendered with.
   package init(annotations: [String: String], template: PodTemplateSpec?) {
-    if let message = annotations[Self.annotation] {
-      self = .refused(message)
+    if let message = annotations[Self.classAnnotation] {
+      self = .classRejected(message)
     } else if let message = annotations[Self.requestAnnotation] {
       self = .requestRejected(message)
     } else {
@@ -57,21 +57,22 @@ extension RenderingInput {
   /// Returns the priority of a workload's Pods. An empty class name in the MetalLB object means no class.
   func priority(of component: String) -> PodPriority {
     let isPerNode = [ComponentName.speaker, ComponentName.frrK8s].contains(component)
-    let standard: CriticalPriority = isPerNode ? .node : .cluster
-    let named = configuredPriorityClass(of: component)
-    let verdict = priorities[component] ?? .admitted
-    if named == nil {
-      if verdict == .unknown { return PodPriority() }
-      if case .refused(let message) = verdict {
-        return PodPriority(annotations: [PriorityVerdict.annotation: message])
+    let defaultClass: CriticalPriority = isPerNode ? .node : .cluster
+    let configured = configuredPriorityClass(of: component)
+    let admission = priorities[component] ?? .admitted
+    if configured == nil {
+      if admission == .unknown { return PodPriority() }
+      if case .classRejected(let message) = admission {
+        return PodPriority(annotations: [PriorityAdmission.classAnnotation: message])
       }
     }
-    let name = named ?? standard.rawValue
+    let name = configured ?? defaultClass.rawValue
     guard CriticalPriority(rawValue: name) != nil else {
       return PodPriority(className: name.isEmpty ? nil : name)
     }
-    if case .requestRejected(let message) = verdict {
-      return PodPriority(className: name, annotations: [PriorityVerdict.requestAnnotation: message])
+    if case .requestRejected(let message) = admission {
+      return PodPriority(
+        className: name, annotations: [PriorityAdmission.requestAnnotation: message])
     }
     return PodPriority(className: name, resources: ["requests": ["cpu": "100m"]])
   }
@@ -88,7 +89,7 @@ extension Workloads {
   ///
   /// The Pod needs no privileges. The result of the dry run therefore does not depend on whether the namespace's Pod
   /// Security labels or the SecurityContextConstraints are already in place.
-  package static func samplePod(of component: String, _ input: RenderingInput) -> Pod {
+  package static func dryRunPod(of component: String, _ input: RenderingInput) -> Pod {
     let template =
       switch component {
       case ComponentName.speaker: SpeakerDaemonSet.render(input).spec?.template

@@ -41,9 +41,9 @@ enum PrometheusRules {
     }
   }
 
-  private static let rules = configuration + pools + layer2 + services + bgp
+  private static let rules = configurationRules + poolRules + layer2Rules + serviceRules + bgpRules
 
-  private static let configuration = [
+  private static let configurationRules = [
     Rule(
       name: "MetalLBStaleConfig", expression: "metallb_k8s_client_config_stale_bool == 1",
       summary: "{{ $labels.pod }} is using a stale configuration",
@@ -62,13 +62,13 @@ enum PrometheusRules {
 
   /// The number of addresses in use. During a rollout, two controllers report the same pool, so the larger value is
   /// used.
-  private static let used = "max by (pool) (metallb_allocator_addresses_in_use_total)"
-  private static let total = "max by (pool) (metallb_allocator_addresses_total)"
+  private static let addressesInUse = "max by (pool) (metallb_allocator_addresses_in_use_total)"
+  private static let totalAddresses = "max by (pool) (metallb_allocator_addresses_total)"
 
-  private static let pools =
+  private static let poolRules =
     [
       Rule(
-        name: "MetalLBAddressPoolExhausted", expression: "\(used) >= \(total)",
+        name: "MetalLBAddressPoolExhausted", expression: "\(addressesInUse) >= \(totalAddresses)",
         severity: "critical", summary: "Address pool {{ $labels.pool }} is exhausted",
         description: """
           New Services cannot get an address from this pool. To list the Services that use it, \
@@ -78,7 +78,7 @@ enum PrometheusRules {
     + [75, 85, 95].map { percent in
       Rule(
         name: "MetalLBAddressPoolUsage\(percent)Percent",
-        expression: "(\(used) / \(total)) * 100 > \(percent)",
+        expression: "(\(addressesInUse) / \(totalAddresses)) * 100 > \(percent)",
         severity: percent == 95 ? "critical" : "warning",
         summary: "Address pool {{ $labels.pool }} is more than \(percent)% full",
         description: """
@@ -87,7 +87,7 @@ enum PrometheusRules {
           """)
     }
 
-  private static let layer2 = [
+  private static let layer2Rules = [
     Rule(
       name: "MetalLBSplitBrain",
       expression:
@@ -100,7 +100,8 @@ enum PrometheusRules {
     ),
     Rule(
       name: "MetalLBAddressConflict",
-      expression: "\(appeared("metallb_layer2_conflicts_total{claimant=\"other\"}")) > 0",
+      expression:
+        "\(increaseExpression(for: "metallb_layer2_conflicts_total{claimant=\"other\"}")) > 0",
       severity: "critical", duration: nil, summary: "Another host is using {{ $labels.ip }}",
       description: """
         A device outside the cluster is claiming this address. To find its MAC address, run: \
@@ -109,7 +110,8 @@ enum PrometheusRules {
     ),
     Rule(
       name: "MetalLBAddressUnanswered",
-      expression: "\(appeared("metallb_layer2_unanswered_total")) > 1", severity: "critical",
+      expression: "\(increaseExpression(for: "metallb_layer2_unanswered_total")) > 1",
+      severity: "critical",
       duration: nil, summary: "ARP or NDP requests for {{ $labels.ip }} get no reply",
       description: """
         A node announces this address, but another node gets no reply when it probes the \
@@ -137,11 +139,11 @@ enum PrometheusRules {
 
   /// Returns an expression for a counter's increase over ten minutes, by address. A counter that is created by its
   /// first event shows no increase yet, so its appearance is also counted.
-  private static func appeared(_ counter: String) -> String {
+  private static func increaseExpression(for counter: String) -> String {
     "sum by (ip) (increase(\(counter)[10m]) > 0 or (\(counter) unless \(counter) offset 10m))"
   }
 
-  private static let services = [
+  private static let serviceRules = [
     Rule(
       name: "MetalLBServiceNotAnnounced",
       expression: "max by (state) (metallb_speaker_services{state=\"unannounced\"}) > 0",
@@ -170,7 +172,7 @@ enum PrometheusRules {
     ),
   ]
 
-  private static let bgp = [
+  private static let bgpRules = [
     Rule(
       name: "MetalLBBGPSessionDown", expression: "metallb_bgp_session_up == 0",
       severity: "critical",

@@ -12,8 +12,8 @@ package struct RenderingInput: Sendable, Hashable {
   /// The owner of cluster-scoped objects, which are deleted with it; `nil` when none is readable.
   package var clusterOwner: OwnerReference?
   /// Whether each workload may have its default priority class and CPU request, keyed by name. The default is
-  /// ``PriorityVerdict/admitted``.
-  package var priorities: [String: PriorityVerdict] = [:]
+  /// ``PriorityAdmission/admitted``.
+  package var priorities: [String: PriorityAdmission] = [:]
   /// The capabilities of speakers that still run with an earlier template. The SecurityContextConstraints keep allowing
   /// them.
   package var capabilitiesInUse: Set<String> = []

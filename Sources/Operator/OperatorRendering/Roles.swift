@@ -8,7 +8,7 @@ struct Roles {
 
   func objects() throws -> [RenderedObject] {
     try operatorRoles() + controllerRoles() + [nodeFailureRole()] + speakerRoles() + webhookRoles()
-      + reviewerRoles()
+      + authDelegatorRoles()
       + frrK8sRoles() + metricsReaderRoles() + toolRoles() + prometheusRoles()
   }
 
@@ -62,10 +62,10 @@ struct Roles {
   }
 
   /// Returns the role for processes that authorize metrics requests through the API server.
-  private func reviewerRoles() throws -> [RenderedObject] {
+  private func authDelegatorRoles() throws -> [RenderedObject] {
     try clusterRole(
       "\(namespace):kube-rbac-proxy", binding: "\(namespace):kube-rbac-proxy",
-      accounts: [ComponentName.controller, ComponentName.speaker], PolicyRule.reviews)
+      accounts: [ComponentName.controller, ComponentName.speaker], PolicyRule.authDelegation)
   }
 }
 
@@ -77,7 +77,7 @@ extension PolicyRule {
     PolicyRule(apiGroups: [group], resources: resources, resourceNames: names, verbs: verbs)
   }
 
-  static let reviews = [
+  static let authDelegation = [
     allow(["create"], "tokenreviews", group: "authentication.k8s.io"),
     allow(["create"], "subjectaccessreviews", group: "authorization.k8s.io"),
   ]

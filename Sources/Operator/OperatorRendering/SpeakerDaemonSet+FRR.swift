@@ -2,21 +2,23 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension SpeakerDaemonSet {
-  /// Adds FRR to the speaker's Pod, for the backend `frr`. The speaker writes FRR's configuration and signals the
+  /// Adds FRR to the speaker's Pod, for the backend `frrContainer`. The speaker writes FRR's configuration and signals the
   /// reloader to apply it.
   static func addFRR(to pod: inout PodSpec, _ input: RenderingInput) {
     let parts = FRRContainers(
       input: input, metricsPort: input.environment.ports.frrMetrics,
       resources: input.priority(of: ComponentName.speaker).resources,
-      isPlain: input.environment.images.speakerGeneration < .secureMetrics)
+      usesPlainHTTP: input.environment.images.speakerGeneration < .secureMetrics)
     pod.shareProcessNamespace = true
     pod.initContainers = [
-      parts.copyFiles,
-      copyTool("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
-      copyTool("cp-metrics", "/frr-metrics", to: .metrics, input),
+      parts.copyFilesContainer,
+      copyToolContainer("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
+      copyToolContainer("cp-metrics", "/frr-metrics", to: .metrics, input),
     ]
     pod.containers?.append(contentsOf: [
-      parts.frr, parts.reloader(FRRContainers.readOnly), parts.metrics(FRRContainers.readOnly),
+      parts.frrContainer,
+      parts.reloaderContainer(securityContext: FRRContainers.readOnlySecurityContext),
+      parts.metricsContainer(securityContext: FRRContainers.readOnlySecurityContext),
     ])
     pod.volumes?.append(contentsOf: parts.volumes)
     pod.setSidecarResources(input.spec.extensions?.sidecarResources)
@@ -29,7 +31,7 @@ extension SpeakerDaemonSet {
 
   /// Returns an init container that copies a tool from the speaker's image for use in the containers that run FRR's
   /// image.
-  private static func copyTool(
+  private static func copyToolContainer(
     _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
     var container = Container(name: name, image: input.environment.images.speaker.description)

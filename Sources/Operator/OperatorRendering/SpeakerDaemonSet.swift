@@ -48,7 +48,7 @@ enum SpeakerDaemonSet {
     container.args =
       input.commonArguments(generation)
       + (input.ignoresExclusionLabel ? ["--ignore-exclude-lb"] : [])
-      + gratuitousInterval(input, generation) + externalFRRArguments(input)
+      + gratuitousARPArguments(input, generation) + externalFRRArguments(input)
       + input.tlsArguments(generation)
     container.env = variables(input)
     container.ports = [
@@ -75,11 +75,11 @@ enum SpeakerDaemonSet {
     return container
   }
 
-  private static func gratuitousInterval(
+  private static func gratuitousARPArguments(
     _ input: RenderingInput, _ generation: ImageGeneration
   ) -> [String] {
     guard generation == .current,
-      let interval = input.spec.speakerGratuitousARPInterval.flatMap({ Duration(goText: $0) }),
+      let interval = input.spec.speakerGratuitousARPInterval.flatMap({ Duration(goDuration: $0) }),
       interval > .zero
     else { return [] }
     return ["--gratuitous-arp-interval=\(max(1, interval.components.seconds))"]
@@ -104,20 +104,20 @@ enum SpeakerDaemonSet {
       EnvVar(name: "METALLB_ML_LABELS", value: "app=metallb,component=speaker"),
       EnvVar(name: "METALLB_ML_BIND_PORT", value: String(input.environment.ports.memberlist)),
       EnvVar(name: "METALLB_ML_SECRET_KEY_PATH", value: MountPath.memberlistSecret),
-    ] + gossipProfile(input) + input.backendVariables + bgpVariables(input)
+    ] + gossipProfileVariables(input) + input.backendVariables + bgpVariables(input)
       + (hasHostRules(input) ? [EnvVar(name: "METALLB_HOST_RULES", value: "Enabled")] : [])
       + connectionHandover(input)
       + (input.runsFRRInSpeaker ? frrVariables : [])
-      + (input.reactsToNodeFailure ? [NodeFailure.variable] : [])
+      + (input.usesFastNodeFailure ? [NodeFailure.variable] : [])
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
   }
 
   /// Returns the variable for the gossip profile. It is omitted by default, because this DaemonSet may run upstream's
   /// speaker, which has no such variable.
-  private static func gossipProfile(_ input: RenderingInput) -> [EnvVar] {
+  private static func gossipProfileVariables(_ input: RenderingInput) -> [EnvVar] {
     guard let profile = input.spec.extensions?.gossipProfile?.value
     else { return [] }
-    return [EnvVar(name: "METALLB_ML_PROFILE", value: profile.lowercase)]
+    return [EnvVar(name: "METALLB_ML_PROFILE", value: profile.lowercaseValue)]
   }
 
   /// Returns the speaker's capabilities: NET_RAW for packet sockets, NET_BIND_SERVICE for port 179 of the native BGP
@@ -149,7 +149,8 @@ enum SpeakerDaemonSet {
     var variables: [EnvVar] = []
     if hasRealTimeBFD(input) {
       variables.append(
-        EnvVar(name: "METALLB_BFD_SCHEDULING", value: MetalLB.BFDScheduling.realtime.lowercase))
+        EnvVar(name: "METALLB_BFD_SCHEDULING", value: MetalLB.BFDScheduling.realtime.lowercaseValue)
+      )
     }
     if let collector = input.spec.extensions?.bmpCollector,
       let address = IPAddress(collector.address)
@@ -174,7 +175,7 @@ enum SpeakerDaemonSet {
         configMap: .init(name: ObjectName.memberlistSettings, optional: true)),
     ]
     if input.platform == .openshift {
-      volumes.append(input.servingCertificate(secret: ObjectName.speakerServingCertificate))
+      volumes.append(input.servingCertificateVolume(secret: ObjectName.speakerServingCertificate))
     }
     return volumes
   }

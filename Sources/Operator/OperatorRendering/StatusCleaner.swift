@@ -6,7 +6,7 @@ import MetalLBAPI
 enum StatusCleaner {
   static func deployment(_ input: RenderingInput) -> Deployment {
     var pod = PodSpec()
-    pod.serviceAccountName = input.environment.names(AccountName.frrK8s)
+    pod.serviceAccountName = input.environment.names(ServiceAccountName.frrK8s)
     pod.hostNetwork = true
     pod.terminationGracePeriodSeconds = 10
     pod.nodeSelector = PodSpec.nodeSelector(adding: nil)
@@ -100,5 +100,5 @@ enum StatusCleaner {
 enum OpenShiftAnnotation {
   /// On a Service: the name of the Secret for its certificate.
   static let servingCertificate = "service.beta.openshift.io/serving-cert-secret-name"
-  static let injectsAuthority = "service.beta.openshift.io/inject-cabundle"
+  static let injectCABundle = "service.beta.openshift.io/inject-cabundle"
 }

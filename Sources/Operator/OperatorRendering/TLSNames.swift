@@ -17,7 +17,7 @@ enum TLSNames {
 
   /// Returns the IANA name of a suite in a profile, or `nil` for suites that Go and BoringSSL do not support. Profiles
   /// list those suites, such as finite-field Diffie-Hellman, for other servers.
-  static func ianaName(_ name: String) -> String? {
+  static func ianaName(for name: String) -> String? {
     name.hasPrefix("TLS_") && cipherSuites.contains(name) ? name : ianaNames[name]
   }
 
@@ -47,7 +47,7 @@ extension OperatorEnvironment.TLSOptions {
   /// The options, restricted to values that the servers accept, because they fail to start otherwise. No server,
   /// including upstream's, accepts a version before TLS 1.2, or cipher suites with TLS 1.3 only, where the suites are
   /// fixed.
-  package var forServers: Self {
+  package var normalizedForServers: Self {
     var options = self
     switch minVersion {
     case "VersionTLS10", "VersionTLS11", "VersionTLS12": options.minVersion = "VersionTLS12"

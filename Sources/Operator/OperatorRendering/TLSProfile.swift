@@ -62,7 +62,7 @@ package enum TLSSettings {
   package static func configMap(
     _ options: OperatorEnvironment.TLSOptions, namespace: String, owner: OwnerReference? = nil
   ) throws -> RenderedObject {
-    let options = options.forServers
+    let options = options.normalizedForServers
     return try RenderedObject(
       ConfigMap(
         metadata: ObjectMeta(

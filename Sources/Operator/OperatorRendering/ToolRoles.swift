@@ -28,7 +28,7 @@ extension Roles {
         Verbs.read, "validatingwebhookconfigurations", group: "admissionregistration.k8s.io"),
       .allow(
         ["get"], "customresourcedefinitions", group: "apiextensions.k8s.io",
-        named: WebhookServerNames.controller.convertedDefinitions),
+        named: WebhookServerNames.controller.convertedCRDs),
     ]
     // Queries to speakers are sent as annotations on these objects.
     let probe = [PolicyRule.allow(["get", "patch"], "configurationstates", group: metalLBGroup)]

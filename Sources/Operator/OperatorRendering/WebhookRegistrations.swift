@@ -49,7 +49,8 @@ enum WebhookRegistrations {
   }
 
   private static func webhook(
-    _ webhook: ValidatingWebhookName, of names: WebhookServerNames, _ installation: Installation
+    _ webhook: ValidatingWebhookDescriptor, of names: WebhookServerNames,
+    _ installation: Installation
   ) -> JSONValue {
     var registered: JSONValue = [
       "name": .string(webhook.name),
@@ -70,7 +71,7 @@ enum WebhookRegistrations {
 
   /// Other versions of the kind are converted before the webhook sees them. The scope is written explicitly although it is
   /// the default. The rules are owned as a whole, so a client that applies the same rules without it would cause a conflict.
-  static func rule(_ webhook: ValidatingWebhookName) -> JSONValue {
+  static func rule(_ webhook: ValidatingWebhookDescriptor) -> JSONValue {
     [
       "apiGroups": [.string(webhook.resource.group)],
       "apiVersions": [.string(webhook.resource.version)],

@@ -5,9 +5,9 @@ extension Roles {
   /// Returns the roles that let each webhook server write its certificates to a Secret and inject its CA certificate
   /// into webhook configurations and CRDs.
   func webhookRoles() throws -> [RenderedObject] {
-    let account = AccountName.webhookServer
+    let account = ServiceAccountName.webhookServer
     return try [
-      (WebhookServerNames.operator, AccountName.operator), (.controller, account),
+      (WebhookServerNames.operator, ServiceAccountName.operator), (.controller, account),
     ].flatMap { names, account in
       try clusterRole(
         "\(namespace):\(names.configuration)", binding: "\(namespace):\(names.configuration)",
@@ -25,7 +25,7 @@ extension Roles {
         // Selectors of peers and advertisements are checked against the nodes. Services are read to warn about those that would
         // lose an address.
         [.allow(["list"], "namespaces", "nodes", "services")]
-          + PolicyRule.occupiedAddresses(["list"]) + PolicyRule.reviews)
+          + PolicyRule.clusterAddressRules(verbs: ["list"]) + PolicyRule.authDelegation)
       + role(
         account, accounts: [account],
         [
@@ -44,11 +44,11 @@ extension Roles {
     var rules: [PolicyRule] = [
       .allow(verbs, resource.plural, group: resource.group, named: [names.configuration])
     ]
-    if !names.convertedDefinitions.isEmpty {
+    if !names.convertedCRDs.isEmpty {
       rules.append(
         .allow(
           verbs, "customresourcedefinitions", group: "apiextensions.k8s.io",
-          named: names.convertedDefinitions))
+          named: names.convertedCRDs))
     }
     return rules
   }

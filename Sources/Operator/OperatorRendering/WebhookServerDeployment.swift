@@ -11,7 +11,7 @@ enum WebhookServerDeployment {
   static func render(_ installation: Installation) -> Deployment {
     var deployment = installation.deployment(
       WebhookServerNames.controllerDeployment, selector: labels, labels: labels,
-      account: AccountName.webhookServer, container: container(installation))
+      account: ServiceAccountName.webhookServer, container: container(installation))
     deployment.spec?.revisionHistoryLimit = 3
     return deployment
   }

@@ -14,64 +14,70 @@ extension AddressOwners {
 
   /// Returns the moves that balance the addresses, so that the address counts of nodes with the same eligibility differ
   /// by at most one. Only `metallb rebalance` performs these moves.
-  package func evening(_ cluster: ClusterView, rules: Layer2Rules) -> [Move] {
+  package func rebalancingMoves(_ cluster: ClusterView, policy: Layer2Policy) -> [Move] {
     var cluster = cluster
     // A user who rebalances has decided which nodes stay, so treat new nodes as settled.
     cluster.tenures = [:]
-    var shares = Shares(self, cluster, rules)
-    while shares.improve() {}
-    return shares.moved.sorted { $0.key < $1.key }.compactMap { address, to in
+    var planner = RebalancePlanner(self, cluster, policy)
+    while planner.applyNextMove() {}
+    return planner.moved.sorted { $0.key < $1.key }.compactMap { address, to in
       guard let names = services[address], let entry = names.first.flatMap({ entries[$0] }),
-        let from = shares.origins[address],
+        let from = planner.originalOwners[address],
         from != to
       else { return nil }
       return Move(
-        services: names, addresses: entry.parts.first { $0.first == address } ?? [address],
+        services: names, addresses: entry.addressGroups.first { $0.first == address } ?? [address],
         from: from, to: to)
     }
   }
 
   /// Tracks how many addresses each node owns while the moves are planned.
-  private struct Shares {
-    private var takers: [Demand: [String]] = [:]
-    private var held: [String: Set<IPAddress>] = [:]
-    private var demands: [IPAddress: Demand] = [:]
+  private struct RebalancePlanner {
+    private var preferredNodes: [PlacementConstraints: [String]] = [:]
+    private var addressesByNode: [String: Set<IPAddress>] = [:]
+    private var constraintsByAddress: [IPAddress: PlacementConstraints] = [:]
     private var siblings: [IPAddress: [IPAddress]] = [:]
-    private var holders: [IPAddress: String] = [:]
-    private(set) var origins: [IPAddress: String] = [:]
+    private var currentOwners: [IPAddress: String] = [:]
+    private(set) var originalOwners: [IPAddress: String] = [:]
     private(set) var moved: [IPAddress: String] = [:]
 
-    init(_ owners: AddressOwners, _ cluster: ClusterView, _ rules: Layer2Rules) {
-      var ables: [Demand: Takers] = [:]
+    init(_ owners: AddressOwners, _ cluster: ClusterView, _ policy: Layer2Policy) {
+      var eligibleByConstraints: [PlacementConstraints: EligibleNodes] = [:]
       for (address, names) in owners.services {
         guard let entry = names.first.flatMap({ owners.entries[$0] }) else { continue }
-        let able = ables[entry.demand] ?? Takers(entry.demand, cluster, rules)
-        ables[entry.demand] = able
-        guard let holder = owners.owner(of: address, among: able.all) else { continue }
-        demands[address] = entry.demand
-        holders[address] = holder
-        held[holder, default: []].insert(address)
-        if entry.parts.count > 1 { siblings[address] = entry.keys.filter { $0 != address } }
+        let eligible =
+          eligibleByConstraints[entry.constraints]
+          ?? EligibleNodes(entry.constraints, cluster, policy)
+        eligibleByConstraints[entry.constraints] = eligible
+        guard let owner = owners.owner(of: address, among: eligible.all) else { continue }
+        constraintsByAddress[address] = entry.constraints
+        currentOwners[address] = owner
+        addressesByNode[owner, default: []].insert(address)
+        if entry.addressGroups.count > 1 { siblings[address] = entry.keys.filter { $0 != address } }
       }
-      takers = ables.mapValues { $0.best.sorted() }
-      for name in takers.values.joined() { held[name] = held[name] ?? [] }
-      origins = holders
+      preferredNodes = eligibleByConstraints.mapValues { $0.best.sorted() }
+      for name in preferredNodes.values.joined() {
+        addressesByNode[name] = addressesByNode[name] ?? []
+      }
+      originalOwners = currentOwners
     }
 
-    private func count(_ node: String) -> Int { held[node]?.count ?? 0 }
+    private func count(_ node: String) -> Int { addressesByNode[node]?.count ?? 0 }
 
     /// Performs one move that improves the balance, trying the most loaded node first. Returns false if there is none.
-    mutating func improve() -> Bool {
-      let fewest = takers.mapValues { nodes in nodes.min { count($0) < count($1) } }
-      for node in held.keys.sorted(by: { (count($1), $0) < (count($0), $1) }) {
-        for address in (held[node] ?? []).sorted() {
-          guard let demand = demands[address], let best = fewest[demand] ?? nil,
-            isUnfit(node, demand) || count(node) - count(best) >= 2 || isCrowded(address, node),
-            let target = target(for: address, demand, from: node)
+    mutating func applyNextMove() -> Bool {
+      let leastLoaded = preferredNodes.mapValues { nodes in nodes.min { count($0) < count($1) } }
+      for node in addressesByNode.keys.sorted(by: { (count($1), $0) < (count($0), $1) }) {
+        for address in (addressesByNode[node] ?? []).sorted() {
+          guard let constraints = constraintsByAddress[address],
+            let best = leastLoaded[constraints] ?? nil,
+            isNonPreferred(node, constraints) || count(node) - count(best) >= 2
+              || hasSiblingOnNode(address, node),
+            let target = target(for: address, constraints, from: node)
           else { continue }
-          held[node]?.remove(address)
-          held[target, default: []].insert(address)
-          holders[address] = target
+          addressesByNode[node]?.remove(address)
+          addressesByNode[target, default: []].insert(address)
+          currentOwners[address] = target
           moved[address] = target
           return true
         }
@@ -80,23 +86,24 @@ extension AddressOwners {
     }
 
     /// Whether a node has an address only because no better node was available at the time.
-    private func isUnfit(_ node: String, _ demand: Demand) -> Bool {
-      takers[demand]?.contains(node) == false
+    private func isNonPreferred(_ node: String, _ constraints: PlacementConstraints) -> Bool {
+      preferredNodes[constraints]?.contains(node) == false
     }
 
-    private func isCrowded(_ address: IPAddress, _ node: String) -> Bool {
-      siblings[address]?.contains { holders[$0] == node } ?? false
+    private func hasSiblingOnNode(_ address: IPAddress, _ node: String) -> Bool {
+      siblings[address]?.contains { currentOwners[$0] == node } ?? false
     }
 
     private func target(
-      for address: IPAddress, _ demand: Demand, from node: String
+      for address: IPAddress, _ constraints: PlacementConstraints, from node: String
     ) -> String? {
-      let avoided = Set((siblings[address] ?? []).compactMap { holders[$0] })
-      let free = (takers[demand] ?? []).filter { $0 != node && !avoided.contains($0) }
+      let avoided = Set((siblings[address] ?? []).compactMap { currentOwners[$0] })
+      let free = (preferredNodes[constraints] ?? []).filter { $0 != node && !avoided.contains($0) }
       guard let best = free.min(by: { count($0) < count($1) }) else { return nil }
-      let helps =
-        isUnfit(node, demand) || isCrowded(address, node) || count(node) - count(best) >= 2
-      return helps ? best : nil
+      let improvesBalance =
+        isNonPreferred(node, constraints) || hasSiblingOnNode(address, node)
+        || count(node) - count(best) >= 2
+      return improvesBalance ? best : nil
     }
   }
 }

@@ -43,7 +43,7 @@ package struct AddressOwners: Sendable {
   }
 
   /// A recorded owner.
-  struct Holder {
+  struct RecordedOwner {
     var node: String
     var term: Int64
     var successor: String?
@@ -51,20 +51,20 @@ package struct AddressOwners: Sendable {
 
   /// The properties of a Service that determine which nodes may announce it.
   ///
-  /// Services with equal properties are decided together, so ``Layer2Rules/candidates(_:cluster:witnessed:refusals:)``
+  /// Services with equal properties are decided together, so ``Layer2Policy/candidates(_:cluster:observedOwners:rejections:)``
   /// sees nothing else of a Service.
-  struct Demand: Hashable {
+  struct PlacementConstraints: Hashable {
     let pool: String
     let families: Set<AddressFamily>
     /// The nodes with endpoints, with `externalTrafficPolicy: Local`; otherwise nil.
-    let hosts: Set<String>?
+    let endpointNodes: Set<String>?
     /// The pool's advertisements that select the Service, regardless of which nodes they select.
     let advertisements: [ConfiguredL2Advertisement]
 
     init(_ service: EligibleService, _ endpoints: UsableEndpoints) {
       pool = service.pool.name
       families = Set(service.addresses.map(\.family))
-      hosts = service.facts.isLocal ? endpoints.nodes : nil
+      endpointNodes = service.info.hasLocalTrafficPolicy ? endpoints.nodes : nil
       advertisements = service.l2Advertisements
     }
 
@@ -72,17 +72,17 @@ package struct AddressOwners: Sendable {
     func hash(into hasher: inout Hasher) {
       hasher.combine(pool)
       hasher.combine(families.count)
-      hasher.combine(hosts)
+      hasher.combine(endpointNodes)
     }
   }
 
   struct Entry: Hashable {
     /// The addresses, in groups that each have a single owner.
-    var parts: [[IPAddress]]
-    var demand: Demand
+    var addressGroups: [[IPAddress]]
+    var constraints: PlacementConstraints
 
     /// The first address of each part, which identifies the part.
-    var keys: [IPAddress] { parts.compactMap(\.first) }
+    var keys: [IPAddress] { addressGroups.compactMap(\.first) }
   }
 
   /// The name of the local node.
@@ -94,17 +94,17 @@ package struct AddressOwners: Sendable {
   private var records: [NamespacedName: [Record]] = [:]
   /// The addresses that this node has taken over, with their terms. They take effect before other nodes have read the
   /// record.
-  private var taken: [IPAddress: Int64] = [:]
+  private var acquiredTerms: [IPAddress: Int64] = [:]
   /// The next owner of each address that is unowned or is moving away from its owner.
-  private var dealt: [IPAddress: String] = [:]
+  private var pendingOwners: [IPAddress: String] = [:]
   /// Addresses that are moving although their current owner could keep them.
-  private var leaving: Set<IPAddress> = []
+  private var movingAddresses: Set<IPAddress> = []
   /// The nodes that have been members at any time since this process started.
-  private var seen: Set<String> = []
+  private var seenMembers: Set<String> = []
   /// Whether every Service has been read. Until then, the address counts of the nodes are incomplete.
-  package var isComplete = false
-  /// Whether something changed since ``settle(_:rules:)``.
-  package private(set) var isStale = false
+  package var hasSynced = false
+  /// Whether something changed since ``assignOwners(_:policy:)``.
+  package private(set) var needsAssignment = false
   /// Whether recorded ownership is in effect. It requires support from all members.
   private var isActive = false
 
@@ -115,46 +115,48 @@ package struct AddressOwners: Sendable {
   /// Updates a Service.
   ///
   /// - Parameter extensions: The capabilities that all speakers have.
-  package mutating func note(
-    _ situation: ServiceSituation, extensions: SpeakerMetadata.Capabilities
+  package mutating func update(
+    _ snapshot: ServiceSnapshot, extensions: SpeakerMetadata.Capabilities
   ) {
-    let service = try? situation.eligibility.get()
-    let new = service.flatMap { $0.remembersOwners(with: extensions) ? $0 : nil }.map { service in
-      Entry(parts: service.parts, demand: Demand(service, situation.endpoints))
+    let service = try? snapshot.eligibility.get()
+    let new = service.flatMap { $0.recordsOwners(with: extensions) ? $0 : nil }.map { service in
+      Entry(
+        addressGroups: service.addressGroups,
+        constraints: PlacementConstraints(service, snapshot.endpoints))
     }
-    let old = entries[situation.key]
+    let old = entries[snapshot.key]
     guard old != new else { return }
-    entries[situation.key] = new
+    entries[snapshot.key] = new
     let (before, after) = (Set(old?.keys ?? []), Set(new?.keys ?? []))
     for address in before.subtracting(after) {
-      services[address]?.removeAll { $0 == situation.key }
+      services[address]?.removeAll { $0 == snapshot.key }
       if services[address]?.isEmpty == true {
         services[address] = nil
-        taken[address] = nil
+        acquiredTerms[address] = nil
       }
     }
     for address in after.subtracting(before) {
-      services[address, default: []].append(situation.key)
+      services[address, default: []].append(snapshot.key)
       services[address]?.sort()
     }
-    isStale = true
+    needsAssignment = true
   }
 
   /// Updates the records of all nodes about a Service. Returns whether they changed.
   @discardableResult
-  package mutating func note(_ new: [Record], about service: NamespacedName) -> Bool {
+  package mutating func setRecords(_ new: [Record], for service: NamespacedName) -> Bool {
     let sorted = new.sorted { $0.node < $1.node }
     guard records[service] ?? [] != sorted else { return false }
     records[service] = sorted.isEmpty ? nil : sorted
-    isStale = true
+    needsAssignment = true
     return true
   }
 
   /// Whether the owners of the Service's addresses are to be recorded, once all speakers support it.
-  package func knows(_ service: NamespacedName) -> Bool { entries[service] != nil }
+  package func tracks(_ service: NamespacedName) -> Bool { entries[service] != nil }
 
   /// Whether the owners of the Service's addresses are recorded.
-  package func remembers(_ service: NamespacedName) -> Bool {
+  package func recordsOwners(_ service: NamespacedName) -> Bool {
     isActive && entries[service] != nil
   }
 
@@ -164,9 +166,9 @@ package struct AddressOwners: Sendable {
   ///
   /// - Parameter nodes: The nodes that may announce the address.
   package func owner(of address: IPAddress, among nodes: Set<String>) -> String? {
-    let holder = holder(of: address, among: nodes)
-    guard let next = dealt[address], nodes.contains(next),
-      holder == nil || leaving.contains(address)
+    let holder = recordedOwner(of: address, among: nodes)
+    guard let next = pendingOwners[address], nodes.contains(next),
+      holder == nil || movingAddresses.contains(address)
     else { return holder }
     return next
   }
@@ -174,25 +176,26 @@ package struct AddressOwners: Sendable {
   /// Returns the recorded owner of an address, or the successor that a user chose.
   ///
   /// - Parameter nodes: The nodes that may announce the address.
-  func holder(of address: IPAddress, among nodes: Set<String>) -> String? {
-    guard let last = last(of: address, among: nodes) else { return nil }
+  func recordedOwner(of address: IPAddress, among nodes: Set<String>) -> String? {
+    guard let last = latestRecord(of: address, among: nodes) else { return nil }
     return last.successor.flatMap { nodes.contains($0) ? $0 : nil } ?? last.node
   }
 
   /// Returns the owner with the highest term.
   ///
   /// - Parameter nodes: The nodes to consider, or nil for all nodes.
-  func last(of address: IPAddress, among nodes: Set<String>? = nil) -> Holder? {
-    var best: Holder?
+  func latestRecord(of address: IPAddress, among nodes: Set<String>? = nil) -> RecordedOwner? {
+    var best: RecordedOwner?
     func consider(_ node: String, _ term: Int64, _ successor: String? = nil) {
       guard nodes?.contains(node) ?? true else { return }
       if let best, term <= best.term {
         // Two nodes took over the address at the same time.
         guard term == best.term, node != best.node,
-          FairShare.rank(of: node, for: address) < FairShare.rank(of: best.node, for: address)
+          AddressDistributor.rank(of: node, for: address)
+            < AddressDistributor.rank(of: best.node, for: address)
         else { return }
       }
-      best = Holder(node: node, term: term, successor: successor)
+      best = RecordedOwner(node: node, term: term, successor: successor)
     }
     for service in services[address] ?? [] {
       for record in records[service] ?? [] {
@@ -201,7 +204,7 @@ package struct AddressOwners: Sendable {
       }
     }
     // The informer may not have this node's own record yet.
-    if let term = taken[address], term > best?.term ?? -1 || best?.node != node {
+    if let term = acquiredTerms[address], term > best?.term ?? -1 || best?.node != node {
       consider(node, term)
     }
     return best
@@ -209,112 +212,123 @@ package struct AddressOwners: Sendable {
 
   /// Makes this node the owner of the addresses. The term is chosen only once, because two partitioned nodes would
   /// otherwise outbid each other forever.
-  mutating func take(_ addresses: some Sequence<IPAddress>) {
-    for address in addresses where services[address] != nil && taken[address] == nil {
-      let last = last(of: address)
-      taken[address] =
+  mutating func acquire(_ addresses: some Sequence<IPAddress>) {
+    for address in addresses where services[address] != nil && acquiredTerms[address] == nil {
+      let last = latestRecord(of: address)
+      acquiredTerms[address] =
         last.map { $0.node == node ? max(1, $0.term) : $0.term + 1 } ?? 1
     }
   }
 
   /// Gives up addresses that other nodes own.
-  mutating func leave(_ addresses: some Sequence<IPAddress>) {
-    for address in addresses { taken[address] = nil }
+  mutating func release(_ addresses: some Sequence<IPAddress>) {
+    for address in addresses { acquiredTerms[address] = nil }
   }
 
   /// Returns the terms of the Service's addresses that this node owns, whether or not it announces them.
   package func terms(of service: NamespacedName) -> [IPAddress: Int64] {
     var terms: [IPAddress: Int64] = [:]
-    for part in entries[service]?.parts ?? [] {
-      guard let key = part.first else { continue }
-      let last = last(of: key)
-      guard let term = taken[key] ?? (last?.node == node ? last?.term : nil) else { continue }
-      for address in part { terms[address] = term }
+    for group in entries[service]?.addressGroups ?? [] {
+      guard let key = group.first else { continue }
+      let last = latestRecord(of: key)
+      guard let term = acquiredTerms[key] ?? (last?.node == node ? last?.term : nil) else {
+        continue
+      }
+      for address in group { terms[address] = term }
     }
     return terms
   }
 
   /// Whether other nodes own all addresses that a record claims.
-  package func isOutdated(_ record: Record, about service: NamespacedName) -> Bool {
+  package func isOutdated(_ record: Record, for service: NamespacedName) -> Bool {
     (entries[service]?.keys ?? []).allSatisfy { key in
       guard record.terms?[key] != nil || record.terms == nil else { return true }
-      return last(of: key).map { $0.node != record.node } ?? true
+      return latestRecord(of: key).map { $0.node != record.node } ?? true
     }
   }
 
   /// Returns the owner of each group of a Service's addresses. The addresses in a group move together.
   package func placement(
-    of service: NamespacedName, in cluster: ClusterView, rules: Layer2Rules
+    of service: NamespacedName, in cluster: ClusterView, policy: Layer2Policy
   ) -> [(addresses: [IPAddress], node: String?)] {
     guard let entry = entries[service] else { return [] }
-    let able = Takers(entry.demand, cluster, rules).all
-    return entry.parts.map { part in
-      (part, part.first.flatMap { owner(of: $0, among: able) })
+    let eligible = EligibleNodes(entry.constraints, cluster, policy).all
+    return entry.addressGroups.map { group in
+      (group, group.first.flatMap { owner(of: $0, among: eligible) })
     }
   }
 
   // MARK: Assigning unowned addresses
 
   /// Chooses nodes for addresses without an owner. Returns the Services whose decision may change.
-  package mutating func settle(
-    _ cluster: ClusterView, rules: Layer2Rules
+  package mutating func assignOwners(
+    _ cluster: ClusterView, policy: Layer2Policy
   ) -> Set<NamespacedName> {
-    isStale = false
-    let (dealtBefore, leavingBefore) = (dealt, leaving)
-    (dealt, leaving) = ([:], [])
+    needsAssignment = false
+    let (previousPendingOwners, previousMovingAddresses) = (pendingOwners, movingAddresses)
+    (pendingOwners, movingAddresses) = ([:], [])
     isActive = cluster.extensions.contains(.balancedOwnership)
-    if !isActive { taken = [:] }
-    seen.formUnion(cluster.members)
-    if isActive, isComplete { deal(cluster, rules) }
-    guard dealt != dealtBefore || leaving != leavingBefore else { return [] }
-    let addresses = Set(dealt.keys).union(dealtBefore.keys)
-      .filter { dealt[$0] != dealtBefore[$0] || leaving.contains($0) != leavingBefore.contains($0) }
+    if !isActive { acquiredTerms = [:] }
+    seenMembers.formUnion(cluster.members)
+    if isActive, hasSynced { distributeUnownedAddresses(cluster, policy) }
+    guard pendingOwners != previousPendingOwners || movingAddresses != previousMovingAddresses
+    else { return [] }
+    let addresses = Set(pendingOwners.keys).union(previousPendingOwners.keys)
+      .filter {
+        pendingOwners[$0] != previousPendingOwners[$0]
+          || movingAddresses.contains($0) != previousMovingAddresses.contains($0)
+      }
     return Set(addresses.flatMap { services[$0] ?? [] })
   }
 
-  private mutating func deal(_ cluster: ClusterView, _ rules: Layer2Rules) {
-    var takers: [Demand: Takers] = [:]
+  private mutating func distributeUnownedAddresses(_ cluster: ClusterView, _ policy: Layer2Policy) {
+    var eligibleNodes: [PlacementConstraints: EligibleNodes] = [:]
     var loads: [String: Int] = [:]
-    var orphans: [Demand: [IPAddress]] = [:]
+    var unowned: [PlacementConstraints: [IPAddress]] = [:]
     // The owners of the addresses of each Service with several addresses.
-    var neighbours: [NamespacedName: Set<String>] = [:]
+    var siblingOwners: [NamespacedName: Set<String>] = [:]
     for (address, names) in services {
       guard let name = names.first, let entry = entries[name] else { continue }
-      let able = takers[entry.demand] ?? Takers(entry.demand, cluster, rules)
-      takers[entry.demand] = able
-      if let holder = holder(of: address, among: able.all) {
+      let eligible =
+        eligibleNodes[entry.constraints] ?? EligibleNodes(entry.constraints, cluster, policy)
+      eligibleNodes[entry.constraints] = eligible
+      if let holder = recordedOwner(of: address, among: eligible.all) {
         loads[holder, default: 0] += 1
-        if entry.parts.count > 1 { neighbours[name, default: []].insert(holder) }
-      } else if !isAwaited(address, cluster) {
-        orphans[entry.demand, default: []].append(address)
+        if entry.addressGroups.count > 1 { siblingOwners[name, default: []].insert(holder) }
+      } else if !isWaitingForOwner(address, cluster) {
+        unowned[entry.constraints, default: []].append(address)
       }
     }
-    for name in neighbours.keys.sorted() {
-      guard let entry = entries[name], let able = takers[entry.demand] else { continue }
-      for (address, holder) in crowded(entry, able) {
-        leaving.insert(address)
+    for name in siblingOwners.keys.sorted() {
+      guard let entry = entries[name], let eligible = eligibleNodes[entry.constraints] else {
+        continue
+      }
+      for (address, holder) in colocatedAddresses(entry, eligible) {
+        movingAddresses.insert(address)
         loads[holder, default: 0] -= 1
-        orphans[entry.demand, default: []].append(address)
+        unowned[entry.constraints, default: []].append(address)
       }
     }
     // Assign the addresses with the fewest eligible nodes first.
-    let order = orphans.map { (demand: $0.key, addresses: $0.value.sorted()) }.sorted {
-      let counts = (takers[$0.demand]?.best.count ?? 0, takers[$1.demand]?.best.count ?? 0)
+    let order = unowned.map { (demand: $0.key, addresses: $0.value.sorted()) }.sorted {
+      let counts = (
+        eligibleNodes[$0.demand]?.best.count ?? 0, eligibleNodes[$1.demand]?.best.count ?? 0
+      )
       return counts.0 == counts.1
         ? ($0.addresses.first ?? .v4(.unspecified)) < ($1.addresses.first ?? .v4(.unspecified))
         : counts.0 < counts.1
     }
-    for (demand, addresses) in order {
-      var share = FairShare(
-        addresses.count, to: takers[demand]?.best ?? [], loads: loads)
+    for (constraints, addresses) in order {
+      var share = AddressDistributor(
+        addresses.count, to: eligibleNodes[constraints]?.best ?? [], loads: loads)
       for address in addresses {
         let name = services[address]?.first
-        let avoided = name.flatMap { neighbours[$0] } ?? []
-        guard let node = share.take(address, avoiding: avoided) else { break }
-        dealt[address] = node
+        let avoided = name.flatMap { siblingOwners[$0] } ?? []
+        guard let node = share.assign(address, avoiding: avoided) else { break }
+        pendingOwners[address] = node
         loads[node, default: 0] += 1
-        if let name, (entries[name]?.parts.count ?? 0) > 1 {
-          neighbours[name, default: []].insert(node)
+        if let name, (entries[name]?.addressGroups.count ?? 0) > 1 {
+          siblingOwners[name, default: []].insert(node)
         }
       }
     }
@@ -324,37 +338,39 @@ package struct AddressOwners: Sendable {
   ///
   /// At most one address is returned for each node that has no address of the Service. Each owner keeps its address
   /// with the lowest term.
-  private func crowded(_ entry: Entry, _ able: Takers) -> [(IPAddress, holder: String)] {
+  private func colocatedAddresses(_ entry: Entry, _ eligible: EligibleNodes) -> [(
+    IPAddress, holder: String
+  )] {
     let held = entry.keys.compactMap { key in
-      holder(of: key, among: able.all).map { node in
-        (address: key, node: node, term: last(of: key)?.term ?? 0)
+      recordedOwner(of: key, among: eligible.all).map { node in
+        (address: key, node: node, term: latestRecord(of: key)?.term ?? 0)
       }
     }.sorted { ($0.term, $0.address) < ($1.term, $1.address) }
     var nodes: Set<String> = []
     let extra = held.filter { !nodes.insert($0.node).inserted }
-    let free = able.best.subtracting(nodes).count - (entry.parts.count - held.count)
+    let free = eligible.best.subtracting(nodes).count - (entry.addressGroups.count - held.count)
     return extra.suffix(max(0, min(free, extra.count))).map { ($0.address, $0.node) }
   }
 
   /// Whether to wait for the last owner of an address, because all speakers are starting and the owner's may not have
   /// joined yet. An owner that joined and then left is not awaited.
-  private func isAwaited(_ address: IPAddress, _ cluster: ClusterView) -> Bool {
-    guard cluster.isStarting, let last = last(of: address)?.node else { return false }
-    return cluster.nodes[last] != nil && !seen.contains(last)
+  private func isWaitingForOwner(_ address: IPAddress, _ cluster: ClusterView) -> Bool {
+    guard cluster.isStarting, let last = latestRecord(of: address)?.node else { return false }
+    return cluster.nodes[last] != nil && !seenMembers.contains(last)
   }
 
-  /// The nodes that are eligible to own the addresses of Services with the same `Demand`.
-  struct Takers {
+  /// The nodes that are eligible to own the addresses of Services with the same `PlacementConstraints`.
+  struct EligibleNodes {
     /// The nodes that may keep an address.
     var all: Set<String>
     /// The nodes that receive unowned addresses: those with the highest preference. Recently started nodes are excluded
     /// unless there are no others.
     var best: Set<String>
 
-    init(_ demand: Demand, _ cluster: ClusterView, _ rules: Layer2Rules) {
-      var refusals: [String: NodeRefusal]?
-      let candidates = rules.candidates(
-        demand, cluster: cluster, witnessed: [], refusals: &refusals)
+    init(_ constraints: PlacementConstraints, _ cluster: ClusterView, _ policy: Layer2Policy) {
+      var rejections: [String: NodeRejection]?
+      let candidates = policy.candidates(
+        constraints, cluster: cluster, observedOwners: [], rejections: &rejections)
       all = Set(candidates.map(\.node))
       let preferred = Set(Layer2Election.preferred(candidates))
       let steady = preferred.filter { cluster.tenures[$0, default: .settled] == .settled }
@@ -368,10 +384,10 @@ extension EligibleService {
   ///
   /// Older speakers treat `Balanced` as `Upstream`. While one of them is a member, all speakers must do the same, or two
   /// nodes would announce the same address.
-  func remembersOwners(with extensions: SpeakerMetadata.Capabilities) -> Bool {
+  func recordsOwners(with extensions: SpeakerMetadata.Capabilities) -> Bool {
     let advertisements = l2Advertisements
     guard !advertisements.isEmpty else { return false }
-    return facts.hasSeveralAddresses
+    return info.hasMultipleAddresses
       || advertisements.allSatisfy {
         $0.isBalanced && (!$0.needsCamelCaseSupport || extensions.contains(.camelCaseValues))
       }
@@ -381,15 +397,19 @@ extension EligibleService {
   ///
   /// With one address per family, all addresses form one group. With several, the first addresses of both families form
   /// a group, then the second addresses, and so on.
-  var parts: [[IPAddress]] {
-    guard facts.hasSeveralAddresses else { return [addresses] }
-    var parts: [[IPAddress]] = []
+  var addressGroups: [[IPAddress]] {
+    guard info.hasMultipleAddresses else { return [addresses] }
+    var addressGroups: [[IPAddress]] = []
     var counts: [AddressFamily: Int] = [:]
     for address in addresses {
       let index = counts[address.family, default: 0]
       counts[address.family] = index + 1
-      if index < parts.count { parts[index].append(address) } else { parts.append([address]) }
+      if index < addressGroups.count {
+        addressGroups[index].append(address)
+      } else {
+        addressGroups.append([address])
+      }
     }
-    return parts
+    return addressGroups
   }
 }

@@ -6,7 +6,7 @@ package enum BGPDecision: Sendable, Hashable {
   case announce(BGPAnnouncement)
   /// Other nodes announce the Service. If this node currently does too, it drains the traffic before it withdraws the
   /// route.
-  case leave(BGPAnnouncement, BGPWithholdReason)
+  case drain(BGPAnnouncement, BGPWithholdReason)
   case withhold(BGPWithholdReason)
 }
 
@@ -20,7 +20,7 @@ package struct BGPAnnouncement: Sendable, Hashable {
   /// Entries of the status that belong to no pool.
   package var ignoredEntries: [String]
   /// The aggregates that are not advertised, in the order of the routes.
-  package var declinedAggregates: [DeclinedAggregate] = []
+  package var suppressedAggregates: [SuppressedAggregate] = []
 
   package init(
     pool: String, addresses: [IPAddress], routes: [RouteAnnouncement], ignoredEntries: [String] = []
@@ -55,38 +55,39 @@ package enum BGPWithholdReason: Error, Hashable {
   /// Two advertisements set different values for a single-valued route attribute.
   case conflictingAdvertisements
   /// A node-level reason that also applies to layer 2.
-  case node(NodeRefusal)
+  case node(NodeRejection)
   /// No endpoint is ready.
   case noEndpoints
   /// kube-proxy has not programmed rules for the Service on this node yet.
-  case notServedYet
+  case kubeProxyPending
   /// The Service is already announced by `maxNextHops` nodes that rank ahead of this node.
-  case enoughNextHops
+  case maxNextHopsReached
 }
 
 extension BGPWithholdReason: CustomStringConvertible {
-  package var row: ReasonRow {
+  package var descriptor: ReasonDescriptor {
     switch self {
-    case .ineligible(let reason): reason.row
+    case .ineligible(let reason): reason.descriptor
     case .notOwner:
-      ReasonRow("notOwner", "no BGPAdvertisement for the pool selects the node", .editAdvertisement)
+      ReasonDescriptor(
+        "notOwner", "no BGPAdvertisement for the pool selects the node", .editAdvertisement)
     case .noMatchingAdvertisement:
-      ReasonRow(
+      ReasonDescriptor(
         "noMatchingAdvertisement", "no BGPAdvertisement selects both the Service and the node",
         .editAdvertisement)
     case .conflictingAdvertisements:
-      ReasonRow(
+      ReasonDescriptor(
         "conflictingAdvertisements",
         "two BGPAdvertisements set different attributes on the same route: use the same localPref and extensions, or use different peers, nodes or aggregation lengths",
-        .editAdvertisement, weight: .fault)
-    case .node(let refusal): refusal.row.forBGP
-    case .noEndpoints: ReasonRow("noEndpoints", "the Service has no ready endpoints")
-    case .notServedYet: WithholdReason.notServedYet.row
-    case .enoughNextHops:
-      ReasonRow(
+        .editAdvertisement, severity: .warning)
+    case .node(let rejection): rejection.descriptor.forBGP
+    case .noEndpoints: ReasonDescriptor("noEndpoints", "the Service has no ready endpoints")
+    case .kubeProxyPending: Layer2WithholdReason.kubeProxyPending.descriptor
+    case .maxNextHopsReached:
+      ReasonDescriptor(
         "enoughNextHops", "other nodes already advertise the address, up to the maxNextHops limit")
     }
   }
 
-  package var description: String { row.word }
+  package var description: String { descriptor.code }
 }

@@ -3,7 +3,7 @@ package import MetalLBAPI
 package import NetworkAddresses
 
 /// Identifies the router that a `BGPSessionState` describes.
-package struct BGPSessionSubject: Hashable, Sendable, CustomStringConvertible {
+package struct BGPSessionKey: Hashable, Sendable, CustomStringConvertible {
   /// The peer's address, formatted as a label value, which cannot contain colons.
   package var peer: String
   /// The name of the VRF, or an empty string for the default VRF.
@@ -39,9 +39,9 @@ extension BGPSessionState: NodeStatusObject {
   private static let peerLabel = "frrk8s.metallb.io/peer"
   private static let vrfLabel = "frrk8s.metallb.io/vrf"
 
-  package var subject: BGPSessionSubject? {
+  package var subject: BGPSessionKey? {
     metadata.labels[Self.peerLabel].map {
-      BGPSessionSubject(peer: $0, vrf: metadata.labels[Self.vrfLabel] ?? "")
+      BGPSessionKey(peer: $0, vrf: metadata.labels[Self.vrfLabel] ?? "")
     }
   }
 
@@ -50,7 +50,7 @@ extension BGPSessionState: NodeStatusObject {
   package static func labels(node: String) -> [String: String] { [nodeLabel: node] }
 
   package static func labels(
-    about subject: BGPSessionSubject, node: String
+    for subject: BGPSessionKey, node: String
   ) -> [String: String] {
     [nodeLabel: node, peerLabel: subject.peer, vrfLabel: subject.vrf]
   }

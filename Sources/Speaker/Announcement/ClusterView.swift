@@ -5,9 +5,9 @@ import MetalLBAPI
 package import NetworkAddresses
 
 /// The properties of a Node that affect announcement decisions.
-package struct NodeFacts: Sendable, Hashable {
+package struct NodeInfo: Sendable, Hashable {
   package var labels: [String: String]
-  /// The condition types listed in ``NodeRefusal/signs`` that are `True` on the Node.
+  /// The condition types listed in ``NodeRejection/nodeMarkers`` that are `True` on the Node.
   package var conditions: Set<String>
   /// Whether the kubelet is stopping Pods because the host is shutting down.
   package var isShuttingDown: Bool
@@ -30,8 +30,8 @@ package struct NodeFacts: Sendable, Hashable {
 
   package init(_ node: Node) {
     labels = node.metadata.labels
-    conditions = Set(NodeRefusal.signs.map(\.1.name).filter { node.condition($0) == .true })
-    drainTriggers = DrainTrigger.present(on: node)
+    conditions = Set(NodeRejection.nodeMarkers.map(\.1.name).filter { node.condition($0) == .true })
+    drainTriggers = DrainTrigger.active(on: node)
     addresses = (node.status?.addresses ?? []).filter { $0.type == .internalIP }
       .compactMap { IPAddress($0.address) }
     isShuttingDown =
@@ -48,15 +48,15 @@ package struct NodeFacts: Sendable, Hashable {
   package static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
   /// The types of the conditions that speakers keep in memory.
-  package static let readConditions = Set(
-    NodeRefusal.signs.map(\.1.name) + DrainTrigger.conditions.map(\.rawValue) + ["Ready"])
+  package static let relevantConditions = Set(
+    NodeRejection.nodeMarkers.map(\.1.name) + DrainTrigger.conditions.map(\.rawValue) + ["Ready"])
 }
 
 /// A snapshot of the cluster, which should be the same on all speakers.
 package struct ClusterView: Sendable, Hashable {
   /// The Nodes, keyed by name.
-  package var nodes: [String: NodeFacts]
-  /// The nodes whose speaker is alive according to gossip or Pod readiness, plus the nodes in ``away``.
+  package var nodes: [String: NodeInfo]
+  /// The nodes whose speaker is alive according to gossip or Pod readiness, plus the nodes in ``restartingMembers``.
   package var members: Set<String>
   /// The extensions to upstream's election that all members support. Using any other extension would make speakers
   /// elect different owners.
@@ -64,17 +64,17 @@ package struct ClusterView: Sendable, Hashable {
   /// The interfaces on which each member can announce, keyed by node name and then by interface name, with their
   /// address families. Former members keep their last known interfaces.
   package var interfaces: [String: [String: Set<AddressFamily>]]
-  /// The nodes whose speaker is alive but partitioned from gossip (see ``LostSpeakers``). Such a node is a candidate
+  /// The nodes whose speaker is alive but partitioned from gossip (see ``MissingSpeakerTracker``). Such a node is a candidate
   /// only for addresses that it is seen answering for on the link.
-  package var cutOff: Set<String> = []
+  package var aliveNonMembers: Set<String> = []
   /// The members that gossip cannot reach, but whose kernels respond on the links that they announce on (see
   /// ``AnnouncedLinks``). They keep their addresses.
   package var partitioned: Set<String> = []
   /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
   /// answers on their behalf, using these MAC addresses.
-  package var away: [String: LinkAddresses] = [:]
+  package var restartingMembers: [String: NodeMACAddresses] = [:]
   /// The members on which kube-proxy does not forward traffic. They announce an address only if no other node can.
-  package var notServing: Set<String> = []
+  package var kubeProxyFailed: Set<String> = []
   /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
   /// The tenure of members that are not settled yet.
@@ -85,8 +85,8 @@ package struct ClusterView: Sendable, Hashable {
   /// Applies `drainOn` for any protocol: removes the nodes that are being drained, unless all candidates are.
   ///
   /// - Parameter candidates: The nodes that could announce.
-  func staying(
-    of candidates: Set<String>, drainedBy triggers: Set<DrainTrigger>
+  func excludingDrained(
+    from candidates: Set<String>, triggers: Set<DrainTrigger>
   ) -> Set<String> {
     let staying = candidates.filter { name in
       triggers.isDisjoint(with: nodes[name]?.drainTriggers ?? [])
@@ -96,17 +96,17 @@ package struct ClusterView: Sendable, Hashable {
 
   /// Returns the nodes that have each of the Service's addresses, omitting addresses that no node has. Only a node that
   /// is in all sets may announce the Service. The result is usually empty.
-  func holders(of service: EligibleService) -> [Set<String>] {
+  func nodesWithAddresses(of service: EligibleService) -> [Set<String>] {
     service.addresses.compactMap { address in
-      nodeAddresses[address].map { [$0] } ?? service.facts.configuredOnNodes[address]
+      nodeAddresses[address].map { [$0] } ?? service.info.configuredOnNodes[address]
     }
   }
 
   /// The same cluster without the members whose speaker is away.
-  var withoutAbsentees: ClusterView {
+  var withoutRestartingMembers: ClusterView {
     var view = self
-    view.members.subtract(away.keys)
-    view.away = [:]
+    view.members.subtract(restartingMembers.keys)
+    view.restartingMembers = [:]
     return view
   }
 
@@ -114,7 +114,7 @@ package struct ClusterView: Sendable, Hashable {
   package var isStarting: Bool { members.allSatisfy { tenures[$0] == .starting } }
 
   package init(
-    nodes: [String: NodeFacts] = [:], members: Set<String> = [],
+    nodes: [String: NodeInfo] = [:], members: Set<String> = [],
     extensions: SpeakerMetadata.Capabilities = [],
     interfaces: [String: [String: Set<AddressFamily>]] = [:]
   ) {
@@ -128,48 +128,51 @@ package struct ClusterView: Sendable, Hashable {
   ///
   /// - Parameters:
   ///   - metadata: The gossip metadata of each member. Metadata from other implementations cannot be decoded.
-  ///   - memory: The last known metadata of current and lost members.
+  ///   - cache: The last known metadata of current and lost members.
   ///   - absentees: The members whose speaker is temporarily down.
   ///   - suspects: The members that gossip suspects.
   package init(
-    nodes: [String: NodeFacts], metadata: [String: [UInt8]], memory: PeerMemory = PeerMemory(),
+    nodes: [String: NodeInfo], metadata: [String: [UInt8]],
+    cache: PeerMetadataCache = PeerMetadataCache(),
     absentees: Set<String> = [], suspects: Set<String> = []
   ) {
-    let told = metadata.compactMapValues { SpeakerMetadata(decoding: $0) }
-    let common = told.values.map(\.capabilities).reduce(SpeakerMetadata.Capabilities.known) {
+    let decoded = metadata.compactMapValues { SpeakerMetadata(decoding: $0) }
+    let common = decoded.values.map(\.capabilities).reduce(SpeakerMetadata.Capabilities.supported) {
       $0.intersection($1)
     }
     self.init(
       nodes: nodes, members: Set(metadata.keys),
-      extensions: told.count == metadata.count ? common : [],
-      interfaces: memory.interfaces.merging(told.mapValues(\.interfaces)) { _, told in told })
-    tenures = told.mapValues(\.tenure).filter { $0.value != .settled }
-    handoverLinks = told.compactMapValues { $0.handover?.links }
+      extensions: decoded.count == metadata.count ? common : [],
+      interfaces: cache.interfaces.merging(decoded.mapValues(\.interfaces)) { _, decoded in decoded
+      })
+    tenures = decoded.mapValues(\.tenure).filter { $0.value != .settled }
+    handoverLinks = decoded.compactMapValues { $0.handover?.links }
     if !metadata.isEmpty, handoverLinks.count == metadata.count {
       extensions.insert(.connectionHandover)
     }
     let serving = ServingSummary(
-      Dictionary(uniqueKeysWithValues: metadata.keys.map { ($0, told[$0]) }), absentees: absentees,
+      Dictionary(uniqueKeysWithValues: metadata.keys.map { ($0, decoded[$0]) }),
+      absentees: absentees,
       suspects: suspects)
     members.subtract(serving.failedOwners)
     if extensions.contains(.servingChecks) {
-      notServing = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
+      kubeProxyFailed = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
     }
     for name in absentees.subtracting(serving.failedOwners) {
       // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down permanently
       // publishes none.
-      guard extensions.contains(.gracefulRestart), let links = told[name]?.links,
+      guard extensions.contains(.gracefulRestart), let links = decoded[name]?.interfaceMACAddresses,
         !links.interfaces.isEmpty, nodes[name]?.isShuttingDown == false
       else {
         members.remove(name)
         continue
       }
-      away[name] = links
+      restartingMembers[name] = links
     }
   }
 }
 
 extension [Set<String>] {
-  /// Returns whether a node may announce a Service with these holders (``ClusterView/holders(of:)``).
-  func permit(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
+  /// Returns whether a node may announce a Service with these holders (``ClusterView/nodesWithAddresses(of:)``).
+  func allow(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
 }

@@ -4,7 +4,7 @@ package import NetworkAddresses
 extension EligibleService {
   /// The pool's L2Advertisements that select the Service, regardless of which nodes they select.
   var l2Advertisements: [ConfiguredL2Advertisement] {
-    pool.l2Advertisements.filter { $0.selectsService(labels: facts.labels) }
+    pool.l2Advertisements.filter { $0.selectsService(labels: info.labels) }
   }
 
   /// The interfaces on which nodes announce the Service on layer 2.
@@ -13,10 +13,10 @@ extension EligibleService {
 
 extension [ConfiguredL2Advertisement] {
   /// Whether nodes answer ARP and NDP requests. True if at least one advertisement enables this, or if there are none.
-  var resolveAddresses: Bool { isEmpty || contains(where: \.resolvesAddresses) }
+  var resolveAddresses: Bool { isEmpty || contains(where: \.respondsToAddressResolution) }
 
   /// Whether addresses stay on their node while its speaker restarts. True only if all advertisements enable this.
-  var stayOnRestart: Bool { allSatisfy(\.staysOnRestart) }
+  var useGracefulRestart: Bool { allSatisfy(\.staysOnRestart) }
 
   /// The union of the advertisements' interfaces.
   var interfaceSelection: NameSelection {

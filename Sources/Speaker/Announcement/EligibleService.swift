@@ -5,13 +5,13 @@ package import NetworkAddresses
 /// A Service that this installation may announce over any protocol: one pool contains its addresses, and MetalLB serves its
 /// class or the pool lists that class in `announceForClasses`.
 package struct EligibleService: Sendable, Hashable {
-  package var facts: ServiceFacts
+  package var info: ServiceInfo
   package var pool: ConfiguredPool
   /// The addresses that belong to the pool, in the order of the status. Never empty. Entries from other controllers,
   /// such as hostnames or addresses outside all pools, are ignored.
   package var addresses: [IPAddress]
   /// The first of ``addresses``, which determines the election result for all of them.
-  package var first: IPAddress
+  package var primaryAddress: IPAddress
   /// Entries of the status that belong to no pool.
   package var ignoredEntries: [String] = []
 
@@ -20,17 +20,17 @@ package struct EligibleService: Sendable, Hashable {
   /// - Parameters:
   ///   - service: The Service, or nil if it was deleted.
   ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
-  ///   - holders: Returns the LoadBalancer Services that have an address in their status. It is called only for a Service
+  ///   - servicesWithAddress: Returns the LoadBalancer Services that have an address in their status. It is called only for a Service
   ///     of another class.
   package init(
-    _ service: ServiceFacts?, loadBalancerClass: String?, configuration: ValidatedConfiguration,
-    holders: (IPAddress) -> [ServiceFacts] = { _ in [] }
+    _ service: ServiceInfo?, loadBalancerClass: String?, configuration: ValidatedConfiguration,
+    servicesWithAddress: (IPAddress) -> [ServiceInfo] = { _ in [] }
   ) throws(Ineligibility) {
     guard let service else { throw .serviceDeleted }
     guard service.isLoadBalancer else { throw .notLoadBalancer }
-    let isOwn = service.loadBalancerClass == loadBalancerClass
+    let isOwnClass = service.loadBalancerClass == loadBalancerClass
     guard
-      isOwn
+      isOwnClass
         || service.addresses.contains(where: {
           service.isAdmitted(by: configuration.pool(containing: $0))
         })
@@ -42,7 +42,7 @@ package struct EligibleService: Sendable, Hashable {
     var addresses: [IPAddress] = []
     for address in service.addresses {
       guard let pool = configuration.pool(containing: address),
-        isOwn || service.isAdmitted(by: pool)
+        isOwnClass || service.isAdmitted(by: pool)
       else {
         ignoredEntries.append("\(address)")
         continue
@@ -52,32 +52,34 @@ package struct EligibleService: Sendable, Hashable {
       addresses.append(address)
     }
     guard let found, let first = addresses.first else { throw .ipNotAllowed }
-    if !isOwn {
+    if !isOwnClass {
       // MetalLB's own assignments take precedence. Among other Services, the oldest keeps the address.
-      let isTaken = addresses.flatMap(holders).contains { other in
+      let isInUse = addresses.flatMap(servicesWithAddress).contains { other in
         other.loadBalancerClass == loadBalancerClass
           || other.isAdmitted(by: found) && other.isOlder(than: service)
       }
-      guard !isTaken else { throw .addressOfOtherService }
+      guard !isInUse else { throw .addressOfOtherService }
     }
-    facts = service
+    info = service
     pool = found
     self.addresses = addresses
-    self.first = first
+    self.primaryAddress = first
     ignoredEntries += service.entriesWithoutAddress
   }
 }
 
-extension ServiceFacts {
+extension ServiceInfo {
   /// Returns whether the pool announces its addresses for this Service of another class.
   fileprivate func isAdmitted(by pool: ConfiguredPool?) -> Bool {
     pool?.announces(otherClass: loadBalancerClass, namespace: key.namespace, labels: labels)
       ?? false
   }
 
-  private var age: (Int64, NamespacedName) { (created?.microseconds ?? .max, key) }
+  private var creationOrder: (Int64, NamespacedName) {
+    (creationTimestamp?.microseconds ?? .max, key)
+  }
 
-  fileprivate func isOlder(than other: ServiceFacts) -> Bool { age < other.age }
+  fileprivate func isOlder(than other: ServiceInfo) -> Bool { creationOrder < other.creationOrder }
 }
 
 /// Why no protocol announces a Service, in the order in which the reasons are checked.
@@ -96,23 +98,27 @@ package enum Ineligibility: Error, Hashable {
 }
 
 extension Ineligibility: CustomStringConvertible {
-  package var row: ReasonRow {
+  package var descriptor: ReasonDescriptor {
     switch self {
-    case .serviceDeleted: ReasonRow("serviceDeleted", "the Service was deleted", weight: .wanted)
+    case .serviceDeleted:
+      ReasonDescriptor("serviceDeleted", "the Service was deleted", severity: .intentional)
     case .notLoadBalancer:
-      ReasonRow("notLoadBalancer", "the Service is no longer of type LoadBalancer", weight: .wanted)
+      ReasonDescriptor(
+        "notLoadBalancer", "the Service is no longer of type LoadBalancer", severity: .intentional)
     case .otherLoadBalancerClass:
-      ReasonRow(
-        "otherLoadBalancerClass", "the Service has a different loadBalancerClass", weight: .wanted)
+      ReasonDescriptor(
+        "otherLoadBalancerClass", "the Service has a different loadBalancerClass",
+        severity: .intentional)
     case .noIPAllocated:
-      ReasonRow("noIPAllocated", "the Service has no assigned address", weight: .wanted)
-    case .invalidIP: ReasonRow("invalidIP", "the Service status has no valid IP address")
+      ReasonDescriptor(
+        "noIPAllocated", "the Service has no assigned address", severity: .intentional)
+    case .invalidIP: ReasonDescriptor("invalidIP", "the Service status has no valid IP address")
     case .ipNotAllowed:
-      ReasonRow("ipNotAllowed", "the Service's addresses do not belong to exactly one pool")
+      ReasonDescriptor("ipNotAllowed", "the Service's addresses do not belong to exactly one pool")
     case .addressOfOtherService:
-      ReasonRow("addressOfOtherService", "another Service already has the address")
+      ReasonDescriptor("addressOfOtherService", "another Service already has the address")
     }
   }
 
-  package var description: String { row.word }
+  package var description: String { descriptor.code }
 }

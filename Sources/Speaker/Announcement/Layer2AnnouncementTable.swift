@@ -7,13 +7,13 @@ package struct Layer2AnnouncementTable: Sendable {
   /// The effect of a change on the links.
   package enum Change: Sendable, Hashable {
     /// Announce the address, or change where or how it is announced.
-    case announce(IPAddress, AnnouncementTerms)
+    case announce(IPAddress, AnnouncementSettings)
     case withdraw(IPAddress)
   }
 
   private var announcements: [NamespacedName: Layer2Announcement] = [:]
   /// The Services that use each announced address, with their terms.
-  private var claims: [IPAddress: [NamespacedName: AnnouncementTerms]] = [:]
+  private var settingsByAddress: [IPAddress: [NamespacedName: AnnouncementSettings]] = [:]
 
   package init() {}
 
@@ -23,16 +23,16 @@ package struct Layer2AnnouncementTable: Sendable {
   package var services: some Collection<NamespacedName> { announcements.keys }
 
   /// The announced addresses, in no particular order.
-  package var addresses: some Collection<IPAddress> { claims.keys }
+  package var addresses: some Collection<IPAddress> { settingsByAddress.keys }
 
   /// Returns the Services for which an address is announced, in no particular order.
   package func services(of address: IPAddress) -> [NamespacedName] {
-    claims[address].map { Array($0.keys) } ?? []
+    settingsByAddress[address].map { Array($0.keys) } ?? []
   }
 
   /// The terms of an announced address.
-  package func terms(of address: IPAddress) -> AnnouncementTerms? {
-    AnnouncementTerms.merged((claims[address] ?? [:]).values)
+  package func settings(of address: IPAddress) -> AnnouncementSettings? {
+    AnnouncementSettings.merged((settingsByAddress[address] ?? [:]).values)
   }
 
   /// Replaces the announcement of a Service, or withdraws it if `announcement` is nil. Returns the changes to apply to
@@ -43,14 +43,14 @@ package struct Layer2AnnouncementTable: Sendable {
     let old = announcements[service]
     guard old != announcement else { return [] }
     announcements[service] = announcement
-    let gone = Set(old?.addresses ?? []).subtracting(announcement?.addresses ?? [])
+    let removed = Set(old?.addresses ?? []).subtracting(announcement?.addresses ?? [])
     var changes: [Change] = []
-    for address in gone.sorted() {
-      changes += change(address) { $0[service] = nil }
+    for address in removed.sorted() {
+      changes += updateSettings(of: address) { $0[service] = nil }
     }
     guard let announcement else { return changes }
     for address in announcement.addresses {
-      changes += change(address) { $0[service] = announcement.terms }
+      changes += updateSettings(of: address) { $0[service] = announcement.settings }
     }
     return changes
   }
@@ -58,17 +58,17 @@ package struct Layer2AnnouncementTable: Sendable {
   /// Withdraws everything.
   package mutating func removeAll() -> [Change] {
     defer { self = Layer2AnnouncementTable() }
-    return claims.keys.sorted().map { .withdraw($0) }
+    return settingsByAddress.keys.sorted().map { .withdraw($0) }
   }
 
-  private mutating func change(
-    _ address: IPAddress, _ body: (inout [NamespacedName: AnnouncementTerms]) -> Void
+  private mutating func updateSettings(
+    of address: IPAddress, _ body: (inout [NamespacedName: AnnouncementSettings]) -> Void
   ) -> [Change] {
-    var services = claims[address] ?? [:]
-    let before = AnnouncementTerms.merged(services.values)
+    var services = settingsByAddress[address] ?? [:]
+    let before = AnnouncementSettings.merged(services.values)
     body(&services)
-    claims[address] = services.isEmpty ? nil : services
-    let after = AnnouncementTerms.merged(services.values)
+    settingsByAddress[address] = services.isEmpty ? nil : services
+    let after = AnnouncementSettings.merged(services.values)
     guard before != after else { return [] }
     return [after.map { .announce(address, $0) } ?? .withdraw(address)]
   }

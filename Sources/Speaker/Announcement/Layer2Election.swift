@@ -48,10 +48,10 @@ package enum Layer2Election {
   /// All candidates, the leader first.
   package static func order(of address: IPAddress, among candidates: [Candidate]) -> [String] {
     let suffix = Rank.suffix(of: address)
-    let places = candidates.map { candidate -> (node: String, score: Int, rank: SHA256Digest) in
+    let ranked = candidates.map { candidate -> (node: String, score: Int, rank: SHA256Digest) in
       (candidate.node, candidate.score, Rank.of(candidate.node, suffix))
     }
-    return places.sorted { $0.score == $1.score ? $0.rank < $1.rank : $0.score > $1.score }
+    return ranked.sorted { $0.score == $1.score ? $0.rank < $1.rank : $0.score > $1.score }
       .map(\.node)
   }
 
@@ -61,7 +61,7 @@ package enum Layer2Election {
     ///
     /// - Parameter suffix: The bytes that follow the node name.
     static func of(_ node: String, _ suffix: [UInt8]) -> SHA256Digest {
-      var hash = SHA256Hash()
+      var hash = SHA256Hasher()
       var node = node
       node.withUTF8 { hash.update(UnsafeRawBufferPointer($0)) }
       suffix.withUnsafeBytes { hash.update($0) }

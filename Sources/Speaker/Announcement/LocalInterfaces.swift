@@ -3,31 +3,32 @@ package import NetworkAddresses
 
 /// This node's interfaces, except those excluded by name, with the address families that each supports.
 package struct LocalInterfaces: Sendable, Hashable {
-  package enum Ability: Sendable, Hashable {
+  package enum FamilySupport: Sendable, Hashable {
     /// The interface supports these address families. The set is never empty.
-    case answers(Set<AddressFamily>)
+    case usable(Set<AddressFamily>)
     /// The interface supports no address family.
     case unusable(UnusableInterface, master: String?)
   }
 
   /// The abilities, keyed by interface name.
-  package var abilities: [String: Ability]
-  /// The interfaces that are used only if an advertisement names them (`ResponderInterface.requiresName`).
-  package var requiringName: Set<String> = []
+  package var supportByName: [String: FamilySupport]
+  /// The interfaces that are used only if an advertisement names them (`ResponderInterface.requiresExplicitSelection`).
+  package var requiringExplicitSelection: Set<String> = []
 
-  package init(_ abilities: [String: Ability]) {
-    self.abilities = abilities
+  package init(_ supportByName: [String: FamilySupport]) {
+    self.supportByName = supportByName
   }
 
   /// Returns whether a selection includes an interface.
   func isSelected(_ name: String, by selection: NameSelection) -> Bool {
-    requiringName.contains(name) ? selection.names.contains(name) : selection.contains(name)
+    requiringExplicitSelection.contains(name)
+      ? selection.names.contains(name) : selection.contains(name)
   }
 
   /// Whether this node can answer for addresses of a family on any of the interfaces.
-  package func answer(_ family: AddressFamily, on selection: NameSelection) -> Bool {
-    abilities.contains { name, ability in
-      guard isSelected(name, by: selection), case .answers(let families) = ability else {
+  package func supports(_ family: AddressFamily, on selection: NameSelection) -> Bool {
+    supportByName.contains { name, support in
+      guard isSelected(name, by: selection), case .usable(let families) = support else {
         return false
       }
       return families.contains(family)
@@ -35,48 +36,49 @@ package struct LocalInterfaces: Sendable, Hashable {
   }
 
   /// The addresses that this node cannot answer for on any of the interfaces, and why; nil when there are none.
-  package func shortage(
-    of addresses: [IPAddress], on selection: NameSelection
-  ) -> InterfaceShortage? {
-    let missing = Set(AddressFamily.allCases.filter { !answer($0, on: selection) })
-    let unanswered = addresses.filter { missing.contains($0.family) }
-    guard !unanswered.isEmpty else { return nil }
-    let families = Set(unanswered.map(\.family))
-    let isNamed = selection == .named(selection.names)
+  package func missingInterfaces(
+    for addresses: [IPAddress], on selection: NameSelection
+  ) -> MissingInterfaces? {
+    let missing = Set(AddressFamily.allCases.filter { !supports($0, on: selection) })
+    let unsupported = addresses.filter { missing.contains($0.family) }
+    guard !unsupported.isEmpty else { return nil }
+    let families = Set(unsupported.map(\.family))
+    let isExplicitSelection = selection == .named(selection.names)
     let names =
-      isNamed ? selection.names : Set(abilities.keys.filter { isSelected($0, by: selection) })
-    var obstacles: [InterfaceObstacle] = []
+      isExplicitSelection
+      ? selection.names : Set(supportByName.keys.filter { isSelected($0, by: selection) })
+    var problems: [InterfaceProblem] = []
     for name in names.sorted() {
-      switch abilities[name] {
-      case nil: obstacles.append(.missing(name))
+      switch supportByName[name] {
+      case nil: problems.append(.missing(name))
       case .unusable(let reason, let master):
-        obstacles.append(.unusable(name, reason, master: master))
-      case .answers(let answered):
-        obstacles += AddressFamily.allCases
-          .filter { families.contains($0) && !answered.contains($0) }
+        problems.append(.unusable(name, reason, master: master))
+      case .usable(let supported):
+        problems += AddressFamily.allCases
+          .filter { families.contains($0) && !supported.contains($0) }
           .map { .lacksFamily(name, $0) }
       }
     }
-    return InterfaceShortage(
-      addresses: unanswered, isNamed: isNamed, obstacles: obstacles)
+    return MissingInterfaces(
+      addresses: unsupported, isExplicitSelection: isExplicitSelection, problems: problems)
   }
 
   /// Why an existing interface cannot be used; nil for one that is missing or usable.
-  package func obstacle(_ name: String) -> InterfaceObstacle? {
-    guard case .unusable(let reason, let master) = abilities[name] else { return nil }
+  package func problem(with name: String) -> InterfaceProblem? {
+    guard case .unusable(let reason, let master) = supportByName[name] else { return nil }
     return .unusable(name, reason, master: master)
   }
 }
 
 /// Why one interface does not answer for an address.
-package enum InterfaceObstacle: Sendable, Hashable {
+package enum InterfaceProblem: Sendable, Hashable {
   /// The interface does not exist on the node, or is excluded by name.
   case missing(String)
   case unusable(String, UnusableInterface, master: String?)
   case lacksFamily(String, AddressFamily)
 }
 
-extension InterfaceObstacle: CustomStringConvertible {
+extension InterfaceProblem: CustomStringConvertible {
   package var description: String {
     switch self {
     case .missing(let name): "the node has no interface \(name)"
@@ -95,52 +97,52 @@ extension InterfaceObstacle: CustomStringConvertible {
 }
 
 /// Addresses for which a node should answer but has no suitable interface.
-package struct InterfaceShortage: Sendable, Hashable {
+package struct MissingInterfaces: Sendable, Hashable {
   package var addresses: [IPAddress]
   /// Whether the advertisements list specific interfaces, in which case other interfaces are ignored.
-  package var isNamed: Bool
+  package var isExplicitSelection: Bool
   /// The obstacles, sorted by interface name.
-  package var obstacles: [InterfaceObstacle]
+  package var problems: [InterfaceProblem]
 
-  package init(addresses: [IPAddress], isNamed: Bool, obstacles: [InterfaceObstacle]) {
+  package init(addresses: [IPAddress], isExplicitSelection: Bool, problems: [InterfaceProblem]) {
     self.addresses = addresses
-    self.isNamed = isNamed
-    self.obstacles = obstacles
+    self.isExplicitSelection = isExplicitSelection
+    self.problems = problems
   }
 }
 
-extension InterfaceShortage: CustomStringConvertible {
-  package var row: ReasonRow { ReasonRow("interfacesMissing", description) }
+extension MissingInterfaces: CustomStringConvertible {
+  package var descriptor: ReasonDescriptor { ReasonDescriptor("interfacesMissing", description) }
 
   /// The maximum number of interfaces to list. A node may have hundreds of bridge ports.
-  private static let limit = 4
+  private static let maximumListed = 4
 
   /// The reason, phrased to complete a sentence about the node.
   package var description: String {
-    let lacking = obstacles.compactMap { obstacle -> AddressFamily? in
-      guard case .lacksFamily(_, let family) = obstacle else { return nil }
+    let lacking = problems.compactMap { problem -> AddressFamily? in
+      guard case .lacksFamily(_, let family) = problem else { return nil }
       return family
     }
-    if !isNamed, let family = lacking.first {
+    if !isExplicitSelection, let family = lacking.first {
       // Some interface works for the other family.
       return family == .ipv6
         ? "no interface has a link-local IPv6 address"
         : "no interface supports broadcast, which ARP requires"
     }
-    if !isNamed {
-      return obstacles.isEmpty
-        ? "the node has no interface to announce on" : "no interface is usable: \(list)"
+    if !isExplicitSelection {
+      return problems.isEmpty
+        ? "the node has no interface to announce on" : "no interface is usable: \(problemList)"
     }
-    let missing = obstacles.compactMap { obstacle -> String? in
-      guard case .missing(let name) = obstacle else { return nil }
+    let missing = problems.compactMap { problem -> String? in
+      guard case .missing(let name) = problem else { return nil }
       return name
     }
-    return missing.count == obstacles.count && missing.count > 1
-      ? "the node has none of the interfaces \(missing.joined(separator: ", "))" : list
+    return missing.count == problems.count && missing.count > 1
+      ? "the node has none of the interfaces \(missing.joined(separator: ", "))" : problemList
   }
 
-  private var list: String {
-    let shown = obstacles.prefix(Self.limit).map(\.description).joined(separator: ", ")
-    return obstacles.count > Self.limit ? "\(shown), and others" : shown
+  private var problemList: String {
+    let shown = problems.prefix(Self.maximumListed).map(\.description).joined(separator: ", ")
+    return problems.count > Self.maximumListed ? "\(shown), and others" : shown
   }
 }

@@ -12,14 +12,14 @@ extension ServiceL2Status: ServiceStatusObject {
   /// - Parameters:
   ///   - usableInterfaces: The interfaces on which the node can announce. The status omits other interfaces, even if an
   ///     advertisement lists them.
-  ///   - terms: The term of each address, if owners are recorded.
-  package static func contents(
+  ///   - settings: The term of each address, if owners are recorded.
+  package static func makeStatus(
     of announcement: Layer2Announcement, for service: NamespacedName, node: String,
-    usableInterfaces: Set<String>, conflicts: [Conflict] = [], previous: Previous? = nil,
+    usableInterfaces: Set<String>, conflicts: [Conflict] = [], previous: PreviousOwner? = nil,
     terms: [IPAddress: Int64] = [:]
   ) -> Status {
     var interfaces: [Interface]?
-    if case .named(let names) = announcement.terms.interfaces {
+    if case .named(let names) = announcement.settings.interfaces {
       interfaces = names.intersection(usableInterfaces).sorted().map { Interface(name: $0) }
     }
     let extensions = Extensions(
@@ -31,7 +31,7 @@ extension ServiceL2Status: ServiceStatusObject {
   }
 
   /// The status of a Service whose addresses `node` keeps while they are not announced.
-  package static func standby(
+  package static func makeStandbyStatus(
     for service: NamespacedName, node: String, terms: [IPAddress: Int64]
   ) -> Status {
     Status(
@@ -64,7 +64,7 @@ extension AddressOwners.Record {
   /// `192.0.2.1=worker-2,192.0.2.7=worker-3`.
   package static let successorAnnotation = "metallb.io/successors"
 
-  package static func text(successors: [IPAddress: String]) -> String {
+  package static func annotationValue(successors: [IPAddress: String]) -> String {
     successors.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
   }
 
@@ -81,7 +81,7 @@ extension AddressOwners.Record {
 extension ServiceL2Status.Conflict {
   package init(_ address: IPAddress, _ conflict: DuplicateAddressDetector.Conflict) {
     self.init(
-      address: address.description, hardwareAddress: conflict.macAddress.description,
+      address: address.description, macAddress: conflict.macAddress.description,
       interface: conflict.interface, announced: conflict.isAnnounced)
   }
 }

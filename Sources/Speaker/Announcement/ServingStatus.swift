@@ -10,7 +10,7 @@ package struct ServingStatus: Sendable, Hashable {
   package var proxyFailure: KubeProxyFailure?
   /// Whether the speaker has received SIGTERM. Other speakers then start probing its node before it leaves.
   package var isStopping = false
-  /// The hashed names of the nodes that failed this speaker's ``ServingProbes``.
+  /// The hashed names of the nodes that failed this speaker's ``ServingProbePolicy``.
   private var failedOwners: [UInt32] = []
 
   private static let ownerLimit = 4

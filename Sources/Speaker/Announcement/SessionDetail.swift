@@ -7,15 +7,15 @@ package struct SessionDetail: Sendable {
   package static let all: [SessionDetail] = [
     // The negotiated hold time, in seconds.
     .init("holdTime", column: "HOLD") {
-      $0.agreement.map { .integer($0.holdTime.components.seconds) }
+      $0.negotiated.map { .integer($0.holdTime.components.seconds) }
     },
     // The number of prefixes that the peer has announced.
     .init("received", column: "RECEIVED", isInJSON: true) {
-      $0.counted($0.counters.receivedAnnouncements - $0.counters.receivedWithdrawals)
+      $0.counterValue($0.counters.receivedAnnouncements - $0.counters.receivedWithdrawals)
     },
     // The number of times that the session was lost.
     .init("flaps", column: "FLAPS") {
-      $0.counted($0.sessionCount - ($0.state == .established ? 1 : 0))
+      $0.counterValue($0.sessionCount - ($0.state == .established ? 1 : 0))
     },
   ]
 
@@ -46,7 +46,7 @@ package struct SessionDetail: Sendable {
 extension PeerStatus {
   /// Wraps a number derived from the counters. Returns nil for an FRR session, whose counters are not available to the
   /// speaker.
-  fileprivate func counted(_ number: Int) -> JSONValue? {
-    isCounted ? .integer(Int64(max(0, number))) : nil
+  fileprivate func counterValue(_ number: Int) -> JSONValue? {
+    hasCounters ? .integer(Int64(max(0, number))) : nil
   }
 }

@@ -1,13 +1,13 @@
 package import Layer2
 package import NetworkAddresses
 
-/// The gossip metadata of a speaker, in at most ``limit`` bytes. Upstream's speakers send none and ignore it.
+/// The gossip metadata of a speaker, in at most ``maximumSize`` bytes. Upstream's speakers send none and ignore it.
 ///
 /// ```
 /// "MLB" | format 1 | capabilities (4 bytes) | version: length, UTF-8
 ///  | number of interfaces | each: length, UTF-8
 ///  | with `familyAvailability`: for each interface, in the same order, a byte of families (1: IPv4, 2: IPv6)
-///  | with `hardwareAddresses`: their number | each: 6 bytes
+///  | with `macAddresses`: their number | each: 6 bytes
 ///  | with `balancedOwnership`: the tenure (a byte)
 ///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
 ///  | with `servingChecks`: the ``ServingStatus``
@@ -25,11 +25,11 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// assumed if the speaker does not publish them.
   package var interfaces: [String: Set<AddressFamily>]
   /// The MAC addresses by which other speakers recognize this speaker's frames.
-  package var hardwareAddresses: Set<MACAddress>
+  package var macAddresses: Set<MACAddress>
   package var tenure = Tenure.settled
   /// The MAC addresses that other nodes use to answer on this speaker's behalf while it restarts. Empty if the speaker
   /// is shutting down permanently.
-  package var links = LinkAddresses()
+  package var interfaceMACAddresses = NodeMACAddresses()
   package var serving = ServingStatus()
   /// The addresses at which other speakers probe this node if gossip cannot reach it. See ``AnnouncedLinks``.
   package var linkAddresses: [IPAddress] = []
@@ -45,7 +45,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     case starting = 2
   }
 
-  /// The optional features of a speaker. Bits 16 and above are reserved for the rows of ``NodeRefusal``.
+  /// The optional features of a speaker. Bits 16 and above are reserved for the rows of ``NodeRejection``.
   package struct Capabilities: OptionSet, Sendable, Hashable {
     package let rawValue: UInt32
 
@@ -60,7 +60,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     /// Counts an interface only for the families that it can answer for.
     package static let familyAvailability = Capabilities(rawValue: 4)
     /// Publishes its MAC addresses.
-    package static let hardwareAddresses = Capabilities(rawValue: 8)
+    package static let macAddresses = Capabilities(rawValue: 8)
     /// Counts conditions of the Node as reasons to drain.
     package static let drainConditions = Capabilities(rawValue: 32)
     /// Records owners (``AddressOwners``).
@@ -70,7 +70,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     fileprivate static let linkAddresses = Capabilities(rawValue: 2048)
 
     /// Probes the kernel of a silent node to determine whether the node is still up.
-    package static let nodeQuestions = Capabilities(rawValue: 128)
+    package static let kernelProbes = Capabilities(rawValue: 128)
     /// Answers on behalf of speakers that are restarting.
     package static let gracefulRestart = Capabilities(rawValue: 256)
     /// Understands `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
@@ -82,27 +82,27 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let connectionHandover = Capabilities(rawValue: 8192)
 
     /// The extensions that this version supports.
-    package static let known: Capabilities = [
-      NodeRefusal.capabilities,
-      .interfaceAvailability, .draining, .familyAvailability, .hardwareAddresses,
-      .drainConditions, .balancedOwnership, .nodeQuestions, .gracefulRestart, .camelCaseValues,
+    package static let supported: Capabilities = [
+      NodeRejection.capabilities,
+      .interfaceAvailability, .draining, .familyAvailability, .macAddresses,
+      .drainConditions, .balancedOwnership, .kernelProbes, .gracefulRestart, .camelCaseValues,
       .servingChecks,
     ]
   }
 
   /// The maximum size of memberlist metadata, in bytes.
-  package static let limit = 512
-  private static let start = Array("MLB".utf8) + [1]
-  private static let longestVersion = 64
+  package static let maximumSize = 512
+  private static let magic = Array("MLB".utf8) + [1]
+  private static let maximumVersionLength = 64
 
   package init(
     version: String, capabilities: Capabilities, interfaces: [String: Set<AddressFamily>] = [:],
-    hardwareAddresses: Set<MACAddress> = []
+    macAddresses: Set<MACAddress> = []
   ) {
     self.version = version
     self.capabilities = capabilities
     self.interfaces = interfaces
-    self.hardwareAddresses = hardwareAddresses
+    self.macAddresses = macAddresses
   }
 
   // MARK: Writing
@@ -112,59 +112,60 @@ package struct SpeakerMetadata: Sendable, Hashable {
   package var encoded: [UInt8] {
     var capabilities = capabilities
     // Truncation may split a character, which is acceptable because the version is only displayed.
-    let version = Self.text(Array(version.utf8.prefix(Self.longestVersion)))
+    let version = Self.lengthPrefixed(Array(version.utf8.prefix(Self.maximumVersionLength)))
     let names = interfaces.keys.sorted()
     var listed = [UInt8(truncatingIfNeeded: names.count)]
-    for name in names { listed += Self.text(Array(name.utf8)) }
+    for name in names { listed += Self.lengthPrefixed(Array(name.utf8)) }
     var families = names.map { Self.bits(interfaces[$0, default: []]) }
     if !capabilities.contains(.familyAvailability) { families = [] }
     let tenure = capabilities.contains(.balancedOwnership) ? [tenure.rawValue] : []
     let endsWithLinks = capabilities.contains(.gracefulRestart)
-    var room =
-      Self.limit - Self.start.count - 4 - version.count - tenure.count - (endsWithLinks ? 1 : 0)
+    var remainingSize =
+      Self.maximumSize - Self.magic.count - 4 - version.count - tenure.count
+      - (endsWithLinks ? 1 : 0)
     let serving = capabilities.contains(.servingChecks) ? serving.encoded : []
     // Reserve the maximum size, so that a new status never displaces other fields.
-    if !serving.isEmpty { room -= ServingStatus.maximumSize }
+    if !serving.isEmpty { remainingSize -= ServingStatus.maximumSize }
     let handover = handover?.encoded ?? []
     if !handover.isEmpty { capabilities.insert(.connectionHandover) }
-    room -= handover.count
-    if names.count > 255 || listed.count > room {
+    remainingSize -= handover.count
+    if names.count > 255 || listed.count > remainingSize {
       capabilities.subtract([.interfaceAvailability, .familyAvailability])
       (listed, families) = ([0], [])
     }
-    room -= listed.count
-    if families.count > room {
+    remainingSize -= listed.count
+    if families.count > remainingSize {
       capabilities.remove(.familyAvailability)
       families = []
     }
-    room -= families.count
+    remainingSize -= families.count
     var links: [UInt8] = []
     if endsWithLinks {
-      let told = names.compactMap { self.links.interfaces[$0] }
-      let fits = listed != [0] && told.count == names.count && 6 * told.count < room
-      links = fits ? [UInt8(told.count)] + told.flatMap(\.bytes) : [0]
-      room -= links.count - 1
+      let values = names.compactMap { self.interfaceMACAddresses.interfaces[$0] }
+      let fits = listed != [0] && values.count == names.count && 6 * values.count < remainingSize
+      links = fits ? [UInt8(values.count)] + values.flatMap(\.bytes) : [0]
+      remainingSize -= links.count - 1
     }
     var addresses: [UInt8] = []
-    if capabilities.contains(.hardwareAddresses), room > 0 {
-      let told = hardwareAddresses.sorted().prefix(min(255, (room - 1) / 6))
-      addresses = [UInt8(told.count)] + told.flatMap(\.bytes)
+    if capabilities.contains(.macAddresses), remainingSize > 0 {
+      let values = macAddresses.sorted().prefix(min(255, (remainingSize - 1) / 6))
+      addresses = [UInt8(values.count)] + values.flatMap(\.bytes)
     } else {
-      capabilities.remove(.hardwareAddresses)
+      capabilities.remove(.macAddresses)
     }
     var fields = version + listed + families + addresses + tenure + links + serving
-    let probed = linkAddresses.flatMap { Self.text($0.bytes) }
+    let probed = linkAddresses.flatMap { Self.lengthPrefixed($0.bytes) }
     if !probed.isEmpty,
-      Self.start.count + 4 + fields.count + probed.count + handover.count < Self.limit
+      Self.magic.count + 4 + fields.count + probed.count + handover.count < Self.maximumSize
     {
       capabilities.insert(.linkAddresses)
       fields += [UInt8(linkAddresses.count)] + probed
     }
     let flags = (0..<4).map { UInt8(truncatingIfNeeded: capabilities.rawValue >> (24 - 8 * $0)) }
-    return Self.start + flags + fields + handover
+    return Self.magic + flags + fields + handover
   }
 
-  private static func text(_ bytes: [UInt8]) -> [UInt8] {
+  private static func lengthPrefixed(_ bytes: [UInt8]) -> [UInt8] {
     [UInt8(truncatingIfNeeded: bytes.count)] + bytes.prefix(255)
   }
 
@@ -177,30 +178,32 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// Decodes metadata. Returns nil if it is empty, malformed or in another implementation's format.
   package init?(decoding bytes: [UInt8]) {
     var rest = bytes[...]
-    guard rest.starts(with: Self.start) else { return nil }
-    rest = rest.dropFirst(Self.start.count)
+    guard rest.starts(with: Self.magic) else { return nil }
+    rest = rest.dropFirst(Self.magic.count)
     func take(_ count: Int) -> ArraySlice<UInt8>? {
       guard rest.count >= count else { return nil }
       defer { rest = rest.dropFirst(count) }
       return rest.prefix(count)
     }
-    func text() -> String? {
+    func readString() -> String? {
       rest.popFirst().flatMap { take(Int($0)) }.map { String(decoding: $0, as: UTF8.self) }
     }
-    guard let flags = take(4), let version = text(), let count = rest.popFirst() else { return nil }
+    guard let flags = take(4), let version = readString(), let count = rest.popFirst() else {
+      return nil
+    }
     let capabilities = Capabilities(rawValue: flags.reduce(0) { $0 << 8 | UInt32($1) })
     var names: [String] = []
     for _ in 0..<count {
-      guard let name = text() else { return nil }
+      guard let name = readString() else { return nil }
       names.append(name)
     }
     var families = Array(repeating: UInt8(3), count: names.count)
     if capabilities.contains(.familyAvailability) {
-      guard let told = take(names.count) else { return nil }
-      families = Array(told)
+      guard let values = take(names.count) else { return nil }
+      families = Array(values)
     }
     var addresses: Set<MACAddress> = []
-    if capabilities.contains(.hardwareAddresses) {
+    if capabilities.contains(.macAddresses) {
       guard let count = rest.popFirst() else { return nil }
       for _ in 0..<count {
         guard let address = take(6).flatMap({ MACAddress(bytes: $0) }) else { return nil }
@@ -246,12 +249,13 @@ package struct SpeakerMetadata: Sendable, Hashable {
       capabilities: capabilities.subtracting([.linkAddresses, .connectionHandover]),
       interfaces: Dictionary(
         zip(names, families.map(Self.families)), uniquingKeysWith: { first, _ in first }),
-      hardwareAddresses: addresses)
+      macAddresses: addresses)
     self.linkAddresses = linkAddresses
     self.handover = handover
     self.tenure = tenure
     self.serving = serving
-    self.links = LinkAddresses(Dictionary(zip(names, links)) { first, _ in first })
+    self.interfaceMACAddresses = NodeMACAddresses(
+      Dictionary(zip(names, links)) { first, _ in first })
   }
 
   private static func families(_ bits: UInt8) -> Set<AddressFamily> {

@@ -7,42 +7,42 @@ package struct Takeover: Sendable, Hashable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
   /// The node that announced it before.
-  package var previous: String
+  package var previousOwner: String
   package var cause: MoveCause
   /// When this node began to announce it.
   package var time: Timestamp
   /// An upper bound for the outage, measured from when the previous node was last seen. Nil if it was never seen.
-  package var gap: Duration?
+  package var outage: Duration?
 
   package init(
-    service: NamespacedName, addresses: [IPAddress], previous: String, cause: MoveCause,
-    time: Timestamp, gap: Duration?
+    service: NamespacedName, addresses: [IPAddress], previousOwner: String, cause: MoveCause,
+    time: Timestamp, outage: Duration?
   ) {
     self.service = service
     self.addresses = addresses
-    self.previous = previous
+    self.previousOwner = previousOwner
     self.cause = cause
     self.time = time
-    self.gap = gap
+    self.outage = outage
   }
 
   /// Describes how a former member left.
   package struct Departure: Sendable, Hashable {
     /// Whether the speaker left gracefully.
-    package var isPolite: Bool
+    package var isGraceful: Bool
     /// When the speaker was last seen, or nil if it never was.
-    package var lastSign: ContinuousClock.Instant?
+    package var lastSeen: ContinuousClock.Instant?
 
-    package init(isPolite: Bool = false, lastSign: ContinuousClock.Instant? = nil) {
-      self.isPolite = isPolite
-      self.lastSign = lastSign
+    package init(isGraceful: Bool = false, lastSeen: ContinuousClock.Instant? = nil) {
+      self.isGraceful = isGraceful
+      self.lastSeen = lastSeen
     }
   }
 }
 
 extension Layer2Ownership.Change {
   /// Whether this node starts to announce the Service.
-  fileprivate var isBeginning: Bool {
+  fileprivate var startsAnnouncing: Bool {
     outcome.announcement != nil && previous?.announcement == nil && !addresses.isEmpty
   }
 
@@ -57,21 +57,21 @@ extension Layer2Ownership.Change {
 }
 
 /// The recent moves to this node, and the latest move of each Service that this node announces.
-package struct MoveMemory: Sendable {
-  package static let limit = 128
+package struct TakeoverHistory: Sendable {
+  package static let capacity = 128
 
-  package let start: Timestamp
+  package let startTime: Timestamp
   /// The recent moves, oldest first.
   package private(set) var moves: [Takeover] = []
-  private var present: [NamespacedName: Takeover] = [:]
+  private var latestByService: [NamespacedName: Takeover] = [:]
   /// The Services that this node has announced since startup and whose previous owner is unknown, with the time of the
   /// first announcement.
-  private var unexplained: [NamespacedName: Timestamp] = [:]
+  private var awaitingPreviousOwner: [NamespacedName: Timestamp] = [:]
 
-  package init(start: Timestamp) { self.start = start }
+  package init(startTime: Timestamp) { self.startTime = startTime }
 
   /// The move that brought the Service here; nil when it had no previous owner, or is not announced here.
-  package subscript(service: NamespacedName) -> Takeover? { present[service] }
+  package subscript(service: NamespacedName) -> Takeover? { latestByService[service] }
 
   /// Records a decision about a Service.
   ///
@@ -80,33 +80,33 @@ package struct MoveMemory: Sendable {
   ///   - departure: Returns how a node left, or nil if it is still a member.
   ///   - isDrained: Returns whether a member is being drained.
   /// - Returns: The move, or nil if the Service did not move to this node.
-  package mutating func note(
+  package mutating func record(
     _ change: Layer2Ownership.Change, of service: NamespacedName,
     now: (instant: ContinuousClock.Instant, time: Timestamp),
     departure: (String) -> Takeover.Departure?, isDrained: (String) -> Bool
   ) -> Takeover? {
     guard change.outcome.announcement != nil else {
-      present[service] = nil
-      unexplained[service] = nil
+      latestByService[service] = nil
+      awaitingPreviousOwner[service] = nil
       return nil
     }
-    guard change.isBeginning else { return nil }
+    guard change.startsAnnouncing else { return nil }
     guard let previous = change.lastOwner else {
-      if change.previous == nil { unexplained[service] = now.time }
+      if change.previous == nil { awaitingPreviousOwner[service] = now.time }
       return nil
     }
     let cause: MoveCause
-    var gap: Duration? = .zero
+    var outage: Duration? = .zero
     if let departure = departure(previous) {
-      cause = departure.isPolite ? .handover : .death
-      gap = departure.lastSign.map { max(.zero, now.instant - $0) }
+      cause = departure.isGraceful ? .handover : .death
+      outage = departure.lastSeen.map { max(.zero, now.instant - $0) }
     } else {
       cause = isDrained(previous) ? .drain : .configuration
     }
     let move = Takeover(
-      service: service, addresses: change.addresses, previous: previous, cause: cause,
+      service: service, addresses: change.addresses, previousOwner: previous, cause: cause,
       time: now.time,
-      gap: gap)
+      outage: outage)
     add(move)
     return move
   }
@@ -114,21 +114,23 @@ package struct MoveMemory: Sendable {
   /// Records which node announced a Service when this node started. Only the first call has an effect.
   ///
   /// - Returns: The move, or nil if the Service did not move to this node.
-  package mutating func explain(
-    _ service: NamespacedName, _ addresses: [IPAddress], previous: String?
+  package mutating func recordInitialOwner(
+    of service: NamespacedName, addresses: [IPAddress], previous: String?
   ) -> Takeover? {
-    guard let time = unexplained.removeValue(forKey: service), let previous else { return nil }
+    guard let time = awaitingPreviousOwner.removeValue(forKey: service), let previous else {
+      return nil
+    }
     // The other node answered until this one took over, so there was no gap.
     let move = Takeover(
-      service: service, addresses: addresses, previous: previous, cause: .start, time: time,
-      gap: .zero)
+      service: service, addresses: addresses, previousOwner: previous, cause: .start, time: time,
+      outage: .zero)
     add(move)
     return move
   }
 
   private mutating func add(_ move: Takeover) {
-    present[move.service] = move
+    latestByService[move.service] = move
     moves.append(move)
-    if moves.count > Self.limit { moves.removeFirst() }
+    if moves.count > Self.capacity { moves.removeFirst() }
   }
 }

@@ -1,4 +1,4 @@
-/// An action that ``SessionTable`` asks its caller to perform, in order. Sessions are identified by local
+/// An action that ``BFDStateMachine`` asks its caller to perform, in order. Sessions are identified by local
 /// discriminator.
 package enum Action: Hashable, Sendable {
   /// Send a packet to the peer, on the port for the given kind of session.

@@ -33,7 +33,7 @@ package struct Diagnostic: Hashable, Sendable, RawRepresentable {
   package static let reverseConcatenatedPathDown = Diagnostic(rawValue: 8)
 
   /// Whether the sender detected a failure of the path.
-  var isPathFault: Bool {
+  var isPathFailure: Bool {
     switch self {
     case .detectionTimeExpired, .echoFailed, .forwardingPlaneReset, .pathDown,
       .concatenatedPathDown, .reverseConcatenatedPathDown:

@@ -61,7 +61,7 @@ package struct ControlPacket: Hashable, Sendable {
   }
 
   /// Decodes a packet and applies the checks of RFC 5880 §6.8.6 that need no session. Trailing bytes are ignored.
-  package init(decoding bytes: RawSpan) throws(DroppedPacket) {
+  package init(decoding bytes: RawSpan) throws(DropReason) {
     guard bytes.byteCount >= Self.length else { throw .truncated }
     let head = Self.word(0, of: bytes)
     let length = Int(head & 0xff)
@@ -102,16 +102,16 @@ package struct ControlPacket: Hashable, Sendable {
     bytes.append(flags)
     bytes.append(detectMult)
     bytes.append(UInt8(Self.length))
-    bytes.append(network: myDiscr)
-    bytes.append(network: yourDiscr)
-    bytes.append(network: desiredMinTxInterval)
-    bytes.append(network: requiredMinRxInterval)
-    bytes.append(network: requiredMinEchoRxInterval)
+    bytes.append(bigEndian: myDiscr)
+    bytes.append(bigEndian: yourDiscr)
+    bytes.append(bigEndian: desiredMinTxInterval)
+    bytes.append(bigEndian: requiredMinRxInterval)
+    bytes.append(bigEndian: requiredMinEchoRxInterval)
   }
 }
 
 extension [UInt8] {
-  mutating func append(network value: some FixedWidthInteger) {
+  mutating func append(bigEndian value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 }

@@ -18,11 +18,11 @@ struct DeadlineHeap: Sendable {
     case (-1, let due?):
       entries.append((due, slot))
       positions[slot] = entries.count - 1
-      rise(entries.count - 1)
+      siftUp(entries.count - 1)
     case (_, let due?):
       entries[position].due = due
-      rise(position)
-      sink(positions[slot])
+      siftUp(position)
+      siftDown(positions[slot])
     case (_, nil):
       let last = entries.count - 1
       swap(position, last)
@@ -30,8 +30,8 @@ struct DeadlineHeap: Sendable {
       positions[slot] = -1
       guard position < last else { return }
       let moved = entries[position].slot
-      rise(position)
-      sink(positions[moved])
+      siftUp(position)
+      siftDown(positions[moved])
     }
   }
 
@@ -41,7 +41,7 @@ struct DeadlineHeap: Sendable {
     positions[entries[right].slot] = right
   }
 
-  private mutating func rise(_ start: Int) {
+  private mutating func siftUp(_ start: Int) {
     var position = start
     while position > 0 {
       let parent = (position - 1) / 2
@@ -51,7 +51,7 @@ struct DeadlineHeap: Sendable {
     }
   }
 
-  private mutating func sink(_ start: Int) {
+  private mutating func siftDown(_ start: Int) {
     var position = start
     while true {
       var least = position

@@ -6,8 +6,8 @@ package import NetworkAddresses
 /// back. The local routing table would never send such a packet to the peer, so complete frames are sent and received.
 /// All addresses for an echo frame are taken from a frame that the peer sent.
 package struct EchoFrame: Hashable, Sendable {
-  package var destinationHardwareAddress: MACAddress
-  package var sourceHardwareAddress: MACAddress
+  package var destinationMAC: MACAddress
+  package var sourceMAC: MACAddress
   package var source: IPAddress
   package var destination: IPAddress
   package var timeToLive: UInt8
@@ -23,40 +23,41 @@ package struct EchoFrame: Hashable, Sendable {
 
   /// Decodes a frame. Returns nil unless it contains an echo packet or a single-hop Control packet.
   package init?(decoding frame: RawSpan) {
-    guard let etherType = frame.number(at: 12, as: UInt16.self) else { return nil }
+    guard let etherType = frame.readInteger(at: 12, as: UInt16.self) else { return nil }
     let isIPv4 = etherType == 0x0800
     guard isIPv4 || etherType == 0x86dd,
-      let destinationHardwareAddress = MACAddress(bytes: frame.array(0..<6)),
-      let sourceHardwareAddress = MACAddress(bytes: frame.array(6..<12)),
+      let destinationMAC = MACAddress(bytes: frame.array(0..<6)),
+      let sourceMAC = MACAddress(bytes: frame.array(6..<12)),
       // Version 4 with 20 bytes of header, or version 6.
-      let version = frame.number(at: 14, as: UInt8.self),
+      let version = frame.readInteger(at: 14, as: UInt8.self),
       isIPv4 ? version == 0x45 : version >> 4 == 6,
-      let protocolNumber = frame.number(at: isIPv4 ? 23 : 20, as: UInt8.self), protocolNumber == 17,
-      let timeToLive = frame.number(at: isIPv4 ? 22 : 21, as: UInt8.self),
+      let protocolNumber = frame.readInteger(at: isIPv4 ? 23 : 20, as: UInt8.self),
+      protocolNumber == 17,
+      let timeToLive = frame.readInteger(at: isIPv4 ? 22 : 21, as: UInt8.self),
       let source = IPAddress(bytes: frame.array(isIPv4 ? 26..<30 : 22..<38)),
       let destination = IPAddress(bytes: frame.array(isIPv4 ? 30..<34 : 38..<54))
     else { return nil }
     let datagram = isIPv4 ? 34 : 54
-    switch frame.number(at: datagram + 2, as: UInt16.self) {
+    switch frame.readInteger(at: datagram + 2, as: UInt16.self) {
     case Self.port:
-      guard let session = frame.number(at: datagram + 12, as: UInt32.self) else { return nil }
+      guard let session = frame.readInteger(at: datagram + 12, as: UInt32.self) else { return nil }
       content = .echo(session: session)
     case SessionKind.singleHop.port:
       content = .control
     default:
       return nil
     }
-    self.destinationHardwareAddress = destinationHardwareAddress
-    self.sourceHardwareAddress = sourceHardwareAddress
+    self.destinationMAC = destinationMAC
+    self.sourceMAC = sourceMAC
     self.source = source
     self.destination = destination
     self.timeToLive = timeToLive
   }
 
   /// An echo packet to the sender of `received`.
-  package init(answering received: EchoFrame, session: UInt32) {
-    destinationHardwareAddress = received.sourceHardwareAddress
-    sourceHardwareAddress = received.destinationHardwareAddress
+  package init(toSenderOf received: EchoFrame, session: UInt32) {
+    destinationMAC = received.sourceMAC
+    sourceMAC = received.destinationMAC
     source = received.destination
     destination = received.destination
     timeToLive = 255
@@ -67,18 +68,18 @@ package struct EchoFrame: Hashable, Sendable {
   package func encode(into bytes: inout [UInt8]) {
     guard case .echo(let session) = content else { return }
     var datagram: [UInt8] = []
-    datagram.append(network: Self.port)
-    datagram.append(network: Self.port)
-    datagram.append(network: 16 as UInt16)
-    datagram.append(network: 0 as UInt16)
+    datagram.append(bigEndian: Self.port)
+    datagram.append(bigEndian: Self.port)
+    datagram.append(bigEndian: 16 as UInt16)
+    datagram.append(bigEndian: 0 as UInt16)
     datagram += [1, 8, 0, 0]
-    datagram.append(network: session)
+    datagram.append(bigEndian: session)
     let checksum = InternetChecksum.of(
       datagram.span.bytes, from: source, to: destination, protocolNumber: 17)
     // A checksum of 0 would mean that there is no checksum.
     datagram.replaceSubrange(6..<8, with: Self.bytes(checksum == 0 ? 0xffff : checksum))
 
-    bytes += destinationHardwareAddress.bytes + sourceHardwareAddress.bytes
+    bytes += destinationMAC.bytes + sourceMAC.bytes
     switch source {
     case .v4:
       // Class of service 6 (network control).
@@ -101,7 +102,7 @@ package struct EchoFrame: Hashable, Sendable {
 
 extension RawSpan {
   /// Reads a number in network byte order. Returns nil if it is out of bounds.
-  fileprivate func number<Number: FixedWidthInteger & BitwiseCopyable>(
+  fileprivate func readInteger<Number: FixedWidthInteger & BitwiseCopyable>(
     at offset: Int, as type: Number.Type
   ) -> Number? {
     guard offset <= byteCount - MemoryLayout<Number>.size else { return nil }

@@ -18,7 +18,7 @@ struct EchoTiming: Hashable, Sendable {
     deadline = nil
   }
 
-  mutating func transmitted(
+  mutating func recordTransmission(
     now: Instant, multiplier: UInt8, using generator: inout some RandomNumberGenerator
   ) {
     nextTransmission = interval.map {
@@ -26,7 +26,7 @@ struct EchoTiming: Hashable, Sendable {
     }
   }
 
-  mutating func received(now: Instant, multiplier: UInt8) {
+  mutating func recordReception(now: Instant, multiplier: UInt8) {
     deadline = interval.map { now + .microseconds(Int64($0) * Int64(multiplier)) }
   }
 

@@ -17,7 +17,7 @@ struct Session: Sendable {
   private(set) var sessionState = BFDSessionState.down
   private(set) var localDiag = Diagnostic.none
   /// When `sessionState` changed last.
-  private(set) var since: Instant
+  private(set) var stateChangedAt: Instant
   private(set) var remote = Remote()
   var timing: SessionTiming
   private(set) var echo = EchoTiming()
@@ -25,9 +25,9 @@ struct Session: Sendable {
 
   private var detectionDeadline: Instant?
   /// The number of packets of the other kind since the last one of this kind.
-  private var foreignPackets = 0
+  private var otherKindPacketCount = 0
   /// The number of AdminDown packets that remain to be sent before the session is removed.
-  private var farewells = 0
+  private var remainingAdminDownPackets = 0
 
   /// The contents of the peer's last packet.
   struct Remote: Hashable, Sendable {
@@ -55,14 +55,14 @@ struct Session: Sendable {
   }
 
   /// The interval between repeated AdminDown packets: three within 100 ms.
-  private static let farewellInterval = Duration.milliseconds(40)
-  private static let farewellCount = 3
+  private static let adminDownInterval = Duration.milliseconds(40)
+  private static let adminDownCount = 3
 
   init(_ settings: SessionSettings, localDiscr: UInt32, now: Instant) {
     self.settings = settings
     self.localDiscr = localDiscr
     kind = settings.kind
-    since = now
+    stateChangedAt = now
     timing = SessionTiming(settings)
     if !settings.isPassive { timing.nextTransmission = now }
   }
@@ -78,8 +78,8 @@ struct Session: Sendable {
   }
 
   /// Whether shutdown is complete: the last AdminDown packet has been sent, or there was no peer to notify.
-  var isOver: Bool { sessionState == .adminDown && farewells == 0 }
-  var isLeaving: Bool { sessionState == .adminDown }
+  var isShutDown: Bool { sessionState == .adminDown && remainingAdminDownPackets == 0 }
+  var isShuttingDown: Bool { sessionState == .adminDown }
 
   /// The detection time (§6.8.4), or nil while the peer is unknown.
   var detectionTime: Duration? {
@@ -96,13 +96,13 @@ struct Session: Sendable {
   /// uses multihop. The multihop end waits longer before it switches, so that two ends do not keep swapping kinds.
   mutating func accepts(_ arriving: SessionKind) -> Bool {
     guard arriving != kind else {
-      foreignPackets = 0
+      otherKindPacketCount = 0
       return true
     }
     guard sessionState == .down else { return false }
-    foreignPackets += 1
-    guard foreignPackets >= (kind == .singleHop ? 1 : 3) else { return false }
-    foreignPackets = 0
+    otherKindPacketCount += 1
+    guard otherKindPacketCount >= (kind == .singleHop ? 1 : 3) else { return false }
+    otherKindPacketCount = 0
     kind = arriving
     return true
   }
@@ -112,13 +112,13 @@ struct Session: Sendable {
     _ packet: ControlPacket, now: Instant, using generator: inout some RandomNumberGenerator,
     into actions: inout [Action]
   ) {
-    guard !isLeaving else { return }
+    guard !isShuttingDown else { return }
     counters.controlPacketsReceived += 1
     let previousDetectionTime = detectionTime ?? .zero
     remote = Remote(packet)
-    if packet.isFinal { timing.endPoll() }
+    if packet.isFinal { timing.completePoll() }
     let oldState = sessionState
-    let event = react(to: packet.state, now: now)
+    let event = transition(onRemoteState: packet.state, now: now)
     // After the peer announces a shorter interval, its next packet may still arrive at the old one, because some
     // routers let the running timer expire first.
     detectionDeadline = detectionTime.map { now + max($0, previousDetectionTime) }
@@ -133,8 +133,8 @@ struct Session: Sendable {
   }
 
   /// The state machine of §6.8.6.
-  private mutating func react(
-    to received: BFDSessionState, now: Instant
+  private mutating func transition(
+    onRemoteState received: BFDSessionState, now: Instant
   ) -> SessionTransition.Event? {
     switch (sessionState, received) {
     case (.down, .down):
@@ -151,7 +151,7 @@ struct Session: Sendable {
       return .down(.neighborAdministrativelyDown)
     case (.up, .down):
       enter(.down, diagnostic: .neighborSignaledDown, now: now)
-      return .down(remote.diag.isPathFault ? .neighborSignaledDown : .neighborRestarted)
+      return .down(remote.diag.isPathFailure ? .neighborSignaledDown : .neighborRestarted)
     case (.down, .adminDown), (.down, .up), (.initialize, .down), (.up, .initialize), (.up, .up),
       (.adminDown, _):
       return nil
@@ -162,7 +162,7 @@ struct Session: Sendable {
     _ state: BFDSessionState, diagnostic: Diagnostic? = nil, now: Instant
   ) {
     sessionState = state
-    since = now
+    stateChangedAt = now
     if let diagnostic { localDiag = diagnostic }
     timing.negotiate(settings, isUp: state == .up, hasPeer: remote.discr != 0)
   }
@@ -174,17 +174,17 @@ struct Session: Sendable {
     now: Instant, using generator: inout some RandomNumberGenerator, into actions: inout [Action]
   ) {
     if let detectionDeadline, detectionDeadline <= now {
-      fail(
+      handleTimeout(
         .detectionTimeExpired, .detectionTimeExpired, now: now, using: &generator, into: &actions)
     }
     if let deadline = echo.deadline, deadline <= now {
-      fail(.echoFailed, .echoFailed, now: now, using: &generator, into: &actions)
+      handleTimeout(.echoFailed, .echoFailed, now: now, using: &generator, into: &actions)
     }
     if let next = timing.nextTransmission, next <= now {
       transmit(now: now, using: &generator, into: &actions)
     }
     if let next = echo.nextTransmission, next <= now {
-      echo.transmitted(
+      echo.recordTransmission(
         now: now, multiplier: settings.detectMultiplier, using: &generator)
       counters.echoPacketsSent += 1
       actions.append(.sendEcho(session: localDiscr))
@@ -192,14 +192,14 @@ struct Session: Sendable {
   }
 
   /// Handles the expiry of the detection time for Control packets (§6.8.4) or echo packets.
-  private mutating func fail(
+  private mutating func handleTimeout(
     _ reason: DownReason, _ diagnostic: Diagnostic, now: Instant,
     using generator: inout some RandomNumberGenerator, into actions: inout [Action]
   ) {
     let oldState = sessionState
     if reason == .detectionTimeExpired {
       remote = Remote()
-      timing.forgetPoll()
+      timing.cancelPoll()
       detectionDeadline = nil
     }
     if oldState != .down { enter(.down, diagnostic: diagnostic, now: now) }
@@ -217,11 +217,11 @@ struct Session: Sendable {
   ) {
     send(isFinal: false, into: &actions)
     guard sessionState != .adminDown else {
-      farewells -= 1
-      timing.nextTransmission = farewells > 0 ? now + Self.farewellInterval : nil
+      remainingAdminDownPackets -= 1
+      timing.nextTransmission = remainingAdminDownPackets > 0 ? now + Self.adminDownInterval : nil
       return
     }
-    timing.transmitted(now: now, multiplier: settings.detectMultiplier, using: &generator)
+    timing.recordTransmission(now: now, multiplier: settings.detectMultiplier, using: &generator)
   }
 
   private mutating func send(isFinal: Bool, into actions: inout [Action]) {
@@ -235,7 +235,7 @@ struct Session: Sendable {
       requiredMinRxInterval: timing.requiredMinRxInterval,
       // §6.4: each direction of the Echo function is independent. Like FRR, advertise the interval on multihop sessions
       // too, where the peer must not send echo packets anyway (RFC 5883 §3).
-      requiredMinEchoRxInterval: settings.returnsEchoes
+      requiredMinEchoRxInterval: settings.loopsBackEchoes
         ? settings.echoInterval.wholeMicroseconds : 0)
     actions.append(.send(packet, session: localDiscr, kind: kind))
   }
@@ -252,11 +252,11 @@ struct Session: Sendable {
     timing.reschedule(
       remoteInterval: isSilent ? nil : remote.minRxInterval, now: now,
       multiplier: settings.detectMultiplier, using: &generator)
-    let isEchoing =
-      settings.isEchoing && kind == .singleHop && sessionState == .up
+    let isEchoEnabled =
+      settings.isEchoEnabled && kind == .singleHop && sessionState == .up
       && remote.minEchoRxInterval != 0
     echo.reschedule(
-      interval: isEchoing
+      interval: isEchoEnabled
         ? max(settings.echoInterval.wholeMicroseconds, remote.minEchoRxInterval) : nil, now: now)
   }
 
@@ -273,11 +273,11 @@ struct Session: Sendable {
   /// Handles an echo packet that returned.
   mutating func receivedEcho(now: Instant) {
     counters.echoPacketsReceived += 1
-    echo.received(now: now, multiplier: settings.detectMultiplier)
+    echo.recordReception(now: now, multiplier: settings.detectMultiplier)
   }
 
   /// Handles an echo packet that could not be sent, so that its absence does not take the session down.
-  mutating func couldNotEcho() {
+  mutating func echoSendFailed() {
     counters.echoPacketsSent -= 1
     echo.suspend()
   }
@@ -297,14 +297,14 @@ struct Session: Sendable {
   }
 
   /// Shuts the session down. A known peer is sent AdminDown several times in case of packet loss.
-  mutating func leave(now: Instant) {
-    guard !isLeaving else { return }
-    farewells = remote.discr == 0 ? 0 : Self.farewellCount
+  mutating func shutDown(now: Instant) {
+    guard !isShuttingDown else { return }
+    remainingAdminDownPackets = remote.discr == 0 ? 0 : Self.adminDownCount
     sessionState = .adminDown
     localDiag = .administrativelyDown
-    since = now
-    timing.forgetPoll()
-    timing.nextTransmission = farewells > 0 ? now : nil
+    stateChangedAt = now
+    timing.cancelPoll()
+    timing.nextTransmission = remainingAdminDownPackets > 0 ? now : nil
     detectionDeadline = nil
     echo.reschedule(interval: nil, now: now)
   }

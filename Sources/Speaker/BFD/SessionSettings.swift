@@ -47,11 +47,11 @@ package struct SessionSettings: Hashable, Sendable {
   /// The number of missing packets after which the peer takes the session down.
   package var detectMultiplier: UInt8 = 3
   /// Whether to send echo packets (single-hop only).
-  package var isEchoing = false
+  package var isEchoEnabled = false
   /// The shortest interval between echo packets, both those that this end sends and those that it loops back.
   package var echoInterval: Duration = .milliseconds(50)
   /// Whether this host loops back the peer's echo packets, which the kernel does if IP forwarding is enabled.
-  package var returnsEchoes = true
+  package var loopsBackEchoes = true
   /// Whether to wait for the peer to send the first packet.
   package var isPassive = false
   /// The minimum TTL of multihop packets, where 255 allows only the same link. Nil accepts any TTL, since BIRD sends

@@ -18,7 +18,7 @@ package struct SessionStatus: Hashable, Sendable {
   /// The kind of the session, which may have been adopted from the peer.
   package var kind: SessionKind
   package var state: BFDSessionState
-  package var since: ContinuousClock.Instant
+  package var stateChangedAt: ContinuousClock.Instant
   /// The reason why the session last went down, or `none` while it is up.
   package var diagnostic: Diagnostic
   /// Nil while the peer is unknown.
@@ -27,16 +27,16 @@ package struct SessionStatus: Hashable, Sendable {
   /// The last dropped packet of the peer.
   package var lastDrop: Drop?
   /// A human-readable reason why this end cannot send or listen.
-  package var problem: String?
+  package var socketError: String?
   /// The UDP port that the session needs, if another process on this host is using it.
-  package var takenPort: UInt16?
+  package var conflictingPort: UInt16?
 
   package struct Drop: Hashable, Sendable {
-    package var reason: DroppedPacket
+    package var reason: DropReason
     /// The TTL or hop limit of the packet.
     package var timeToLive: Int32
 
-    package init(reason: DroppedPacket, timeToLive: Int32) {
+    package init(reason: DropReason, timeToLive: Int32) {
       self.reason = reason
       self.timeToLive = timeToLive
     }

@@ -53,7 +53,7 @@ struct SessionTiming: Hashable, Sendable {
   }
 
   /// Handles a packet with the Final bit. If no poll is in progress, it is a late response and is ignored.
-  mutating func endPoll() {
+  mutating func completePoll() {
     switch poll {
     case .idle:
       break
@@ -67,7 +67,7 @@ struct SessionTiming: Hashable, Sendable {
   }
 
   /// Abandons the poll because the peer is gone.
-  mutating func forgetPoll() {
+  mutating func cancelPoll() {
     poll = .idle
     transmitInterval = desiredMinTxInterval
     receiveInterval = requiredMinRxInterval
@@ -90,11 +90,11 @@ struct SessionTiming: Hashable, Sendable {
       nextTransmission = interval == nil ? nil : now
       return
     }
-    let pause = Self.jittered(interval, multiplier: multiplier, using: &generator)
-    nextTransmission = max(now, lastTransmission + pause)
+    let delay = Self.jittered(interval, multiplier: multiplier, using: &generator)
+    nextTransmission = max(now, lastTransmission + delay)
   }
 
-  mutating func transmitted(
+  mutating func recordTransmission(
     now: Instant, multiplier: UInt8, using generator: inout some RandomNumberGenerator
   ) {
     lastTransmission = now

@@ -7,7 +7,7 @@ import Synchronization
 
 /// Monitors the paths to peers with BFD and reports when they fail.
 ///
-/// `SessionTable` implements the protocol. A dedicated thread, ``BFDLoop``, owns the table and all sockets, so that
+/// `BFDStateMachine` implements the protocol. A dedicated thread, ``BFDEventLoop``, owns the table and all sockets, so that
 /// no other work in the process delays a packet. Callers store their requests under a lock and wake the thread.
 package final class BFDDaemon: Service {
   package struct Configuration: Sendable {
@@ -17,13 +17,13 @@ package final class BFDDaemon: Service {
     /// priority.
     package var isRealTime = false
     /// How long a port that another process was using must stay free before BFD binds it.
-    package var portDelay = Duration.seconds(10)
+    package var portReuseDelay = Duration.seconds(10)
 
     package init() {}
   }
 
   /// How the sessions are shut down.
-  package enum Ending: Hashable, Sendable {
+  package enum ShutdownMode: Hashable, Sendable {
     /// Each peer is sent AdminDown three times within 100 ms.
     case adminDown
     /// No further packets are sent.
@@ -33,7 +33,7 @@ package final class BFDDaemon: Service {
   struct State {
     /// The pending settings, or nil once the thread has applied them.
     var settings: [SessionSettings]?
-    var ending: Ending?
+    var shutdownMode: ShutdownMode?
     var statuses: [SessionStatus] = []
     var isRunning = false
     /// The callers that are waiting for the thread to exit.
@@ -46,20 +46,20 @@ package final class BFDDaemon: Service {
   private let logger: Logger
   private let metricsFactory: any MetricsFactory
   let reportContinuation: AsyncStream<SessionTransition>.Continuation
-  let observationContinuation: AsyncStream<Observation>.Continuation
-  private let observations: AsyncStream<Observation>
-  let problemContinuation: AsyncStream<Void>.Continuation
+  let eventContinuation: AsyncStream<BFDEvent>.Continuation
+  private let events: AsyncStream<BFDEvent>
+  let socketErrorContinuation: AsyncStream<Void>.Continuation
 
-  /// Yields when a local socket fails or recovers. ``states`` has the details.
+  /// Yields when a local socket fails or recovers. ``statuses`` has the details.
   ///
   /// The stream supports one consumer and finishes when ``run()`` returns.
-  package let problemChanges: AsyncStream<Void>
+  package let socketErrorChanges: AsyncStream<Void>
 
   /// Reports of sessions that came up or went down.
   ///
   /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest reports if the consumer
-  /// falls thousands behind. ``states`` always has the current state.
-  package let reports: AsyncStream<SessionTransition>
+  /// falls thousands behind. ``statuses`` always has the current state.
+  package let transitions: AsyncStream<SessionTransition>
 
   /// Creates the daemon. Throws if the process is out of file descriptors.
   package init(
@@ -70,11 +70,11 @@ package final class BFDDaemon: Service {
     self.logger = logger
     self.metricsFactory = metricsFactory
     signal = try ThreadSignal()
-    (reports, reportContinuation) = AsyncStream.makeStream(
+    (transitions, reportContinuation) = AsyncStream.makeStream(
       bufferingPolicy: .bufferingNewest(4096))
-    (problemChanges, problemContinuation) = AsyncStream.makeStream(
+    (socketErrorChanges, socketErrorContinuation) = AsyncStream.makeStream(
       bufferingPolicy: .bufferingNewest(1))
-    (observations, observationContinuation) = AsyncStream.makeStream(
+    (events, eventContinuation) = AsyncStream.makeStream(
       bufferingPolicy: .bufferingNewest(1024))
   }
 
@@ -88,16 +88,16 @@ package final class BFDDaemon: Service {
   }
 
   /// The status of all sessions, sorted by peer. It is at most one second old.
-  package var states: [SessionStatus] { state.withLock { $0.statuses } }
+  package var statuses: [SessionStatus] { state.withLock { $0.statuses } }
 
   /// Shuts down all sessions and waits for ``run()`` to return. A later call to ``run()`` returns immediately.
   ///
   /// With BGP graceful restart, close the BGP connection first. Routers that receive AdminDown before the FIN drop the
   /// routes.
-  package func end(_ ending: Ending) async {
+  package func shutDown(_ shutdownMode: ShutdownMode) async {
     await withCheckedContinuation { continuation in
       let isRunning = state.withLock { state in
-        state.ending = state.ending ?? ending
+        state.shutdownMode = state.shutdownMode ?? shutdownMode
         if state.isRunning { state.waiters.append(continuation) }
         return state.isRunning
       }
@@ -105,7 +105,7 @@ package final class BFDDaemon: Service {
     }
   }
 
-  /// Runs until ``end(_:)`` is called, the task is canceled, or a graceful shutdown sends AdminDown. Call it only once.
+  /// Runs until ``remove(_:)`` is called, the task is canceled, or a graceful shutdown sends AdminDown. Call it only once.
   ///
   /// Throws only if the thread cannot start. Socket errors are counted and do not stop the daemon.
   package func run() async throws {
@@ -114,26 +114,26 @@ package final class BFDDaemon: Service {
     try await withGracefulShutdownHandler {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { [self] in
-          defer { observationContinuation.finish() }
+          defer { eventContinuation.finish() }
           try await NetworkThread.run(
             name: "bfd", in: configuration.namespace, signal: signal
-          ) { try BFDLoop(self).run() }
+          ) { try BFDEventLoop(self).run() }
         }
         group.addTask { [self] in
           var observer = BFDObserver(logger: logger, metricsFactory: metricsFactory)
-          for await observation in observations { observer.take(observation) }
+          for await event in events { observer.handle(event) }
         }
         try await group.waitForAll()
       }
     } onGracefulShutdown: { [self] in
-      state.withLock { $0.ending = $0.ending ?? .adminDown }
+      state.withLock { $0.shutdownMode = $0.shutdownMode ?? .adminDown }
       signal.wake()
     }
   }
 
   private func finish() {
     reportContinuation.finish()
-    problemContinuation.finish()
+    socketErrorContinuation.finish()
     let waiters = state.withLock { state in
       state.isRunning = false
       defer { state.waiters = [] }

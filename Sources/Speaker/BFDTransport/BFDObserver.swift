@@ -4,11 +4,11 @@ import Metrics
 import NetworkAddresses
 
 /// An event from the BFD thread, for logs and metrics.
-enum Observation: Sendable {
+enum BFDEvent: Sendable {
   case report(SessionTransition)
-  case statuses([SessionStatus], dropped: [DroppedPacket: Int])
+  case statuses([SessionStatus], dropped: [DropReason: Int])
   /// The process lacks the capability for real-time scheduling.
-  case missingRight(String)
+  case realTimeUnavailable(String)
 }
 
 /// Writes logs and metrics outside of the real-time thread.
@@ -16,19 +16,19 @@ struct BFDObserver {
   private let logger: Logger
   private let factory: any MetricsFactory
   private var series: [SessionKey: SessionSeries] = [:]
-  private var problems: [SessionKey: String] = [:]
-  private var dropped: [DroppedPacket: Int] = [:]
+  private var socketErrorMessages: [SessionKey: String] = [:]
+  private var dropped: [DropReason: Int] = [:]
 
   init(logger: Logger, metricsFactory: any MetricsFactory) {
     self.logger = logger
     factory = metricsFactory
   }
 
-  mutating func take(_ observation: Observation) {
-    switch observation {
+  mutating func handle(_ event: BFDEvent) {
+    switch event {
     case .report(let report): log(report)
-    case .statuses(let statuses, let dropped): follow(statuses, dropped)
-    case .missingRight(let error):
+    case .statuses(let statuses, let dropped): updateMetrics(statuses, dropped)
+    case .realTimeUnavailable(let error):
       logger.warning(
         "BFD is running without real-time priority", metadata: ["error": "\(error)"])
     }
@@ -45,14 +45,14 @@ struct BFDObserver {
     }
   }
 
-  private mutating func follow(_ statuses: [SessionStatus], _ dropped: [DroppedPacket: Int]) {
+  private mutating func updateMetrics(_ statuses: [SessionStatus], _ dropped: [DropReason: Int]) {
     for status in statuses {
       var known = series[status.key] ?? SessionSeries(status.key, factory)
       known.record(status)
       series[status.key] = known
-      guard problems[status.key] != status.problem else { continue }
-      problems[status.key] = status.problem
-      if let problem = status.problem {
+      guard socketErrorMessages[status.key] != status.socketError else { continue }
+      socketErrorMessages[status.key] = status.socketError
+      if let problem = status.socketError {
         logger.warning(
           "cannot use the BFD sockets",
           metadata: ["peer": "\(status.key.peer)", "error": "\(problem)"])
@@ -62,15 +62,15 @@ struct BFDObserver {
     for (key, old) in series where !keys.contains(key) {
       old.destroy()
       series[key] = nil
-      problems[key] = nil
+      socketErrorMessages[key] = nil
     }
     for (reason, count) in dropped {
-      let more = count - (self.dropped.updateValue(count, forKey: reason) ?? 0)
-      guard more > 0 else { continue }
+      let delta = count - (self.dropped.updateValue(count, forKey: reason) ?? 0)
+      guard delta > 0 else { continue }
       Counter(
         label: "metallb_bfd_packets_dropped_total", dimensions: [("reason", reason.rawValue)],
         factory: factory
-      ).increment(by: more)
+      ).increment(by: delta)
     }
   }
 }

@@ -20,25 +20,25 @@ struct ControlSockets {
     /// Opens a listener.
     ///
     /// - Parameter others: The listeners on the same port in other VRFs.
-    init(_ key: ListenerKey, beside others: [Listener]) throws(LinuxError) {
+    init(_ key: ListenerKey, sharingPortWith others: [Listener]) throws(LinuxError) {
       self.key = key
       let address: IPAddress = key.family == .ipv4 ? .v4(.unspecified) : .v6(.unspecified)
       socket = try DatagramSocket(
         on: TransportAddress(address, port: key.kind.port), device: key.vrf,
-        beside: others.map { $0.socket.descriptor })
+        sharingPortWith: others.map { $0.socket.descriptor })
     }
   }
 
   /// The socket errors of a session.
-  struct Faults {
+  struct SocketErrors {
     var count = 0
     /// The reason why the session cannot send or listen now.
-    var problem: String?
-    var takenPort: UInt16?
+    var message: String?
+    var conflictingPort: UInt16?
   }
 
   /// Why a listener could not be opened.
-  private struct Obstacle {
+  private struct ListenFailure {
     var error: LinuxError
     /// The time since which the port has been free again.
     var freeSince: ContinuousClock.Instant?
@@ -46,7 +46,7 @@ struct ControlSockets {
 
   private var listeners: [ListenerKey: (token: UInt64, listener: Listener)] = [:]
   private var listenersByToken: [UInt64: Listener] = [:]
-  private var obstacles: [ListenerKey: Obstacle] = [:]
+  private var listenFailures: [ListenerKey: ListenFailure] = [:]
   private var nextToken: UInt64 = 0
   private var senders: [UInt32: Sender] = [:]
   private var sendersByKey: [SessionKey: Sender] = [:]
@@ -56,10 +56,10 @@ struct ControlSockets {
   /// Opens the listeners that the sessions need and closes all others. Both kinds are opened, since a peer may use
   /// either.
   ///
-  /// - Parameter portDelay: How long a port that another process was using must stay free before it is bound. A routing
+  /// - Parameter portReuseDelay: How long a port that another process was using must stay free before it is bound. A routing
   ///   daemon that restarts needs its port back.
   mutating func listen(
-    for sessions: [SessionKey], portDelay: Duration, now: ContinuousClock.Instant,
+    for sessions: [SessionKey], portReuseDelay: Duration, now: ContinuousClock.Instant,
     _ poller: borrowing Poller
   ) {
     var wanted: Set<ListenerKey> = []
@@ -73,26 +73,26 @@ struct ControlSockets {
       listeners[key] = nil
       listenersByToken[entry.token] = nil
     }
-    obstacles = obstacles.filter { wanted.contains($0.key) }
+    listenFailures = listenFailures.filter { wanted.contains($0.key) }
     for key in wanted where listeners[key] == nil {
       do throws(LinuxError) {
         let others = listeners.values.map(\.listener).filter {
           $0.key.family == key.family && $0.key.kind == key.kind
         }
-        let listener = try Listener(key, beside: others)
-        if let obstacle = obstacles[key], obstacle.error.isAddressInUse {
-          let start = obstacle.freeSince ?? now
-          obstacles[key]?.freeSince = start
+        let listener = try Listener(key, sharingPortWith: others)
+        if let failure = listenFailures[key], failure.error.isAddressInUse {
+          let start = failure.freeSince ?? now
+          listenFailures[key]?.freeSince = start
           // Dropping the listener closes its socket.
-          guard now - start >= portDelay else { continue }
+          guard now - start >= portReuseDelay else { continue }
         }
         try poller.add(listener.socket.descriptor, token: nextToken)
         listeners[key] = (nextToken, listener)
         listenersByToken[nextToken] = listener
-        obstacles[key] = nil
+        listenFailures[key] = nil
         nextToken += 1
       } catch {
-        obstacles[key] = Obstacle(error: error)
+        listenFailures[key] = ListenFailure(error: error)
       }
     }
   }
@@ -123,17 +123,17 @@ struct ControlSockets {
     if sendersByKey[sender.key] === sender { sendersByKey[sender.key] = nil }
   }
 
-  func faults(of session: SessionKey, _ kind: SessionKind) -> Faults {
-    var faults = sendersByKey[session]?.faults ?? Faults()
+  func socketErrors(of session: SessionKey, _ kind: SessionKind) -> SocketErrors {
+    var socketErrors = sendersByKey[session]?.socketErrors ?? SocketErrors()
     let key = ListenerKey(family: session.peer.family, kind: kind, vrf: session.vrf)
-    guard let error = obstacles[key]?.error else { return faults }
+    guard let error = listenFailures[key]?.error else { return socketErrors }
     if error.isAddressInUse {
-      faults.takenPort = kind.port
-      faults.problem = "UDP port \(kind.port) is in use by another process"
+      socketErrors.conflictingPort = kind.port
+      socketErrors.message = "UDP port \(kind.port) is in use by another process"
     } else {
-      faults.problem = faults.problem ?? "\(error)"
+      socketErrors.message = socketErrors.message ?? "\(error)"
     }
-    return faults
+    return socketErrors
   }
 }
 
@@ -142,7 +142,7 @@ struct ControlSockets {
 /// The socket is opened on first use and reopened after an error, because interfaces and addresses can change.
 private final class Sender {
   let key: SessionKey
-  private(set) var faults = ControlSockets.Faults()
+  private(set) var socketErrors = ControlSockets.SocketErrors()
   private var port = UInt16.random(in: portRange)
   private var socket: SocketBox?
   private var bytes: [UInt8] = []
@@ -172,11 +172,11 @@ private final class Sender {
       let socket = if let socket { socket } else { try open() }
       self.socket = socket
       try socket.socket.send(
-        bytes, to: TransportAddress(key.peer, port: kind.port, scope: socket.scope))
-      if faults.problem != nil { faults.problem = nil }
+        bytes, to: TransportAddress(key.peer, port: kind.port, scopeID: socket.scope))
+      if socketErrors.message != nil { socketErrors.message = nil }
     } catch {
-      faults.count += 1
-      faults.problem = "\(error)"
+      socketErrors.count += 1
+      socketErrors.message = "\(error)"
       socket = nil
     }
   }
@@ -188,7 +188,7 @@ private final class Sender {
       do throws(LinuxError) {
         return SocketBox(
           try DatagramSocket(
-            on: TransportAddress(key.local ?? any, port: port, scope: scope),
+            on: TransportAddress(key.local ?? any, port: port, scopeID: scope),
             device: key.interface ?? key.vrf), scope: scope)
       } catch {
         guard error.isAddressInUse else { throw error }

@@ -21,15 +21,15 @@ struct Connection: Sendable {
     case openDelayed
     case openSent
     /// The peer's OPEN has been accepted, but its KEEPALIVE has not arrived yet.
-    case openConfirm(SessionAgreement)
-    case established(SessionAgreement)
+    case openConfirm(NegotiatedParameters)
+    case established(NegotiatedParameters)
   }
 
   let id: ConnectionID
   let isOutgoing: Bool
   var state: State
   /// When the connection was initiated or accepted.
-  let beginning: ContinuousClock.Instant
+  let createdAt: ContinuousClock.Instant
   /// When the connection reached the Established state.
   var establishedAt: ContinuousClock.Instant?
   var addresses: ConnectionAddresses?
@@ -50,17 +50,17 @@ struct Connection: Sendable {
     self.id = id
     self.isOutgoing = isOutgoing
     self.state = state
-    beginning = now
+    createdAt = now
     self.addresses = addresses
     lastReceived = now
     lastSent = now
   }
 
   /// The negotiated parameters, available once the peer's OPEN has been accepted.
-  var agreement: SessionAgreement? {
+  var negotiated: NegotiatedParameters? {
     switch state {
     case .connecting, .openDelayed, .openSent: nil
-    case .openConfirm(let agreement), .established(let agreement): agreement
+    case .openConfirm(let negotiated), .established(let negotiated): negotiated
     }
   }
 
@@ -68,13 +68,13 @@ struct Connection: Sendable {
   /// attempt and its arrival here.
   func collides(with session: Connection) -> Bool {
     guard let start = session.establishedAt else { return true }
-    return beginning < start + Peer.Times.collision
+    return createdAt < start + Peer.Timeouts.collisionWindow
   }
 
   var isEstablished: Bool { if case .established = state { true } else { false } }
 
   /// The message format. Extended messages are not allowed until they have been negotiated.
-  var format: MessageFormat { agreement?.format ?? MessageFormat() }
+  var format: MessageFormat { negotiated?.format ?? MessageFormat() }
 
   /// The state of the peer while this is its only connection.
   var sessionState: SessionState {

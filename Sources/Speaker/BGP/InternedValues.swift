@@ -5,7 +5,7 @@ struct InternedValues<Value: Hashable & Sendable>: Sendable {
   private var ids: [Value: ID] = [:]
   /// Indexed by ID. Free IDs hold nil.
   private var values: [Value?] = []
-  private var free: [ID] = []
+  private var freeIDs: [ID] = []
 
   /// The number of allocated IDs, including free ones.
   var capacity: Int { values.count }
@@ -16,7 +16,7 @@ struct InternedValues<Value: Hashable & Sendable>: Sendable {
   mutating func intern(_ value: Value) -> ID {
     if let id = ids[value] { return id }
     let id: ID
-    if let reused = free.popLast() {
+    if let reused = freeIDs.popLast() {
       id = reused
       values[Int(id)] = value
     } else {
@@ -28,11 +28,11 @@ struct InternedValues<Value: Hashable & Sendable>: Sendable {
   }
 
   /// Frees all IDs that are not in `used`.
-  mutating func keep(_ used: Set<ID>) {
+  mutating func removeAll(except used: Set<ID>) {
     for (value, id) in ids where !used.contains(id) {
       ids[value] = nil
       values[Int(id)] = nil
-      free.append(id)
+      freeIDs.append(id)
     }
   }
 }

@@ -8,7 +8,7 @@ extension PeerSettings {
   /// - Parameters:
   ///   - isRestarting: Sets the R bit, so that routers do not wait for our End-of-RIB before they use routes.
   ///   - isOverIPv6: Whether the connection uses IPv6, which is required for IPv4 routes with an IPv6 next hop.
-  func open(isRestarting: Bool, isOverIPv6: Bool) -> OpenMessage {
+  func openMessage(isRestarting: Bool, isOverIPv6: Bool) -> OpenMessage {
     let families = families.sorted { $0.bitWidth < $1.bitWidth }.map { RouteFamily($0) }
     var capabilities: [Capability] = families.map { .multiprotocol($0) }
     capabilities += [.routeRefresh, .extendedMessage]
@@ -29,33 +29,33 @@ extension PeerSettings {
 
   /// Returns the session parameters negotiated with a peer that sent this OPEN.
   ///
-  /// - Throws: ``SessionFailure/unexpectedAS(_:)`` and ``SessionFailure/sameIdentifier(_:)``.
-  func agreement(
+  /// - Throws: ``SessionFailure/unexpectedAS(_:)`` and ``SessionFailure/duplicateRouterID(_:)``.
+  func negotiate(
     with open: OpenMessage, isOverIPv6: Bool
-  ) throws(SessionFailure) -> SessionAgreement {
+  ) throws(SessionFailure) -> NegotiatedParameters {
     let isInternal = open.asNumber == localAS
     guard remoteAS.allows(open.asNumber, localAS: localAS) else {
       throw .unexpectedAS(open.asNumber)
     }
     // RFC 6286 §2.2: identifiers need to be unique only within an AS.
     guard !isInternal || open.identifier != identifier else {
-      throw .sameIdentifier(identifier)
+      throw .duplicateRouterID(identifier)
     }
     let capabilities = open.capabilities
-    let named = Set(capabilities.compactMap(\.family))
-    let hasMessage = { (wanted: Capability) in capabilities.contains(wanted) }
-    return SessionAgreement(
+    let peerFamilies = Set(capabilities.compactMap(\.family))
+    let hasCapability = { (wanted: Capability) in capabilities.contains(wanted) }
+    return NegotiatedParameters(
       peerAS: open.asNumber, peerIdentifier: open.identifier, isInternal: isInternal,
       holdTime: min(holdTime, .seconds(Int(open.holdTime))),
       // RFC 4760 §8: a peer that lists no family implicitly supports IPv4.
       families: families.intersection(
         capabilities.contains(where: \.isMultiprotocol)
-          ? Set(named.compactMap(\.unicast)) : [.ipv4]),
-      hasExtendedNextHop: isOverIPv6 && families.contains(.ipv4) && hasMessage(.extendedNextHop),
-      keepsRoutes: restartTime != nil && capabilities.contains(where: \.isGracefulRestart),
+          ? Set(peerFamilies.compactMap(\.unicast)) : [.ipv4]),
+      hasExtendedNextHop: isOverIPv6 && families.contains(.ipv4) && hasCapability(.extendedNextHop),
+      retainsRoutes: restartTime != nil && capabilities.contains(where: \.isGracefulRestart),
       format: MessageFormat(
         hasFourOctetASNumbers: capabilities.contains(where: \.isFourOctetASNumber),
-        hasExtendedMessages: hasMessage(.extendedMessage), isInternal: isInternal),
+        hasExtendedMessages: hasCapability(.extendedMessage), isInternal: isInternal),
       peerCapabilities: capabilities)
   }
 }

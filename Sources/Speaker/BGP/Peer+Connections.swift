@@ -5,19 +5,19 @@ extension Peer {
   // MARK: Connecting
 
   /// Initiates a connection, unless one already exists or is being opened.
-  mutating func dial(_ step: inout Step) {
+  mutating func connect(_ context: inout BGPEventContext) {
     guard isRunning, connections.isEmpty else { return }
     let id = nextConnectionID()
-    connections.append(Connection(id, isOutgoing: true, .connecting, nil, now: step.now))
-    step.act(.connect(id, settings))
-    step.setTimer(.connectRetry(self.id), after: Times.connecting)
+    connections.append(Connection(id, isOutgoing: true, .connecting, nil, now: context.now))
+    context.append(.connect(id, settings))
+    context.setTimer(.connectRetry(self.id), after: Timeouts.connect)
   }
 
   /// Restarts the connection attempt immediately, after a change that may allow it to succeed.
-  mutating func dialAtOnce(_ step: inout Step) {
+  mutating func connectImmediately(_ context: inout BGPEventContext) {
     guard connections.allSatisfy({ $0.state == .connecting }) else { return }
-    while !connections.isEmpty { remove(0, telling: nil, &step) }
-    dial(&step)
+    while !connections.isEmpty { removeConnection(at: 0, sending: nil, &context) }
+    connect(&context)
   }
 
   private mutating func nextConnectionID() -> ConnectionID {
@@ -25,65 +25,68 @@ extension Peer {
     return ConnectionID(peer: id, number: lastConnectionNumber)
   }
 
-  mutating func retryTimerFired(_ step: inout Step) {
+  mutating func connectRetryTimerFired(_ context: inout BGPEventContext) {
     if let index = connections.firstIndex(where: { $0.state == .connecting }) {
-      remove(index, telling: nil, &step)
-      if connections.isEmpty { noteAttempt(.notConnected(.timedOut), &step) }
+      removeConnection(at: index, sending: nil, &context)
+      if connections.isEmpty { recordFailedAttempt(.notConnected(.timedOut), &context) }
     }
-    dial(&step)
+    connect(&context)
   }
 
   /// Handles an outgoing connection that was established.
   mutating func connected(
-    _ connection: ConnectionID, _ addresses: ConnectionAddresses, _ step: inout Step
+    _ connection: ConnectionID, _ addresses: ConnectionAddresses, _ context: inout BGPEventContext
   ) {
     // The engine may have abandoned the attempt in the meantime.
-    guard let index = index(of: connection) else { return step.act(.close(connection)) }
+    guard let index = index(of: connection) else { return context.append(.close(connection)) }
     guard connections[index].state == .connecting else { return }
-    step.cancelTimer(.connectRetry(id))
+    context.cancelTimer(.connectRetry(id))
     connections[index].addresses = addresses
-    sendOpen(on: index, &step)
+    sendOpen(on: index, &context)
   }
 
   /// Handles an incoming connection. Returns nil to reject it.
-  mutating func accept(_ addresses: ConnectionAddresses, _ step: inout Step) -> ConnectionID? {
+  mutating func accept(_ addresses: ConnectionAddresses, _ context: inout BGPEventContext)
+    -> ConnectionID?
+  {
     guard isRunning else { return nil }
     // A peer that connects again has abandoned its previous attempt.
     if let old = connections.firstIndex(where: { !$0.isOutgoing && !$0.isEstablished }) {
-      remove(old, telling: nil, &step)
+      removeConnection(at: old, sending: nil, &context)
     }
     let id = nextConnectionID()
-    let isAlone = connections.isEmpty
+    let isOnlyConnection = connections.isEmpty
     connections.append(
-      Connection(id, isOutgoing: false, .openDelayed, addresses, now: step.now))
-    if isAlone {
-      step.cancelTimer(.connectRetry(self.id))
-      sendOpen(on: connections.count - 1, &step)
+      Connection(id, isOutgoing: false, .openDelayed, addresses, now: context.now))
+    if isOnlyConnection {
+      context.cancelTimer(.connectRetry(self.id))
+      sendOpen(on: connections.count - 1, &context)
     } else {
-      step.setTimer(.openDelay(id), after: Times.openDelay)
+      context.setTimer(.openDelay(id), after: Timeouts.openDelay)
       // If the peer has lost the session, it responds with a RST, which closes the session immediately.
-      if let established { sendKeepalive(on: established, &step) }
+      if let establishedIndex { sendKeepalive(on: establishedIndex, &context) }
     }
     return id
   }
 
-  mutating func sendOpen(on index: Int, _ step: inout Step) {
+  mutating func sendOpen(on index: Int, _ context: inout BGPEventContext) {
     let isOverIPv6 = connections[index].addresses?.isOverIPv6 == true
     var bytes: [UInt8] = []
-    settings.open(isRestarting: isRestarting, isOverIPv6: isOverIPv6).encode(into: &bytes)
+    settings.openMessage(isRestarting: isRestarting, isOverIPv6: isOverIPv6).encode(into: &bytes)
     connections[index].sentOpen = bytes
     status.counters.sent.opens += 1
-    send(bytes, on: index, &step)
+    send(bytes, on: index, &context)
     connections[index].state = .openSent
-    connections[index].lastReceived = step.now
-    step.setTimer(.hold(connections[index].id), after: Times.open)
+    connections[index].lastReceived = context.now
+    context.setTimer(.hold(connections[index].id), after: Timeouts.open)
   }
 
   // MARK: Closing
 
   /// Handles a connection that closed or failed.
   mutating func closed(
-    _ connection: ConnectionID, _ error: SessionFailure.ConnectionError?, _ step: inout Step
+    _ connection: ConnectionID, _ error: SessionFailure.ConnectionError?,
+    _ context: inout BGPEventContext
   ) {
     guard let index = index(of: connection) else { return }
     let failure: SessionFailure =
@@ -92,108 +95,117 @@ extension Peer {
       case .openDelayed, .openSent: .rejected
       case .openConfirm, .established: .connectionLost
       }
-    end(index, failure, telling: nil, isGone: true, &step)
+    closeConnection(at: index, reason: failure, sending: nil, isAlreadyClosed: true, &context)
   }
 
   /// Closes a connection and sends the reason to the peer.
-  mutating func end(_ index: Int, _ failure: SessionFailure, _ step: inout Step) {
-    end(index, failure, telling: failure.notification, &step)
+  mutating func closeConnection(
+    at index: Int, reason failure: SessionFailure, _ context: inout BGPEventContext
+  ) {
+    closeConnection(at: index, reason: failure, sending: failure.notification, &context)
   }
 
   /// Closes a connection, records the failure, and schedules a retry if no connection remains.
   ///
   /// - Parameters:
   ///   - notification: The NOTIFICATION to send, or nil to close without one.
-  ///   - isGone: Whether the connection is already closed.
-  mutating func end(
-    _ index: Int, _ failure: SessionFailure, telling notification: NotificationMessage?,
-    isGone: Bool = false, _ step: inout Step
+  ///   - isAlreadyClosed: Whether the connection is already closed.
+  mutating func closeConnection(
+    at index: Int, reason failure: SessionFailure, sending notification: NotificationMessage?,
+    isAlreadyClosed: Bool = false, _ context: inout BGPEventContext
   ) {
     let wasEstablished = connections[index].isEstablished
-    remove(index, telling: notification, isGone: isGone, &step)
+    removeConnection(at: index, sending: notification, isAlreadyClosed: isAlreadyClosed, &context)
     if wasEstablished {
-      lose(failure, &step)
+      handleSessionLoss(failure, &context)
     } else if connections.isEmpty {
-      noteAttempt(failure, &step)
+      recordFailedAttempt(failure, &context)
     }
-    if connections.isEmpty { retryLater(after: failure, &step) }
+    if connections.isEmpty { scheduleRetry(after: failure, &context) }
   }
 
   /// Removes a connection without recording a failure in the peer's status.
-  mutating func remove(
-    _ index: Int, telling notification: NotificationMessage?, isGone: Bool = false,
-    _ step: inout Step
+  mutating func removeConnection(
+    at index: Int, sending notification: NotificationMessage?, isAlreadyClosed: Bool = false,
+    _ context: inout BGPEventContext
   ) {
     if let notification, connections[index].state != .connecting {
       var bytes: [UInt8] = []
       notification.encode(into: &bytes)
       status.counters.sent.notifications += 1
-      send(bytes, on: index, &step)
+      send(bytes, on: index, &context)
     }
     let connection = connections.remove(at: index)
-    if !isGone { step.act(.close(connection.id)) }
+    if !isAlreadyClosed { context.append(.close(connection.id)) }
     switch connection.state {
-    case .connecting: step.cancelTimer(.connectRetry(id))
-    case .openDelayed: step.cancelTimer(.openDelay(connection.id))
-    case .openSent: step.cancelTimer(.hold(connection.id))
+    case .connecting: context.cancelTimer(.connectRetry(id))
+    case .openDelayed: context.cancelTimer(.openDelay(connection.id))
+    case .openSent: context.cancelTimer(.hold(connection.id))
     case .openConfirm, .established:
-      step.cancelTimer(.hold(connection.id))
-      step.cancelTimer(.keepalive(connection.id))
-      step.cancelTimer(.sendHold(connection.id))
+      context.cancelTimer(.hold(connection.id))
+      context.cancelTimer(.keepalive(connection.id))
+      context.cancelTimer(.sendHold(connection.id))
     }
   }
 
   /// Handles the loss of an Established session.
-  private mutating func lose(_ failure: SessionFailure, _ step: inout Step) {
+  private mutating func handleSessionLoss(
+    _ failure: SessionFailure, _ context: inout BGPEventContext
+  ) {
     rib = AdjRIBOut()
     export = nil
     hasSentEndOfRIB = false
-    status.agreement = nil
+    status.negotiated = nil
     status.familiesWithoutNextHop = []
     status.withheldFamilies = []
-    noteFailure(failure, &step)
-    report(.lost(failure), &step)
+    recordFailure(failure, &context)
+    report(.lost(failure), &context)
   }
 
   /// Records a failed attempt, and reports it unless it repeats the last reported failure.
-  mutating func noteAttempt(_ failure: SessionFailure, _ step: inout Step) {
-    noteFailure(failure, &step)
+  mutating func recordFailedAttempt(_ failure: SessionFailure, _ context: inout BGPEventContext) {
+    recordFailure(failure, &context)
     guard reportedFailure != failure else { return }
     reportedFailure = failure
-    report(.failed(failure), &step)
+    report(.failed(failure), &context)
   }
 
-  private mutating func noteFailure(_ failure: SessionFailure, _ step: inout Step) {
+  private mutating func recordFailure(_ failure: SessionFailure, _ context: inout BGPEventContext) {
     status.lastFailure = failure
-    status.failingSince = status.failingSince ?? step.now
+    status.failingSince = status.failingSince ?? context.now
     if case .notification(let message) = failure { status.lastNotification = message }
-    if failure != .rejected { status.wasUnheard = failure == .noAnswer }
+    if failure != .rejected { status.wasUnresponsive = failure == .noResponse }
     // The process that sent the last NOTIFICATION has exited, so that reason no longer applies.
     if failure == .notConnected(.refused) { status.lastNotification = nil }
   }
 
-  private mutating func retryLater(after failure: SessionFailure, _ step: inout Step) {
+  private mutating func scheduleRetry(
+    after failure: SessionFailure, _ context: inout BGPEventContext
+  ) {
     guard isRunning else { return }
     let delay: ClosedRange<Duration>
-    if let wished = settings.connectRetryTime {
+    if let configured = settings.connectRetryTime {
       // RFC 4271 §10
-      delay = wished * 3 / 4...wished
+      delay = configured * 3 / 4...configured
     } else {
-      delay = failure.needsPeople ? Times.retryAfterRefusal : Times.retry
+      delay =
+        failure.requiresUserAction
+        ? Timeouts.connectRetryAfterConfigurationError : Timeouts.connectRetry
     }
-    step.setTimer(.connectRetry(id), after: delay)
+    context.setTimer(.connectRetry(id), after: delay)
   }
 }
 
 extension SessionFailure {
   /// Whether the failure persists until a user changes the configuration.
-  fileprivate var needsPeople: Bool {
+  fileprivate var requiresUserAction: Bool {
     switch self {
     case .notification(let message): message.code == 2 || message.cease == .maximumPrefixes
-    case .invalidMessage, .unexpectedAS, .sameIdentifier: true
-    case .notConnected, .rejected, .rejectedSince, .noOpen, .noAnswer, .connectionLost,
-      .holdTimerExpired, .sendHoldTimerExpired, .bfdDown, .replacedByPeer, .settingsChanged, .ended,
-      .reported:
+    case .invalidMessage, .unexpectedAS, .duplicateRouterID: true
+    case .notConnected, .rejected, .rejectedAfterCease, .noOpen, .noResponse, .connectionLost,
+      .holdTimerExpired, .sendHoldTimerExpired, .bfdDown, .replacedByPeer, .settingsChanged,
+      .localShutdown,
+      .reportedByFRR:
       false
     }
   }

@@ -2,9 +2,9 @@ import BGPMessages
 
 /// Starting, reconfiguring and stopping a peer.
 extension Peer {
-  mutating func start(_ step: inout Step) {
+  mutating func start(_ context: inout BGPEventContext) {
     isRunning = true
-    dial(&step)
+    connect(&context)
   }
 
   /// Changes the peer's name without affecting its connections.
@@ -12,53 +12,55 @@ extension Peer {
     settings.name = name
     // Report the current state again under the new name.
     reportedFailure = nil
-    guard established != nil else { return }
-    hasNews = true
+    guard establishedIndex != nil else { return }
+    hasUnreportedUpdates = true
     rib.reevaluateSelections(in: table)
   }
 
   /// Applies new settings. The session stays up if it is compatible with them.
-  mutating func take(_ new: PeerSettings, _ step: inout Step) {
+  mutating func updateSettings(_ new: PeerSettings, _ context: inout BGPEventContext) {
     let old = settings
     settings = new
     guard old != new, isRunning else { return }
-    if let index = established {
-      guard new.needsNewSession(old, connections[index].agreement) else { return }
-      endForNow(index, .settingsChanged, .cease(.otherConfigurationChange), &step)
+    if let index = establishedIndex {
+      guard new.requiresSessionReset(from: old, connections[index].negotiated) else { return }
+      closeForRestart(
+        at: index, reason: .settingsChanged, fallback: .cease(.otherConfigurationChange), &context)
     }
     // Connections that are not yet Established were opened with the old settings.
     while !connections.isEmpty {
-      remove(0, telling: .cease(.otherConfigurationChange), &step)
+      removeConnection(at: 0, sending: .cease(.otherConfigurationChange), &context)
     }
-    dial(&step)
+    connect(&context)
   }
 
   /// Closes all connections and stops opening new ones.
   ///
-  /// - Parameter comesBack: Whether this speaker is restarting, in which case the peer should retain our routes.
+  /// - Parameter willRestart: Whether this speaker is restarting, in which case the peer should retain our routes.
   mutating func stop(
-    telling notification: NotificationMessage, comesBack: Bool, _ step: inout Step
+    sending notification: NotificationMessage, willRestart: Bool, _ context: inout BGPEventContext
   ) {
     isRunning = false
-    step.cancelTimer(.connectRetry(id))
-    if let index = established {
-      if comesBack {
-        endForNow(index, .ended, notification, &step)
+    context.cancelTimer(.connectRetry(id))
+    if let index = establishedIndex {
+      if willRestart {
+        closeForRestart(at: index, reason: .localShutdown, fallback: notification, &context)
       } else {
-        end(index, .ended, telling: notification, &step)
+        closeConnection(at: index, reason: .localShutdown, sending: notification, &context)
       }
     }
-    while !connections.isEmpty { remove(0, telling: notification, &step) }
+    while !connections.isEmpty { removeConnection(at: 0, sending: notification, &context) }
   }
 
   /// Closes the session so that the peer retains our routes until the next session, if it supports graceful restart.
   /// The peer treats a close without a NOTIFICATION as a restart (RFC 4724 §4).
-  private mutating func endForNow(
-    _ index: Int, _ failure: SessionFailure, _ notification: NotificationMessage,
-    _ step: inout Step
+  private mutating func closeForRestart(
+    at index: Int, reason failure: SessionFailure, fallback notification: NotificationMessage,
+    _ context: inout BGPEventContext
   ) {
-    let keepsRoutes = connections[index].agreement?.keepsRoutes == true
-    end(index, failure, telling: keepsRoutes ? nil : notification, &step)
+    let retainsRoutes = connections[index].negotiated?.retainsRoutes == true
+    closeConnection(
+      at: index, reason: failure, sending: retainsRoutes ? nil : notification, &context)
   }
 }
 
@@ -67,10 +69,12 @@ extension PeerSettings {
   ///
   /// A changed hold time or password takes effect on the next connection. The router's password is changed at a
   /// different time, and the router resets the session then.
-  fileprivate func needsNewSession(_ old: PeerSettings, _ agreement: SessionAgreement?) -> Bool {
+  fileprivate func requiresSessionReset(from old: PeerSettings, _ negotiated: NegotiatedParameters?)
+    -> Bool
+  {
     let new = self
     var old = old
-    if let agreement, remoteAS.allows(agreement.peerAS, localAS: localAS) {
+    if let negotiated, remoteAS.allows(negotiated.peerAS, localAS: localAS) {
       old.remoteAS = new.remoteAS
     }
     if new.connection.password != nil, old.connection.password != nil {

@@ -12,10 +12,11 @@ import NetworkAddresses
 /// | Established | 5/3 | stay | stay | close | 4/0 |
 extension Peer {
   mutating func receive(
-    _ bytes: [UInt8], on connection: ConnectionID, _ table: RouteTable, _ step: inout Step
+    _ bytes: [UInt8], on connection: ConnectionID, _ table: RouteTable,
+    _ context: inout BGPEventContext
   ) {
     guard let index = index(of: connection), connections[index].state != .connecting else { return }
-    connections[index].lastReceived = step.now
+    connections[index].lastReceived = context.now
     connections[index].stream.append(bytes)
     // Look up the index each time, because handling a message may close the connection.
     while let index = self.index(of: connection) {
@@ -23,45 +24,46 @@ extension Peer {
         let format = connections[index].format
         guard let raw = try connections[index].stream.next(format) else { return }
         if raw.type == .open { connections[index].receivedOpen = raw.encoded }
-        receive(try BGPMessage(decoding: raw, format: format), on: index, table, &step)
+        receive(try BGPMessage(decoding: raw, format: format), on: index, table, &context)
       } catch {
-        end(index, .invalidMessage(error), &step)
+        closeConnection(at: index, reason: .invalidMessage(error), &context)
       }
     }
   }
 
   private mutating func receive(
-    _ message: BGPMessage, on index: Int, _ table: RouteTable, _ step: inout Step
+    _ message: BGPMessage, on index: Int, _ table: RouteTable, _ context: inout BGPEventContext
   ) {
-    status.counters.received.count(message)
+    status.counters.received.record(message)
     if case .notification(let notification) = message {
-      return end(index, .notification(notification), &step)
+      return closeConnection(at: index, reason: .notification(notification), &context)
     }
     switch (connections[index].state, message) {
     case (.connecting, _): break
     case (.openDelayed, .open(let open)), (.openSent, .open(let open)):
-      take(open, on: index, &step)
-    case (.openDelayed, _), (.openSent, _): refuse(.openSent, on: index, &step)
-    case (.openConfirm(let agreement), .keepalive):
-      establish(index, agreement, table, &step)
-    case (.openConfirm, _): refuse(.openConfirm, on: index, &step)
+      handleOpen(open, on: index, &context)
+    case (.openDelayed, _), (.openSent, _):
+      rejectUnexpectedMessage(in: .openSent, on: index, &context)
+    case (.openConfirm(let negotiated), .keepalive):
+      establishSession(at: index, negotiated, table, &context)
+    case (.openConfirm, _): rejectUnexpectedMessage(in: .openConfirm, on: index, &context)
     case (.established, .keepalive): break
-    case (.established, .update(let update)): count(update)
+    case (.established, .update(let update)): countRoutes(in: update)
     case (.established, .routeRefresh(let request)):
       guard request.subtype == 0, let family = request.family.unicast else { return }
-      rib.repeatAll(family, in: table)
-    case (.established, _): refuse(.established, on: index, &step)
+      rib.markForResend(family, in: table)
+    case (.established, _): rejectUnexpectedMessage(in: .established, on: index, &context)
     }
   }
 
   /// Closes the connection because a message is not allowed in the current state (RFC 6608).
-  private mutating func refuse(
-    _ state: NotificationMessage.UnexpectedIn, on index: Int, _ step: inout Step
+  private mutating func rejectUnexpectedMessage(
+    in state: NotificationMessage.FSMErrorSubcode, on index: Int, _ context: inout BGPEventContext
   ) {
-    end(index, .invalidMessage(.unexpectedMessage(in: state)), &step)
+    closeConnection(at: index, reason: .invalidMessage(.unexpectedMessage(in: state)), &context)
   }
 
-  private mutating func count(_ update: ReceivedUpdate) {
+  private mutating func countRoutes(in update: ReceivedUpdate) {
     let message = update.message
     let announced = message.announced.count + (message.reachable?.prefixes.count ?? 0)
     let withdrawn = message.withdrawn.count + (message.unreachable?.count ?? 0)
@@ -72,28 +74,30 @@ extension Peer {
 
   // MARK: OPEN
 
-  private mutating func take(_ open: OpenMessage, on index: Int, _ step: inout Step) {
+  private mutating func handleOpen(
+    _ open: OpenMessage, on index: Int, _ context: inout BGPEventContext
+  ) {
     let connection = connections[index]
-    let agreement: SessionAgreement
+    let negotiated: NegotiatedParameters
     do {
-      agreement = try settings.agreement(
+      negotiated = try settings.negotiate(
         with: open, isOverIPv6: connection.addresses?.isOverIPv6 == true)
     } catch {
-      return end(index, error, &step)
+      return closeConnection(at: index, reason: error, &context)
     }
-    resolveCollision(of: connection, agreement, &step)
+    resolveCollision(of: connection, negotiated, &context)
     guard let index = self.index(of: connection.id) else { return }
     if connection.state == .openDelayed {
-      step.cancelTimer(.openDelay(connection.id))
-      sendOpen(on: index, &step)
+      context.cancelTimer(.openDelay(connection.id))
+      sendOpen(on: index, &context)
     }
-    connections[index].state = .openConfirm(agreement)
-    sendKeepalive(on: index, &step)
-    if agreement.holdTime > .zero {
-      step.setTimer(.hold(connection.id), after: agreement.holdTime)
-      setKeepaliveTimer(connection.id, agreement, &step)
+    connections[index].state = .openConfirm(negotiated)
+    sendKeepalive(on: index, &context)
+    if negotiated.holdTime > .zero {
+      context.setTimer(.hold(connection.id), after: negotiated.holdTime)
+      setKeepaliveTimer(connection.id, negotiated, &context)
     } else {
-      step.cancelTimer(.hold(connection.id))
+      context.cancelTimer(.hold(connection.id))
     }
   }
 
@@ -101,130 +105,138 @@ extension Peer {
   /// identifiers). This speaker closes the losing connection even if the peer is responsible for it, because some peers
   /// fail to do so.
   private mutating func resolveCollision(
-    of connection: Connection, _ agreement: SessionAgreement, _ step: inout Step
+    of connection: Connection, _ negotiated: NegotiatedParameters, _ context: inout BGPEventContext
   ) {
     for other in connections where other.id != connection.id {
       switch other.state {
       case .connecting, .openDelayed, .openSent: break
       case .openConfirm:
         let own = (settings.identifier.rawValue, settings.localAS.rawValue)
-        let staysOutgoing = own > (agreement.peerIdentifier.rawValue, agreement.peerAS.rawValue)
-        let loser = staysOutgoing == connection.isOutgoing ? other : connection
-        discard(loser.id, &step)
+        let keepsOutgoingConnection =
+          own > (negotiated.peerIdentifier.rawValue, negotiated.peerAS.rawValue)
+        let loser = keepsOutgoingConnection == connection.isOutgoing ? other : connection
+        closeCollidingConnection(loser.id, &context)
       case .established(let session):
         // RFC 4724 §5: a peer that connects again has lost the session. However, a connection that it opened before the
         // session was established is a collision, which does not close the session (RFC 4271 §6.8).
         if session.peerCapabilities.contains(where: \.isGracefulRestart),
           !connection.collides(with: other), let index = index(of: other.id)
         {
-          end(index, .replacedByPeer, &step)
+          closeConnection(at: index, reason: .replacedByPeer, &context)
         } else {
-          discard(connection.id, &step)
+          closeCollidingConnection(connection.id, &context)
         }
       }
     }
   }
 
   /// Closes a connection in favor of another one.
-  private mutating func discard(_ connection: ConnectionID, _ step: inout Step) {
+  private mutating func closeCollidingConnection(
+    _ connection: ConnectionID, _ context: inout BGPEventContext
+  ) {
     guard let index = index(of: connection) else { return }
-    remove(index, telling: .cease(.connectionCollision), &step)
+    removeConnection(at: index, sending: .cease(.connectionCollision), &context)
   }
 
   // MARK: Established
 
-  private mutating func establish(
-    _ index: Int, _ agreement: SessionAgreement, _ table: RouteTable, _ step: inout Step
+  private mutating func establishSession(
+    at index: Int, _ negotiated: NegotiatedParameters, _ table: RouteTable,
+    _ context: inout BGPEventContext
   ) {
     let connection = connections[index]
-    connections[index].state = .established(agreement)
-    connections[index].establishedAt = step.now
-    for other in connections where other.id != connection.id { discard(other.id, &step) }
-    step.setTimer(.sendHold(connection.id), after: sendHoldTime(agreement))
+    connections[index].state = .established(negotiated)
+    connections[index].establishedAt = context.now
+    for other in connections where other.id != connection.id {
+      closeCollidingConnection(other.id, &context)
+    }
+    context.setTimer(.sendHold(connection.id), after: sendHoldTime(negotiated))
     reportedFailure = nil
     if let addresses = connection.addresses {
-      let export = RouteExport(agreement, localAS: settings.localAS, addresses: addresses)
-      status.familiesWithoutNextHop = agreement.families.subtracting(export.families)
+      let export = RouteExport(negotiated, localAS: settings.localAS, addresses: addresses)
+      status.familiesWithoutNextHop = negotiated.families.subtracting(export.families)
       self.export = export
     }
-    rib.markAll(in: table)
-    hasNews = true
-    status.agreement = agreement
+    rib.markAllDirty(in: table)
+    hasUnreportedUpdates = true
+    status.negotiated = negotiated
     status.failingSince = nil
     status.lastNotification = nil
     status.sessionCount += 1
-    report(.established(agreement), &step)
+    report(.established(negotiated), &context)
   }
 
   // MARK: Timers
 
-  mutating func openDelayTimerFired(_ connection: ConnectionID, _ step: inout Step) {
+  mutating func openDelayTimerFired(_ connection: ConnectionID, _ context: inout BGPEventContext) {
     guard let index = index(of: connection), connections[index].state == .openDelayed else {
       return
     }
-    guard established == nil else { return discard(connection, &step) }
-    sendOpen(on: index, &step)
+    guard establishedIndex == nil else { return closeCollidingConnection(connection, &context) }
+    sendOpen(on: index, &context)
   }
 
-  mutating func holdTimerFired(_ connection: ConnectionID, _ step: inout Step) {
+  mutating func holdTimerFired(_ connection: ConnectionID, _ context: inout BGPEventContext) {
     guard let index = index(of: connection) else { return }
     let limit: Duration
     let failure: SessionFailure
     switch connections[index].state {
     case .connecting, .openDelayed: return
-    case .openSent: (limit, failure) = (Times.open, .noOpen)
-    case .openConfirm(let agreement): (limit, failure) = (agreement.holdTime, .noAnswer)
-    case .established(let agreement):
-      let wasHeard = connections[index].lastReceived != connections[index].establishedAt
-      (limit, failure) = (agreement.holdTime, wasHeard ? .holdTimerExpired : .noAnswer)
+    case .openSent: (limit, failure) = (Timeouts.open, .noOpen)
+    case .openConfirm(let negotiated): (limit, failure) = (negotiated.holdTime, .noResponse)
+    case .established(let negotiated):
+      let hasReceivedMessage = connections[index].lastReceived != connections[index].establishedAt
+      (limit, failure) = (negotiated.holdTime, hasReceivedMessage ? .holdTimerExpired : .noResponse)
     }
     // Messages do not restart the timer, so there may be time left.
-    let left = limit - (step.now - connections[index].lastReceived)
-    guard left <= .zero else { return step.setTimer(.hold(connection), after: left) }
-    end(index, failure, &step)
+    let left = limit - (context.now - connections[index].lastReceived)
+    guard left <= .zero else { return context.setTimer(.hold(connection), after: left) }
+    closeConnection(at: index, reason: failure, &context)
   }
 
-  mutating func keepaliveTimerFired(_ connection: ConnectionID, _ step: inout Step) {
-    guard let index = index(of: connection), let agreement = connections[index].agreement else {
+  mutating func keepaliveTimerFired(_ connection: ConnectionID, _ context: inout BGPEventContext) {
+    guard let index = index(of: connection), let negotiated = connections[index].negotiated else {
       return
     }
     if !connections[index].isEstablished,
-      step.now - connections[index].lastReceived >= Times.confirmation
+      context.now - connections[index].lastReceived >= Timeouts.openConfirm
     {
-      noteAttempt(.noAnswer, &step)
+      recordFailedAttempt(.noResponse, &context)
     }
     // When the send queue is full, the pending data serves as a KEEPALIVE.
-    if connections[index].unsentBytes < Self.window { sendKeepalive(on: index, &step) }
-    setKeepaliveTimer(connection, agreement, &step)
+    if connections[index].unsentBytes < Self.maximumUnsentBytes {
+      sendKeepalive(on: index, &context)
+    }
+    setKeepaliveTimer(connection, negotiated, &context)
   }
 
   private func setKeepaliveTimer(
-    _ connection: ConnectionID, _ agreement: SessionAgreement, _ step: inout Step
+    _ connection: ConnectionID, _ negotiated: NegotiatedParameters, _ context: inout BGPEventContext
   ) {
-    guard let interval = settings.keepaliveInterval(for: agreement.holdTime) else { return }
-    step.setTimer(.keepalive(connection), after: interval)
+    guard let interval = settings.keepaliveInterval(for: negotiated.holdTime) else { return }
+    context.setTimer(.keepalive(connection), after: interval)
   }
 
-  private func sendHoldTime(_ agreement: SessionAgreement) -> Duration {
-    max(Times.sendHold, agreement.holdTime * 2)
+  private func sendHoldTime(_ negotiated: NegotiatedParameters) -> Duration {
+    max(Timeouts.sendHold, negotiated.holdTime * 2)
   }
 
-  mutating func sendHoldTimerFired(_ connection: ConnectionID, _ step: inout Step) {
-    guard let index = index(of: connection), let agreement = connections[index].agreement else {
+  mutating func sendHoldTimerFired(_ connection: ConnectionID, _ context: inout BGPEventContext) {
+    guard let index = index(of: connection), let negotiated = connections[index].negotiated else {
       return
     }
-    let limit = sendHoldTime(agreement)
+    let limit = sendHoldTime(negotiated)
     guard connections[index].unsentBytes > 0 else {
-      return step.setTimer(.sendHold(connection), after: limit)
+      return context.setTimer(.sendHold(connection), after: limit)
     }
-    let left = limit - (step.now - connections[index].lastSent)
-    guard left <= .zero else { return step.setTimer(.sendHold(connection), after: left) }
-    end(index, .sendHoldTimerExpired, &step)
+    let left = limit - (context.now - connections[index].lastSent)
+    guard left <= .zero else { return context.setTimer(.sendHold(connection), after: left) }
+    closeConnection(at: index, reason: .sendHoldTimerExpired, &context)
   }
 }
 
 extension MessageCounters.Direction {
-  fileprivate mutating func count(_ message: BGPMessage) {
+  fileprivate mutating func record(_ message: BGPMessage) {
     switch message {
     case .open: opens += 1
     case .update: updates += 1

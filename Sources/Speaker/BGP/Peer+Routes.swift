@@ -4,69 +4,71 @@ import NetworkAddresses
 /// Sending routes to the peer.
 extension Peer {
   /// The maximum backlog in bytes. No more UPDATEs are written while this many bytes are unsent.
-  static let window = 256 << 10
+  static let maximumUnsentBytes = 256 << 10
   /// The approximate size of a batch in bytes.
   private static let batchSize = 64 << 10
 
   /// Writes pending routes, as fast as the peer reads.
   ///
   /// - Parameter isComplete: whether the routes of every source are known, so that End-of-RIB can follow.
-  mutating func flush(_ table: inout RouteTable, isComplete: Bool, _ step: inout Step) {
-    guard let index = established, let export, let agreement = connections[index].agreement else {
+  mutating func flush(_ table: inout RouteTable, isComplete: Bool, _ context: inout BGPEventContext)
+  {
+    guard let index = establishedIndex, let export, let negotiated = connections[index].negotiated
+    else {
       return
     }
     while rib.pendingCount > 0 {
-      guard connections[index].unsentBytes < Self.window else { return }
+      guard connections[index].unsentBytes < Self.maximumUnsentBytes else { return }
       let batch = rib.takeBatch(
         from: &table, for: settings.name, families: export.families, size: Self.batchSize)
-      write(batch, UpdatePacker(agreement.format), export, table, on: index, &step)
+      write(batch, UpdatePacker(negotiated.format), export, table, on: index, &context)
     }
     if isComplete, !hasSentEndOfRIB {
-      var packer = UpdatePacker(agreement.format)
-      for family in AddressFamily.allCases where agreement.families.contains(family) {
-        packer.endOfRIB(family)
+      var packer = UpdatePacker(negotiated.format)
+      for family in AddressFamily.allCases where negotiated.families.contains(family) {
+        packer.appendEndOfRIB(for: family)
       }
-      send(packer, on: index, &step)
+      send(packer, on: index, &context)
       hasSentEndOfRIB = true
       isRestarting = false
     }
-    reportNextHops(&step)
-    if hasNews {
-      hasNews = false
-      report(.synchronized, &step)
+    reportMissingNextHops(&context)
+    if hasUnreportedUpdates {
+      hasUnreportedUpdates = false
+      report(.synchronized, &context)
     }
   }
 
   // MARK: Next hops
 
   /// Updates this node's addresses and resends the routes whose next hop changed.
-  mutating func take(
+  mutating func updateAddresses(
     _ addresses: ConnectionAddresses, of connection: ConnectionID, _ table: RouteTable
   ) {
     guard let index = index(of: connection), connections[index].addresses != nil else { return }
     connections[index].addresses = addresses
-    guard case .established(let agreement) = connections[index].state, let old = export else {
+    guard case .established(let negotiated) = connections[index].state, let old = export else {
       return
     }
-    let new = RouteExport(agreement, localAS: settings.localAS, addresses: addresses)
+    let new = RouteExport(negotiated, localAS: settings.localAS, addresses: addresses)
     guard new != old else { return }
     export = new
-    status.familiesWithoutNextHop = agreement.families.subtracting(new.families)
+    status.familiesWithoutNextHop = negotiated.families.subtracting(new.families)
     for family in AddressFamily.allCases where new.nextHop(for: family) != old.nextHop(for: family)
     {
-      rib.repeatAll(family, in: table)
+      rib.markForResend(family, in: table)
     }
     // Routes that had no next hop may have one now.
-    rib.markAll(in: table)
+    rib.markAllDirty(in: table)
   }
 
   /// Reports each family whose routes are withheld for lack of a next hop, once per family.
-  private mutating func reportNextHops(_ step: inout Step) {
+  private mutating func reportMissingNextHops(_ context: inout BGPEventContext) {
     let missing = status.familiesWithoutNextHop.intersection(rib.unreachableFamilies)
     guard missing != status.withheldFamilies else { return }
     for family in AddressFamily.allCases
     where missing.contains(family) && !status.withheldFamilies.contains(family) {
-      report(.noNextHop(family), &step)
+      report(.noNextHop(family), &context)
     }
     status.withheldFamilies = missing
   }
@@ -74,26 +76,28 @@ extension Peer {
   /// Sends a batch. Announcements precede withdrawals, because a new route may replace a withdrawn route.
   private mutating func write(
     _ batch: AdjRIBOut.Batch, _ packer: consuming UpdatePacker, _ export: RouteExport,
-    _ table: RouteTable, on index: Int, _ step: inout Step
+    _ table: RouteTable, on index: Int, _ context: inout BGPEventContext
   ) {
     for group in batch.announced where !export.write(group, of: table, to: &packer) {
       // The attributes do not fit in a message, for example with hundreds of communities. Withdraw the route, because
       // the peer may have an older version of it.
       packer.withdraw(
-        group.prefixes, of: group.family, usesOwnField: export.usesOwnField(group.family))
-      rib.giveUp(group)
+        group.prefixes, of: group.family, usesNLRIField: export.usesNLRIField(for: group.family))
+      rib.markNotAdvertised(group)
     }
     for family in AddressFamily.allCases {
       guard let prefixes = batch.withdrawn[family] else { continue }
-      packer.withdraw(prefixes, of: family, usesOwnField: export.usesOwnField(family))
+      packer.withdraw(prefixes, of: family, usesNLRIField: export.usesNLRIField(for: family))
     }
-    send(packer, on: index, &step)
+    send(packer, on: index, &context)
   }
 
-  private mutating func send(_ packer: UpdatePacker, on index: Int, _ step: inout Step) {
+  private mutating func send(
+    _ packer: UpdatePacker, on index: Int, _ context: inout BGPEventContext
+  ) {
     guard packer.messageCount > 0 else { return }
     status.counters.sent.updates += packer.messageCount
-    hasNews = true
-    send(packer.bytes, on: index, &step)
+    hasUnreportedUpdates = true
+    send(packer.bytes, on: index, &context)
   }
 }

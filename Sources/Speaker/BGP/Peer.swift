@@ -7,12 +7,12 @@ import NetworkAddresses
 /// two connections to keep, and how long to wait after a failure.
 struct Peer: Sendable {
   /// Built-in timeouts and delays.
-  enum Times {
+  enum Timeouts {
     /// The connect timeout. The kernel retransmits a SYN after 1 s and 3 s, so a recovered peer is detected quickly.
-    static let connecting = Duration.seconds(5)
+    static let connect = Duration.seconds(5)
     /// How long after a session is established an incoming connection still counts as a collision. The peer's SYN may
     /// have been in flight, and the kernel retransmits a SYN after 1 s and 3 s.
-    static let collision = Duration.seconds(5)
+    static let collisionWindow = Duration.seconds(5)
     /// How long to wait for the peer to send its OPEN first.
     static let openDelay = Duration.seconds(2)
     /// The timeout for the peer's OPEN. RFC 4271 §8.2.2 suggests 4 minutes, which is too long if the peer has just
@@ -20,11 +20,11 @@ struct Peer: Sendable {
     static let open = Duration.seconds(30)
     /// The expected maximum delay between the peer's OPEN and its KEEPALIVE. A longer delay is reported in the status,
     /// but only the hold timer closes the connection.
-    static let confirmation = Duration.seconds(3)
+    static let openConfirm = Duration.seconds(3)
     /// The default delay between connection attempts. It is short because most failures are transient.
-    static let retry = Duration.milliseconds(500)...(.seconds(1))
+    static let connectRetry = Duration.milliseconds(500)...(.seconds(1))
     /// The delay between connection attempts after a failure that a user has to resolve.
-    static let retryAfterRefusal = Duration.seconds(3)...(.seconds(5))
+    static let connectRetryAfterConfigurationError = Duration.seconds(3)...(.seconds(5))
     /// The minimum send hold time. The timer is also at least twice the hold time (RFC 9687 §3.2).
     static let sendHold = Duration.seconds(480)
   }
@@ -40,7 +40,7 @@ struct Peer: Sendable {
   var export: RouteExport?
   var hasSentEndOfRIB = false
   /// Whether messages were written since the last ``PeerReport/Event/synchronized``.
-  var hasNews = false
+  var hasUnreportedUpdates = false
   /// Whether the peer may still have routes of the previous process.
   var isRestarting = true
   /// The last reported failure, which is not reported again.
@@ -50,7 +50,7 @@ struct Peer: Sendable {
   init(_ id: PeerID, _ settings: PeerSettings, now: ContinuousClock.Instant) {
     self.id = id
     self.settings = settings
-    status = PeerStatus(name: settings.name, port: settings.port, state: .idle, since: now)
+    status = PeerStatus(name: settings.name, port: settings.port, state: .idle, stateChangedAt: now)
   }
 
   // MARK: State
@@ -59,7 +59,7 @@ struct Peer: Sendable {
     connections.firstIndex { $0.id == connection }
   }
 
-  var established: Int? { connections.firstIndex(where: \.isEstablished) }
+  var establishedIndex: Int? { connections.firstIndex(where: \.isEstablished) }
 
   /// The state of the most advanced connection.
   var state: SessionState {
@@ -75,12 +75,12 @@ struct Peer: Sendable {
     let state = state
     if state != status.state {
       status.state = state
-      status.since = now
+      status.stateChangedAt = now
     }
     status.name = settings.name
     status.port = settings.port
     status.announcedPrefixes = rib.announcedCount
-    status.pendingPrefixes = established == nil ? 0 : rib.pendingCount
+    status.pendingPrefixes = establishedIndex == nil ? 0 : rib.pendingCount
     if let address = connections.first(where: { $0.addresses != nil })?.addresses?.remote {
       status.address = address
     } else if case .address(let address, _) = settings.endpoint {
@@ -88,22 +88,22 @@ struct Peer: Sendable {
     }
   }
 
-  mutating func report(_ event: PeerReport.Event, _ step: inout Step) {
-    step.act(.report(PeerReport(peer: settings.name, event: event)))
+  mutating func report(_ event: PeerReport.Event, _ context: inout BGPEventContext) {
+    context.append(.report(PeerReport(peer: settings.name, event: event)))
   }
 
   // MARK: Sending
 
-  mutating func send(_ bytes: [UInt8], on index: Int, _ step: inout Step) {
-    if connections[index].unsentBytes == 0 { connections[index].lastSent = step.now }
+  mutating func send(_ bytes: [UInt8], on index: Int, _ context: inout BGPEventContext) {
+    if connections[index].unsentBytes == 0 { connections[index].lastSent = context.now }
     connections[index].unsentBytes += bytes.count
-    step.act(.send(bytes, on: connections[index].id))
+    context.append(.send(bytes, on: connections[index].id))
   }
 
-  mutating func sendKeepalive(on index: Int, _ step: inout Step) {
+  mutating func sendKeepalive(on index: Int, _ context: inout BGPEventContext) {
     var bytes: [UInt8] = []
     KeepaliveMessage.encode(into: &bytes)
     status.counters.sent.keepalives += 1
-    send(bytes, on: index, &step)
+    send(bytes, on: index, &context)
   }
 }

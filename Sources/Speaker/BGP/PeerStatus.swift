@@ -9,9 +9,9 @@ package struct PeerStatus: Sendable, Hashable {
   package var port: UInt16
   package var state: SessionState
   /// When the peer entered the current state.
-  package var since: ContinuousClock.Instant
+  package var stateChangedAt: ContinuousClock.Instant
   /// The negotiated parameters, while the session is Established.
-  package var agreement: SessionAgreement?
+  package var negotiated: NegotiatedParameters?
   /// The number of prefixes advertised to the peer.
   package var announcedPrefixes = 0
   /// The number of prefixes whose announcement or withdrawal has not been written yet.
@@ -26,44 +26,46 @@ package struct PeerStatus: Sendable, Hashable {
   /// The last NOTIFICATION received since a session was last established. Cleared once the peer's BGP process has
   /// exited.
   package var lastNotification: NotificationMessage?
-  /// Whether the last session or attempt failed with ``SessionFailure/noAnswer``. Some peers reject connections for a
+  /// Whether the last session or attempt failed with ``SessionFailure/noResponse``. Some peers reject connections for a
   /// while afterward.
-  package var wasUnheard = false
+  package var wasUnresponsive = false
   /// When the current run of failures began, or nil while the session is up.
   package var failingSince: ContinuousClock.Instant?
   /// Whether BFD reports the path to the peer as up. Nil unless FRR runs the session and reports a BFD state.
   package var isPathUp: Bool?
   /// Why the peer cannot connect even though ``PeerSettings/acceptsConnections`` allows it. Nil if the peer can connect
   /// or does not need to.
-  package var listeningProblem: String?
+  package var listenError: String?
   /// The number of sessions that were established.
   package var sessionCount = 0
   /// Whether ``counters`` and ``sessionCount`` are maintained. False if FRR runs the session.
-  package var isCounted = true
+  package var hasCounters = true
 
-  package init(name: String, port: UInt16, state: SessionState, since: ContinuousClock.Instant) {
+  package init(
+    name: String, port: UInt16, state: SessionState, stateChangedAt: ContinuousClock.Instant
+  ) {
     self.name = name
     self.port = port
     self.state = state
-    self.since = since
+    self.stateChangedAt = stateChangedAt
   }
 
   /// The failure that is most useful to show. Some peers send the reason once and then close later connections
   /// silently.
-  package var explainingFailure: SessionFailure? {
+  package var mostRelevantFailure: SessionFailure? {
     guard lastFailure == .rejected || lastFailure == .connectionLost, let lastNotification else {
-      return lastFailure == .rejected && wasUnheard ? .noAnswer : lastFailure
+      return lastFailure == .rejected && wasUnresponsive ? .noResponse : lastFailure
     }
     // A plain Cease does not explain later rejections unless it includes a shutdown communication (RFC 9003).
-    return lastFailure == .rejected && lastNotification.isFarewell
-      ? .rejectedSince(lastNotification) : .notification(lastNotification)
+    return lastFailure == .rejected && lastNotification.isCeaseWithoutReason
+      ? .rejectedAfterCease(lastNotification) : .notification(lastNotification)
   }
 }
 
 extension NotificationMessage {
   /// Whether this is a Cease that gives no persistent reason.
-  fileprivate var isFarewell: Bool {
-    code == 6 && cease != .maximumPrefixes && (text ?? "").isEmpty
+  fileprivate var isCeaseWithoutReason: Bool {
+    code == 6 && cease != .maximumPrefixes && (shutdownCommunication ?? "").isEmpty
   }
 }
 
@@ -94,7 +96,7 @@ package struct MessageCounters: Sendable, Hashable {
 package struct PeerReport: Sendable, Hashable {
   package enum Event: Sendable, Hashable {
     /// A session was established with these parameters. They are nil if another process runs the session.
-    case established(SessionAgreement?)
+    case established(NegotiatedParameters?)
     /// An Established session went down.
     case lost(SessionFailure)
     /// A connection attempt failed for a different reason than the previous attempt.
@@ -103,7 +105,7 @@ package struct PeerReport: Sendable, Hashable {
     case noNextHop(AddressFamily)
     /// All pending announcements and withdrawals have been sent to the peer.
     case synchronized
-    /// The peer cannot connect; see ``PeerStatus/listeningProblem``. This speaker continues to initiate connections.
+    /// The peer cannot connect; see ``PeerStatus/listenError``. This speaker continues to initiate connections.
     case cannotAccept
   }
 
@@ -126,11 +128,11 @@ package enum PathChange: Sendable, Hashable {
 }
 
 /// How the speaker closes its sessions when it shuts down.
-package enum BGPShutdown: Sendable, Hashable {
+package enum BGPShutdownMode: Sendable, Hashable {
   /// The process is about to restart. Peers that support graceful restart retain the routes in the meantime.
   case restart
   /// The node is being taken out of service. Routes are first advertised with a lower preference and then withdrawn.
   case drain
   /// The routes are withdrawn immediately.
-  case goodbye
+  case withdraw
 }

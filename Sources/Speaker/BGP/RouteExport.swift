@@ -41,25 +41,25 @@ struct RouteExport: Sendable, Hashable {
   /// The bandwidth per endpoint in bytes per second. It equals 1 Mbit/s, which routers display as a readable number.
   private static let bytesPerEndpoint: Float = 125_000
 
-  init(_ agreement: SessionAgreement, localAS: ASNumber, addresses: ConnectionAddresses) {
+  init(_ negotiated: NegotiatedParameters, localAS: ASNumber, addresses: ConnectionAddresses) {
     self.localAS = localAS
-    isInternal = agreement.isInternal
-    for family in agreement.families {
+    isInternal = negotiated.isInternal
+    for family in negotiated.families {
       switch family {
-      case .ipv4: ipv4 = Self.ipv4NextHop(addresses, agreement)
+      case .ipv4: ipv4 = Self.ipv4NextHop(addresses, negotiated)
       case .ipv6: ipv6 = Self.ipv6NextHop(addresses)
       }
     }
   }
 
   private static func ipv4NextHop(
-    _ addresses: ConnectionAddresses, _ agreement: SessionAgreement
+    _ addresses: ConnectionAddresses, _ negotiated: NegotiatedParameters
   ) -> NextHop? {
     if addresses.local.family == .ipv4 {
       guard case .v4(let address)? = addresses.nextHop else { return nil }
       return .ipv4(address)
     }
-    if agreement.hasExtendedNextHop { return ipv6NextHop(addresses) }
+    if negotiated.hasExtendedNextHop { return ipv6NextHop(addresses) }
     return addresses.ipv4.map { .ipv4($0) }
   }
 
@@ -88,7 +88,7 @@ struct RouteExport: Sendable, Hashable {
 
   /// Whether prefixes go in the UPDATE's NLRI and Withdrawn Routes fields rather than in a multiprotocol attribute.
   /// Prefixes are withdrawn the same way, even after the next hop is gone.
-  func usesOwnField(_ family: AddressFamily) -> Bool {
+  func usesNLRIField(for family: AddressFamily) -> Bool {
     guard family == .ipv4 else { return false }
     if case .ipv6? = nextHop(for: family) { return false }
     return true

@@ -45,7 +45,7 @@ struct RouteTable: Sendable {
   private var prefixes: OrderedSet<CIDRBlock> = []
   /// The free slots. The list may include slots that have since been reused by their previous prefix.
   private var freeSlots: [Int] = []
-  private var unclaimed = 0
+  private var unclaimedCount = 0
   /// The routes of each source, in arbitrary order. A `Dictionary` would need twice the memory because of empty
   /// buckets.
   private var sources: OrderedDictionary<RouteSource, [SourceRoute]> = [:]
@@ -122,7 +122,7 @@ struct RouteTable: Sendable {
     }
     if entries[index] == nil {
       entries[index] = Entry()
-      unclaimed += 1
+      unclaimedCount += 1
     }
     return Slot(index)
   }
@@ -135,24 +135,24 @@ struct RouteTable: Sendable {
   }
 
   private mutating func add(_ route: SourceRoute) {
-    if entries[Int(route.slot)]?.first == nil { unclaimed -= 1 }
+    if entries[Int(route.slot)]?.first == nil { unclaimedCount -= 1 }
     entries[Int(route.slot)]?.add(route.claim)
   }
 
   private mutating func remove(_ route: SourceRoute) {
     entries[Int(route.slot)]?.remove(route.claim)
-    if entries[Int(route.slot)]?.first == nil { unclaimed += 1 }
+    if entries[Int(route.slot)]?.first == nil { unclaimedCount += 1 }
   }
 
   // MARK: Routes for a peer
 
   /// Returns the attributes to advertise to a peer for a prefix, or nil if the peer should have no route.
   ///
-  /// - Parameter selects: Whether each selection includes the peer, indexed by selection ID.
-  mutating func wanted(_ slot: Slot, selects: [Bool]) -> AttributesID? {
+  /// - Parameter matchingSelections: Whether each selection includes the peer, indexed by selection ID.
+  mutating func desiredAttributes(for slot: Slot, matchingSelections: [Bool]) -> AttributesID? {
     guard let entry = entries[Int(slot)], let first = entry.first else { return nil }
-    var result = selects[Int(first.selection)] ? first.attributes : nil
-    for claim in entry.others where selects[Int(claim.selection)] {
+    var result = matchingSelections[Int(first.selection)] ? first.attributes : nil
+    for claim in entry.others where matchingSelections[Int(claim.selection)] {
       result = union(result, claim.attributes)
     }
     guard isDraining, let id = result, var drained = attributes[id], !drained.isDraining else {
@@ -172,13 +172,14 @@ struct RouteTable: Sendable {
   // MARK: Garbage collection
 
   /// Whether enough prefixes and attributes may be unused to justify a scan.
-  var needsTidying: Bool {
-    unclaimed > max(4096, entries.count / 2) || attributes.count > max(4096, 2 * lastAttributeCount)
+  var needsGarbageCollection: Bool {
+    unclaimedCount > max(4096, entries.count / 2)
+      || attributes.count > max(4096, 2 * lastAttributeCount)
   }
   private var lastAttributeCount = 0
 
   /// Removes the prefixes and attributes that neither a source nor a peer uses any more.
-  mutating func tidy(_ peers: [AdjRIBOut]) {
+  mutating func collectGarbage(ribs peers: [AdjRIBOut]) {
     var used = Set(peers.flatMap(\.usedAttributes))
     var live = 0
     for slot in entries.indices {
@@ -187,13 +188,13 @@ struct RouteTable: Sendable {
         used.insert(first.attributes)
         for claim in entry.others { used.insert(claim.attributes) }
         live += 1
-      } else if !peers.contains(where: { $0.knows(Slot(slot)) }) {
+      } else if !peers.contains(where: { $0.references(Slot(slot)) }) {
         entries[slot] = nil
       }
     }
     freeSlots = entries.indices.filter { entries[$0] == nil }
-    unclaimed = entries.count - freeSlots.count - live
-    attributes.keep(used)
+    unclaimedCount = entries.count - freeSlots.count - live
+    attributes.removeAll(except: used)
     lastAttributeCount = attributes.count
   }
 }

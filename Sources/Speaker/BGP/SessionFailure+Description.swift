@@ -4,17 +4,18 @@ extension SessionFailure {
   /// The NOTIFICATION to send to the peer, or nil if the connection is closed without one or is already closed.
   package var notification: NotificationMessage? {
     switch self {
-    case .notConnected, .rejected, .rejectedSince, .connectionLost, .notification, .replacedByPeer,
-      .reported:
+    case .notConnected, .rejected, .rejectedAfterCease, .connectionLost, .notification,
+      .replacedByPeer,
+      .reportedByFRR:
       nil
     case .invalidMessage(let notification): notification
     case .unexpectedAS: .badPeerAS
-    case .sameIdentifier: .badIdentifier
-    case .holdTimerExpired, .noOpen, .noAnswer: .holdTimerExpired
+    case .duplicateRouterID: .badIdentifier
+    case .holdTimerExpired, .noOpen, .noResponse: .holdTimerExpired
     case .sendHoldTimerExpired: .sendHoldTimerExpired
     case .bfdDown: .cease(.bfdDown)
     case .settingsChanged: .cease(.otherConfigurationChange)
-    case .ended: .cease(.administrativeShutdown)
+    case .localShutdown: .cease(.administrativeShutdown)
     }
   }
 }
@@ -26,19 +27,19 @@ extension SessionFailure: CustomStringConvertible {
     case .notConnected(let error): error.description
     case .rejected:
       "the peer accepts connections but closes them immediately: it has no neighbor configured for this node's address, is backing off after an error, or still holds the previous session"
-    case .rejectedSince(let message):
+    case .rejectedAfterCease(let message):
       "the peer is closing all connections after sending \(message): either the session is still shut down on the peer, or this node is no longer configured as a neighbor"
     case .noOpen:
       "the peer accepted the connection but sent no OPEN message: packets are being dropped, or spec.extensions.ttlSecurityHops is set but TTL security is not enabled on the peer"
-    case .noAnswer:
+    case .noResponse:
       "the peer stopped responding after its first messages: it went down or is dropping this node's packets; if the peer uses TTL security (GTSM), set spec.extensions.ttlSecurityHops"
     case .connectionLost: "the connection was closed without a NOTIFICATION"
     case .notification(let message):
-      "the peer closed the session: \(message)\(Self.advice(message))"
-    case .invalidMessage(let answer): "the peer sent an invalid message: \(answer)"
+      "the peer closed the session: \(message)\(Self.advice(for: message))"
+    case .invalidMessage(let notification): "the peer sent an invalid message: \(notification)"
     case .unexpectedAS(let number):
       "the peer is in AS \(number), which does not match spec.peerASN or spec.dynamicASN: correct the BGPPeer"
-    case .sameIdentifier(let identifier):
+    case .duplicateRouterID(let identifier):
       "the peer also uses router ID \(identifier): set a different ID in spec.routerID"
     case .holdTimerExpired: "the hold timer expired without a message from the peer"
     case .sendHoldTimerExpired:
@@ -46,13 +47,13 @@ extension SessionFailure: CustomStringConvertible {
     case .bfdDown: "the BFD session went down"
     case .replacedByPeer: "the peer opened a new session"
     case .settingsChanged: "the configuration changed"
-    case .ended: "this speaker closed the session"
-    case .reported(let text): text
+    case .localShutdown: "this speaker closed the session"
+    case .reportedByFRR(let text): text
     }
   }
 
   /// Returns troubleshooting advice for a NOTIFICATION received in response to our OPEN or routes.
-  private static func advice(_ message: NotificationMessage) -> String {
+  private static func advice(for message: NotificationMessage) -> String {
     switch (message.code, message.subcode) {
     case (2, 2): "; the peer expects a different ASN: check spec.myASN and spec.localASN"
     case (2, 3): "; the peer uses the same router ID: set a different ID in spec.routerID"

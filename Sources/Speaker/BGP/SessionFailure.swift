@@ -10,12 +10,12 @@ package enum SessionFailure: Error, Sendable, Hashable {
   case rejected
   /// Like ``rejected``, but after the peer closed a session with this Cease. The session is still shut down on the
   /// peer, or the peer has lost its configuration.
-  case rejectedSince(NotificationMessage)
+  case rejectedAfterCease(NotificationMessage)
   /// The peer accepted the connection but sent no OPEN.
   case noOpen
   /// The peer sent its OPEN but then stopped responding. A peer with TTL security may drop all packets after the first
   /// few.
-  case noAnswer
+  case noResponse
   /// The connection was closed without a NOTIFICATION.
   case connectionLost
   /// The peer closed the session with this NOTIFICATION.
@@ -25,7 +25,7 @@ package enum SessionFailure: Error, Sendable, Hashable {
   /// The peer's AS does not match the configuration.
   case unexpectedAS(ASNumber)
   /// The peer is in our AS and has our BGP identifier.
-  case sameIdentifier(IPv4Address)
+  case duplicateRouterID(IPv4Address)
   case holdTimerExpired
   /// The peer has not read what we sent (RFC 9687).
   case sendHoldTimerExpired
@@ -35,9 +35,9 @@ package enum SessionFailure: Error, Sendable, Hashable {
   /// The local settings changed.
   case settingsChanged
   /// This speaker closed the session deliberately.
-  case ended
+  case localShutdown
   /// FRR runs the session and reported this reason.
-  case reported(String)
+  case reportedByFRR(String)
 
   /// Why a connection could not be opened.
   package enum ConnectionError: Error, Sendable, Hashable {

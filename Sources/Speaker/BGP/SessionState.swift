@@ -23,7 +23,7 @@ package enum SessionState: String, Sendable, Hashable, CaseIterable {
 }
 
 /// The parameters that both sides negotiated for a session.
-package struct SessionAgreement: Sendable, Hashable {
+package struct NegotiatedParameters: Sendable, Hashable {
   package var peerAS: ASNumber
   package var peerIdentifier: IPv4Address
   package var isInternal: Bool
@@ -34,7 +34,7 @@ package struct SessionAgreement: Sendable, Hashable {
   /// Whether IPv4 routes may have an IPv6 next hop (RFC 8950).
   package var hasExtendedNextHop: Bool
   /// Whether the peer temporarily retains our routes when the connection is lost (RFC 4724).
-  package var keepsRoutes: Bool
+  package var retainsRoutes: Bool
   package var format: MessageFormat
   /// The capabilities in the peer's OPEN.
   package var peerCapabilities: [Capability]

@@ -40,12 +40,13 @@ extension ASPath {
     segments = []
     var reader = ByteReader(value)
     while !reader.isAtEnd {
-      guard let kind = reader.uint8().flatMap(Segment.Kind.init), let count = reader.uint8(),
+      guard let kind = reader.readUInt8().flatMap(Segment.Kind.init),
+        let count = reader.readUInt8(),
         count > 0
       else { return nil }
       var numbers: [ASNumber] = []
       for _ in 0..<count {
-        let number = fourOctets ? reader.uint32() : reader.uint16().map(UInt32.init)
+        let number = fourOctets ? reader.readUInt32() : reader.readUInt16().map(UInt32.init)
         guard let number, number != 0 else { return nil }
         numbers.append(ASNumber(number))
       }
@@ -69,9 +70,9 @@ extension ASPath {
       bytes.append(UInt8(truncatingIfNeeded: segment.numbers.count))
       for number in segment.numbers {
         if fourOctets {
-          bytes.append(network: number.rawValue)
+          bytes.append(bigEndian: number.rawValue)
         } else {
-          bytes.append(network: number.twoOctets)
+          bytes.append(bigEndian: number.twoOctetValue)
         }
       }
     }

@@ -11,9 +11,9 @@ package enum AttributeType: UInt8, Sendable, Hashable, CaseIterable {
   case originatorID = 9
   case clusterList = 10
   /// MP_REACH_NLRI
-  case reachable = 14
+  case mpReachNLRI = 14
   /// MP_UNREACH_NLRI
-  case unreachable = 15
+  case mpUnreachNLRI = 15
   case extendedCommunities = 16
   case as4Path = 17
   case as4Aggregator = 18
@@ -58,36 +58,38 @@ struct AttributeRule: Sendable, Hashable {
   var flags: UInt8
   var length: Length
   /// How an invalid length or value is handled.
-  var malformed: ErrorHandling
+  var errorHandling: ErrorHandling
   /// Whether the attribute is valid only within an AS, and is therefore discarded on eBGP sessions.
-  var isInternal = false
+  var isInternalOnly = false
 
   static func rule(for type: AttributeType, _ format: MessageFormat) -> AttributeRule {
     switch type {
-    case .origin: Self(flags: 0x40, length: .exactly(1), malformed: .treatAsWithdraw)
-    case .asPath: Self(flags: 0x40, length: .any, malformed: .treatAsWithdraw)
-    case .nextHop: Self(flags: 0x40, length: .exactly(4), malformed: .treatAsWithdraw)
+    case .origin: Self(flags: 0x40, length: .exactly(1), errorHandling: .treatAsWithdraw)
+    case .asPath: Self(flags: 0x40, length: .any, errorHandling: .treatAsWithdraw)
+    case .nextHop: Self(flags: 0x40, length: .exactly(4), errorHandling: .treatAsWithdraw)
     case .multiExitDiscriminator:
-      Self(flags: 0x80, length: .exactly(4), malformed: .treatAsWithdraw)
+      Self(flags: 0x80, length: .exactly(4), errorHandling: .treatAsWithdraw)
     case .localPref:
-      Self(flags: 0x40, length: .exactly(4), malformed: .treatAsWithdraw, isInternal: true)
-    case .atomicAggregate: Self(flags: 0x40, length: .exactly(0), malformed: .attributeDiscard)
+      Self(flags: 0x40, length: .exactly(4), errorHandling: .treatAsWithdraw, isInternalOnly: true)
+    case .atomicAggregate: Self(flags: 0x40, length: .exactly(0), errorHandling: .attributeDiscard)
     case .aggregator:
       Self(
         flags: 0xc0, length: .exactly(format.hasFourOctetASNumbers ? 8 : 6),
-        malformed: .attributeDiscard)
-    case .communities: Self(flags: 0xc0, length: .multiple(of: 4), malformed: .treatAsWithdraw)
+        errorHandling: .attributeDiscard)
+    case .communities: Self(flags: 0xc0, length: .multiple(of: 4), errorHandling: .treatAsWithdraw)
     case .originatorID:
-      Self(flags: 0x80, length: .exactly(4), malformed: .treatAsWithdraw, isInternal: true)
+      Self(flags: 0x80, length: .exactly(4), errorHandling: .treatAsWithdraw, isInternalOnly: true)
     case .clusterList:
-      Self(flags: 0x80, length: .multiple(of: 4), malformed: .treatAsWithdraw, isInternal: true)
-    case .reachable, .unreachable: Self(flags: 0x80, length: .any, malformed: .sessionReset)
+      Self(
+        flags: 0x80, length: .multiple(of: 4), errorHandling: .treatAsWithdraw, isInternalOnly: true
+      )
+    case .mpReachNLRI, .mpUnreachNLRI: Self(flags: 0x80, length: .any, errorHandling: .sessionReset)
     case .extendedCommunities:
-      Self(flags: 0xc0, length: .multiple(of: 8), malformed: .treatAsWithdraw)
-    case .as4Path: Self(flags: 0xc0, length: .any, malformed: .attributeDiscard)
-    case .as4Aggregator: Self(flags: 0xc0, length: .exactly(8), malformed: .attributeDiscard)
+      Self(flags: 0xc0, length: .multiple(of: 8), errorHandling: .treatAsWithdraw)
+    case .as4Path: Self(flags: 0xc0, length: .any, errorHandling: .attributeDiscard)
+    case .as4Aggregator: Self(flags: 0xc0, length: .exactly(8), errorHandling: .attributeDiscard)
     case .largeCommunities:
-      Self(flags: 0xc0, length: .multiple(of: 12), malformed: .treatAsWithdraw)
+      Self(flags: 0xc0, length: .multiple(of: 12), errorHandling: .treatAsWithdraw)
     }
   }
 }

@@ -11,38 +11,38 @@ struct ByteReader {
   var remaining: Int { bytes.endIndex - position }
   var isAtEnd: Bool { remaining == 0 }
 
-  mutating func uint8() -> UInt8? {
+  mutating func readUInt8() -> UInt8? {
     guard remaining >= 1 else { return nil }
     defer { position += 1 }
     return bytes[position]
   }
 
-  mutating func uint16() -> UInt16? {
+  mutating func readUInt16() -> UInt16? {
     guard remaining >= 2 else { return nil }
     defer { position += 2 }
     return UInt16(bytes[position]) << 8 | UInt16(bytes[position + 1])
   }
 
-  mutating func uint32() -> UInt32? {
+  mutating func readUInt32() -> UInt32? {
     guard remaining >= 4 else { return nil }
     defer { position += 4 }
     return bytes[position..<position + 4].reduce(0) { $0 << 8 | UInt32($1) }
   }
 
-  mutating func uint64() -> UInt64? {
+  mutating func readUInt64() -> UInt64? {
     guard remaining >= 8 else { return nil }
     defer { position += 8 }
     return bytes[position..<position + 8].reduce(0) { $0 << 8 | UInt64($1) }
   }
 
-  mutating func take(_ count: Int) -> ArraySlice<UInt8>? {
+  mutating func readBytes(count: Int) -> ArraySlice<UInt8>? {
     guard count >= 0, remaining >= count else { return nil }
     defer { position += count }
     return bytes[position..<position + count]
   }
 
   /// Consumes and returns all remaining bytes.
-  mutating func takeRest() -> ArraySlice<UInt8> {
+  mutating func readRemainingBytes() -> ArraySlice<UInt8> {
     defer { position = bytes.endIndex }
     return bytes[position...]
   }
@@ -50,12 +50,12 @@ struct ByteReader {
 
 extension [UInt8] {
   /// Appends a number in network byte order.
-  mutating func append(network value: some FixedWidthInteger) {
+  mutating func append(bigEndian value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 
   /// Overwrites a two-byte placeholder with a value in network byte order.
-  mutating func replace(at offset: Int, network value: UInt16) {
+  mutating func replace(at offset: Int, bigEndian value: UInt16) {
     self[offset] = UInt8(value >> 8)
     self[offset + 1] = UInt8(truncatingIfNeeded: value)
   }

@@ -35,7 +35,7 @@ package enum Capability: Sendable, Hashable {
     /// The R bit: the speaker has just restarted, so peers need not wait for its End-of-RIB.
     package var isRestarting: Bool
     /// The N bit: routes are also kept after a NOTIFICATION (RFC 8538 §2).
-    package var coversNotifications: Bool
+    package var supportsNotification: Bool
     /// In seconds, at most 4095.
     package var restartTime: UInt16
     package var families: [Family]
@@ -52,10 +52,11 @@ package enum Capability: Sendable, Hashable {
     }
 
     package init(
-      isRestarting: Bool, coversNotifications: Bool = false, restartTime: UInt16, families: [Family]
+      isRestarting: Bool, supportsNotification: Bool = false, restartTime: UInt16,
+      families: [Family]
     ) {
       self.isRestarting = isRestarting
-      self.coversNotifications = coversNotifications
+      self.supportsNotification = supportsNotification
       self.restartTime = min(restartTime, 4095)
       self.families = families
     }
@@ -80,34 +81,35 @@ package enum Capability: Sendable, Hashable {
 extension Capability {
   /// Reads one capability. Returns nil if it is truncated.
   init?(reading reader: inout ByteReader) {
-    guard let code = reader.uint8(), let length = reader.uint8(),
-      let value = reader.take(Int(length))
+    guard let code = reader.readUInt8(), let length = reader.readUInt8(),
+      let value = reader.readBytes(count: Int(length))
     else { return nil }
-    self = Self.known(code, value) ?? .other(code: code, value: Array(value))
+    self = Self.decodeKnown(code, value) ?? .other(code: code, value: Array(value))
   }
 
-  private static func known(_ code: UInt8, _ value: ArraySlice<UInt8>) -> Capability? {
+  private static func decodeKnown(_ code: UInt8, _ value: ArraySlice<UInt8>) -> Capability? {
     var reader = ByteReader(value)
     switch code {
     case Code.multiprotocol where value.count == 4:
       // AFI, a reserved byte, SAFI
-      guard let afi = reader.uint16(), reader.uint8() != nil, let safi = reader.uint8() else {
+      guard let afi = reader.readUInt16(), reader.readUInt8() != nil, let safi = reader.readUInt8()
+      else {
         return nil
       }
       return .multiprotocol(RouteFamily(afi: afi, safi: safi))
     case Code.routeRefresh where value.isEmpty: return .routeRefresh
     case Code.extendedNextHop where value.count.isMultiple(of: 6):
-      while let pair = reader.take(6) {
+      while let pair = reader.readBytes(count: 6) {
         if pair.elementsEqual(ipv4OverIPv6) { return .extendedNextHop }
       }
       return nil
     case Code.extendedMessage where value.isEmpty: return .extendedMessage
     case Code.gracefulRestart: return gracefulRestart(&reader)
     case Code.fourOctetASNumber where value.count == 4:
-      return reader.uint32().map { .fourOctetASNumber(ASNumber($0)) }
+      return reader.readUInt32().map { .fourOctetASNumber(ASNumber($0)) }
     case Code.additionalPaths where value.count.isMultiple(of: 4):
       var paths: [AdditionalPaths] = []
-      while let family = reader.routeFamily(), let direction = reader.uint8() {
+      while let family = reader.readRouteFamily(), let direction = reader.readUInt8() {
         paths.append(AdditionalPaths(family: family, direction: direction))
       }
       return .additionalPaths(paths)
@@ -116,14 +118,14 @@ extension Capability {
   }
 
   private static func gracefulRestart(_ reader: inout ByteReader) -> Capability? {
-    guard let first = reader.uint16(), reader.remaining.isMultiple(of: 4) else { return nil }
+    guard let first = reader.readUInt16(), reader.remaining.isMultiple(of: 4) else { return nil }
     var families: [GracefulRestart.Family] = []
-    while let family = reader.routeFamily(), let flags = reader.uint8() {
+    while let family = reader.readRouteFamily(), let flags = reader.readUInt8() {
       families.append(.init(family, preservesForwarding: flags & 0x80 != 0))
     }
     return .gracefulRestart(
       GracefulRestart(
-        isRestarting: first & 0x8000 != 0, coversNotifications: first & 0x4000 != 0,
+        isRestarting: first & 0x8000 != 0, supportsNotification: first & 0x4000 != 0,
         restartTime: first & 0x0fff, families: families))
   }
 }
@@ -135,7 +137,7 @@ extension Capability {
     switch self {
     case .multiprotocol(let family):
       bytes.append(contentsOf: [Code.multiprotocol, 4])
-      bytes.append(network: family.afi)
+      bytes.append(bigEndian: family.afi)
       bytes.append(contentsOf: [0, family.safi])
     case .routeRefresh: bytes.append(contentsOf: [Code.routeRefresh, 0])
     case .extendedNextHop:
@@ -144,7 +146,7 @@ extension Capability {
     case .gracefulRestart(let restart): encode(restart, into: &bytes)
     case .fourOctetASNumber(let number):
       bytes.append(contentsOf: [Code.fourOctetASNumber, 4])
-      bytes.append(network: number.rawValue)
+      bytes.append(bigEndian: number.rawValue)
     case .additionalPaths(let paths):
       let paths = paths.prefix(63)
       bytes.append(contentsOf: [Code.additionalPaths, UInt8(4 * paths.count)])
@@ -162,8 +164,8 @@ extension Capability {
     let families = restart.families.prefix(63)
     bytes.append(contentsOf: [Code.gracefulRestart, UInt8(2 + 4 * families.count)])
     let flags: UInt16 =
-      (restart.isRestarting ? 0x8000 : 0) | (restart.coversNotifications ? 0x4000 : 0)
-    bytes.append(network: flags | restart.restartTime)
+      (restart.isRestarting ? 0x8000 : 0) | (restart.supportsNotification ? 0x4000 : 0)
+    bytes.append(bigEndian: flags | restart.restartTime)
     for family in families {
       bytes.append(family.family)
       bytes.append(family.preservesForwarding ? 0x80 : 0)

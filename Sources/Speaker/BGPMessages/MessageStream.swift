@@ -4,7 +4,7 @@ package enum MessageHeader {
 
   static func encode(_ type: MessageType, bodyLength: Int, into bytes: inout [UInt8]) {
     bytes.append(contentsOf: repeatElement(0xff, count: 16))
-    bytes.append(network: UInt16(truncatingIfNeeded: length + bodyLength))
+    bytes.append(bigEndian: UInt16(truncatingIfNeeded: length + bodyLength))
     bytes.append(type.rawValue)
   }
 }
@@ -18,7 +18,7 @@ package enum MessageType: UInt8, Sendable, Hashable, CaseIterable {
   case routeRefresh = 5
 
   /// Returns the valid lengths of this message type, including the header.
-  fileprivate func lengths(_ format: MessageFormat) -> ClosedRange<Int> {
+  fileprivate func validLengths(for format: MessageFormat) -> ClosedRange<Int> {
     switch self {
     // RFC 8654 §4: extended messages do not apply to OPEN.
     case .open: 29...4096
@@ -50,7 +50,7 @@ package struct MessageStream: Sendable {
 
   package init() {}
 
-  /// Appends received bytes. The caller must drain all messages with ``next(_:)`` before appending again.
+  /// Appends received bytes. The caller must drain all messages with ``nextDeadline(of:)`` before appending again.
   package mutating func append(_ bytes: [UInt8]) {
     guard start < buffer.count else {
       buffer = bytes
@@ -67,7 +67,8 @@ package struct MessageStream: Sendable {
   /// - Throws: The NOTIFICATION to send in response. The stream cannot be used afterward.
   package mutating func next(_ format: MessageFormat) throws(NotificationMessage) -> RawMessage? {
     var header = ByteReader(buffer[start...])
-    guard let marker = header.take(16), let length = header.uint16(), let number = header.uint8()
+    guard let marker = header.readBytes(count: 16), let length = header.readUInt16(),
+      let number = header.readUInt8()
     else { return nil }
     // RFC 4271 §6.1
     guard marker.allSatisfy({ $0 == 0xff }) else { throw .notSynchronized }
@@ -75,7 +76,9 @@ package struct MessageStream: Sendable {
       throw .badMessageLength(length)
     }
     guard let type = MessageType(rawValue: number) else { throw .badMessageType(number) }
-    guard type.lengths(format).contains(Int(length)) else { throw .badMessageLength(length) }
+    guard type.validLengths(for: format).contains(Int(length)) else {
+      throw .badMessageLength(length)
+    }
     let end = start + Int(length)
     guard end <= buffer.count else { return nil }
     defer { start = end }

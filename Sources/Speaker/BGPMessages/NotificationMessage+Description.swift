@@ -3,21 +3,21 @@ extension NotificationMessage: CustomStringConvertible {
   /// "maintenance"`.
   package var description: String {
     let numbers = "(\(code)/\(subcode))"
-    guard let name = Self.codes[code] else { return "unknown error \(numbers)" }
+    guard let name = Self.codeNames[code] else { return "unknown error \(numbers)" }
     var words = name
-    if let subcode = Self.subcodes[code]?[subcode] { words += ": \(subcode)" }
+    if let subcode = Self.subcodeNames[code]?[subcode] { words += ": \(subcode)" }
     words += " \(numbers)"
-    if let text { words += ": \"\(text)\"" }
+    if let shutdownCommunication { words += ": \"\(shutdownCommunication)\"" }
     return words
   }
 
-  private static let codes: [UInt8: String] = [
+  private static let codeNames: [UInt8: String] = [
     1: "Message Header Error", 2: "OPEN Message Error", 3: "UPDATE Message Error",
     4: "Hold Timer Expired", 5: "Finite State Machine Error", 6: "Cease",
     7: "ROUTE-REFRESH Message Error", 8: "Send Hold Timer Expired",
   ]
 
-  private static let subcodes: [UInt8: [UInt8: String]] = [
+  private static let subcodeNames: [UInt8: [UInt8: String]] = [
     1: [1: "Connection Not Synchronized", 2: "Bad Message Length", 3: "Bad Message Type"],
     2: [
       1: "Unsupported Version Number", 2: "Bad Peer AS", 3: "Bad BGP Identifier",

@@ -17,8 +17,8 @@ package struct NotificationMessage: Error, Sendable, Hashable {
   init(decoding body: ArraySlice<UInt8>) {
     var reader = ByteReader(body)
     // The length of the body was checked with the header.
-    self.init(code: reader.uint8() ?? 0, subcode: reader.uint8() ?? 0, data: [])
-    data = Array(reader.takeRest())
+    self.init(code: reader.readUInt8() ?? 0, subcode: reader.readUInt8() ?? 0, data: [])
+    data = Array(reader.readRemainingBytes())
   }
 
   /// Encodes the message, truncating data that does not fit.
@@ -66,12 +66,12 @@ extension NotificationMessage {
   package static let sendHoldTimerExpired = Self(code: 8, subcode: 0)
 
   /// The state in which an unexpected message arrived (RFC 6608).
-  package enum UnexpectedIn: UInt8, Sendable {
+  package enum FSMErrorSubcode: UInt8, Sendable {
     case openSent = 1
     case openConfirm = 2
     case established = 3
   }
-  package static func unexpectedMessage(in state: UnexpectedIn) -> Self {
+  package static func unexpectedMessage(in state: FSMErrorSubcode) -> Self {
     Self(code: 5, subcode: state.rawValue)
   }
 }
@@ -93,19 +93,19 @@ extension NotificationMessage {
     case bfdDown = 10
 
     /// RFC 9003 §2.
-    fileprivate var mayHaveText: Bool {
+    fileprivate var allowsShutdownCommunication: Bool {
       self == .administrativeShutdown || self == .administrativeReset
     }
   }
 
   /// Returns a Cease NOTIFICATION.
   ///
-  /// - Parameter text: A message for the peer's operators, at most 255 bytes. It is included only for an administrative
+  /// - Parameter shutdownCommunication: A message for the peer's operators, at most 255 bytes. It is included only for an administrative
   ///   shutdown or reset.
   package static func cease(_ reason: Cease, text: String = "") -> Self {
     var message = Self(code: 6, subcode: reason.rawValue)
     let text = Array(text.utf8)
-    if reason.mayHaveText, !text.isEmpty, let length = UInt8(exactly: text.count) {
+    if reason.allowsShutdownCommunication, !text.isEmpty, let length = UInt8(exactly: text.count) {
       message.data = [length] + text
     }
     return message
@@ -114,13 +114,13 @@ extension NotificationMessage {
   package var cease: Cease? { code == 6 ? Cease(rawValue: subcode) : nil }
 
   /// The sender's shutdown communication (RFC 9003 §2). Characters that could corrupt a terminal or a log are replaced.
-  package var text: String? {
+  package var shutdownCommunication: String? {
     if cease == .hardReset {
       // RFC 8538 §3.1: a Hard Reset encapsulates the actual reason.
       guard data.count > 2, data[0] != 6 || data[1] != Cease.hardReset.rawValue else { return nil }
-      return Self(code: data[0], subcode: data[1], data: Array(data[2...])).text
+      return Self(code: data[0], subcode: data[1], data: Array(data[2...])).shutdownCommunication
     }
-    guard cease?.mayHaveText == true, let length = data.first, length > 0,
+    guard cease?.allowsShutdownCommunication == true, let length = data.first, length > 0,
       data.count == 1 + Int(length)
     else { return nil }
     let text = String(decoding: data[1...], as: UTF8.self)

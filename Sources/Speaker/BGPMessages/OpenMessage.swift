@@ -14,7 +14,7 @@ package struct OpenMessage: Sendable, Hashable {
   package init(
     asNumber: ASNumber, holdTime: UInt16, identifier: IPv4Address, capabilities: [Capability]
   ) {
-    twoOctetASNumber = asNumber.twoOctets
+    twoOctetASNumber = asNumber.twoOctetValue
     self.holdTime = holdTime
     self.identifier = identifier
     self.capabilities = capabilities + [.fourOctetASNumber(asNumber)]
@@ -29,7 +29,7 @@ package struct OpenMessage: Sendable, Hashable {
   private static let version: UInt8 = 4
   private static let capabilitiesParameter: UInt8 = 2
   /// In the length field and the first type field, this value indicates two-byte parameter lengths (RFC 9072 §2).
-  private static let extendedMark: UInt8 = 255
+  private static let extendedLengthMarker: UInt8 = 255
 }
 
 // MARK: - Decoding
@@ -38,16 +38,16 @@ extension OpenMessage {
   /// Decodes an OPEN and performs all checks that do not depend on the configuration (RFC 4271 §6.2).
   init(decoding body: ArraySlice<UInt8>) throws(NotificationMessage) {
     var reader = ByteReader(body)
-    guard let version = reader.uint8(), let number = reader.uint16(),
-      let holdTime = reader.uint16(), let identifier = reader.uint32(),
-      let parameterLength = reader.uint8()
+    guard let version = reader.readUInt8(), let number = reader.readUInt16(),
+      let holdTime = reader.readUInt16(), let identifier = reader.readUInt32(),
+      let parameterLength = reader.readUInt8()
     else { throw .malformedOpen }
     guard version == Self.version else { throw .unsupportedVersion }
     twoOctetASNumber = number
     self.holdTime = holdTime
     self.identifier = IPv4Address(rawValue: identifier)
     capabilities = []
-    try readParameters(reader.takeRest(), length: parameterLength)
+    try readParameters(reader.readRemainingBytes(), length: parameterLength)
     // RFC 7607 §2: AS 0 is invalid.
     guard number != 0, asNumber.rawValue != 0 else { throw .badPeerAS }
     guard identifier != 0 else { throw .badIdentifier }
@@ -58,18 +58,18 @@ extension OpenMessage {
     _ bytes: ArraySlice<UInt8>, length: UInt8
   ) throws(NotificationMessage) {
     var reader = ByteReader(bytes)
-    let isExtended = length != 0 && bytes.first == Self.extendedMark
+    let isExtended = length != 0 && bytes.first == Self.extendedLengthMarker
     if isExtended {
-      _ = reader.uint8()
-      guard let length = reader.uint16(), Int(length) == reader.remaining else {
+      _ = reader.readUInt8()
+      guard let length = reader.readUInt16(), Int(length) == reader.remaining else {
         throw .malformedOpen
       }
     } else if Int(length) != reader.remaining {
       throw .malformedOpen
     }
-    while let type = reader.uint8() {
-      guard let length = isExtended ? reader.uint16() : reader.uint8().map(UInt16.init),
-        let value = reader.take(Int(length))
+    while let type = reader.readUInt8() {
+      guard let length = isExtended ? reader.readUInt16() : reader.readUInt8().map(UInt16.init),
+        let value = reader.readBytes(count: Int(length))
       else { throw .malformedOpen }
       guard type == Self.capabilitiesParameter else { throw .unsupportedOptionalParameter }
       var values = ByteReader(value)
@@ -97,9 +97,9 @@ extension OpenMessage {
       encoded.isEmpty ? [] : [Self.capabilitiesParameter, UInt8(encoded.count)] + encoded
     MessageHeader.encode(.open, bodyLength: 10 + parameters.count, into: &bytes)
     bytes.append(Self.version)
-    bytes.append(network: twoOctetASNumber)
-    bytes.append(network: holdTime)
-    bytes.append(network: identifier.rawValue)
+    bytes.append(bigEndian: twoOctetASNumber)
+    bytes.append(bigEndian: holdTime)
+    bytes.append(bigEndian: identifier.rawValue)
     bytes.append(UInt8(parameters.count))
     bytes.append(contentsOf: parameters)
   }

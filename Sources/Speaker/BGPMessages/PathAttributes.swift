@@ -89,13 +89,13 @@ extension PathAttributes {
     if standard > 0 {
       bytes.appendHeader(of: .communities, length: 4 * standard)
       for case .standard(let first, let second) in communities {
-        bytes.append(network: first)
-        bytes.append(network: second)
+        bytes.append(bigEndian: first)
+        bytes.append(bigEndian: second)
       }
     }
     if !extendedCommunities.isEmpty {
       bytes.appendHeader(of: .extendedCommunities, length: 8 * extendedCommunities.count)
-      for community in extendedCommunities { bytes.append(network: community.rawValue) }
+      for community in extendedCommunities { bytes.append(bigEndian: community.rawValue) }
     }
   }
 
@@ -104,9 +104,9 @@ extension PathAttributes {
     guard large > 0 else { return }
     bytes.appendHeader(of: .largeCommunities, length: 12 * large)
     for case .large(let administrator, let first, let second) in communities {
-      bytes.append(network: administrator)
-      bytes.append(network: first)
-      bytes.append(network: second)
+      bytes.append(bigEndian: administrator)
+      bytes.append(bigEndian: first)
+      bytes.append(bigEndian: second)
     }
   }
 }
@@ -119,23 +119,23 @@ extension [UInt8] {
       append(contentsOf: [flags, type.rawValue, short])
     } else {
       append(contentsOf: [flags | 0x10, type.rawValue])
-      append(network: UInt16(truncatingIfNeeded: length))
+      append(bigEndian: UInt16(truncatingIfNeeded: length))
     }
   }
 
   fileprivate mutating func append(_ type: AttributeType, _ value: UInt32?) {
     guard let value else { return }
     appendHeader(of: type, length: 4)
-    append(network: value)
+    append(bigEndian: value)
   }
 
   fileprivate mutating func append(_ aggregator: PathAttributes.Aggregator, fourOctets: Bool) {
     if fourOctets {
-      append(network: aggregator.asNumber.rawValue)
+      append(bigEndian: aggregator.asNumber.rawValue)
     } else {
-      append(network: aggregator.asNumber.twoOctets)
+      append(bigEndian: aggregator.asNumber.twoOctetValue)
     }
-    append(network: aggregator.address.rawValue)
+    append(bigEndian: aggregator.address.rawValue)
   }
 }
 
@@ -143,44 +143,45 @@ extension [UInt8] {
 
 extension PathAttributes {
   /// Decodes and stores an attribute whose length has been validated. Returns false if the value is malformed.
-  mutating func take(
+  mutating func decodeAttribute(
     _ type: AttributeType, _ value: ArraySlice<UInt8>, _ format: MessageFormat
   ) -> Bool {
     var reader = ByteReader(value)
     switch type {
     case .origin:
-      origin = reader.uint8().flatMap(Origin.init)
+      origin = reader.readUInt8().flatMap(Origin.init)
       return origin != nil
     case .asPath:
       asPath = ASPath(decoding: value, fourOctets: format.hasFourOctetASNumbers)
       return asPath != nil
     case .nextHop:
-      nextHop = reader.uint32().map(IPv4Address.init)
+      nextHop = reader.readUInt32().map(IPv4Address.init)
       return nextHop?.isUsableNextHop == true
-    case .multiExitDiscriminator: multiExitDiscriminator = reader.uint32()
-    case .localPref: localPref = reader.uint32()
+    case .multiExitDiscriminator: multiExitDiscriminator = reader.readUInt32()
+    case .localPref: localPref = reader.readUInt32()
     case .atomicAggregate: isAtomicAggregate = true
     case .aggregator:
-      let number = format.hasFourOctetASNumbers ? reader.uint32() : reader.uint16().map(UInt32.init)
-      guard let number, number != 0, let address = reader.uint32() else { return false }
+      let number =
+        format.hasFourOctetASNumbers ? reader.readUInt32() : reader.readUInt16().map(UInt32.init)
+      guard let number, number != 0, let address = reader.readUInt32() else { return false }
       aggregator = Aggregator(
         asNumber: ASNumber(number), address: IPv4Address(rawValue: address))
     case .communities:
-      while let first = reader.uint16(), let second = reader.uint16() {
+      while let first = reader.readUInt16(), let second = reader.readUInt16() {
         communities.append(.standard(first, second))
       }
     case .extendedCommunities:
-      while let value = reader.uint64() {
+      while let value = reader.readUInt64() {
         extendedCommunities.append(BGPExtendedCommunity(rawValue: value))
       }
     case .largeCommunities:
-      while let administrator = reader.uint32(), let first = reader.uint32(),
-        let second = reader.uint32()
+      while let administrator = reader.readUInt32(), let first = reader.readUInt32(),
+        let second = reader.readUInt32()
       {
         communities.append(.large(administrator, first, second))
       }
     case .as4Path: return ASPath(decoding: value, fourOctets: true) != nil
-    case .originatorID, .clusterList, .as4Aggregator, .reachable, .unreachable: break
+    case .originatorID, .clusterList, .as4Aggregator, .mpReachNLRI, .mpUnreachNLRI: break
     }
     return true
   }

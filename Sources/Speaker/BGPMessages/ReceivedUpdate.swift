@@ -26,40 +26,42 @@ package struct ReceivedUpdate: Sendable, Hashable {
   init(decoding body: ArraySlice<UInt8>, format: MessageFormat) throws(NotificationMessage) {
     var reader = ByteReader(body)
     // RFC 4271 §6.3, RFC 7606 §3 b
-    guard let withdrawnLength = reader.uint16(), let withdrawn = reader.take(Int(withdrawnLength)),
-      let attributesLength = reader.uint16(), let attributes = reader.take(Int(attributesLength))
+    guard let withdrawnLength = reader.readUInt16(),
+      let withdrawn = reader.readBytes(count: Int(withdrawnLength)),
+      let attributesLength = reader.readUInt16(),
+      let attributes = reader.readBytes(count: Int(attributesLength))
     else { throw .malformedAttributeList }
     // RFC 7606 §5.3
     guard let withdrawn = PrefixList(.ipv4, decoding: withdrawn),
-      let announced = PrefixList(.ipv4, decoding: reader.takeRest())
+      let announced = PrefixList(.ipv4, decoding: reader.readRemainingBytes())
     else { throw .invalidNetworkField }
     message.withdrawn = withdrawn
     message.announced = announced
-    try read(attributes, format)
-    findMissingAttributes(format)
+    try decodeAttributes(attributes, format)
+    checkMandatoryAttributes(format)
     // RFC 7606 §5.2: the error may hide the routes themselves.
     let hasRoutes = !announced.isEmpty || message.reachable != nil
     guard hasRoutes || !isTreatedAsWithdraw else { throw .malformedAttributeList }
   }
 
-  private mutating func note(_ type: AttributeType?, _ handling: ErrorHandling) {
+  private mutating func recordError(_ type: AttributeType?, _ handling: ErrorHandling) {
     errors.append(AttributeError(type: type?.rawValue ?? 0, handling: handling))
   }
 
-  private mutating func read(
+  private mutating func decodeAttributes(
     _ attributes: ArraySlice<UInt8>, _ format: MessageFormat
   ) throws(NotificationMessage) {
     var reader = ByteReader(attributes)
     var seen = Set<AttributeType>()
     while !reader.isAtEnd {
       let start = attributes.endIndex - reader.remaining
-      guard let flags = reader.uint8(), let number = reader.uint8(),
+      guard let flags = reader.readUInt8(), let number = reader.readUInt8(),
         let length = flags & 0x10 != 0
-          ? reader.uint16().map(Int.init) : reader.uint8().map(Int.init),
-        let value = reader.take(length)
+          ? reader.readUInt16().map(Int.init) : reader.readUInt8().map(Int.init),
+        let value = reader.readBytes(count: length)
       else {
         // RFC 7606 §4: the attributes so far cannot be trusted.
-        return note(nil, .treatAsWithdraw)
+        return recordError(nil, .treatAsWithdraw)
       }
       let attribute = attributes[start..<value.endIndex]
       guard let type = AttributeType(rawValue: number) else {
@@ -68,69 +70,71 @@ package struct ReceivedUpdate: Sendable, Hashable {
       }
       guard seen.insert(type).inserted else {
         // RFC 7606 §3 g
-        guard type != .reachable, type != .unreachable else { throw .malformedAttributeList }
-        note(type, .attributeDiscard)
+        guard type != .mpReachNLRI, type != .mpUnreachNLRI else { throw .malformedAttributeList }
+        recordError(type, .attributeDiscard)
         continue
       }
-      try take(type, flags: flags, value, of: attribute, format)
+      try decodeAttribute(type, flags: flags, value, of: attribute, format)
     }
   }
 
-  private mutating func take(
+  private mutating func decodeAttribute(
     _ type: AttributeType, flags: UInt8, _ value: ArraySlice<UInt8>,
     of attribute: ArraySlice<UInt8>,
     _ format: MessageFormat
   ) throws(NotificationMessage) {
     let rule = AttributeRule.rule(for: type, format)
-    if rule.isInternal, !format.isInternal { return note(type, .attributeDiscard) }
-    if flags & 0xc0 != rule.flags { note(type, .treatAsWithdraw) }
+    if rule.isInternalOnly, !format.isInternal { return recordError(type, .attributeDiscard) }
+    if flags & 0xc0 != rule.flags { recordError(type, .treatAsWithdraw) }
     var isWellFormed = rule.length.allows(value.count)
     if isWellFormed {
       switch type {
-      case .reachable: isWellFormed = takeReachable(value)
-      case .unreachable: isWellFormed = takeUnreachable(value)
-      default: isWellFormed = message.attributes.take(type, value, format)
+      case .mpReachNLRI: isWellFormed = decodeMPReachNLRI(value)
+      case .mpUnreachNLRI: isWellFormed = decodeMPUnreachNLRI(value)
+      default: isWellFormed = message.attributes.decodeAttribute(type, value, format)
       }
     }
     guard !isWellFormed else { return }
     // RFC 4760 §7
-    guard rule.malformed != .sessionReset else { throw .optionalAttributeError(attribute) }
-    note(type, rule.malformed)
+    guard rule.errorHandling != .sessionReset else { throw .optionalAttributeError(attribute) }
+    recordError(type, rule.errorHandling)
   }
 
   /// Decodes MP_REACH_NLRI and returns false if it is malformed. Families other than IPv4 and IPv6 unicast are skipped,
   /// because they are never negotiated.
-  private mutating func takeReachable(_ value: ArraySlice<UInt8>) -> Bool {
+  private mutating func decodeMPReachNLRI(_ value: ArraySlice<UInt8>) -> Bool {
     var reader = ByteReader(value)
-    guard let family = reader.routeFamily(), let length = reader.uint8(),
-      let address = reader.take(Int(length)), reader.uint8() != nil
+    guard let family = reader.readRouteFamily(), let length = reader.readUInt8(),
+      let address = reader.readBytes(count: Int(length)), reader.readUInt8() != nil
     else { return false }
     guard let family = family.unicast else { return true }
     guard let nextHop = NextHop(decoding: address),
-      let prefixes = PrefixList(family, decoding: reader.takeRest())
+      let prefixes = PrefixList(family, decoding: reader.readRemainingBytes())
     else { return false }
     if case .ipv4 = nextHop, family == .ipv6 { return false }
     message.reachable = UpdateMessage.Reachable(nextHop: nextHop, prefixes: prefixes)
     return true
   }
 
-  private mutating func takeUnreachable(_ value: ArraySlice<UInt8>) -> Bool {
+  private mutating func decodeMPUnreachNLRI(_ value: ArraySlice<UInt8>) -> Bool {
     var reader = ByteReader(value)
-    guard let family = reader.routeFamily() else { return false }
+    guard let family = reader.readRouteFamily() else { return false }
     guard let family = family.unicast else { return true }
-    message.unreachable = PrefixList(family, decoding: reader.takeRest())
+    message.unreachable = PrefixList(family, decoding: reader.readRemainingBytes())
     return message.unreachable != nil
   }
 
   /// RFC 7606 §3 d
-  private mutating func findMissingAttributes(_ format: MessageFormat) {
+  private mutating func checkMandatoryAttributes(_ format: MessageFormat) {
     let attributes = message.attributes
     guard !message.announced.isEmpty || message.reachable != nil, !isTreatedAsWithdraw else {
       return
     }
-    if attributes.origin == nil { note(.origin, .treatAsWithdraw) }
-    if attributes.asPath == nil { note(.asPath, .treatAsWithdraw) }
-    if attributes.nextHop == nil, !message.announced.isEmpty { note(.nextHop, .treatAsWithdraw) }
-    if attributes.localPref == nil, format.isInternal { note(.localPref, .treatAsWithdraw) }
+    if attributes.origin == nil { recordError(.origin, .treatAsWithdraw) }
+    if attributes.asPath == nil { recordError(.asPath, .treatAsWithdraw) }
+    if attributes.nextHop == nil, !message.announced.isEmpty {
+      recordError(.nextHop, .treatAsWithdraw)
+    }
+    if attributes.localPref == nil, format.isInternal { recordError(.localPref, .treatAsWithdraw) }
   }
 }

@@ -22,9 +22,9 @@ package struct RouteFamily: Sendable, Hashable {
 }
 
 extension ByteReader {
-  mutating func routeFamily() -> RouteFamily? {
+  mutating func readRouteFamily() -> RouteFamily? {
     var reader = self
-    guard let afi = reader.uint16(), let safi = reader.uint8() else { return nil }
+    guard let afi = reader.readUInt16(), let safi = reader.readUInt8() else { return nil }
     self = reader
     return RouteFamily(afi: afi, safi: safi)
   }
@@ -32,7 +32,7 @@ extension ByteReader {
 
 extension [UInt8] {
   mutating func append(_ family: RouteFamily) {
-    append(network: family.afi)
+    append(bigEndian: family.afi)
     append(family.safi)
   }
 }

@@ -13,13 +13,13 @@ package struct RouteRefreshMessage: Sendable, Hashable {
   init(decoding body: ArraySlice<UInt8>) {
     var reader = ByteReader(body)
     // The length of the body was checked with the header.
-    let (afi, subtype, safi) = (reader.uint16(), reader.uint8(), reader.uint8())
+    let (afi, subtype, safi) = (reader.readUInt16(), reader.readUInt8(), reader.readUInt8())
     self.init(family: RouteFamily(afi: afi ?? 0, safi: safi ?? 0), subtype: subtype ?? 0)
   }
 
   package func encode(into bytes: inout [UInt8]) {
     MessageHeader.encode(.routeRefresh, bodyLength: 4, into: &bytes)
-    bytes.append(network: family.afi)
+    bytes.append(bigEndian: family.afi)
     bytes.append(subtype)
     bytes.append(family.safi)
   }

@@ -3,8 +3,8 @@ package import NetworkAddresses
 /// An UPDATE message, which announces and withdraws routes (RFC 4271 §4.3).
 ///
 /// IPv4 routes use the dedicated fields `withdrawn` and `announced`, with the next hop in an attribute. All other
-/// routes, including IPv4 routes with an IPv6 next hop, use the multiprotocol attributes (RFC 4760) `unreachable` and
-/// `reachable`.
+/// routes, including IPv4 routes with an IPv6 next hop, use the multiprotocol attributes (RFC 4760) `mpUnreachNLRI` and
+/// `mpReachNLRI`.
 package struct UpdateMessage: Sendable, Hashable {
   package var withdrawn = PrefixList(.ipv4)
   package var unreachable: PrefixList?
@@ -65,25 +65,25 @@ extension UpdateMessage {
   func encode(attributes encoded: [UInt8], into bytes: inout [UInt8]) {
     let start = bytes.count
     MessageHeader.encode(.update, bodyLength: 0, into: &bytes)
-    bytes.append(network: UInt16(truncatingIfNeeded: withdrawn.bytes.count))
+    bytes.append(bigEndian: UInt16(truncatingIfNeeded: withdrawn.bytes.count))
     bytes.append(contentsOf: withdrawn.bytes)
     let attributesStart = bytes.count
-    bytes.append(network: 0 as UInt16)
+    bytes.append(bigEndian: 0 as UInt16)
     // The routes come first, so that a receiver finds them even if other attributes are damaged (RFC 7606 §5.1).
     if let reachable {
-      bytes.appendHeader(of: .reachable, length: reachable.encodedLength)
+      bytes.appendHeader(of: .mpReachNLRI, length: reachable.encodedLength)
       reachable.encode(into: &bytes)
     }
     if let unreachable {
-      bytes.appendHeader(of: .unreachable, length: 3 + unreachable.bytes.count)
+      bytes.appendHeader(of: .mpUnreachNLRI, length: 3 + unreachable.bytes.count)
       bytes.append(RouteFamily(unreachable.family))
       bytes.append(contentsOf: unreachable.bytes)
     }
     bytes.append(contentsOf: encoded)
     let attributesLength = bytes.count - attributesStart - 2
-    bytes.replace(at: attributesStart, network: UInt16(truncatingIfNeeded: attributesLength))
+    bytes.replace(at: attributesStart, bigEndian: UInt16(truncatingIfNeeded: attributesLength))
     bytes.append(contentsOf: announced.bytes)
-    bytes.replace(at: start + 16, network: UInt16(truncatingIfNeeded: bytes.count - start))
+    bytes.replace(at: start + 16, bigEndian: UInt16(truncatingIfNeeded: bytes.count - start))
   }
 }
 
@@ -111,10 +111,10 @@ extension NextHop {
 
   func encode(into bytes: inout [UInt8]) {
     switch self {
-    case .ipv4(let address): bytes.append(network: address.rawValue)
+    case .ipv4(let address): bytes.append(bigEndian: address.rawValue)
     case .ipv6(let address, let linkLocal):
-      bytes.append(network: address.rawValue)
-      if let linkLocal { bytes.append(network: linkLocal.rawValue) }
+      bytes.append(bigEndian: address.rawValue)
+      if let linkLocal { bytes.append(bigEndian: linkLocal.rawValue) }
     }
   }
 

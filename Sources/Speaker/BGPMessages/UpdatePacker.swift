@@ -10,7 +10,7 @@ package struct UpdatePacker: Sendable {
   /// The length of an UPDATE with no routes or attributes.
   private static let emptyLength = MessageHeader.length + 4
   /// The length of an attribute header with a two-byte length field.
-  private static let longHeaderLength = 4
+  private static let extendedHeaderLength = 4
 
   package init(_ format: MessageFormat) {
     self.format = format
@@ -26,22 +26,22 @@ package struct UpdatePacker: Sendable {
     _ prefixes: [CIDRBlock], of family: AddressFamily, attributes: PathAttributes, nextHop: NextHop
   ) -> Bool {
     var attributes = attributes
-    var room = format.maximumLength - Self.emptyLength
-    let usesOwnField: Bool
+    var availableLength = format.maximumLength - Self.emptyLength
+    let usesNLRIField: Bool
     switch nextHop {
     case .ipv4(let address):
       attributes.nextHop = address
-      usesOwnField = true
+      usesNLRIField = true
     case .ipv6:
-      room -= Self.longHeaderLength + 5 + nextHop.encodedLength
-      usesOwnField = false
+      availableLength -= Self.extendedHeaderLength + 5 + nextHop.encodedLength
+      usesNLRIField = false
     }
     var encoded: [UInt8] = []
     attributes.encode(format, into: &encoded)
-    room -= encoded.count
-    guard room > family.bitWidth / 8 else { return false }
-    pack(prefixes, family, room: room) { message, list in
-      if usesOwnField {
+    availableLength -= encoded.count
+    guard availableLength > family.bitWidth / 8 else { return false }
+    pack(prefixes, family, availableLength: availableLength) { message, list in
+      if usesNLRIField {
         message.announced = list
       } else {
         message.reachable = UpdateMessage.Reachable(nextHop: nextHop, prefixes: list)
@@ -53,25 +53,25 @@ package struct UpdatePacker: Sendable {
 
   /// Withdraws prefixes of one family.
   ///
-  /// - Parameter usesOwnField: Whether to use the IPv4-only Withdrawn Routes field instead of MP_UNREACH_NLRI.
+  /// - Parameter usesNLRIField: Whether to use the IPv4-only Withdrawn Routes field instead of MP_UNREACH_NLRI.
   package mutating func withdraw(
-    _ prefixes: [CIDRBlock], of family: AddressFamily, usesOwnField: Bool
+    _ prefixes: [CIDRBlock], of family: AddressFamily, usesNLRIField: Bool
   ) {
-    let room =
-      format.maximumLength - Self.emptyLength - (usesOwnField ? 0 : Self.longHeaderLength + 3)
-    pack(prefixes, family, room: room) { message, list in
-      if usesOwnField { message.withdrawn = list } else { message.unreachable = list }
+    let availableLength =
+      format.maximumLength - Self.emptyLength - (usesNLRIField ? 0 : Self.extendedHeaderLength + 3)
+    pack(prefixes, family, availableLength: availableLength) { message, list in
+      if usesNLRIField { message.withdrawn = list } else { message.unreachable = list }
       return []
     }
   }
 
-  package mutating func endOfRIB(_ family: AddressFamily) {
+  package mutating func appendEndOfRIB(for family: AddressFamily) {
     write(.endOfRIB(family), attributes: [])
   }
 
   /// - Parameter fill: puts the prefixes into a message, and returns its encoded attributes.
   private mutating func pack(
-    _ prefixes: [CIDRBlock], _ family: AddressFamily, room: Int,
+    _ prefixes: [CIDRBlock], _ family: AddressFamily, availableLength: Int,
     _ fill: (inout UpdateMessage, PrefixList) -> [UInt8]
   ) {
     var list = PrefixList(family)
@@ -81,7 +81,7 @@ package struct UpdatePacker: Sendable {
       packer.write(message, attributes: attributes)
     }
     for prefix in prefixes {
-      if list.bytes.count + PrefixList.encodedLength(of: prefix) > room {
+      if list.bytes.count + PrefixList.encodedLength(of: prefix) > availableLength {
         flush(&self)
         list.removeAll()
       }

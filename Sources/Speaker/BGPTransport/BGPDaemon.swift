@@ -27,36 +27,36 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     /// The name of a lock that keeps two daemons from running at once, since they would reset each other's sessions.
     package var lockName: String? = "metallb-bgp"
     /// The station that receives a copy of all advertised routes (BMP, RFC 7854), if any.
-    package var monitoringStation: MonitoringStation?
+    package var bmpStation: BMPStation?
 
     package init() {}
   }
 
   /// The changes that the event loop has not applied yet.
-  private struct Wishes {
+  private struct DesiredState {
     var peers: [PeerSettings]?
-    var mobility: AddressMobility?
+    var ownership: AddressOwnership?
     var routes: [(source: RouteSource, announcements: [RouteAnnouncement])] = []
     var hasAllRoutes = false
     var pathChanges: [(peer: String, change: PathChange)] = []
     /// The delay with which applying the changes was scheduled, or nil if it is not scheduled.
     var delay: TimeAmount?
-    var loop: BGPLoop?
+    var loop: BGPEventLoop?
     /// True until ``completeInitialRoutes()`` is called.
     var isStarting = true
   }
 
   /// How long routes are batched during startup, when thousands arrive one by one and would each need a separate
   /// UPDATE.
-  private static let initialBatchTime = TimeAmount.milliseconds(20)
+  private static let startupBatchDelay = TimeAmount.milliseconds(20)
 
   /// The peer events, for a single consumer. A slow consumer loses the oldest events, but ``peers`` is always current.
   package let reports: AsyncStream<PeerReport>
-  private let reporting: AsyncStream<PeerReport>.Continuation
+  private let reportContinuation: AsyncStream<PeerReport>.Continuation
   private let configuration: Configuration
   private let metrics: any MetricsFactory
   private let logger: Logger
-  private let wishes = Mutex(Wishes())
+  private let desiredState = Mutex(DesiredState())
   private let statuses = Mutex<[PeerStatus]>([])
 
   package init(
@@ -65,7 +65,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     self.configuration = configuration
     self.metrics = metrics
     self.logger = logger
-    (reports, reporting) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1024))
+    (reports, reportContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1024))
   }
 
   /// All peers, sorted by name. States are up to date, counters may be a quarter of a second old.
@@ -76,57 +76,67 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// Replaces the settings of all peers. Sessions of removed peers are closed. Other sessions are reset only if the
   /// change affects their connection or OPEN.
   package func setPeers(_ peers: [PeerSettings]) {
-    wish { $0.peers = peers }
+    updateDesiredState { $0.peers = peers }
   }
 
   /// Sets which addresses belong to this node and which may move, for the choice of next hops.
-  package func setAddressMobility(_ mobility: AddressMobility) {
-    wish { $0.mobility = mobility }
+  package func setAddressOwnership(_ ownership: AddressOwnership) {
+    updateDesiredState { $0.ownership = ownership }
   }
 
   /// Replaces all routes of a source; an empty list withdraws them.
   package func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
-    wish(delayAtStart: Self.initialBatchTime) { $0.routes.append((source, announcements)) }
+    updateDesiredState(startupDelay: Self.startupBatchDelay) {
+      $0.routes.append((source, announcements))
+    }
   }
 
   /// Records that the routes of every source have been set. Each router then receives End-of-RIB, even if there are no
   /// routes, and drops the stale routes of the previous process.
   package func completeInitialRoutes() {
-    wish { ($0.hasAllRoutes, $0.isStarting) = (true, false) }
+    updateDesiredState { ($0.hasAllRoutes, $0.isStarting) = (true, false) }
   }
 
   /// Handles a BFD state change. Down closes the BGP session, and up triggers an immediate connection attempt. A BFD
   /// session that the peer disabled (AdminDown) does not count as down.
   package func bfdChanged(peer: String, to change: PathChange) {
-    wish { $0.pathChanges.append((peer, change)) }
+    updateDesiredState { $0.pathChanges.append((peer, change)) }
   }
 
   /// Records a change. The event loop applies all recorded changes together.
-  private func wish(delayAtStart: TimeAmount = .zero, _ change: (inout Wishes) -> Void) {
-    let call: (BGPLoop, TimeAmount)? = wishes.withLock { wishes in
-      change(&wishes)
-      let delay = wishes.isStarting ? delayAtStart : .zero
-      guard let loop = wishes.loop, wishes.delay.map({ delay < $0 }) ?? true else { return nil }
-      wishes.delay = delay
+  private func updateDesiredState(
+    startupDelay: TimeAmount = .zero, _ change: (inout DesiredState) -> Void
+  ) {
+    let call: (BGPEventLoop, TimeAmount)? = desiredState.withLock { desiredState in
+      change(&desiredState)
+      let delay = desiredState.isStarting ? startupDelay : .zero
+      guard let loop = desiredState.loop, desiredState.delay.map({ delay < $0 }) ?? true else {
+        return nil
+      }
+      desiredState.delay = delay
       return (loop, delay)
     }
     guard let (loop, delay) = call else { return }
-    loop.eventLoop.scheduleTask(in: delay) { loop.assumeIsolated { self.grant($0) } }
+    loop.eventLoop.scheduleTask(in: delay) {
+      loop.assumeIsolated { self.applyDesiredState(to: $0) }
+    }
   }
 
   /// Applies all pending changes and returns the loop, or nil if the loop is not running.
-  private func updatedLoop() async -> BGPLoop? {
-    guard let loop = wishes.withLock(\.loop) else { return nil }
-    await grant(loop)
+  private func updatedLoop() async -> BGPEventLoop? {
+    guard let loop = desiredState.withLock(\.loop) else { return nil }
+    await applyDesiredState(to: loop)
     return loop
   }
 
-  private func grant(_ loop: isolated BGPLoop) {
-    let new = wishes.withLock { wishes in
-      defer { wishes = Wishes(loop: wishes.loop, isStarting: wishes.isStarting) }
-      return wishes
+  private func applyDesiredState(to loop: isolated BGPEventLoop) {
+    let new = desiredState.withLock { desiredState in
+      defer {
+        desiredState = DesiredState(loop: desiredState.loop, isStarting: desiredState.isStarting)
+      }
+      return desiredState
     }
-    if let mobility = new.mobility { loop.setAddressMobility(mobility) }
+    if let ownership = new.ownership { loop.setAddressOwnership(ownership) }
     if let peers = new.peers { loop.setPeers(peers) }
     if !new.routes.isEmpty { loop.setRoutes(new.routes) }
     if new.hasAllRoutes { loop.completeInitialRoutes() }
@@ -149,13 +159,13 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   ///
   /// BFD must keep running until this method returns. Some routers drop the routes that they would otherwise retain if
   /// BFD stops before the connection is closed.
-  package func end(_ ending: BGPShutdown, within duration: Duration) async {
-    await updatedLoop()?.end(ending, within: duration)
+  package func shutDown(_ mode: BGPShutdownMode, within duration: Duration) async {
+    await updatedLoop()?.shutDown(mode, within: duration)
   }
 
   // MARK: Lifecycle
 
-  /// Runs the sessions until graceful shutdown, then closes any that ``end(_:within:)`` has not closed, as for a
+  /// Runs the sessions until graceful shutdown, then closes any that ``shutDown(_:within:)`` has not closed, as for a
   /// restart.
   ///
   /// Throws when the network namespace cannot be entered.
@@ -164,30 +174,30 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     let group = try await NetworkThread.run(name: "bgp", in: configuration.namespace) {
       MultiThreadedEventLoopGroup(numberOfThreads: 1)
     }
-    let discovery = try LinkRouterDiscovery(namespace: configuration.namespace)
-    let addresses = try InterfaceWatch(namespace: configuration.namespace)
-    let loop = BGPLoop(
+    let discovery = try RouterDiscoveryDaemon(namespace: configuration.namespace)
+    let addresses = try InterfaceWatcher(namespace: configuration.namespace)
+    let loop = BGPEventLoop(
       eventLoop: group.next(), discovery: discovery, metrics: metrics, logger: logger
-    ) { [self] peers, news in
+    ) { [self] peers, events in
       statuses.withLock { $0 = peers }
-      for report in news { reporting.yield(report) }
+      for report in events { reportContinuation.yield(report) }
     }
-    await loop.open(configuration)
-    wish { $0.loop = loop }
+    await loop.start(with: configuration)
+    updateDesiredState { $0.loop = loop }
     await withTaskGroup { tasks in
-      tasks.addTask { await loop.findRouters() }
-      tasks.addTask { await loop.followAddresses(addresses) }
+      tasks.addTask { await loop.discoverRouters() }
+      tasks.addTask { await loop.watchAddresses(addresses) }
       // This throws if the task is canceled, in which case the sessions are closed in the same way.
       try? await gracefulShutdown()
-      await loop.end(.restart, within: Self.endingTime)
+      await loop.shutDown(.restart, within: Self.shutdownTimeout)
       await loop.close()
       tasks.cancelAll()
     }
-    wishes.withLock { $0.loop = nil }
-    reporting.finish()
+    desiredState.withLock { $0.loop = nil }
+    reportContinuation.finish()
     try await group.shutdownGracefully()
   }
 
   /// How long to wait for the remaining bytes to be sent at shutdown.
-  private static let endingTime = Duration.seconds(1)
+  private static let shutdownTimeout = Duration.seconds(1)
 }

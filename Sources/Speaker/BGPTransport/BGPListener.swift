@@ -9,10 +9,10 @@ import NetworkAddresses
 struct BGPListener {
   private(set) var channel: (any Channel)?
   /// Why listening failed. It is not retried, because a process that owns the port must find it free after a restart.
-  var problem: String?
-  private var keys: [TCPSignature.Peers: BGPPassword] = [:]
+  var listenError: String?
+  private var keys: [TCPMD5Signature.Peers: BGPPassword] = [:]
 
-  mutating func began(_ channel: any Channel) throws {
+  mutating func attach(_ channel: any Channel) throws {
     self.channel = channel
     let wanted = keys
     keys = [:]
@@ -20,7 +20,7 @@ struct BGPListener {
   }
 
   /// Updates the keys of the socket. If the kernel rejects a key, the other keys are still applied.
-  mutating func setKeys(_ wanted: [TCPSignature.Peers: BGPPassword]) throws {
+  mutating func setKeys(_ wanted: [TCPMD5Signature.Peers: BGPPassword]) throws {
     guard let channel else {
       keys = wanted
       return
@@ -30,11 +30,11 @@ struct BGPListener {
     keys = wanted
     try channel.withDescriptor { descriptor in
       for peers in old.keys where wanted[peers] == nil {
-        do { try TCPSignature.removeKey(for: peers, on: descriptor) } catch { failure = error }
+        do { try TCPMD5Signature.removeKey(for: peers, on: descriptor) } catch { failure = error }
       }
       for (peers, password) in wanted where old[peers] != password {
         do {
-          try TCPSignature.setKey(password.text, for: peers, on: descriptor)
+          try TCPMD5Signature.setKey(password.text, for: peers, on: descriptor)
         } catch {
           failure = error
         }
@@ -54,15 +54,15 @@ extension PeerSettings {
   /// known.
   ///
   /// - Parameter vrf: The interface index of the peer's VRF if the listener serves several VRFs, and 0 otherwise.
-  func signedPeers(
-    _ links: [String: LinkRouterDiscovery.Link], vrf: Int32
-  ) -> TCPSignature.Peers? {
+  func md5Peers(
+    _ links: [String: RouterDiscoveryDaemon.LinkState], vrf: Int32
+  ) -> TCPMD5Signature.Peers? {
     guard connection.password != nil else { return nil }
     switch endpoint {
-    case .address(let address, _): return TCPSignature.Peers(CIDRBlock(address), vrf: vrf)
+    case .address(let address, _): return TCPMD5Signature.Peers(CIDRBlock(address), vrf: vrf)
     case .interface(let name):
       guard case .found(let address, _)? = links[name] else { return nil }
-      return TCPSignature.Peers(CIDRBlock(.v6(address)), vrf: vrf)
+      return TCPMD5Signature.Peers(CIDRBlock(.v6(address)), vrf: vrf)
     }
   }
 }

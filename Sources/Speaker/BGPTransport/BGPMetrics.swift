@@ -10,7 +10,7 @@ struct BGPMetrics {
     let gauges: [Gauge]
     let counters: [Counter]
     /// The values of the counters.
-    var counted: [Int]
+    var lastValues: [Int]
   }
 
   private let factory: any MetricsFactory
@@ -30,12 +30,12 @@ struct BGPMetrics {
     for (name, series) in peers where labels[name] != series.peer { remove(name) }
     for status in statuses {
       guard let label = labels[status.name] else { continue }
-      if peers[status.name] == nil { peers[status.name] = series(status, of: label) }
+      if peers[status.name] == nil { peers[status.name] = makeSeries(status, label: label) }
       record(status)
     }
   }
 
-  private func series(_ status: PeerStatus, of peer: String) -> Series {
+  private func makeSeries(_ status: PeerStatus, label peer: String) -> Series {
     let dimensions = [("peer", peer)]
     let gauges = Self.gauges(status).map { name, _ in
       Gauge(label: "metallb_bgp_\(name)", dimensions: dimensions, factory: factory)
@@ -45,7 +45,7 @@ struct BGPMetrics {
     }
     return Series(
       peer: peer, gauges: gauges, counters: counters,
-      counted: Array(repeating: 0, count: counters.count))
+      lastValues: Array(repeating: 0, count: counters.count))
   }
 
   private static func gauges(_ status: PeerStatus) -> [(name: String, value: Int)] {
@@ -72,8 +72,8 @@ struct BGPMetrics {
     guard let series = peers[status.name] else { return }
     for (gauge, (_, value)) in zip(series.gauges, Self.gauges(status)) { gauge.record(value) }
     for (index, (_, value)) in Self.counters(status.counters).enumerated() {
-      series.counters[index].increment(by: value - series.counted[index])
-      peers[status.name]?.counted[index] = value
+      series.counters[index].increment(by: value - series.lastValues[index])
+      peers[status.name]?.lastValues[index] = value
     }
   }
 

@@ -14,7 +14,7 @@ struct ConnectionTarget: Sendable {
 
   /// - Parameter links: the routers at the other ends of unnumbered links, by interface.
   init(
-    _ settings: PeerSettings, links: [String: LinkRouterDiscovery.Link]
+    _ settings: PeerSettings, links: [String: RouterDiscoveryDaemon.LinkState]
   ) throws(SessionFailure.ConnectionError) {
     let peer: IPAddress
     var scope = 0
@@ -47,7 +47,7 @@ struct ConnectionTarget: Sendable {
       try channel.withDescriptor { descriptor in
         try TCPOptions(settings).apply(to: descriptor)
         if let password = settings.password {
-          try TCPSignature.setKey(password.text, for: .init(CIDRBlock(peer)), on: descriptor)
+          try TCPMD5Signature.setKey(password.text, for: .init(CIDRBlock(peer)), on: descriptor)
         }
       }
       guard let source = settings.sourceAddress else {

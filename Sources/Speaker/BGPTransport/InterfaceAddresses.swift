@@ -41,11 +41,11 @@ extension PeerLink {
     let own = interfaces.first { $0.addresses.contains { $0.address == local } }
     // A link-local peer is always on the same link as the session's local address.
     if !remote.isLinkLocal, let route = Self.route(from: local, to: remote, device, interfaces),
-      let interface = interfaces.first(where: { $0.index == route.interface })
+      let interface = interfaces.first(where: { $0.index == route.interfaceIndex })
     {
       self.init(
         interface: interface.name,
-        distance: route.isLocal ? .here : route.hasGateway ? .remote : .onLink)
+        distance: route.isLocal ? .sameNode : route.hasGateway ? .remote : .onLink)
     } else {
       self.init(interface: own?.name ?? "", distance: remote.isLinkLocal ? .onLink : .remote)
     }
@@ -64,14 +64,14 @@ extension SocketAddress {
   /// The IP address. An IPv4-mapped address (RFC 4291 §2.5.5.2) is converted to IPv4.
   var ip: IPAddress? {
     // sockaddr_in: family, port, address; sockaddr_in6: family, port, flow, address.
-    let place: Range<Int>
+    let range: Range<Int>
     switch self {
-    case .v4: place = 4..<8
-    case .v6: place = 8..<24
+    case .v4: range = 4..<8
+    case .v6: range = 8..<24
     case .unixDomainSocket: return nil
     }
     return withSockAddr { pointer, size in
-      IPAddress(bytes: UnsafeRawBufferPointer(start: pointer, count: size)[place])?.unmapped
+      IPAddress(bytes: UnsafeRawBufferPointer(start: pointer, count: size)[range])?.unmapped
     }
   }
 }

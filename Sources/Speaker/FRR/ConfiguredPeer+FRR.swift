@@ -23,33 +23,35 @@ extension ConfiguredPeer {
 
   /// The error if the peer has settings that other backends support but FRR does not. FRR would reject the whole file
   /// or misinterpret a line.
-  var frrFault: ConfigurationFault? { localASNFault ?? profileFault }
+  var frrError: FieldError? { localASNError ?? bfdProfileError }
 
-  private var localASNFault: ConfigurationFault? {
+  private var localASNError: FieldError? {
     guard let localASN, localASN != myASN else { return nil }
     if isInternal {
-      return ConfigurationFault(
+      return FieldError(
         .invalidASN, field: "spec.localASN",
         "the peer is in the local AS, but FRR supports localASN only for eBGP sessions: remove localASN"
       )
     }
     guard peerASN == .number(localASN) else { return nil }
-    return ConfigurationFault(
+    return FieldError(
       .invalidASN, field: "spec.localASN",
       "FRR does not allow localASN \(localASN) because it is the peer's ASN: use a different value, or remove localASN"
     )
   }
 
-  private var profileFault: ConfigurationFault? {
-    guard let name = bfdProfile?.name, name.utf8.count > 63 || !name.isWord else { return nil }
-    return ConfigurationFault(
+  private var bfdProfileError: FieldError? {
+    guard let name = bfdProfile?.name, name.utf8.count > 63 || !name.isSingleToken else {
+      return nil
+    }
+    return FieldError(
       .invalidBFDProfile, field: "spec.bfdProfile",
       "FRR does not accept the profile name \"\(name)\": use at most 63 characters and no spaces"
     )
   }
 
   /// Returns the error if FRR cannot run this peer on the same node as the other peers.
-  func frrConflict(with others: [ConfiguredPeer]) -> ConfigurationFault? {
+  func frrConflict(with others: [ConfiguredPeer]) -> FieldError? {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {
         return conflict(
@@ -73,17 +75,17 @@ extension ConfiguredPeer {
     return nil
   }
 
-  private func conflict(_ field: String, _ text: String) -> ConfigurationFault {
-    ConfigurationFault(.conflictingPeers, field: field, text)
+  private func conflict(_ field: String, _ text: String) -> FieldError {
+    FieldError(.conflictingPeers, field: field, text)
   }
 }
 
 extension String {
   /// Whether FRR parses the string as a single token.
-  fileprivate var isWord: Bool { !isEmpty && utf8.allSatisfy(\.isInWord) }
+  fileprivate var isSingleToken: Bool { !isEmpty && utf8.allSatisfy(\.isNonSpacePrintable) }
 }
 
 extension UInt8 {
   /// Neither a space nor a control character.
-  fileprivate var isInWord: Bool { self > 0x20 && self != 0x7F }
+  fileprivate var isNonSpacePrintable: Bool { self > 0x20 && self != 0x7F }
 }

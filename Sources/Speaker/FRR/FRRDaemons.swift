@@ -1,12 +1,12 @@
 /// The daemons of FRR that MetalLB depends on.
 package enum FRRDaemons {
   /// The daemons that must all be running.
-  package static let needed: Set<String> = ["bfdd", "bgpd", "staticd", "watchfrr", "zebra"]
+  package static let requiredNames: Set<String> = ["bfdd", "bgpd", "staticd", "watchfrr", "zebra"]
 
   /// Returns the required daemons that are not running.
   ///
-  /// - Parameter answer: The output of `show daemons`, a space-separated list of names.
-  package static func missing(in answer: String) -> Set<String> {
-    needed.subtracting(answer.split(whereSeparator: \.isWhitespace).map(String.init))
+  /// - Parameter output: The output of `show daemons`, a space-separated list of names.
+  package static func missing(in output: String) -> Set<String> {
+    requiredNames.subtracting(output.split(whereSeparator: \.isWhitespace).map(String.init))
   }
 }

@@ -29,7 +29,7 @@ package struct FRRSessionState: Codable, Sendable, Hashable {
     // frr-k8s formats an IPv6 address as a label value: fully expanded, with dashes instead of colons.
     let address = IPAddress(peer.replacing("-", with: ":"))
     self.init(neighbor: address.map { "\($0)" } ?? peer, vrf: status.vrf ?? "", state: state)
-    switch status.bfdStatus.flatMap({ SpeakerAnswer.Session.BFDState($0) }) {
+    switch status.bfdStatus.flatMap({ SpeakerResponse.Session.BFDState($0) }) {
     case .up?: isPathUp = true
     case .down?, .initializing?: isPathUp = false
     default: break

@@ -80,7 +80,7 @@ package struct FRRSessions: Sendable, Hashable {
       announcedPrefixes: families.reduce(0) { sum, family in
         sum + (family.value["sentPrefixCounter"]?.integerValue ?? 0)
       },
-      messages: messageSeries.mapValues { statistics?[$0]?.integerValue ?? 0 })
+      messages: bgpCounterNames.mapValues { statistics?[$0]?.integerValue ?? 0 })
   }
 
   private static func lastReset(_ neighbor: JSONValue) -> String? {
@@ -90,7 +90,7 @@ package struct FRRSessions: Sendable, Hashable {
   }
 
   /// Maps metric names to FRR's counter names.
-  private static let messageSeries = [
+  private static let bgpCounterNames = [
     "opens_sent": "opensSent", "opens_received": "opensRecv",
     "notifications_sent": "notificationsSent", "updates_total": "updatesSent",
     "updates_total_received": "updatesRecv", "keepalives_sent": "keepalivesSent",
@@ -102,10 +102,10 @@ package struct FRRSessions: Sendable, Hashable {
     BFDSession(
       peer: peer["peer"]?.stringValue ?? "", vrf: peer["vrf"]?.stringValue ?? "default",
       isUp: peer["status"] == "up",
-      counters: counterSeries.mapValues { counters?[$0]?.integerValue ?? 0 })
+      counters: bfdCounterNames.mapValues { counters?[$0]?.integerValue ?? 0 })
   }
 
-  private static let counterSeries = [
+  private static let bfdCounterNames = [
     "control_packet_input": "control-packet-input",
     "control_packet_output": "control-packet-output",
     "echo_packet_input": "echo-packet-input", "echo_packet_output": "echo-packet-output",

@@ -5,11 +5,11 @@ package import MetalLBAPI
 import NetworkAddresses
 
 /// Where frr-k8s finds the passwords of sessions.
-package enum FRRK8sPasswords: Sendable, Hashable {
+package enum FRRK8sPasswordSource: Sendable, Hashable {
   /// In Secrets in the given namespace, which is the namespace of frr-k8s.
   case secrets(namespace: String)
   /// Inline in the object, because frr-k8s reads Secrets only from its own namespace.
-  case written
+  case inline
 }
 
 extension IntegratedConfiguration {
@@ -19,7 +19,7 @@ extension IntegratedConfiguration {
   /// - Parameter hostname: The value of the Node's `kubernetes.io/hostname` label, which may differ from the Node's
   ///   name.
   package func frrK8sSpec(
-    hostname: String, passwords: FRRK8sPasswords
+    hostname: String, passwords: FRRK8sPasswordSource
   ) -> FRRConfiguration.Spec {
     FRRConfiguration.Spec(
       bgp: FRRConfiguration.BGP(
@@ -29,14 +29,14 @@ extension IntegratedConfiguration {
   }
 }
 
-extension Router {
-  fileprivate func frrK8sRouter(_ passwords: FRRK8sPasswords) -> FRRConfiguration.Router {
+extension BGPInstance {
+  fileprivate func frrK8sRouter(_ passwords: FRRK8sPasswordSource) -> FRRConfiguration.Router {
     var router = FRRConfiguration.Router(asn: asn)
     router.id = id?.description
     router.vrf = vrf.isEmpty ? nil : vrf
     router.neighbors = neighbors.map { neighbor in
       var result = neighbor.peer.frrK8sNeighbor(passwords)
-      result.toAdvertise = neighbor.advertise(routes)
+      result.toAdvertise = neighbor.advertiseSpec(for: routes)
       return result
     }
     router.prefixes = routes.map(\.prefix.description)
@@ -44,17 +44,17 @@ extension Router {
   }
 }
 
-extension Router.Neighbor {
+extension BGPInstance.Neighbor {
   /// Returns the routes to advertise, limited to the session's families. A prefix of another family would make frr-k8s
   /// reject the whole object.
-  fileprivate func advertise(_ routes: [Router.Route]) -> FRRConfiguration.Advertise {
-    let attributes = Dictionary(uniqueKeysWithValues: filters.map { ($0.mark, $0.attributes) })
+  fileprivate func advertiseSpec(for routes: [BGPInstance.Route]) -> FRRConfiguration.Advertise {
+    let attributes = Dictionary(uniqueKeysWithValues: filters.map { ($0.tag, $0.attributes) })
     let families = peer.families
     var allowed: [String] = []
     var preferences: [UInt32: [String]] = [:]
     var communities: [BGPCommunity: [String]] = [:]
     for route in routes where families.contains(route.prefix.family) {
-      guard let attributes = attributes[route.mark] else { continue }
+      guard let attributes = attributes[route.tag] else { continue }
       let prefix = route.prefix.description
       allowed.append(prefix)
       // frr-k8s reads zero as unset.
@@ -82,21 +82,21 @@ extension Router.Neighbor {
 
 extension ConfiguredPeer {
   /// The error if the peer has settings that FRR accepts but frr-k8s rejects.
-  var frrK8sFault: ConfigurationFault? {
+  var frrK8sError: FieldError? {
     if port > 16_384 {
-      return ConfigurationFault(
+      return FieldError(
         .invalidPeerAddress, field: "spec.peerPort",
         "frr-k8s does not support port \(port): configure the router to listen on a port no higher than 16384"
       )
     }
     guard let hold = timers.hold, hold > .zero, timers.keepalive == hold else { return nil }
-    return ConfigurationFault(
+    return FieldError(
       .invalidTimer, field: "spec.keepaliveTime",
       "frr-k8s requires a keepalive time that is shorter than the hold time: use one third of the hold time"
     )
   }
 
-  fileprivate func frrK8sNeighbor(_ passwords: FRRK8sPasswords) -> FRRConfiguration.Neighbor {
+  fileprivate func frrK8sNeighbor(_ passwords: FRRK8sPasswordSource) -> FRRConfiguration.Neighbor {
     var neighbor = FRRConfiguration.Neighbor()
     switch peerASN {
     case .number(let number): neighbor.asn = number
@@ -110,9 +110,9 @@ extension ConfiguredPeer {
     neighbor.localASN = localASN == myASN ? nil : localASN
     neighbor.sourceaddress = sourceAddress?.description
     neighbor.port = port
-    neighbor.holdTime = timers.hold?.goText
-    neighbor.keepaliveTime = timers.keepalive?.goText
-    neighbor.connectTime = timers.connect?.goText
+    neighbor.holdTime = timers.hold?.goDurationString
+    neighbor.keepaliveTime = timers.keepalive?.goDurationString
+    neighbor.connectTime = timers.connect?.goDurationString
     neighbor.ebgpMultiHop = ebgpMultiHop && !isInternal && neighbor.interface == nil
     neighbor.bfdProfile = bfdProfile?.name
     neighbor.enableGracefulRestart = gracefulRestart == true ? true : nil

@@ -20,7 +20,7 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   }
 
   /// The component that consumes the configuration.
-  package enum Keeper: Sendable, Hashable {
+  package enum Consumer: Sendable, Hashable {
     /// FRR in the speaker's Pod.
     case frr
     /// frr-k8s, which supports slightly fewer features.
@@ -30,7 +30,7 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   package let hostname: String
   package let logLevel: LogLevel
   /// Sorted by VRF, the default one first.
-  let routers: [Router]
+  let routers: [BGPInstance]
   /// Sorted by name.
   let bfdProfiles: [ConfiguredBFDProfile]
   /// Extra configuration from the user, included verbatim.
@@ -47,31 +47,31 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   package init(
     hostname: String, logLevel: LogLevel = .informational, peers: [ConfiguredPeer],
     identifier: IPv4Address? = nil, announcements: [RouteAnnouncement], extras: String = "",
-    keeper: Keeper = .frr
+    consumer: Consumer = .frr
   ) {
     self.hostname = hostname
     self.logLevel = logLevel
     self.extras = extras
     var problems: [ConfigurationProblem] = []
-    var held: [ConfiguredPeer] = []
+    var accepted: [ConfiguredPeer] = []
     for peer in peers {
-      let own = peer.frrFault ?? (keeper == .frrK8s ? peer.frrK8sFault : nil)
-      guard let fault = own ?? peer.frrConflict(with: held) else {
-        held.append(peer)
+      let peerError = peer.frrError ?? (consumer == .frrK8s ? peer.frrK8sError : nil)
+      guard let error = peerError ?? peer.frrConflict(with: accepted) else {
+        accepted.append(peer)
         continue
       }
       problems.append(
         ConfigurationProblem(
-          object: peer.source, fault: fault, consequence: .excluded, concernsPools: false))
+          object: peer.source, error: error, consequence: .excluded, affectsPools: false))
     }
     self.problems = problems
     let routes = Self.routes(announcements)
-    let numbers = RouteClass.numbers(Set(routes.map { $0.routeClass }))
-    routers = Dictionary(grouping: held, by: \.vrf).map { vrf, peers in
-      Router(
-        vrf: vrf, peers: peers, identifier: identifier, routes: routes, numbers: numbers)
+    let tagsByClass = RouteClass.tags(for: Set(routes.map { $0.routeClass }))
+    routers = Dictionary(grouping: accepted, by: \.vrf).map { vrf, peers in
+      BGPInstance(
+        vrf: vrf, peers: peers, identifier: identifier, routes: routes, tagsByClass: tagsByClass)
     }.sorted { $0.vrf < $1.vrf }
-    let profiles = held.compactMap(\.bfdProfile).map { ($0.name, $0) }
+    let profiles = accepted.compactMap(\.bfdProfile).map { ($0.name, $0) }
     bfdProfiles = Dictionary(profiles) { first, _ in first }.values.sorted { $0.name < $1.name }
   }
 
@@ -89,16 +89,16 @@ package struct IntegratedConfiguration: Sendable, Hashable {
 }
 
 /// A BGP instance of FRR: one for each VRF.
-struct Router: Sendable, Hashable {
+struct BGPInstance: Sendable, Hashable {
   struct Route: Sendable, Hashable {
     var prefix: CIDRBlock
     /// The number of its class.
-    var mark: Int
+    var tag: Int
   }
 
   /// The attributes that a neighbor's outbound route map sets on routes with a given mark.
   struct Filter: Sendable, Hashable {
-    var mark: Int
+    var tag: Int
     var attributes: AnnouncementAttributes
   }
 
@@ -119,25 +119,25 @@ struct Router: Sendable, Hashable {
 
   init(
     vrf: String, peers: [ConfiguredPeer], identifier: IPv4Address?,
-    routes: [(prefix: CIDRBlock, routeClass: RouteClass)], numbers: [RouteClass: Int]
+    routes: [(prefix: CIDRBlock, routeClass: RouteClass)], tagsByClass: [RouteClass: Int]
   ) {
     self.vrf = vrf
     asn = peers.first?.myASN ?? 0
     id = peers.lazy.compactMap(\.routerID).first ?? identifier
     neighbors = peers.sorted { $0.frrIdentifier < $1.frrIdentifier }.map { peer in
-      let filters = numbers.compactMap { routeClass, mark in
-        routeClass.attributes(for: peer.name).map { Filter(mark: mark, attributes: $0) }
+      let filters = tagsByClass.compactMap { routeClass, tag in
+        routeClass.attributes(for: peer.name).map { Filter(tag: tag, attributes: $0) }
       }
-      return Neighbor(peer: peer, filters: filters.sorted { $0.mark < $1.mark })
+      return Neighbor(peer: peer, filters: filters.sorted { $0.tag < $1.tag })
     }
-    let heard = Set(neighbors.flatMap { $0.filters.map(\.mark) })
+    let usedTags = Set(neighbors.flatMap { $0.filters.map(\.tag) })
     self.routes = routes.compactMap { route in
-      numbers[route.routeClass].flatMap {
-        heard.contains($0) ? Route(prefix: route.prefix, mark: $0) : nil
+      tagsByClass[route.routeClass].flatMap {
+        usedTags.contains($0) ? Route(prefix: route.prefix, tag: $0) : nil
       }
     }
   }
 
   /// The marks that this router's routes use.
-  var marks: Set<Int> { Set(routes.map(\.mark)) }
+  var tags: Set<Int> { Set(routes.map(\.tag)) }
 }

@@ -23,14 +23,14 @@ struct RouteClass: Hashable {
         attributes.localPref.map { Int($0) }, attributes.multiExitDiscriminator.map { Int($0) },
         attributes.asPathPrepend, attributes.linkBandwidth, attributes.isDraining ? 1 : 0,
       ]
-      let audience =
+      let peerKey =
         switch peers {
         case .all, .allIncluding: "all"
         case .named(let names): "\(names.sorted())"
         }
       return """
         \(numbers.map { $0.map { "\($0)" } ?? "-" }) \(attributes.communities.map { "\($0)" }) \
-        \(attributes.extendedCommunities.map(\.rawValue)) \(audience)
+        \(attributes.extendedCommunities.map(\.rawValue)) \(peerKey)
         """
     }
   }
@@ -42,14 +42,14 @@ struct RouteClass: Hashable {
 
   /// Returns the attributes for a peer, or nil if routes of this class are not advertised to it.
   func attributes(for peer: String) -> AnnouncementAttributes? {
-    let heard = terms.filter { $0.peers.contains(peer) }.map(\.attributes)
-    guard var union = heard.first else { return nil }
-    for attributes in heard.dropFirst() { union.formUnion(attributes) }
+    let matching = terms.filter { $0.peers.contains(peer) }.map(\.attributes)
+    guard var union = matching.first else { return nil }
+    for attributes in matching.dropFirst() { union.formUnion(attributes) }
     return union
   }
 
   /// Assigns each class a unique number from 1 to 65534.
-  static func numbers(_ classes: Set<RouteClass>) -> [RouteClass: Int] {
+  static func tags(for classes: Set<RouteClass>) -> [RouteClass: Int] {
     var numbers: [RouteClass: Int] = [:]
     var taken: Set<Int> = []
     for (key, routeClass) in classes.map({ ($0.key, $0) }).sorted(by: { $0.0 < $1.0 }) {

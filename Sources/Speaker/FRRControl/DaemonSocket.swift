@@ -10,7 +10,7 @@ struct DaemonSocket: Sendable {
   /// The timeout for one command, in seconds.
   private static let timeout = 5
   /// The maximum output of one command, in bytes.
-  private static let limit = 64 << 20
+  private static let maximumResponseSize = 64 << 20
   /// The queue for blocking I/O, which keeps it off Swift's cooperative thread pool.
   private static let queue = DispatchQueue(label: "metallb.frr")
 
@@ -25,28 +25,28 @@ struct DaemonSocket: Sendable {
   @discardableResult
   func run(_ commands: [String]) async throws -> String {
     try await withCheckedThrowingContinuation { continuation in
-      Self.queue.async { continuation.resume(with: Result { try converse(commands) }) }
+      Self.queue.async { continuation.resume(with: Result { try execute(commands) }) }
     }
   }
 
-  private func converse(_ commands: [String]) throws -> String {
-    let socket = try connected()
+  private func execute(_ commands: [String]) throws -> String {
+    let socket = try openConnection()
     defer { close(socket) }
-    var answer = ""
+    var response = ""
     for command in commands {
       try send(Array(command.utf8) + [0], to: socket)
       let (text, status) = try receive(from: socket)
       guard status == 0 else {
         throw VTYShellError(
-          command: command.withoutPasswords,
-          message: text.split(separator: "\n").joined(separator: "; ").withoutPasswords)
+          command: command.redactingPasswords,
+          message: text.split(separator: "\n").joined(separator: "; ").redactingPasswords)
       }
-      answer = text
+      response = text
     }
-    return answer
+    return response
   }
 
-  private func connected() throws -> Int32 {
+  private func openConnection() throws -> Int32 {
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
     let bytes = Array(path.utf8) + [0]
@@ -84,7 +84,7 @@ struct DaemonSocket: Sendable {
   }
 
   private func receive(from socket: Int32) throws -> (text: String, status: UInt8) {
-    var answer: [UInt8] = []
+    var response: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
     while true {
       let count = recv(socket, &buffer, buffer.count, 0)
@@ -92,11 +92,11 @@ struct DaemonSocket: Sendable {
         if errno == EINTR { continue }
         throw POSIXError.last
       }
-      answer += buffer[..<count]
-      if answer.count >= 4, answer.suffix(4).prefix(3).allSatisfy({ $0 == 0 }) {
-        return (String(decoding: answer.dropLast(4), as: UTF8.self), answer[answer.count - 1])
+      response += buffer[..<count]
+      if response.count >= 4, response.suffix(4).prefix(3).allSatisfy({ $0 == 0 }) {
+        return (String(decoding: response.dropLast(4), as: UTF8.self), response[response.count - 1])
       }
-      guard count > 0, answer.count < Self.limit else { throw POSIXError(.EPROTO) }
+      guard count > 0, response.count < Self.maximumResponseSize else { throw POSIXError(.EPROTO) }
     }
   }
 }

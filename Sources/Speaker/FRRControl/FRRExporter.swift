@@ -13,11 +13,11 @@ package struct FRRExporter: Sendable {
   /// Returns the metrics in the Prometheus text format.
   ///
   /// - Throws: An error if FRR cannot be queried.
-  package func page() async throws -> String {
+  package func renderMetrics() async throws -> String {
     let sessions = try await FRRSessions(
       bgp: shell.run(FRRSessions.bgpCommand), bfd: shell.run(FRRSessions.bfdCommand),
       bfdCounters: shell.run(FRRSessions.bfdCountersCommand))
-    return Self.page(sessions)
+    return Self.renderMetrics(sessions)
   }
 
   /// Returns the required daemons that are not running.
@@ -25,34 +25,34 @@ package struct FRRExporter: Sendable {
     FRRDaemons.missing(in: try await shell.run("show daemons"))
   }
 
-  static func page(_ sessions: FRRSessions) -> String {
-    let registry = PrometheusRegistry.described()
+  static func renderMetrics(_ sessions: FRRSessions) -> String {
+    let registry = PrometheusRegistry.withHelpTexts()
     for session in sessions.bgp {
       let labels = [("peer", session.peer), ("vrf", session.vrf)]
-      gauge("metallb_bgp_session_up", labels, session.isUp ? 1 : 0, registry)
-      gauge(
+      recordGauge("metallb_bgp_session_up", labels, session.isUp ? 1 : 0, registry)
+      recordGauge(
         "metallb_bgp_announced_prefixes_total", labels, session.announcedPrefixes, registry)
       for (name, value) in session.messages {
-        counter("metallb_bgp_\(name)", labels, value, registry)
+        recordCounter("metallb_bgp_\(name)", labels, value, registry)
       }
     }
     for session in sessions.bfd {
       let labels = [("peer", session.peer), ("vrf", session.vrf)]
-      gauge("metallb_bfd_session_up", labels, session.isUp ? 1 : 0, registry)
+      recordGauge("metallb_bfd_session_up", labels, session.isUp ? 1 : 0, registry)
       for (name, value) in session.counters {
-        counter("metallb_bfd_\(name)", labels, value, registry)
+        recordCounter("metallb_bfd_\(name)", labels, value, registry)
       }
     }
     return registry.render()
   }
 
-  private static func gauge(
+  private static func recordGauge(
     _ name: String, _ labels: [(String, String)], _ value: Int64, _ registry: PrometheusRegistry
   ) {
     Gauge(label: name, dimensions: labels, factory: registry).record(value)
   }
 
-  private static func counter(
+  private static func recordCounter(
     _ name: String, _ labels: [(String, String)], _ value: Int64, _ registry: PrometheusRegistry
   ) {
     Counter(label: name, dimensions: labels, factory: registry).increment(by: value)

@@ -3,47 +3,48 @@ internal import Subprocess
 
 /// Runs `vtysh`, the command-line interface to FRR's daemons.
 package struct VTYShell: Sendable {
-  private let program: [String]
+  private let baseCommand: [String]
 
   /// - Parameters:
-  ///   - program: A path, or a name to look up in `PATH`.
+  ///   - baseCommand: A path, or a name to look up in `PATH`.
   ///   - options: Extra arguments, such as `--vty_socket DIRECTORY` for sockets outside the default directory.
-  package init(program: String = "vtysh", options: [String] = []) {
-    self.program = [program] + options
+  package init(baseCommand: String = "vtysh", options: [String] = []) {
+    self.baseCommand = [baseCommand] + options
   }
 
   /// Runs a command and returns its output.
   ///
   /// - Throws: ``VTYShellError``.
   package func run(_ command: String) async throws -> String {
-    try await run(["-c", command], about: "-c \"\(command)\"")
+    try await run(["-c", command], describedAs: "-c \"\(command)\"")
   }
 
   /// Applies the lines of a file.
   ///
   /// - Throws: ``VTYShellError`` with the invalid line. Earlier lines remain in effect.
   package func apply(_ path: String) async throws {
-    _ = try await run(["-f", path], about: "-f \(path)")
+    _ = try await run(["-f", path], describedAs: "-f \(path)")
   }
 
   /// Checks the syntax of a file without applying it. The values may still be invalid.
   ///
   /// - Throws: ``VTYShellError`` with the invalid line.
-  package func check(_ path: String) async throws {
-    _ = try await run(["-C", "-f", path], about: "-C -f \(path)")
+  package func checkSyntax(_ path: String) async throws {
+    _ = try await run(["-C", "-f", path], describedAs: "-C -f \(path)")
   }
 
-  private func run(_ arguments: [String], about command: String) async throws -> String {
+  private func run(_ arguments: [String], describedAs command: String) async throws -> String {
     do {
       let result = try await Subprocess.run(
         // env(1) accepts paths as well as names.
-        .name("env"), arguments: Arguments(program + arguments), output: .string(limit: 64 << 20),
+        .name("env"), arguments: Arguments(baseCommand + arguments),
+        output: .string(limit: 64 << 20),
         error: .string(limit: 1 << 16))
       guard result.terminationStatus.isSuccess else {
         // vtysh writes errors to either stream.
         let message = [result.standardOutput.suffix(2000), result.standardError.suffix(2000)]
           .flatMap { $0.split(separator: "\n") }.joined(separator: "; ")
-        throw VTYShellError(command: command, message: message.withoutPasswords)
+        throw VTYShellError(command: command, message: message.redactingPasswords)
       }
       return result.standardOutput
     } catch let error as SubprocessError {
@@ -62,7 +63,7 @@ package struct VTYShellError: Error, Hashable, CustomStringConvertible {
 
 extension String {
   /// The text with the password redacted from lines such as `neighbor 192.0.2.1 password secret`.
-  var withoutPasswords: String {
+  var redactingPasswords: String {
     split(separator: "\n", omittingEmptySubsequences: false).map { line in
       guard let word = line.firstRange(of: "password ") else { return String(line) }
       return line[..<word.upperBound] + "<redacted>"

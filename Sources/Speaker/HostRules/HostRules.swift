@@ -18,17 +18,17 @@ package import NetworkAddresses
 /// | time without endpoints until ports are rejected | 2 s |
 /// | searches for older connections after a port or ping is enabled | immediately, after 1 s and after 4 s |
 package struct HostRules: Sendable {
-  package static let lifetime = Duration.seconds(60)
+  package static let elementLifetime = Duration.seconds(60)
   package static let exceptionLifetime = Duration.seconds(90)
-  package static let idleTime = Duration.seconds(2)
+  package static let idleTimeout = Duration.seconds(2)
   /// The interval at which to call ``nextChange(now:)`` when nothing else has changed.
-  package static let tick = Duration.milliseconds(500)
+  package static let updateInterval = Duration.milliseconds(500)
   private static let renewalInterval = Duration.seconds(20)
   /// The search is repeated, because kube-proxy may write its rules after the speaker does.
-  private static let searchDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
-  private static let searchInterval = Duration.seconds(1)
+  private static let conntrackScanDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
+  private static let conntrackScanInterval = Duration.seconds(1)
   /// The divisor that limits the share of addresses renewed per call, so that no call takes long.
-  private static let renewalShare = 40
+  private static let renewalDivisor = 40
   private static let minimumRenewals = 100
 
   private struct Record {
@@ -39,33 +39,33 @@ package struct HostRules: Sendable {
 
   private struct Entry {
     var elements: Set<HostRuleElement>
-    var time: ContinuousClock.Instant
+    var renewedAt: ContinuousClock.Instant
   }
 
   private var services: [NamespacedName: Record] = [:]
-  private var users: [IPAddress: Set<NamespacedName>] = [:]
+  private var servicesByAddress: [IPAddress: Set<NamespacedName>] = [:]
   /// The addresses whose packets arrive at this node.
   ///
   /// The address of a Service without endpoints is not announced by any node, but clients with a cached path still
   /// reach the node that announced it last.
-  private var held: Set<IPAddress> = []
-  private var changed: Set<IPAddress> = []
-  /// The Services that have had no endpoint for less than ``idleTime``.
-  private var waiting: Set<NamespacedName> = []
+  private var heldAddresses: Set<IPAddress> = []
+  private var changedAddresses: Set<IPAddress> = []
+  /// The Services that have had no endpoint for less than ``idleTimeout``.
+  private var pendingIdleServices: Set<NamespacedName> = []
   /// The elements in the table.
   private var entries: [IPAddress: Entry] = [:]
   /// A lower bound on the renewal times in ``entries``.
-  private var oldest: ContinuousClock.Instant?
+  private var oldestRenewal: ContinuousClock.Instant?
   /// Whether the kernel's table matches ``entries``.
   private var isWritten = false
   /// The times at which to search for connections that started before they could get a response, in ascending order.
-  private var searches: [ContinuousClock.Instant] = []
-  private var lastSearch: ContinuousClock.Instant?
+  private var conntrackScanTimes: [ContinuousClock.Instant] = []
+  private var lastConntrackScan: ContinuousClock.Instant?
 
   package init() {}
 
   /// Adopts the addresses that the previous speaker process left in the table.
-  package mutating func adopt(_ addresses: Set<IPAddress>) { held.formUnion(addresses) }
+  package mutating func adopt(_ addresses: Set<IPAddress>) { heldAddresses.formUnion(addresses) }
 
   /// Records the current state of a Service. Pass nil if it was deleted.
   package mutating func update(
@@ -74,22 +74,22 @@ package struct HostRules: Sendable {
     let old = services[key]
     guard old?.service != service else { return }
     for address in old?.service.addresses ?? [] {
-      changed.insert(address)
-      users[address]?.remove(key)
-      if users[address]?.isEmpty == true { users[address] = nil }
+      changedAddresses.insert(address)
+      servicesByAddress[address]?.remove(key)
+      if servicesByAddress[address]?.isEmpty == true { servicesByAddress[address] = nil }
     }
     guard let service else {
       services[key] = nil
-      waiting.remove(key)
+      pendingIdleServices.remove(key)
       return
     }
     for address in service.addresses {
-      changed.insert(address)
-      users[address, default: []].insert(key)
+      changedAddresses.insert(address)
+      servicesByAddress[address, default: []].insert(key)
     }
     let idleSince = service.hasEndpoints ? nil : old?.idleSince ?? now
     services[key] = Record(service: service, idleSince: idleSince)
-    if idleSince == nil { waiting.remove(key) } else { waiting.insert(key) }
+    if idleSince == nil { pendingIdleServices.remove(key) } else { pendingIdleServices.insert(key) }
   }
 
   /// Marks the table for a complete rewrite, because it was deleted or a transaction failed.
@@ -99,12 +99,12 @@ package struct HostRules: Sendable {
   ///
   /// The kernel decides on address translation at the first packet, so a running `ping` would otherwise never get a
   /// reply.
-  package mutating func isSearchDue(now: ContinuousClock.Instant) -> Bool {
-    guard let next = searches.first, now >= next,
-      lastSearch.map({ now - $0 >= Self.searchInterval }) ?? true
+  package mutating func takeDueConntrackScan(now: ContinuousClock.Instant) -> Bool {
+    guard let next = conntrackScanTimes.first, now >= next,
+      lastConntrackScan.map({ now - $0 >= Self.conntrackScanInterval }) ?? true
     else { return false }
-    searches.removeAll { $0 <= now }
-    lastSearch = now
+    conntrackScanTimes.removeAll { $0 <= now }
+    lastConntrackScan = now
     return true
   }
 
@@ -117,81 +117,83 @@ package struct HostRules: Sendable {
   package mutating func nextChange(now: ContinuousClock.Instant) -> HostRuleChange {
     let change = computeChange(now: now)
     if change.added.contains(where: { $0.allowsResponse && !change.removed.contains($0) }) {
-      searches = Self.searchDelays.map { now + $0 }
+      conntrackScanTimes = Self.conntrackScanDelays.map { now + $0 }
     }
     return change
   }
 
   private mutating func computeChange(now: ContinuousClock.Instant) -> HostRuleChange {
-    for key in waiting {
+    for key in pendingIdleServices {
       guard let record = services[key], isIdle(record, now: now) else { continue }
-      waiting.remove(key)
-      changed.formUnion(record.service.addresses)
+      pendingIdleServices.remove(key)
+      changedAddresses.formUnion(record.service.addresses)
     }
-    defer { changed = [] }
+    defer { changedAddresses = [] }
     guard isWritten else { return writeAll(now: now) }
     var change = HostRuleChange()
-    for address in changed {
+    for address in changedAddresses {
       let (old, new) = (entries[address], elements(of: address, now: now))
       change.removed.formUnion(old?.elements.subtracting(new) ?? [])
       change.added.formUnion(new.subtracting(old?.elements ?? []))
       // Unchanged elements keep their existing timeout.
-      entries[address] = new.isEmpty ? nil : Entry(elements: new, time: old?.time ?? now)
-      oldest = oldest ?? now
+      entries[address] = new.isEmpty ? nil : Entry(elements: new, renewedAt: old?.renewedAt ?? now)
+      oldestRenewal = oldestRenewal ?? now
     }
     renew(into: &change, now: now)
     return change
   }
 
   private mutating func renew(into change: inout HostRuleChange, now: ContinuousClock.Instant) {
-    guard let oldest, now - oldest >= Self.renewalInterval else { return }
-    let due = entries.filter { now - $0.value.time >= Self.renewalInterval }
-    let limit = max(Self.minimumRenewals, entries.count / Self.renewalShare)
+    guard let oldestRenewal, now - oldestRenewal >= Self.renewalInterval else { return }
+    let due = entries.filter { now - $0.value.renewedAt >= Self.renewalInterval }
+    let limit = max(Self.minimumRenewals, entries.count / Self.renewalDivisor)
     // Skip changed addresses, because a transaction can remove an element only once.
-    for (address, entry) in due where !changed.contains(address) {
+    for (address, entry) in due where !changedAddresses.contains(address) {
       guard change.added.count < limit * 4 else { break }
       change.removed.formUnion(entry.elements)
       change.added.formUnion(entry.elements)
-      entries[address]?.time = now
+      entries[address]?.renewedAt = now
     }
-    self.oldest = entries.values.map(\.time).min()
+    self.oldestRenewal = entries.values.map(\.renewedAt).min()
   }
 
   private mutating func writeAll(now: ContinuousClock.Instant) -> HostRuleChange {
     var change = HostRuleChange(replacesTable: true)
     entries = [:]
-    for address in users.keys {
+    for address in servicesByAddress.keys {
       let elements = elements(of: address, now: now)
       guard !elements.isEmpty else { continue }
-      entries[address] = Entry(elements: elements, time: now)
+      entries[address] = Entry(elements: elements, renewedAt: now)
       change.added.formUnion(elements)
     }
-    (isWritten, oldest) = (true, now)
+    (isWritten, oldestRenewal) = (true, now)
     return change
   }
 
   private func isIdle(_ record: Record, now: ContinuousClock.Instant) -> Bool {
-    record.idleSince.map { now - $0 >= Self.idleTime } ?? false
+    record.idleSince.map { now - $0 >= Self.idleTimeout } ?? false
   }
 
   private mutating func elements(
     of address: IPAddress, now: ContinuousClock.Instant
   ) -> Set<HostRuleElement> {
-    let records = (users[address] ?? []).compactMap { services[$0] }
+    let records = (servicesByAddress[address] ?? []).compactMap { services[$0] }
     if records.contains(where: { $0.service.announced.contains(address) }) {
-      held.insert(address)
+      heldAddresses.insert(address)
     } else if records.isEmpty || records.contains(where: \.service.hasEndpoints) {
-      held.remove(address)
+      heldAddresses.remove(address)
     }
-    guard held.contains(address) else { return [] }
+    guard heldAddresses.contains(address) else { return [] }
     var elements: Set<HostRuleElement> = [.address(address)]
-    if records.contains(where: \.service.isServed) { elements.insert(.echo(address)) }
-    for record in records where !record.service.sources.isEmpty || !isIdle(record, now: now) {
+    if records.contains(where: \.service.hasUsableEndpoint) { elements.insert(.echo(address)) }
+    for record in records where !record.service.sourceRanges.isEmpty || !isIdle(record, now: now) {
       for port in record.service.ports { elements.insert(.port(address, port)) }
     }
-    if records.allSatisfy({ !$0.service.sources.isEmpty }) {
+    if records.allSatisfy({ !$0.service.sourceRanges.isEmpty }) {
       elements.insert(.restricted(address))
-      let sources = Set(records.flatMap(\.service.sources)).filter { $0.family == address.family }
+      let sources = Set(records.flatMap(\.service.sourceRanges)).filter {
+        $0.family == address.family
+      }
       // The kernel rejects overlapping ranges.
       for source in sources where !sources.contains(where: { $0 != source && $0.contains(source) })
       {

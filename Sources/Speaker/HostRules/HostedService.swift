@@ -9,22 +9,22 @@ package struct HostedService: Hashable, Sendable {
   package var announced: Set<IPAddress>
   package var ports: Set<HostPort>
   /// The allowed clients, from `loadBalancerSourceRanges`. An empty set allows all clients.
-  package var sources: Set<CIDRBlock>
+  package var sourceRanges: Set<CIDRBlock>
   /// Whether an endpoint is ready on any node.
   package var hasEndpoints: Bool
   /// Whether packets arriving at this node reach a ready endpoint. `externalTrafficPolicy: Local` requires a local one.
-  package var isServed: Bool
+  package var hasUsableEndpoint: Bool
 
   package init(
     addresses: Set<IPAddress>, announced: Set<IPAddress> = [], ports: Set<HostPort> = [],
-    sources: Set<CIDRBlock> = [], hasEndpoints: Bool = true, isServed: Bool = true
+    sourceRanges: Set<CIDRBlock> = [], hasEndpoints: Bool = true, hasUsableEndpoint: Bool = true
   ) {
     self.addresses = addresses
     self.announced = announced
     self.ports = ports
-    self.sources = sources
+    self.sourceRanges = sourceRanges
     self.hasEndpoints = hasEndpoints
-    self.isServed = isServed
+    self.hasUsableEndpoint = hasUsableEndpoint
   }
 }
 

@@ -6,7 +6,7 @@ package import NetworkAddresses
 /// or a solicitation from it (RFC 4862 §5.4).
 package struct AddressClaim: Hashable, Sendable {
   package var address: IPAddress
-  package var hardwareAddress: MACAddress
+  package var macAddress: MACAddress
   /// The name of the interface on which the claim was received.
   package var interface: String
   /// The name of the peer that has the MAC address, or nil if the host is not a peer.
@@ -21,11 +21,11 @@ package struct AddressClaim: Hashable, Sendable {
   }
 
   package init(
-    address: IPAddress, hardwareAddress: MACAddress, interface: String, peer: String? = nil,
+    address: IPAddress, macAddress: MACAddress, interface: String, peer: String? = nil,
     stage: Stage
   ) {
     self.address = address
-    self.hardwareAddress = hardwareAddress
+    self.macAddress = macAddress
     self.interface = interface
     self.peer = peer
     self.stage = stage
@@ -33,7 +33,7 @@ package struct AddressClaim: Hashable, Sendable {
 }
 
 /// An event concerning an address, caused by a received frame or a timer.
-package enum AddressReport: Hashable, Sendable {
+package enum AddressEvent: Hashable, Sendable {
   /// The address is now announced, because probing found no other host or was disabled.
   case announcedAfterProbing(IPAddress)
   case claimed(AddressClaim)

@@ -19,25 +19,25 @@ package struct FlightRecorder: Sendable {
   }
 
   /// The length of the recorded period on each side of the move.
-  package static let margin = Duration.seconds(2)
+  package static let recordingWindow = Duration.seconds(2)
   /// The maximum number of frames per address.
   package static let frameLimit = 64
   package static let recordingLimit = 128
   package static let ringSize = 1024
 
   private struct Recording {
-    var end: ContinuousClock.Instant
+    var deadline: ContinuousClock.Instant
     var frames: [Frame]
   }
 
   private var ring: [Frame] = []
   /// The index of the next frame, once the ring is full.
-  private var next = 0
+  private var nextIndex = 0
   private var recordings: [IPAddress: Recording] = [:]
   /// The addresses of ``recordings``, the oldest first.
   private var order: [IPAddress] = []
   /// The end of the latest recording.
-  private var end: ContinuousClock.Instant?
+  private var recordingDeadline: ContinuousClock.Instant?
 
   package init() {}
 
@@ -45,31 +45,33 @@ package struct FlightRecorder: Sendable {
   package func frames(about address: IPAddress) -> [Frame] { recordings[address]?.frames ?? [] }
 
   /// Starts a recording for an address that this node starts to announce.
-  package mutating func begin(_ address: IPAddress, now: ContinuousClock.Instant) {
+  package mutating func startRecording(_ address: IPAddress, now: ContinuousClock.Instant) {
     if recordings[address] == nil, recordings.count >= Self.recordingLimit {
-      guard let oldest = order.first, recordings[oldest].map({ $0.end < now }) ?? true else {
+      guard let oldest = order.first, recordings[oldest].map({ $0.deadline < now }) ?? true else {
         return
       }
       recordings[oldest] = nil
       order.removeFirst()
     }
-    let before = [ring[next...], ring[..<next]].joined().filter { frame in
-      guard now - frame.time <= Self.margin else { return false }
-      let subjects = Subjects(of: frame.bytes)
-      return subjects.first == address || subjects.second == address
+    let before = [ring[nextIndex...], ring[..<nextIndex]].joined().filter { frame in
+      guard now - frame.time <= Self.recordingWindow else { return false }
+      let addresses = FrameAddresses(of: frame.bytes)
+      return addresses.first == address || addresses.second == address
     }
-    end = now + Self.margin
+    recordingDeadline = now + Self.recordingWindow
     recordings[address] = Recording(
-      end: now + Self.margin, frames: Array(before.suffix(Self.frameLimit / 2)))
+      deadline: now + Self.recordingWindow, frames: Array(before.suffix(Self.frameLimit / 2)))
     order.removeAll { $0 == address }
     order.append(address)
   }
 
   /// Returns whether to record a received frame. Answered requests are frequent, so they are kept only during a
   /// recording.
-  package func wants(_ outcome: Layer2Responder.Outcome, now: ContinuousClock.Instant) -> Bool {
+  package func shouldRecord(_ outcome: Layer2Responder.Outcome, now: ContinuousClock.Instant)
+    -> Bool
+  {
     switch outcome {
-    case .answered: isRecording(now: now)
+    case .replied: isRecording(now: now)
     case .ignored(.notAnnounced), .ignored(.notRequest), .ignored(.notSolicitation),
       .ignored(.probedAddress):
       true
@@ -77,27 +79,29 @@ package struct FlightRecorder: Sendable {
     }
   }
 
-  package func isRecording(now: ContinuousClock.Instant) -> Bool { end.map { now < $0 } ?? false }
+  package func isRecording(now: ContinuousClock.Instant) -> Bool {
+    recordingDeadline.map { now < $0 } ?? false
+  }
 
   /// Records a frame that was received or sent.
-  package mutating func note(
+  package mutating func record(
     _ bytes: [UInt8], on interface: Int32, now: ContinuousClock.Instant
   ) {
     let frame = Frame(time: now, interface: interface, bytes: bytes)
     if ring.count < Self.ringSize {
       ring.append(frame)
     } else {
-      ring[next] = frame
-      next = (next + 1) % Self.ringSize
+      ring[nextIndex] = frame
+      nextIndex = (nextIndex + 1) % Self.ringSize
     }
     guard isRecording(now: now) else { return }
-    let subjects = Subjects(of: bytes)
-    keep(frame, about: subjects.first)
-    if subjects.second != subjects.first { keep(frame, about: subjects.second) }
+    let addresses = FrameAddresses(of: bytes)
+    appendToRecording(frame, about: addresses.first)
+    if addresses.second != addresses.first { appendToRecording(frame, about: addresses.second) }
   }
 
-  private mutating func keep(_ frame: Frame, about address: IPAddress?) {
-    guard let address, let recording = recordings[address], frame.time < recording.end,
+  private mutating func appendToRecording(_ frame: Frame, about address: IPAddress?) {
+    guard let address, let recording = recordings[address], frame.time < recording.deadline,
       recording.frames.count < Self.frameLimit
     else { return }
     recordings[address]?.frames.append(frame)
@@ -106,7 +110,7 @@ package struct FlightRecorder: Sendable {
 
 /// The addresses that a frame refers to, extracted without full decoding: the sender and target of ARP (RFC 826), or
 /// the target of a solicitation or advertisement (RFC 4861 §4.3, §4.4).
-private struct Subjects {
+private struct FrameAddresses {
   private(set) var first: IPAddress?
   private(set) var second: IPAddress?
 

@@ -12,12 +12,12 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     /// The number of rounds in a burst. The defaults match upstream: rounds at 0, 1.1, 2.2, 3.3 and 4.4 s.
     package var rounds = 5
     /// The number of rounds, across all targets, that may be sent back to back.
-    package var paceBurst = 64
-    /// The interval between rounds once ``paceBurst`` is used up.
+    package var rateLimitBurst = 64
+    /// The interval between rounds once ``rateLimitBurst`` is used up.
     ///
     /// A round has three frames of 84 bytes each, including preamble and gap. The default keeps this below 1.5% of a
     /// 1 Gbit/s link, so that switches do not detect a broadcast storm.
-    package var paceInterval: Duration = .microseconds(150)
+    package var rateLimitInterval: Duration = .microseconds(150)
 
     package init() {}
   }
@@ -27,25 +27,25 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     /// The interval between rounds after the burst, or nil to send none.
     var refreshInterval: Duration?
     /// Identifies the current queue entry. Entries with another ticket are stale.
-    var ticket: UInt64
+    var generation: UInt64
   }
 
   private struct Entry {
     var target: Target
-    var ticket: UInt64
+    var generation: UInt64
   }
 
   private let timing: Timing
   private var bursts: [Target: Burst] = [:]
-  private var firsts = DueQueue<Entry>()
-  private var repetitions = DueQueue<Entry>()
-  private var refreshments = DueQueue<Entry>()
-  private var lastTicket: UInt64 = 0
+  private var firstRounds = DeadlineQueue<Entry>()
+  private var repeatRounds = DeadlineQueue<Entry>()
+  private var refreshRounds = DeadlineQueue<Entry>()
+  private var lastGeneration: UInt64 = 0
   private var limiter: RateLimiter
 
   package init(timing: Timing = Timing()) {
     self.timing = timing
-    limiter = RateLimiter(burst: timing.paceBurst, interval: timing.paceInterval)
+    limiter = RateLimiter(burst: timing.rateLimitBurst, interval: timing.rateLimitInterval)
   }
 
   /// Starts or restarts a burst.
@@ -56,10 +56,10 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     _ target: Target, refreshInterval: Duration? = nil, now: ContinuousClock.Instant
   ) {
     guard timing.rounds > 0 else { return }
-    lastTicket += 1
+    lastGeneration += 1
     bursts[target] = Burst(
-      roundsLeft: timing.rounds, refreshInterval: refreshInterval, ticket: lastTicket)
-    firsts.insert(Entry(target: target, ticket: lastTicket), due: now)
+      roundsLeft: timing.rounds, refreshInterval: refreshInterval, generation: lastGeneration)
+    firstRounds.insert(Entry(target: target, generation: lastGeneration), due: now)
   }
 
   /// Changes the refresh interval without starting a burst. Outside a burst, the next round is one interval from now.
@@ -72,9 +72,9 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     if isBursting(target) {
       bursts[target]?.refreshInterval = interval
     } else if let interval {
-      lastTicket += 1
-      bursts[target] = Burst(roundsLeft: 0, refreshInterval: interval, ticket: lastTicket)
-      refreshments.insert(Entry(target: target, ticket: lastTicket), due: now + interval)
+      lastGeneration += 1
+      bursts[target] = Burst(roundsLeft: 0, refreshInterval: interval, generation: lastGeneration)
+      refreshRounds.insert(Entry(target: target, generation: lastGeneration), due: now + interval)
     } else {
       stop(target)
     }
@@ -92,8 +92,8 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
 
   /// Returns the targets whose round is due, in order, as far as the rate limit allows.
   ///
-  /// Call this method until it returns no targets, and again at ``nextRound(now:)``.
-  package mutating func takeRounds(now: ContinuousClock.Instant) -> [Target] {
+  /// Call this method until it returns no targets, and again at ``nextDeadline(now:)``.
+  package mutating func takeDueRounds(now: ContinuousClock.Instant) -> [Target] {
     var rounds: [Target] = []
     while limiter.allows(at: now), let entry = nextEntry(now: now) {
       rounds.append(entry.target)
@@ -108,38 +108,38 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     burst.roundsLeft = max(0, burst.roundsLeft - 1)
     bursts[entry.target] = burst
     if burst.roundsLeft > 0 {
-      repetitions.insert(entry, due: now + timing.period)
+      repeatRounds.insert(entry, due: now + timing.period)
     } else if let interval = burst.refreshInterval {
-      refreshments.insert(entry, due: now + interval)
+      refreshRounds.insert(entry, due: now + interval)
     } else {
       bursts[entry.target] = nil
     }
   }
 
   /// Returns the time of the next round, or nil if none is scheduled.
-  package mutating func nextRound(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
+  package mutating func nextDeadline(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     dropStaleEntries()
-    let times = [firsts.first?.due, repetitions.first?.due, refreshments.first?.due]
+    let times = [firstRounds.first?.due, repeatRounds.first?.due, refreshRounds.first?.due]
     guard let due = times.compactMap({ $0 }).min() else { return nil }
-    return max(due, limiter.nextAllowed ?? due)
+    return max(due, limiter.nextAllowedTime ?? due)
   }
 
   private mutating func nextEntry(now: ContinuousClock.Instant) -> Entry? {
     dropStaleEntries()
-    if let first = firsts.first, first.due <= now { return firsts.popFirst() }
-    if let first = repetitions.first, first.due <= now { return repetitions.popFirst() }
-    if let first = refreshments.first, first.due <= now { return refreshments.popFirst() }
+    if let first = firstRounds.first, first.due <= now { return firstRounds.popFirst() }
+    if let first = repeatRounds.first, first.due <= now { return repeatRounds.popFirst() }
+    if let first = refreshRounds.first, first.due <= now { return refreshRounds.popFirst() }
     return nil
   }
 
   /// Removes entries whose burst has ended or restarted, once they are first in their queue.
   private mutating func dropStaleEntries() {
-    while let first = firsts.first, isStale(first.element) { firsts.popFirst() }
-    while let first = repetitions.first, isStale(first.element) { repetitions.popFirst() }
-    while let first = refreshments.first, isStale(first.element) { refreshments.popFirst() }
+    while let first = firstRounds.first, isStale(first.element) { firstRounds.popFirst() }
+    while let first = repeatRounds.first, isStale(first.element) { repeatRounds.popFirst() }
+    while let first = refreshRounds.first, isStale(first.element) { refreshRounds.popFirst() }
   }
 
   private func isStale(_ entry: Entry) -> Bool {
-    bursts[entry.target]?.ticket != entry.ticket
+    bursts[entry.target]?.generation != entry.generation
   }
 }

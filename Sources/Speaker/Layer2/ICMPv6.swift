@@ -85,7 +85,7 @@ extension IPv6Address {
   }
 
   /// The MAC address of a multicast group: 33:33 followed by the low 32 bits of the address (RFC 2464 §7).
-  package var multicastHardwareAddress: MACAddress {
+  package var multicastMACAddress: MACAddress {
     MACAddress(number: 0x3333 << 32 | UInt64(truncatingIfNeeded: rawValue & 0xffff_ffff))
       ?? .broadcast
   }

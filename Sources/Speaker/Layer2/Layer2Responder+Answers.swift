@@ -3,37 +3,37 @@ import NetworkAddresses
 /// The handling of received frames.
 extension Layer2Responder {
   /// Handles a received frame and appends the reply, if any. Peers' MAC addresses are learned from every frame.
-  package mutating func answer(
-    _ frame: RawSpan, arrivedOn index: Int32, now: ContinuousClock.Instant,
+  package mutating func handleFrame(
+    _ frame: RawSpan, receivedOn index: Int32, now: ContinuousClock.Instant,
     into bytes: inout [UInt8]
   ) -> Outcome {
     guard let interface = interfaces[index] else { return .ignored(.unusedInterface) }
     guard let header = EthernetHeader(decoding: frame) else { return .ignored(.truncated) }
-    guard !isOwn(header.source, interface) else { return .ignored(.ownFrame) }
+    guard !isLocal(header.source, interface) else { return .ignored(.ownFrame) }
     let payload = frame.extracting(EthernetHeader.length..<frame.byteCount)
     switch header.etherType {
     case EthernetHeader.arp:
-      return answerARP(payload, header, on: interface, now: now, into: &bytes)
+      return handleARP(payload, header, on: interface, now: now, into: &bytes)
     case EthernetHeader.ipv6:
-      return answerNeighborDiscovery(payload, header, on: interface, now: now, into: &bytes)
+      return handleNeighborDiscovery(payload, header, on: interface, now: now, into: &bytes)
     default:
       return .ignored(.otherEtherType)
     }
   }
 
-  private func isOwn(_ address: MACAddress, _ interface: ResponderInterface) -> Bool {
-    address == interface.hardwareAddress || ownHardwareAddresses.contains(address)
+  private func isLocal(_ address: MACAddress, _ interface: ResponderInterface) -> Bool {
+    address == interface.macAddress || localMACAddresses.contains(address)
   }
 
   // MARK: ARP
 
   /// Handles an ARP packet. Probes from 0.0.0.0 (RFC 5227 §2.1) and requests from conflicting hosts also get a reply.
-  private mutating func answerARP(
+  private mutating func handleARP(
     _ payload: RawSpan, _ header: EthernetHeader, on interface: ResponderInterface,
     now: ContinuousClock.Instant, into bytes: inout [UInt8]
   ) -> Outcome {
-    guard interface.answersARP else { return .ignored(.unusedInterface) }
-    guard header.destination == .broadcast || header.destination == interface.hardwareAddress
+    guard interface.supportsARP else { return .ignored(.unusedInterface) }
+    guard header.destination == .broadcast || header.destination == interface.macAddress
     else { return .ignored(.otherDestination) }
     let packet: ARPPacket
     do throws(ARPPacket.DecodingError) {
@@ -42,10 +42,10 @@ extension Layer2Responder {
       return .ignored(IgnoredFrame(error))
     }
     let requester = packet.senderHardwareAddress
-    guard !isOwn(requester, interface) else { return .ignored(.ownFrame) }
-    guard requester != .zero, !requester.isGroup else { return .ignored(.invalidSender) }
-    noteSender(
-      requester, has: .v4(packet.senderProtocolAddress), on: interface, now: now)
+    guard !isLocal(requester, interface) else { return .ignored(.ownFrame) }
+    guard requester != .zero, !requester.isMulticast else { return .ignored(.invalidSender) }
+    handleClaim(
+      by: requester, to: .v4(packet.senderProtocolAddress), on: interface, now: now)
     guard packet.operation == .request else { return .ignored(.notRequest) }
     let address = IPAddress.v4(packet.targetProtocolAddress)
     // The owner is back and is announcing the address with a gratuitous request. A reply could contain the owner's
@@ -60,25 +60,25 @@ extension Layer2Responder {
       return .ignored(error)
     }
     packet.reply(from: owner)
-      .encodeFrame(from: interface.hardwareAddress, to: requester, into: &bytes)
-    return .answered(address)
+      .encodeFrame(from: interface.macAddress, to: requester, into: &bytes)
+    return .replied(address)
   }
 
   // MARK: Neighbor discovery
 
-  private mutating func answerNeighborDiscovery(
+  private mutating func handleNeighborDiscovery(
     _ payload: RawSpan, _ header: EthernetHeader, on interface: ResponderInterface,
     now: ContinuousClock.Instant, into bytes: inout [UInt8]
   ) -> Outcome {
     guard let linkLocalAddress = interface.linkLocalAddress else {
       return .ignored(.unusedInterface)
     }
-    guard header.destination.isGroup || header.destination == interface.hardwareAddress else {
+    guard header.destination.isMulticast || header.destination == interface.macAddress else {
       return .ignored(.otherDestination)
     }
     // The ICMPv6 type follows the 40-byte IPv6 header.
     guard payload.byte(at: 40) != NeighborDiscovery.advertisement else {
-      return noteAdvertisement(payload, header, on: interface, now: now)
+      return handleAdvertisement(payload, header, on: interface, now: now)
     }
     let solicitation: NeighborSolicitation
     do throws(NeighborDiscoveryError) {
@@ -87,19 +87,19 @@ extension Layer2Responder {
       return .ignored(IgnoredFrame(error))
     }
     if let sender = solicitation.sourceLinkLayerAddress {
-      guard !isOwn(sender, interface) else { return .ignored(.ownFrame) }
-      noteSender(sender, has: .v6(solicitation.source), on: interface, now: now)
+      guard !isLocal(sender, interface) else { return .ignored(.ownFrame) }
+      handleClaim(by: sender, to: .v6(solicitation.source), on: interface, now: now)
     }
     let address = IPAddress.v6(solicitation.target)
     // A unicast solicitation may omit the option (RFC 4861 §4.3), in which case the frame's source is used. Duplicate
     // address detection also omits it, and gets a multicast reply (RFC 4862 §5.4.3).
-    let isDetection = solicitation.source == .unspecified
+    let isDuplicateAddressDetection = solicitation.source == .unspecified
     let isUnicast = !solicitation.destination.isMulticast
     guard
       let requester = solicitation.sourceLinkLayerAddress
-        ?? (isDetection || isUnicast ? header.source : nil)
+        ?? (isDuplicateAddressDetection || isUnicast ? header.source : nil)
     else { return .ignored(.noSourceLinkLayerAddress) }
-    guard requester != .zero, !requester.isGroup else { return .ignored(.invalidSender) }
+    guard requester != .zero, !requester.isMulticast else { return .ignored(.invalidSender) }
     let owner: MACAddress
     do throws(IgnoredFrame) {
       owner = try self.owner(of: address, for: requester, on: interface, now: now)
@@ -108,17 +108,19 @@ extension Layer2Responder {
     }
     // RFC 4861 §7.2.4: Override is set, because this node replies for its own address and not as a proxy.
     NeighborAdvertisement(
-      source: linkLocalAddress, destination: isDetection ? .allNodes : solicitation.source,
-      isSolicited: !isDetection, isOverride: true, target: solicitation.target,
+      source: linkLocalAddress,
+      destination: isDuplicateAddressDetection ? .allNodes : solicitation.source,
+      isSolicited: !isDuplicateAddressDetection, isOverride: true, target: solicitation.target,
       targetLinkLayerAddress: owner
     ).encodeFrame(
-      from: interface.hardwareAddress,
-      to: isDetection ? IPv6Address.allNodes.multicastHardwareAddress : requester, into: &bytes)
-    return .answered(address)
+      from: interface.macAddress,
+      to: isDuplicateAddressDetection ? IPv6Address.allNodes.multicastMACAddress : requester,
+      into: &bytes)
+    return .replied(address)
   }
 
   /// Records that the sender of a neighbor advertisement claims the address. Advertisements never get a reply.
-  private mutating func noteAdvertisement(
+  private mutating func handleAdvertisement(
     _ payload: RawSpan, _ header: EthernetHeader, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) -> Outcome {
@@ -129,9 +131,9 @@ extension Layer2Responder {
       return .ignored(IgnoredFrame(error))
     }
     let owner = advertisement.targetLinkLayerAddress ?? header.source
-    guard !isOwn(owner, interface) else { return .ignored(.ownFrame) }
-    guard owner != .zero, !owner.isGroup else { return .ignored(.invalidSender) }
-    noteSender(owner, has: .v6(advertisement.target), on: interface, now: now)
+    guard !isLocal(owner, interface) else { return .ignored(.ownFrame) }
+    guard owner != .zero, !owner.isMulticast else { return .ignored(.invalidSender) }
+    handleClaim(by: owner, to: .v6(advertisement.target), on: interface, now: now)
     return .ignored(.notSolicitation)
   }
 
@@ -143,9 +145,9 @@ extension Layer2Responder {
     guard let entry = entries[address] else { throw .notAnnounced }
     let owner: MACAddress?
     switch entry.stage {
-    case .announced, .handingOver: owner = interface.hardwareAddress
+    case .announced, .handingOver: owner = interface.macAddress
     case .assisting: owner = entry.owner.address(onLinkOf: interface.name)
-    case .probing, .doubted, .taken: throw .probedAddress
+    case .probing, .confirmingConflict, .inUse: throw .probedAddress
     case .watched: throw .notAnnounced
     }
     guard interface.isSelected(by: entry.selection) else { throw .otherInterface }

@@ -7,14 +7,14 @@ package import NetworkAddresses
 extension Layer2Responder {
   /// Replies to requests for an address with the MAC address of its owner.
   package mutating func assist(
-    _ address: IPAddress, on selection: NameSelection, as owner: LinkAddresses
+    _ address: IPAddress, on selection: NameSelection, as owner: NodeMACAddresses
   ) {
     if let old = entries[address], old.stage == .assisting, old.selection == selection,
       old.owner == owner, old.handover == nil
     {
       return
     }
-    var new = entry(selection, .init(), .assisting)
+    var new = makeEntry(selection, .init(), .assisting)
     new.owner = owner
     replace(address, with: new, now: nil)
   }

@@ -6,9 +6,9 @@ import Timekeeping
 /// | Delay | Length | Source |
 /// |---|---|---|
 /// | between probes, and after the last one | 100 ms | our choice; RFC 5227 §1.1 uses seconds |
-/// | before an unknown host's claim is rechecked | 1 s | ``Strangers`` |
-/// | before that claim is accepted while a peer is partitioned | 30 s | ``Strangers`` |
-/// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``schedulePeerQuery(on:now:)`` |
+/// | before an unknown host's claim is rechecked | 1 s | ``UnknownClaimants`` |
+/// | before that claim is accepted while a peer is partitioned | 30 s | ``UnknownClaimants`` |
+/// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``reservePeerQuerySlot(on:now:)`` |
 /// | before an address in use by another host is probed again | 500 ms | |
 /// | of silence before that host is assumed to have released the address | 1 s | |
 /// | between requests for a watched address | 1 s | |
@@ -17,29 +17,29 @@ import Timekeeping
 extension Layer2Responder {
   package static let probeCount = 3
   package static let probeInterval = Duration.milliseconds(100)
-  package static let takenInterval = Duration.milliseconds(500)
+  package static let inUseProbeInterval = Duration.milliseconds(500)
   /// The number of unanswered probes after which an address that was in use is considered released.
   static let releaseProbeCount = 10
-  private static let takenReportInterval = Duration.seconds(30)
+  private static let inUseReportInterval = Duration.seconds(30)
   package static let watchInterval = Duration.seconds(1)
-  package static let defenceInterval = Duration.seconds(10)
+  package static let defendInterval = Duration.seconds(10)
   package static let reportInterval = Duration.seconds(1)
 
   /// Sets the hosts that may legitimately reply for the same addresses. Further MAC addresses are learned from their
   /// frames.
-  package mutating func setPeers(_ new: Peers) {
+  package mutating func setPeers(_ new: Layer2Peers) {
     peers.peers = new
   }
 
   /// Whether there are peers whose MAC addresses can be learned.
-  package var learnsPeers: Bool { !peers.peers.addresses.isEmpty }
+  package var hasPeerAddresses: Bool { !peers.peers.addresses.isEmpty }
 
   /// Returns the name of the peer that has a MAC address, if known.
-  package func peer(_ hardwareAddress: MACAddress) -> String? { peers[hardwareAddress] }
+  package func peerName(for macAddress: MACAddress) -> String? { peers[macAddress] }
 
   /// Records the MAC address of a host if the IP address belongs to a peer.
-  package mutating func learn(_ hardwareAddress: MACAddress, has address: IPAddress) {
-    peers.learn(hardwareAddress, has: address)
+  package mutating func learn(_ macAddress: MACAddress, for address: IPAddress) {
+    peers.learn(macAddress, for: address)
   }
 
   // MARK: Handover
@@ -56,7 +56,7 @@ extension Layer2Responder {
     if let claim = entry.lastClaim, now - claim.time < Self.reportInterval, !isBursting(address) {
       // The next owner has already announced the address.
       replace(address, with: nil, now: nil)
-      reports.append(.handedOver(address, to: claim.by))
+      pendingEvents.append(.handedOver(address, to: claim.by))
       return
     }
     entry.stage = .handingOver
@@ -70,7 +70,7 @@ extension Layer2Responder {
     _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
   ) {
     guard entries[address]?.stage != .watched else { return }
-    replace(address, with: entry(selection, .init(), .watched), now: now)
+    replace(address, with: makeEntry(selection, .init(), .watched), now: now)
     setTimer(address, due: now + Self.watchInterval)
   }
 
@@ -80,8 +80,8 @@ extension Layer2Responder {
   /// §2.4 (c)).
   package mutating func defend(_ address: IPAddress, now: ContinuousClock.Instant) {
     guard var entry = entries[address], entry.stage == .announced else { return }
-    if let last = entry.lastDefence, now - last < Self.defenceInterval { return }
-    entry.lastDefence = now
+    if let last = entry.lastDefense, now - last < Self.defendInterval { return }
+    entry.lastDefense = now
     entries[address] = entry
     repeatBurst(address, entry, now: now)
   }
@@ -89,27 +89,31 @@ extension Layer2Responder {
   // MARK: Claims
 
   /// Handles a frame by which a host claims an address.
-  mutating func noteSender(
-    _ sender: MACAddress, has address: IPAddress, on interface: ResponderInterface,
+  mutating func handleClaim(
+    by sender: MACAddress, to address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) {
-    peers.learn(sender, has: address)
-    proxies.recordReply(from: sender, for: address)
+    peers.learn(sender, for: address)
+    proxyDetector.recordReply(from: sender, for: address)
     guard let entry = entries[address], interface.isSelected(by: entry.selection) else { return }
     let peer = peers[sender]
     // Speakers that reply on behalf of this node use its previous MAC address until they learn the new one.
-    guard peer != nil || !formerHardwareAddresses.contains(sender) else { return }
+    guard peer != nil || !previousMACAddresses.contains(sender) else { return }
     switch entry.stage {
     case .announced:
       if peer != nil { entries[address]?.lastClaim = (now, sender) }
-      guard peer != nil || counts(sender, address, on: interface, now: now) else { return }
-      report(sender, peer, .announcing, address, on: interface, now: now)
+      guard peer != nil || confirmClaim(by: sender, to: address, on: interface, now: now) else {
+        return
+      }
+      reportClaim(
+        by: sender, peer: peer, stage: .announcing, address: address, on: interface, now: now)
     case .watched:
-      report(sender, peer, .watching, address, on: interface, now: now)
+      reportClaim(
+        by: sender, peer: peer, stage: .watching, address: address, on: interface, now: now)
     case .handingOver:
       guard peer == nil else {
         replace(address, with: nil, now: nil)
-        return reports.append(.handedOver(address, to: sender))
+        return pendingEvents.append(.handedOver(address, to: sender))
       }
       // An unknown host may be the next owner. If it is not, the real next owner announces the address soon.
       guard let handover = entry.handover, handover.claimant == nil else { return }
@@ -121,50 +125,50 @@ extension Layer2Responder {
       // because the owner's MAC address may have changed.
       guard entry.handover == nil else { return replace(address, with: nil, now: nil) }
       entries[address]?.lastClaim = (now, sender)
-    case .probing, .doubted, .taken:
+    case .probing, .confirmingConflict, .inUse:
       // A peer that is still replying is about to stop.
-      guard peer == nil, !proxies.isProxy(sender, for: address, on: interface),
-        counts(sender, address, on: interface, now: now)
+      guard peer == nil, !proxyDetector.isProxy(sender, for: address, on: interface),
+        confirmClaim(by: sender, to: address, on: interface, now: now)
       else { return }
-      entries[address]?.stage = .taken
-      entries[address]?.wasTaken = true
-      setTimer(address, due: now + Self.takenInterval)
-      report(sender, nil, .probing, address, on: interface, now: now)
+      entries[address]?.stage = .inUse
+      entries[address]?.wasInUse = true
+      setTimer(address, due: now + Self.inUseProbeInterval)
+      reportClaim(by: sender, peer: nil, stage: .probing, address: address, on: interface, now: now)
     }
   }
 
   /// Returns whether a claim by an unknown host is confirmed. If not, queries the peers on the link, tests whether the
   /// host is a proxy, and schedules a request for the address one second later.
-  private mutating func counts(
-    _ sender: MACAddress, _ address: IPAddress, on interface: ResponderInterface,
+  private mutating func confirmClaim(
+    by sender: MACAddress, to address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) -> Bool {
     guard var entry = entries[address] else { return false }
-    let isProbing = !entry.isAnswered
-    let due = entry.strangers.note(
-      sender, on: interface.index, mayBePeer: !peers.peers.isComplete, now: now
+    let isProbing = !entry.sendsReplies
+    let due = entry.unknownClaimants.recordClaim(
+      by: sender, on: interface.index, mayBePeer: !peers.peers.isComplete, now: now
     ) {
-      let due = inquire(on: interface.index, now: now)
+      let due = schedulePeerQuery(on: interface.index, now: now)
       if isProbing { testForProxy(sender, claiming: address, on: interface, now: now) }
-      timers.insert(.inquired(address, sender), due: due)
+      timers.insert(.peerQuerySent(address, sender), due: due)
       return due
     }
-    var isQuestionDue = false
+    var needsRecheck = false
     if due != nil {
       switch entry.stage {
       case .announced:
-        isQuestionDue = !entry.isQuestioned
-        entry.isQuestioned = true
+        needsRecheck = !entry.isRecheckScheduled
+        entry.isRecheckScheduled = true
       case .probing:
-        isQuestionDue = true
-        entry.stage = .doubted
-      case .doubted, .taken, .handingOver, .watched, .assisting: break
+        needsRecheck = true
+        entry.stage = .confirmingConflict
+      case .confirmingConflict, .inUse, .handingOver, .watched, .assisting: break
       }
     }
     entries[address] = entry
-    if isQuestionDue, let due {
+    if needsRecheck, let due {
       // The peer query may be postponed for a long time, but a release of a probed address must be noticed soon.
-      setTimer(address, due: isProbing ? now + Strangers.confirmationTime : due)
+      setTimer(address, due: isProbing ? now + UnknownClaimants.confirmationDelay : due)
     }
     return due == nil
   }
@@ -173,50 +177,50 @@ extension Layer2Responder {
   ///
   /// Upstream speakers do not publish their MAC addresses, and gossip about a new interface may not have arrived yet. A
   /// peer's kernel replies for its node's addresses on all links, unless `arp_ignore` prevents it.
-  mutating func inquire(
+  mutating func schedulePeerQuery(
     on interface: Int32, now: ContinuousClock.Instant
   ) -> ContinuousClock.Instant {
-    let (due, isNew) = schedulePeerQuery(on: interface, now: now)
+    let (due, isNew) = reservePeerQuerySlot(on: interface, now: now)
     // A query that is already scheduled also covers this claim.
     guard isNew else { return due }
     // Sorted, so that replays have the same order.
     for address in peers.peers.addresses.keys.sorted() {
-      let question = Timer.inquiry(Target(address: address, interface: interface))
+      let query = Timer.probe(Target(address: address, interface: interface))
       // Send the request twice, because frames can be lost.
-      timers.insert(question, due: due)
-      timers.insert(question, due: due + Self.peerQueryInterval)
+      timers.insert(query, due: due)
+      timers.insert(query, due: due + Self.peerQueryInterval)
     }
     return due
   }
 
-  /// Schedules the probes of a ``ProxyDetector`` test. They are sent twice, because frames can be lost.
+  /// Schedules the probes of a ``ProxyARPDetector`` test. They are sent twice, because frames can be lost.
   private mutating func testForProxy(
     _ host: MACAddress, claiming address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) {
-    for tested in proxies.beginTest(of: host, claiming: address, on: interface, now: now) {
-      let probe = Timer.inquiry(Target(address: tested, interface: interface.index, host: host))
+    for tested in proxyDetector.beginTest(of: host, claiming: address, on: interface, now: now) {
+      let probe = Timer.probe(Target(address: tested, interface: interface.index, host: host))
       timers.insert(probe, due: now)
       timers.insert(probe, due: now + Self.peerQueryInterval)
     }
   }
 
-  private mutating func report(
-    _ sender: MACAddress, _ peer: String?, _ stage: AddressClaim.Stage, _ address: IPAddress,
+  private mutating func reportClaim(
+    by sender: MACAddress, peer: String?, stage: AddressClaim.Stage, address: IPAddress,
     on interface: ResponderInterface, now: ContinuousClock.Instant
   ) {
     let last = peer == nil ? entries[address]?.lastReport.other : entries[address]?.lastReport.peer
-    let interval = stage == .probing ? Self.takenReportInterval : Self.reportInterval
+    let interval = stage == .probing ? Self.inUseReportInterval : Self.reportInterval
     if let last, now - last < interval { return }
     if peer == nil {
       entries[address]?.lastReport.other = now
     } else {
       entries[address]?.lastReport.peer = now
     }
-    reports.append(
+    pendingEvents.append(
       .claimed(
         AddressClaim(
-          address: address, hardwareAddress: sender, interface: interface.name, peer: peer,
+          address: address, macAddress: sender, interface: interface.name, peer: peer,
           stage: stage)))
   }
 
@@ -226,36 +230,36 @@ extension Layer2Responder {
     _ address: IPAddress, on selection: NameSelection, options: AnnouncementOptions,
     now: ContinuousClock.Instant
   ) {
-    replace(address, with: entry(selection, options, .probing(sent: 0)), now: nil)
+    replace(address, with: makeEntry(selection, options, .probing(sent: 0)), now: nil)
     setTimer(address, due: now)
   }
 
   mutating func setTimer(_ address: IPAddress, due: ContinuousClock.Instant) {
-    lastTicket += 1
-    entries[address]?.ticket = lastTicket
-    timers.insert(.step(address, ticket: lastTicket), due: due)
+    lastGeneration += 1
+    entries[address]?.generation = lastGeneration
+    timers.insert(.step(address, generation: lastGeneration), due: due)
   }
 
-  /// The time at which ``takeProbes(now:)`` must be called next.
-  var nextTimer: ContinuousClock.Instant? {
-    timers.first.map { max($0.due, probeLimiter.nextAllowed ?? $0.due) }
+  /// The time at which ``takeDueProbes(now:)`` must be called next.
+  var nextTimerDeadline: ContinuousClock.Instant? {
+    timers.first.map { max($0.due, probeLimiter.nextAllowedTime ?? $0.due) }
   }
 
   /// Runs the timers that are due and returns the targets to probe, as far as the rate limit allows. Call this method
   /// until it returns no targets.
-  package mutating func takeProbes(now: ContinuousClock.Instant) -> [Target] {
+  package mutating func takeDueProbes(now: ContinuousClock.Instant) -> [Target] {
     var targets: [Target] = []
     while probeLimiter.allows(at: now), let (due, timer) = timers.first, due <= now {
       timers.popFirst()
       let probed: [Target]
       switch timer {
-      case .inquiry(let target): probed = [target]
-      case .inquired(let address, let host):
-        entries[address]?.strangers.noteInquiry(about: host, now: now)
+      case .probe(let target): probed = [target]
+      case .peerQuerySent(let address, let host):
+        entries[address]?.unknownClaimants.recordQuerySent(for: host, now: now)
         continue
-      case .step(let address, let ticket):
-        guard let entry = entries[address], entry.ticket == ticket else { continue }
-        probed = expire(address, entry, now: now)
+      case .step(let address, let generation):
+        guard let entry = entries[address], entry.generation == generation else { continue }
+        probed = handleTimeout(address, entry, now: now)
       }
       for _ in probed { probeLimiter.record(at: now) }
       targets += probed
@@ -263,20 +267,22 @@ extension Layer2Responder {
     return targets
   }
 
-  private mutating func expire(
+  private mutating func handleTimeout(
     _ address: IPAddress, _ entry: Entry, now: ContinuousClock.Instant
   ) -> [Target] {
     var entry = entry
     switch entry.stage {
     case .announced:
-      guard entry.isQuestioned else { return [] }
-      entries[address]?.isQuestioned = false
+      guard entry.isRecheckScheduled else { return [] }
+      entries[address]?.isRecheckScheduled = false
       // A peer would have been identified by now, so the claim comes from a conflicting host.
-      if entry.strangers.hosts.contains(where: { peers[$0] == nil }) { defend(address, now: now) }
+      if entry.unknownClaimants.hosts.contains(where: { peers[$0] == nil }) {
+        defend(address, now: now)
+      }
       return targets(of: address, entry)
     case .handingOver:
       replace(address, with: nil, now: nil)
-      reports.append(.handedOver(address, to: entry.handover?.claimant))
+      pendingEvents.append(.handedOver(address, to: entry.handover?.claimant))
       return []
     case .assisting:
       replace(address, with: nil, now: nil)
@@ -284,13 +290,13 @@ extension Layer2Responder {
     case .watched:
       setTimer(address, due: now + Self.watchInterval)
       return targets(of: address, entry)
-    case .doubted, .taken:
+    case .confirmingConflict, .inUse:
       return probe(address, entry, sent: 0, now: now)
     case .probing(let sent):
       guard sent >= entry.requiredProbes else { return probe(address, entry, sent: sent, now: now) }
       entry.stage = .announced
       replace(address, with: entry, now: now)
-      reports.append(.announcedAfterProbing(address))
+      pendingEvents.append(.announcedAfterProbing(address))
       return []
     }
   }
@@ -313,8 +319,8 @@ extension Layer2Responder {
   private func claimants(of address: IPAddress, _ entry: Entry) -> [Target] {
     targets(of: address, entry).flatMap { target -> [Target] in
       guard let interface = interfaces[target.interface] else { return [] }
-      return entry.strangers.hosts(on: interface.index)
-        .filter { peers[$0] == nil && !proxies.isProxy($0, for: address, on: interface) }
+      return entry.unknownClaimants.hosts(on: interface.index)
+        .filter { peers[$0] == nil && !proxyDetector.isProxy($0, for: address, on: interface) }
         .map { Target(address: address, interface: interface.index, host: $0) }
     }
   }
@@ -338,11 +344,11 @@ extension Layer2Responder {
       switch entries[target.address]?.stage {
       case nil, .probing(sent: 2): sender = interface.ipv4Address
       case .probing: source = nil
-      case .announced, .doubted, .taken, .handingOver, .watched, .assisting: break
+      case .announced, .confirmingConflict, .inUse, .handingOver, .watched, .assisting: break
       }
     }
-    return AddressQuestion(
-      target.address, from: interface, reveals: source, sender: sender, to: target.host
+    return AddressRequest(
+      target.address, from: interface, solicitationSource: source, sender: sender, to: target.host
     ).frame
   }
 }
@@ -350,7 +356,7 @@ extension Layer2Responder {
 extension Layer2Responder.Entry {
   /// The number of consecutive probes that must go unanswered before the address is announced.
   fileprivate var requiredProbes: Int {
-    wasTaken ? Layer2Responder.releaseProbeCount : Layer2Responder.probeCount
+    wasInUse ? Layer2Responder.releaseProbeCount : Layer2Responder.probeCount
   }
 }
 
@@ -361,18 +367,18 @@ extension Layer2Responder {
   ///
   /// Each query sends frames for every peer, and an attacker can trigger queries by forging any number of hosts. The
   /// interval therefore grows after a burst, which allows for interfaces and nodes that appear at the same time.
-  private mutating func schedulePeerQuery(on interface: Int32, now: ContinuousClock.Instant)
+  private mutating func reservePeerQuerySlot(on interface: Int32, now: ContinuousClock.Instant)
     -> (due: ContinuousClock.Instant, isNew: Bool)
   {
     var limiter =
-      inquiries[interface]
+      peerQueryBackoffs[interface]
       ?? BackoffLimiter(
         burst: 8, burstInterval: Self.peerQueryInterval,
         intervals: Self.peerQueryInterval ... .seconds(30), resetAfter: .seconds(60))
-    if let scheduled = limiter.last, scheduled > now { return (scheduled, false) }
+    if let scheduled = limiter.lastEventTime, scheduled > now { return (scheduled, false) }
     let due = now + limiter.delay(at: now)
     limiter.record(at: due)
-    inquiries[interface] = limiter
+    peerQueryBackoffs[interface] = limiter
     return (due, true)
   }
 }

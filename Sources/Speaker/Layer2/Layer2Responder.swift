@@ -24,7 +24,7 @@ import Timekeeping
 /// interface appears, regains its carrier or changes its MAC address. Repeating `announce` sends nothing.
 ///
 /// A host that is not a known peer must claim an address twice, a second apart, before the claim is accepted (see
-/// ``Strangers``).
+/// ``UnknownClaimants``).
 ///
 /// A withdrawal deliberately sends no frame, because the next owner's burst updates the neighbor caches.
 package struct Layer2Responder: Sendable {
@@ -45,7 +45,7 @@ package struct Layer2Responder: Sendable {
   /// The result of a received frame.
   package enum Outcome: Hashable, Sendable {
     /// A reply for this address was appended.
-    case answered(IPAddress)
+    case replied(IPAddress)
     case ignored(IgnoredFrame)
   }
 
@@ -54,33 +54,33 @@ package struct Layer2Responder: Sendable {
     var options: AnnouncementOptions
     var stage: Stage
     /// Identifies the current timer. Timers with another ticket are stale.
-    var ticket: UInt64 = 0
+    var generation: UInt64 = 0
     /// When a claim was last reported, separately for peers and for other hosts.
     var lastReport: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?)
-    var lastDefence: ContinuousClock.Instant?
+    var lastDefense: ContinuousClock.Instant?
     /// The last claim by a peer while the address was announced, or by any host while this node was assisting.
     var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
-    var strangers = Strangers()
+    var unknownClaimants = UnknownClaimants()
     /// Whether probing has found that another host uses the address.
-    var wasTaken = false
+    var wasInUse = false
     /// Whether a request is scheduled to recheck the claims to an announced address.
-    var isQuestioned = false
+    var isRecheckScheduled = false
     /// The deadline of a handover, and the first unknown host that claimed the address during it.
     var handover: (end: ContinuousClock.Instant, claimant: MACAddress?)?
     /// The MAC addresses of the node on whose behalf this node replies.
-    var owner = LinkAddresses()
+    var owner = NodeMACAddresses()
 
     var isOwned: Bool { stage == .announced || stage == .handingOver }
-    var isAnswered: Bool { isOwned || stage == .assisting }
+    var sendsReplies: Bool { isOwned || stage == .assisting }
   }
 
   enum Stage: Hashable {
     case announced
     case probing(sent: Int)
-    /// Probing found an unknown host. The address is probed again after ``Strangers/confirmationTime``.
-    case doubted
+    /// Probing found an unknown host. The address is probed again after ``UnknownClaimants/confirmationDelay``.
+    case confirmingConflict
     /// The same host was found again.
-    case taken
+    case inUse
     case handingOver
     case watched
     /// This node replies on behalf of the owner.
@@ -92,17 +92,17 @@ package struct Layer2Responder: Sendable {
   private var ipv6EntryCount = 0
   var interfaces: [Int32: ResponderInterface] = [:]
   var peers = PeerTable()
-  var ownHardwareAddresses: Set<MACAddress> = []
+  var localMACAddresses: Set<MACAddress> = []
   /// The MAC addresses that this node's interfaces recently had, oldest first.
-  var formerHardwareAddresses: [MACAddress] = []
-  var reports: [AddressReport] = []
-  var limiter: RequesterLimiter?
+  var previousMACAddresses: [MACAddress] = []
+  var pendingEvents: [AddressEvent] = []
+  var limiter: ReplyRateLimiter?
   /// The timers for probing, watching and handovers.
-  var timers = DueQueue<Timer>()
+  var timers = DeadlineQueue<Timer>()
   /// The rate limit for peer queries on each interface.
-  var inquiries: [Int32: BackoffLimiter] = [:]
-  var proxies = ProxyDetector()
-  var lastTicket: UInt64 = 0
+  var peerQueryBackoffs: [Int32: BackoffLimiter] = [:]
+  var proxyDetector = ProxyARPDetector()
+  var lastGeneration: UInt64 = 0
   var probeLimiter = RateLimiter(burst: 64, interval: .microseconds(200))
   /// By interface, as each link has its own rate limit.
   private var schedules: [Int32: GratuitousSchedule<IPAddress>] = [:]
@@ -111,18 +111,18 @@ package struct Layer2Responder: Sendable {
 
   enum Timer {
     /// The next step of an address.
-    case step(IPAddress, ticket: UInt64)
+    case step(IPAddress, generation: UInt64)
     /// Send a request for a peer's address, or a probe that tests whether a host is a proxy.
-    case inquiry(Target)
+    case probe(Target)
     /// The peer query triggered by this host's claim to this address is being sent.
-    case inquired(IPAddress, MACAddress)
+    case peerQuerySent(IPAddress, MACAddress)
   }
 
   package init(
-    timing: GratuitousSchedule<IPAddress>.Timing = .init(), requesterLimit: RequesterLimit? = nil
+    timing: GratuitousSchedule<IPAddress>.Timing = .init(), requesterLimit: ReplyRateLimit? = nil
   ) {
     self.timing = timing
-    limiter = requesterLimit.map(RequesterLimiter.init)
+    limiter = requesterLimit.map(ReplyRateLimiter.init)
   }
 
   /// The addresses that this node replies for as their owner, in no particular order.
@@ -130,12 +130,12 @@ package struct Layer2Responder: Sendable {
     entries.lazy.filter(\.value.isOwned).map(\.key)
   }
 
-  package func answers(_ address: IPAddress) -> Bool { entries[address]?.isOwned ?? false }
+  package func owns(_ address: IPAddress) -> Bool { entries[address]?.isOwned ?? false }
 
   /// The events since the last call, in order.
-  package mutating func takeReports() -> [AddressReport] {
-    defer { reports = [] }
-    return reports
+  package mutating func takeEvents() -> [AddressEvent] {
+    defer { pendingEvents = [] }
+    return pendingEvents
   }
 
   // MARK: Addresses
@@ -152,7 +152,7 @@ package struct Layer2Responder: Sendable {
       if options.probesFirst {
         beginProbing(address, on: selection, options: options, now: now)
       } else {
-        replace(address, with: entry(selection, options, .announced), now: now)
+        replace(address, with: makeEntry(selection, options, .announced), now: now)
       }
       return
     }
@@ -162,15 +162,15 @@ package struct Layer2Responder: Sendable {
     switch old.stage {
     case .announced:
       guard old.selection != selection || old.options != options else { return }
-    case .probing, .doubted, .taken:
+    case .probing, .confirmingConflict, .inUse:
       guard !options.probesFirst else {
         entries[address] = new
         return
       }
       new.stage = .announced
-      reports.append(.announcedAfterProbing(address))
+      pendingEvents.append(.announcedAfterProbing(address))
     case .handingOver, .watched, .assisting:
-      new = entry(selection, options, .announced)
+      new = makeEntry(selection, options, .announced)
     }
     replace(address, with: new, now: now)
   }
@@ -180,7 +180,7 @@ package struct Layer2Responder: Sendable {
     replace(address, with: nil, now: nil)
   }
 
-  func entry(
+  func makeEntry(
     _ selection: NameSelection, _ options: AnnouncementOptions, _ stage: Stage
   ) -> Entry {
     Entry(selection: selection, options: options, stage: stage, lastReport: (nil, nil))
@@ -194,12 +194,12 @@ package struct Layer2Responder: Sendable {
     let old = entries[address]
     entries[address] = entry
     if address.family == .ipv6 { ipv6EntryCount += (entry == nil ? 0 : 1) - (old == nil ? 0 : 1) }
-    for interface in interfaces.values where interface.answers(address.family) {
-      let before = old.map { $0.isAnswered && interface.isSelected(by: $0.selection) } ?? false
-      let after = entry.map { $0.isAnswered && interface.isSelected(by: $0.selection) } ?? false
+    for interface in interfaces.values where interface.supports(address.family) {
+      let before = old.map { $0.sendsReplies && interface.isSelected(by: $0.selection) } ?? false
+      let after = entry.map { $0.sendsReplies && interface.isSelected(by: $0.selection) } ?? false
       switch (before, after) {
-      case (true, false): end(address, on: interface)
-      case (false, true): begin(address, on: interface)
+      case (true, false): stopResponding(for: address, on: interface)
+      case (false, true): startResponding(for: address, on: interface)
       case (true, true), (false, false): break
       }
       guard let entry, entry.stage == .announced, after else {
@@ -223,55 +223,55 @@ package struct Layer2Responder: Sendable {
     let old = interfaces.updateValue(interface, forKey: interface.index)
     if old == nil { schedules[interface.index] = GratuitousSchedule(timing: timing) }
     guard old != interface else { return }
-    if let old, old.hardwareAddress != interface.hardwareAddress { noteFormer(old) }
-    let isTold = old.map { $0.tellsTheSame(as: interface) } ?? false
-    for (address, entry) in entries where entry.isAnswered {
+    if let old, old.macAddress != interface.macAddress { recordPreviousMACAddress(old) }
+    let isAnnouncementValid = old.map { $0.announcementsRemainValid(after: interface) } ?? false
+    for (address, entry) in entries where entry.sendsReplies {
       let before = old.map { $0.announces(address, entry.selection) } ?? false
       let after = interface.announces(address, entry.selection)
-      if before && !after, let old { end(address, on: old) }
-      if after && !before { begin(address, on: interface) }
-      if after && !(before && isTold) && entry.stage == .announced {
+      if before && !after, let old { stopResponding(for: address, on: old) }
+      if after && !before { startResponding(for: address, on: interface) }
+      if after && !(before && isAnnouncementValid) && entry.stage == .announced {
         startBurst(address, entry, on: interface, now: now)
       }
     }
     // Linux flushes its neighbor cache when the carrier drops, and retries only once per second. Until then, this node
     // cannot respond to the probes of its peers. Their replies to a query refill the cache immediately.
     if old?.hasCarrier == false, interface.hasCarrier,
-      entries.values.contains(where: { $0.isAnswered && interface.isSelected(by: $0.selection) })
+      entries.values.contains(where: { $0.sendsReplies && interface.isSelected(by: $0.selection) })
     {
-      _ = inquire(on: interface.index, now: now)
+      _ = schedulePeerQuery(on: interface.index, now: now)
     }
   }
 
   /// Removes an interface that is gone or no longer usable.
   package mutating func removeInterface(_ index: Int32) {
     guard let interface = interfaces.removeValue(forKey: index) else { return }
-    noteFormer(interface)
-    inquiries[index] = nil
+    recordPreviousMACAddress(interface)
+    peerQueryBackoffs[index] = nil
     for (address, entry) in entries
-    where entry.isAnswered && interface.announces(address, entry.selection) {
-      end(address, on: interface)
+    where entry.sendsReplies && interface.announces(address, entry.selection) {
+      stopResponding(for: address, on: interface)
     }
     schedules[index] = nil
   }
 
-  private mutating func noteFormer(_ interface: ResponderInterface) {
-    guard !interface.hardwareAddress.isVirtualRouter else { return }
-    formerHardwareAddresses.removeAll { $0 == interface.hardwareAddress }
-    formerHardwareAddresses = formerHardwareAddresses.suffix(7) + [interface.hardwareAddress]
+  private mutating func recordPreviousMACAddress(_ interface: ResponderInterface) {
+    guard !interface.macAddress.isVirtualRouter else { return }
+    previousMACAddresses.removeAll { $0 == interface.macAddress }
+    previousMACAddresses = previousMACAddresses.suffix(7) + [interface.macAddress]
   }
 
   /// Sets the MAC addresses of all local interfaces, usable or not. Two interfaces may share a link and receive each
   /// other's frames. VRRP MAC addresses are ignored, because other hosts use them too.
-  package mutating func setOwnHardwareAddresses(_ addresses: Set<MACAddress>) {
-    ownHardwareAddresses = addresses.filter { !$0.isVirtualRouter }
+  package mutating func setLocalMACAddresses(_ addresses: Set<MACAddress>) {
+    localMACAddresses = addresses.filter { !$0.isVirtualRouter }
   }
 
-  private mutating func begin(_ address: IPAddress, on interface: ResponderInterface) {
+  private mutating func startResponding(for address: IPAddress, on interface: ResponderInterface) {
     if case .v6(let address) = address { groups.join(address, on: interface.index) }
   }
 
-  private mutating func end(_ address: IPAddress, on interface: ResponderInterface) {
+  private mutating func stopResponding(for address: IPAddress, on interface: ResponderInterface) {
     schedules[interface.index]?.stop(address)
     if case .v6(let address) = address { groups.leave(address, on: interface.index) }
   }
@@ -283,21 +283,21 @@ package struct Layer2Responder: Sendable {
 
   // MARK: Gratuitous frames
 
-  /// Returns the targets whose round is due. See ``GratuitousSchedule/takeRounds(now:)``.
-  package mutating func takeRounds(now: ContinuousClock.Instant) -> [Target] {
+  /// Returns the targets whose round is due. See ``GratuitousSchedule/takeDueRounds(now:)``.
+  package mutating func takeDueRounds(now: ContinuousClock.Instant) -> [Target] {
     // Sorted, so that replays have the same order.
     var targets: [Target] = []
     for interface in schedules.keys.sorted() {
-      let addresses = schedules[interface]?.takeRounds(now: now) ?? []
+      let addresses = schedules[interface]?.takeDueRounds(now: now) ?? []
       targets += addresses.map { Target(address: $0, interface: interface) }
     }
     return targets
   }
 
-  /// Returns when ``takeRounds(now:)`` or ``takeProbes(now:)`` must be called next, or nil if nothing is scheduled.
-  package mutating func nextRound(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
-    var times = [nextTimer]
-    for interface in schedules.keys { times.append(schedules[interface]?.nextRound(now: now)) }
+  /// Returns when ``takeDueRounds(now:)`` or ``takeDueProbes(now:)`` must be called next, or nil if nothing is scheduled.
+  package mutating func nextDeadline(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
+    var times = [nextTimerDeadline]
+    for interface in schedules.keys { times.append(schedules[interface]?.nextDeadline(now: now)) }
     return times.compactMap(\.self).min()
   }
 
@@ -339,7 +339,7 @@ package struct Layer2Responder: Sendable {
       let entry = entries[target.address], entry.stage == .announced,
       interface.isSelected(by: entry.selection)
     else { return [] }
-    let owner = interface.hardwareAddress
+    let owner = interface.macAddress
     switch target.address {
     case .v4(let address):
       let gratuitous = [ARPPacket.Operation.request, .reply].map { operation in
@@ -348,7 +348,8 @@ package struct Layer2Responder: Sendable {
           .encodeFrame(to: .broadcast, into: &frame)
         return frame
       }
-      let request = AddressQuestion(.v4(.dummy), from: interface, reveals: nil, sender: address)
+      let request = AddressRequest(
+        .v4(.dummy), from: interface, solicitationSource: nil, sender: address)
       return gratuitous + [request.frame]
     case .v6(let address):
       guard let source = interface.linkLocalAddress else { return [] }
@@ -357,7 +358,7 @@ package struct Layer2Responder: Sendable {
         source: source, destination: .allNodes, isSolicited: false, isOverride: true,
         target: address, targetLinkLayerAddress: owner
       ).encodeFrame(
-        from: owner, to: IPv6Address.allNodes.multicastHardwareAddress, into: &frame)
+        from: owner, to: IPv6Address.allNodes.multicastMACAddress, into: &frame)
       guard ipv6EntryCount <= Self.routerSolicitationLimit else { return [frame] }
       return [frame, RouterSolicitation(source: address, sourceLinkLayerAddress: owner).frame]
     }
@@ -372,12 +373,12 @@ package struct Layer2Responder: Sendable {
 
 extension ResponderInterface {
   func announces(_ address: IPAddress, _ selection: NameSelection) -> Bool {
-    answers(address.family) && isSelected(by: selection)
+    supports(address.family) && isSelected(by: selection)
   }
 
   /// Returns whether earlier gratuitous frames remain valid after the change to `newer`. They do not if the MAC address
   /// changed or the carrier returned, because switches may have flushed the address.
-  fileprivate func tellsTheSame(as newer: ResponderInterface) -> Bool {
-    hardwareAddress == newer.hardwareAddress && (hasCarrier || !newer.hasCarrier)
+  fileprivate func announcementsRemainValid(after newer: ResponderInterface) -> Bool {
+    macAddress == newer.macAddress && (hasCarrier || !newer.hasCarrier)
   }
 }

@@ -188,7 +188,7 @@ struct RouterSolicitation {
   var frame: [UInt8] {
     var frame: [UInt8] = []
     EthernetHeader(
-      destination: Self.allRouters.multicastHardwareAddress, source: sourceLinkLayerAddress,
+      destination: Self.allRouters.multicastMACAddress, source: sourceLinkLayerAddress,
       etherType: EthernetHeader.ipv6
     ).encode(into: &frame)
     ICMPv6Header(hopLimit: 255, source: source, destination: Self.allRouters).encode(into: &frame) {

@@ -4,11 +4,11 @@ package import NetworkAddresses
 package struct ResponderInterface: Hashable, Sendable {
   package var index: Int32
   package var name: String
-  package var hardwareAddress: MACAddress
+  package var macAddress: MACAddress
   /// Whether the link is up. Frames can be sent without a carrier, but reach no host.
   package var hasCarrier: Bool
   /// Whether IPv4 addresses can be announced.
-  package var answersARP: Bool
+  package var supportsARP: Bool
   /// The source address of neighbor advertisements. Without one, IPv6 addresses cannot be announced.
   package var linkLocalAddress: IPv6Address?
   /// A local address on the link, used as the sender of peer queries. Announcing does not require one.
@@ -17,24 +17,24 @@ package struct ResponderInterface: Hashable, Sendable {
   package var ipv4Subnets: [CIDRBlock] = []
 
   package init(
-    index: Int32, name: String, hardwareAddress: MACAddress, hasCarrier: Bool = true,
-    answersARP: Bool = true, linkLocalAddress: IPv6Address? = nil, ipv4Address: IPv4Address? = nil
+    index: Int32, name: String, macAddress: MACAddress, hasCarrier: Bool = true,
+    supportsARP: Bool = true, linkLocalAddress: IPv6Address? = nil, ipv4Address: IPv4Address? = nil
   ) {
     self.index = index
     self.name = name
-    self.hardwareAddress = hardwareAddress
+    self.macAddress = macAddress
     self.hasCarrier = hasCarrier
-    self.answersARP = answersARP
+    self.supportsARP = supportsARP
     self.linkLocalAddress = linkLocalAddress
     self.ipv4Address = ipv4Address
   }
 
   /// The families whose addresses can be announced.
-  package var families: Set<AddressFamily> { Set(AddressFamily.allCases.filter(answers)) }
+  package var families: Set<AddressFamily> { Set(AddressFamily.allCases.filter(supports)) }
 
-  package func answers(_ family: AddressFamily) -> Bool {
+  package func supports(_ family: AddressFamily) -> Bool {
     switch family {
-    case .ipv4: answersARP
+    case .ipv4: supportsARP
     case .ipv6: linkLocalAddress != nil
     }
   }
@@ -43,11 +43,11 @@ package struct ResponderInterface: Hashable, Sendable {
   ///
   /// This applies to interfaces with a VRRP MAC address, such as those of keepalived's `use_vmac`. A frame that a backup
   /// router sends from that address makes switches deliver the virtual router's traffic to the wrong port.
-  package var requiresName: Bool { hardwareAddress.isVirtualRouter }
+  package var requiresExplicitSelection: Bool { macAddress.isVirtualRouter }
 
   /// Returns whether a selection includes this interface.
   package func isSelected(by selection: NameSelection) -> Bool {
-    requiresName ? selection.names.contains(name) : selection.contains(name)
+    requiresExplicitSelection ? selection.names.contains(name) : selection.contains(name)
   }
 }
 
@@ -65,10 +65,10 @@ package enum UnusableInterface: String, Error, Hashable, Sendable {
 }
 
 /// The kernel's properties of a link that are relevant to announcing.
-package struct LinkFacts: Hashable, Sendable {
+package struct LinkProperties: Hashable, Sendable {
   package var index: Int32
   package var name: String
-  package var hardwareAddress: MACAddress?
+  package var macAddress: MACAddress?
   package var isUp: Bool
   package var hasCarrier: Bool
   package var hasMaster: Bool
@@ -78,13 +78,13 @@ package struct LinkFacts: Hashable, Sendable {
   package var ipv4Address: IPv4Address?
 
   package init(
-    index: Int32, name: String, hardwareAddress: MACAddress?, isUp: Bool, hasCarrier: Bool,
+    index: Int32, name: String, macAddress: MACAddress?, isUp: Bool, hasCarrier: Bool,
     hasMaster: Bool, hasAddressResolution: Bool, canBroadcast: Bool,
     linkLocalAddress: IPv6Address?, ipv4Address: IPv4Address? = nil
   ) {
     self.index = index
     self.name = name
-    self.hardwareAddress = hardwareAddress
+    self.macAddress = macAddress
     self.isUp = isUp
     self.hasCarrier = hasCarrier
     self.hasMaster = hasMaster
@@ -99,10 +99,10 @@ package struct LinkFacts: Hashable, Sendable {
     guard isUp else { throw .isDown }
     guard !hasMaster else { throw .hasMaster }
     guard hasAddressResolution else { throw .hasNoAddressResolution }
-    guard let hardwareAddress, hardwareAddress != .zero else { throw .hasNoHardwareAddress }
+    guard let macAddress, macAddress != .zero else { throw .hasNoHardwareAddress }
     guard canBroadcast || linkLocalAddress != nil else { throw .answersNoFamily }
     return ResponderInterface(
-      index: index, name: name, hardwareAddress: hardwareAddress, hasCarrier: hasCarrier,
-      answersARP: canBroadcast, linkLocalAddress: linkLocalAddress, ipv4Address: ipv4Address)
+      index: index, name: name, macAddress: macAddress, hasCarrier: hasCarrier,
+      supportsARP: canBroadcast, linkLocalAddress: linkLocalAddress, ipv4Address: ipv4Address)
   }
 }

@@ -12,14 +12,16 @@ package struct SolicitedNodeGroups: Sendable {
   private var changes: [Change] = []
 
   mutating func join(_ address: IPv6Address, on interface: Int32) {
-    let membership = MulticastMembership(group: address.solicitedNodeGroup, interface: interface)
+    let membership = MulticastMembership(
+      group: address.solicitedNodeGroup, interfaceIndex: interface)
     let count = counts[membership, default: 0]
     counts[membership] = count + 1
     if count == 0 { changes.append(.join(membership)) }
   }
 
   mutating func leave(_ address: IPv6Address, on interface: Int32) {
-    let membership = MulticastMembership(group: address.solicitedNodeGroup, interface: interface)
+    let membership = MulticastMembership(
+      group: address.solicitedNodeGroup, interfaceIndex: interface)
     guard let count = counts[membership] else { return }
     counts[membership] = count > 1 ? count - 1 : nil
     if count == 1 { changes.append(.leave(membership)) }

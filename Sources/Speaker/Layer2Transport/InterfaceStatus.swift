@@ -33,8 +33,8 @@ package struct InterfaceStatus: Hashable, Sendable {
 
 extension InterfaceStatus {
   init(_ interface: NetworkInterface, master: String?) {
-    let facts = LinkFacts(
-      index: interface.index, name: interface.name, hardwareAddress: interface.hardwareAddress,
+    let properties = LinkProperties(
+      index: interface.index, name: interface.name, macAddress: interface.macAddress,
       isUp: interface.flags.contains(.up), hasCarrier: interface.flags.contains(.running),
       hasMaster: interface.master != nil,
       hasAddressResolution: !interface.flags.contains(.noARP),
@@ -46,7 +46,7 @@ extension InterfaceStatus {
       index: interface.index, name: interface.name, master: master,
       usability: {
         do throws(UnusableInterface) {
-          var usable = try facts.responderInterface()
+          var usable = try properties.responderInterface()
           usable.ipv4Subnets = Set(subnets).sorted()
           return .usable(usable)
         } catch {

@@ -9,7 +9,7 @@ package import NetworkAddresses
 /// only for addresses of the interface that receives the request.
 package struct KernelAddresses: Sendable, Hashable {
   /// The interface that has each address.
-  private var holders: [IPv4Address: String] = [:]
+  private var interfaceNames: [IPv4Address: String] = [:]
   /// The effective `arp_ignore` of each link: the larger of its own and that of `all` (ip-sysctl of the kernel).
   private var arpIgnore: [String: Int] = [:]
   /// The networks of each interface, by its name.
@@ -28,12 +28,12 @@ package struct KernelAddresses: Sendable, Hashable {
 
   /// A link on which the kernel replies, and the interface that has the address.
   package struct Exposure: Sendable, Hashable {
-    package var holder: String
+    package var interface: String
     package var link: String
     package var arpIgnore: Int
 
-    package init(holder: String, link: String, arpIgnore: Int) {
-      self.holder = holder
+    package init(interface: String, link: String, arpIgnore: Int) {
+      self.interface = interface
       self.link = link
       self.arpIgnore = arpIgnore
     }
@@ -41,8 +41,8 @@ package struct KernelAddresses: Sendable, Hashable {
 
   package init() {}
 
-  package init(holders: [IPv4Address: String], arpIgnore: [String: Int]) {
-    self.holders = holders
+  package init(interfaceNames: [IPv4Address: String], arpIgnore: [String: Int]) {
+    self.interfaceNames = interfaceNames
     self.arpIgnore = arpIgnore
   }
 
@@ -58,7 +58,7 @@ package struct KernelAddresses: Sendable, Hashable {
         CIDRBlock($0.address, prefixLength: $0.prefixLength)
       }
       for case .v4(let address) in interface.addresses.lazy.map(\.address) {
-        holders[address] = interface.name
+        interfaceNames[address] = interface.name
       }
     }
     configured = Self.configured(on: interfaces)
@@ -70,27 +70,29 @@ package struct KernelAddresses: Sendable, Hashable {
 
   static func configured(on interfaces: [NetworkInterface]) -> Set<IPAddress> {
     let addresses = interfaces.filter { !serviceProxyInterfaces.contains($0.name) }
-      .flatMap(\.addresses).filter { !$0.flags.contains(.detectionFailed) }.map(\.address)
+      .flatMap(\.addresses).filter { !$0.flags.contains(.dadFailed) }.map(\.address)
     return Set(addresses.filter { !$0.isLoopback && !$0.isLinkLocal })
   }
 
   private static func arpIgnore(_ link: String) -> Int? {
-    try? KernelParameter.integer("net/ipv4/conf/\(link)/arp_ignore")
+    try? KernelParameter.readInteger("net/ipv4/conf/\(link)/arp_ignore")
   }
 
   /// Returns the first link on which the kernel itself replies for an address, or nil if there is none.
   package func exposure(of address: IPAddress) -> Exposure? {
-    guard case .v4(let address) = address, let holder = holders[address] else { return nil }
+    guard case .v4(let address) = address, let interface = interfaceNames[address] else {
+      return nil
+    }
     let exposed = arpIgnore.filter { link, value in
       switch value {
       // The kernel replies for any local address. With 3, it excludes addresses with host scope.
       case 0, 3: true
       // The kernel replies only for addresses of the link itself.
-      case 1, 2: link == holder
+      case 1, 2: link == interface
       default: false
       }
     }
     return exposed.min { $0.key < $1.key }
-      .map { Exposure(holder: holder, link: $0.key, arpIgnore: $0.value) }
+      .map { Exposure(interface: interface, link: $0.key, arpIgnore: $0.value) }
   }
 }

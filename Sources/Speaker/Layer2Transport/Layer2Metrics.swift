@@ -10,11 +10,11 @@ struct Layer2Metrics {
     var requestsReceived: Counter?
     var responsesSent: Counter?
     var gratuitousSent: Counter?
-    let tally: SentFrames.Tally
+    let tally: SentFrameCounters.Tally
   }
 
   private let factory: any MetricsFactory
-  private let sent: SentFrames
+  private let sent: SentFrameCounters
   private var counters: [IPAddress: Counters] = [:]
   private var ignored: [IgnoredFrame: Counter] = [:]
   private let failures: Counter
@@ -22,7 +22,7 @@ struct Layer2Metrics {
   /// Creates the metrics.
   ///
   /// - Parameter sent: The counts that other threads read.
-  init(factory: any MetricsFactory, sent: SentFrames) {
+  init(factory: any MetricsFactory, sent: SentFrameCounters) {
     self.factory = factory
     self.sent = sent
     failures = Counter(label: "metallb_layer2_failures_total", factory: factory)
@@ -33,19 +33,19 @@ struct Layer2Metrics {
   func countFailure() { failures.increment() }
 
   /// Counts a request for an announced address, and its reply if one was sent.
-  mutating func countRequest(_ address: IPAddress, isAnswered: Bool) {
+  mutating func countRequest(_ address: IPAddress, didReply: Bool) {
     let factory = factory
-    change(address) { counters in
+    updateCounters(address) { counters in
       counters.requestsReceived.add(1, to: "metallb_layer2_requests_received", address, factory)
-      guard isAnswered else { return }
+      guard didReply else { return }
       counters.responsesSent.add(1, to: "metallb_layer2_responses_sent", address, factory)
-      counters.tally.answers.add(1, ordering: .relaxed)
+      counters.tally.replies.add(1, ordering: .relaxed)
     }
   }
 
   mutating func countGratuitous(_ address: IPAddress, frames: Int) {
     let factory = factory
-    change(address) { counters in
+    updateCounters(address) { counters in
       counters.gratuitousSent.add(frames, to: "metallb_layer2_gratuitous_sent", address, factory)
       counters.tally.gratuitous.add(frames, ordering: .relaxed)
     }
@@ -53,18 +53,18 @@ struct Layer2Metrics {
 
   /// Counts a frame that got no reply. The `reason` label has low cardinality.
   mutating func countIgnored(_ reason: IgnoredFrame) {
-    if let known = ignored[reason] {
-      known.increment()
+    if let existing = ignored[reason] {
+      existing.increment()
       return
     }
-    let made = Counter(
+    let counter = Counter(
       label: "metallb_layer2_frames_ignored_total", dimensions: [("reason", reason.rawValue)],
       factory: factory)
-    made.increment()
-    ignored[reason] = made
+    counter.increment()
+    ignored[reason] = counter
   }
 
-  private mutating func change(_ address: IPAddress, _ body: (inout Counters) -> Void) {
+  private mutating func updateCounters(_ address: IPAddress, _ body: (inout Counters) -> Void) {
     let sent = sent
     body(&counters[address, default: Counters(tally: sent.tally(address))])
   }

@@ -14,11 +14,11 @@ package struct Accusation: Hashable, Sendable {
 
   init(reading reader: inout MessagePackReader) throws(WireError) {
     self.init(incarnation: 0, node: "", from: "")
-    for _ in 0..<(try reader.mapCount()) {
-      switch try reader.key() {
-      case "From": from = try reader.text(limit: Limits.nodeName)
-      case "Incarnation": incarnation = try reader.integer()
-      case "Node": node = try reader.text(limit: Limits.nodeName)
+    for _ in 0..<(try reader.readMapHeader()) {
+      switch try reader.readKey() {
+      case "From": from = try reader.readString(limit: Limits.maximumNodeNameLength)
+      case "Incarnation": incarnation = try reader.readInteger()
+      case "Node": node = try reader.readString(limit: Limits.maximumNodeNameLength)
       default: try reader.skipValue()
       }
     }

@@ -5,7 +5,7 @@ package struct Alive: Hashable, Sendable {
   package var incarnation: UInt32
   package var node: String
   package var address: MemberAddress
-  /// At most ``Limits/metadata`` bytes. Without metadata, some members send nil, others zero bytes.
+  /// At most ``Limits/maximumMetadataSize`` bytes. Without metadata, some members send nil, others zero bytes.
   package var metadata: [UInt8]?
   package var versions: ProtocolVersions?
 
@@ -27,13 +27,13 @@ package struct Alive: Hashable, Sendable {
     var node = ""
     var metadata: [UInt8]?
     var versions: ProtocolVersions?
-    for _ in 0..<(try reader.mapCount()) {
-      switch try reader.key() {
-      case "Addr": address = try reader.raw(limit: 16) ?? []
-      case "Incarnation": incarnation = try reader.integer()
-      case "Meta": metadata = try reader.raw(limit: Limits.metadata)
-      case "Node": node = try reader.text(limit: Limits.nodeName)
-      case "Port": port = try reader.integer()
+    for _ in 0..<(try reader.readMapHeader()) {
+      switch try reader.readKey() {
+      case "Addr": address = try reader.readRaw(limit: 16) ?? []
+      case "Incarnation": incarnation = try reader.readInteger()
+      case "Meta": metadata = try reader.readRaw(limit: Limits.maximumMetadataSize)
+      case "Node": node = try reader.readString(limit: Limits.maximumNodeNameLength)
+      case "Port": port = try reader.readInteger()
       case "Vsn": versions = try ProtocolVersions(reading: &reader)
       default: try reader.skipValue()
       }

@@ -2,16 +2,16 @@
 ///
 /// Each point gives other members more time to respond, because the problem may be on this node.
 struct Awareness: Hashable, Sendable {
-  private let limit: Int
+  private let maximumScore: Int
   private(set) var score = 0
 
   /// Scores stay below `maxMultiplier`.
   init(maxMultiplier: Int) {
-    limit = max(0, maxMultiplier - 1)
+    maximumScore = max(0, maxMultiplier - 1)
   }
 
   mutating func apply(_ delta: Int) {
-    score = min(max(0, score + delta), limit)
+    score = min(max(0, score + delta), maximumScore)
   }
 
   func scale(_ timeout: Duration) -> Duration {

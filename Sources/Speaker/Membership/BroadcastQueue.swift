@@ -8,11 +8,11 @@ struct BroadcastQueue: Sendable {
     var transmissions = 0
     var length: Int
     /// A sequence number that increases with each broadcast.
-    var number: UInt64
+    var sequenceNumber: UInt64
 
     static func < (left: Rank, right: Rank) -> Bool {
-      (left.transmissions, right.length, right.number)
-        < (right.transmissions, left.length, left.number)
+      (left.transmissions, right.length, right.sequenceNumber)
+        < (right.transmissions, left.length, left.sequenceNumber)
     }
   }
 
@@ -25,7 +25,7 @@ struct BroadcastQueue: Sendable {
   /// Sorted by rank.
   private var broadcasts: [Broadcast] = []
   private var ranks: [String: Rank] = [:]
-  private var lastNumber: UInt64 = 0
+  private var lastSequenceNumber: UInt64 = 0
 
   var isEmpty: Bool { broadcasts.isEmpty }
   var count: Int { broadcasts.count }
@@ -34,20 +34,21 @@ struct BroadcastQueue: Sendable {
   func contains(_ name: String) -> Bool { ranks[name] != nil }
 
   mutating func add(_ message: [UInt8], about name: String) {
-    if let rank = ranks[name] { broadcasts.remove(at: place(of: rank)) }
-    lastNumber += 1
+    if let rank = ranks[name] { broadcasts.remove(at: insertionIndex(of: rank)) }
+    lastSequenceNumber += 1
     insert(
       Broadcast(
-        rank: Rank(length: message.count, number: lastNumber), name: name, message: message))
+        rank: Rank(length: message.count, sequenceNumber: lastSequenceNumber), name: name,
+        message: message))
   }
 
   private mutating func insert(_ broadcast: Broadcast) {
     ranks[broadcast.name] = broadcast.rank
-    broadcasts.insert(broadcast, at: place(of: broadcast.rank))
+    broadcasts.insert(broadcast, at: insertionIndex(of: broadcast.rank))
   }
 
   /// Returns the index of a rank, or the index at which to insert it.
-  private func place(of rank: Rank) -> Int {
+  private func insertionIndex(of rank: Rank) -> Int {
     broadcasts.partitioningIndex { $0.rank >= rank }
   }
 

@@ -3,22 +3,22 @@
 /// Code 256 clears the table, 257 ends. The writer begins with a clear, and clears again when code 4095 would be next, so
 /// that its output equals that of memberlist's writer byte for byte.
 enum LZW {
-  private static let clear: UInt32 = 256
-  private static let end: UInt32 = 257
-  private static let firstWidth = 9
-  private static let lastWidth = 12
-  private static let lastCode: UInt32 = 4095
+  private static let clearCode: UInt32 = 256
+  private static let endCode: UInt32 = 257
+  private static let minimumWidth = 9
+  private static let maximumWidth = 12
+  private static let maximumCode: UInt32 = 4095
 
   // MARK: Writing
 
   static func compress(_ bytes: [UInt8]) -> [UInt8] {
     var output = BitWriter()
     var table = CodeTable(expecting: bytes.count)
-    var width = firstWidth
-    var newest = end
-    output.write(clear, width: width)
+    var width = minimumWidth
+    var newest = endCode
+    output.write(clearCode, width: width)
     guard var code = bytes.first.map(UInt32.init) else {
-      output.write(end, width: width)
+      output.write(endCode, width: width)
       return output.finish()
     }
 
@@ -26,11 +26,11 @@ enum LZW {
     func advance() -> Bool {
       newest += 1
       if newest == 1 << UInt32(width) { width += 1 }
-      guard newest == lastCode else { return true }
-      output.write(clear, width: width)
+      guard newest == maximumCode else { return true }
+      output.write(clearCode, width: width)
       table.removeAll()
-      width = firstWidth
-      newest = end
+      width = minimumWidth
+      newest = endCode
       return false
     }
 
@@ -46,7 +46,7 @@ enum LZW {
     }
     output.write(code, width: width)
     _ = advance()
-    output.write(end, width: width)
+    output.write(endCode, width: width)
     return output.finish()
   }
 
@@ -56,7 +56,7 @@ enum LZW {
 
     init(expecting count: Int) {
       var size = 256
-      while size < 4 * min(count, Int(lastCode)) { size *= 2 }
+      while size < 4 * min(count, Int(maximumCode)) { size *= 2 }
       slots = Array(repeating: 0, count: size)
     }
 
@@ -107,13 +107,13 @@ enum LZW {
   ///
   /// - Throws: `truncated` if the end code is missing, `malformed` for a code that is not defined yet, and `tooLarge`
   ///   if the output would exceed the limit.
-  static func expand(_ bytes: [UInt8], limit: Int) throws(WireError) -> [UInt8] {
+  static func decompress(_ bytes: [UInt8], limit: Int) throws(WireError) -> [UInt8] {
     var output: [UInt8] = []
     // A code expands to the expansion of its prefix followed by one suffix byte. Literals expand to themselves.
-    var prefixes = [UInt16](repeating: 0, count: Int(lastCode) + 1)
-    var suffixes = [UInt8](repeating: 0, count: Int(lastCode) + 1)
-    var width = firstWidth
-    var next = end
+    var prefixes = [UInt16](repeating: 0, count: Int(maximumCode) + 1)
+    var suffixes = [UInt8](repeating: 0, count: Int(maximumCode) + 1)
+    var width = minimumWidth
+    var next = endCode
     var last: UInt32?
     var pending: UInt32 = 0
     var pendingBits = 0
@@ -127,10 +127,10 @@ enum LZW {
       pending >>= UInt32(width)
       pendingBits -= width
 
-      if code == end { return output }
-      if code == clear {
-        width = firstWidth
-        next = end
+      if code == endCode { return output }
+      if code == clearCode {
+        width = minimumWidth
+        next = endCode
         last = nil
         continue
       }
@@ -145,11 +145,11 @@ enum LZW {
         chain.append(0)
         step = last
       }
-      while step > end {
+      while step > endCode {
         chain.append(suffixes[Int(step)])
         step = UInt32(prefixes[Int(step)])
       }
-      guard step < clear else { throw .malformed }
+      guard step < clearCode else { throw .malformed }
       let first = UInt8(truncatingIfNeeded: step)
       chain.append(first)
       if code == next { chain[0] = first }
@@ -157,14 +157,14 @@ enum LZW {
       output.append(contentsOf: chain.reversed())
 
       // Once full, the table stays as it is until the next clear.
-      guard next <= lastCode else { continue }
+      guard next <= maximumCode else { continue }
       if let last {
         prefixes[Int(next)] = UInt16(last)
         suffixes[Int(next)] = first
       }
       next += 1
-      last = next <= lastCode ? code : nil
-      if next == 1 << UInt32(width), width < lastWidth { width += 1 }
+      last = next <= maximumCode ? code : nil
+      if next == 1 << UInt32(width), width < maximumWidth { width += 1 }
     }
     throw .truncated
   }

@@ -1,30 +1,30 @@
 /// The limits for received data.
 package enum Limits {
   /// The maximum size of a member's metadata, in bytes. Peers use the same limit.
-  package static let metadata = 512
+  package static let maximumMetadataSize = 512
   /// The maximum length of a member name, in bytes. Kubernetes node names have at most 253 bytes.
-  static let nodeName = 512
+  static let maximumNodeNameLength = 512
   /// The maximum size of a stream message in bytes, whether encrypted, compressed or decompressed. This fits a table of
   /// about 6,000 members with full metadata.
-  static let streamMessage = 4 << 20
+  static let maximumStreamMessageSize = 4 << 20
   /// The maximum size of one table row or of a small stream message, in bytes.
-  static let row = 8 << 10
+  static let maximumRowSize = 8 << 10
   /// The maximum decompressed size of all parts of one datagram, in bytes. Peers fill datagrams up to 1,400 bytes.
-  static let expandedDatagram = 256 << 10
+  static let maximumDecompressedDatagramSize = 256 << 10
   /// The maximum nesting depth of compressed and compound messages. Peers use at most one level of each.
-  static let datagramNesting = 4
+  static let maximumNestingDepth = 4
   /// The maximum number of open inbound streams.
-  static let inboundStreams = 64
+  static let maximumInboundStreams = 64
   /// The maximum number of concurrent join attempts. Further peers are queued.
-  static let joins = 16
+  static let maximumConcurrentJoins = 16
   /// The maximum number of concurrent pings on behalf of other members.
-  static let relays = 1024
+  static let maximumRelayedPings = 1024
   /// The maximum number of members that receive a member's own updates directly. Gossip reaches the rest.
-  static let directReceivers = 32
+  static let maximumDirectRecipients = 32
   /// The maximum time to wait for the leave message to spread.
-  static let goodbyeTimeout = Duration.seconds(1)
+  static let leaveTimeout = Duration.seconds(1)
   /// The smallest increase of an incarnation that is treated as forged. A refutation normally increases it by one.
-  static let incarnationStep: UInt32 = 1 << 30
+  static let forgedIncarnationThreshold: UInt32 = 1 << 30
   /// The maximum size of the member table. New members are ignored while the table is full.
-  static let members = 10_000
+  static let maximumMembers = 10_000
 }

@@ -5,10 +5,10 @@
 package struct MemberAddress: Sendable {
   /// The IP address. An IPv4 address is stored in IPv4-mapped form.
   private let number: UInt128
-  private let isShort: Bool
+  private let isFourByteForm: Bool
   package var port: UInt16
 
-  private static let mapped = UInt128(0xffff) << 32
+  private static let ipv4MappedPrefix = UInt128(0xffff) << 32
   private var isIPv4: Bool { number >> 32 == 0xffff }
 
   /// Whether a socket at one of the two addresses can send to the other.
@@ -18,15 +18,15 @@ package struct MemberAddress: Sendable {
   package init?(bytes: [UInt8], port: UInt16) {
     guard bytes.count == 4 || bytes.count == 16 else { return nil }
     let number = bytes.reduce(0 as UInt128) { $0 << 8 | UInt128($1) }
-    isShort = bytes.count == 4
-    self.number = isShort ? Self.mapped | number : number
+    isFourByteForm = bytes.count == 4
+    self.number = isFourByteForm ? Self.ipv4MappedPrefix | number : number
     self.port = port
   }
 
   /// The wire form of the IP address: 4 or 16 bytes.
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
-    if isShort {
+    if isFourByteForm {
       bytes.append(network: UInt32(truncatingIfNeeded: number))
     } else {
       bytes.append(network: number)
@@ -35,7 +35,7 @@ package struct MemberAddress: Sendable {
   }
 
   /// The address for sockets: 4 bytes for IPv4, whatever the form on the wire.
-  package var shortestBytes: [UInt8] {
+  package var unmappedBytes: [UInt8] {
     isIPv4 ? bytes.suffix(4) : bytes
   }
 }
@@ -54,7 +54,7 @@ extension MemberAddress: Hashable {
 extension MemberAddress: CustomStringConvertible {
   /// `10.0.0.1:7946`, `[fd00:0:0:0:0:0:0:1]:7946`
   package var description: String {
-    let bytes = shortestBytes
+    let bytes = unmappedBytes
     guard bytes.count == 16 else {
       return "\(bytes.map(String.init).joined(separator: ".")):\(port)"
     }

@@ -6,7 +6,7 @@ struct MemberTable: Sendable {
     var metadata: [UInt8]?
     var versions: ProtocolVersions?
     /// When the state last changed.
-    var since: ContinuousClock.Instant
+    var stateChangeTime: ContinuousClock.Instant
     /// The active suspicion while the state is `suspect`.
     var suspicion: Suspicion?
   }
@@ -40,25 +40,27 @@ struct MemberTable: Sendable {
   ///
   /// At the end of a round, members that have been gone for longer than `retention` are removed.
   mutating func nextToProbe(
-    except own: String, now: ContinuousClock.Instant, retention: Duration
+    except localName: String, now: ContinuousClock.Instant, retention: Duration
   ) -> Record? {
     for _ in 0...order.count {
       if cursor >= order.count {
-        forget(now: now, retention: retention)
+        removeExpired(now: now, retention: retention)
         cursor = 0
       }
       guard cursor < order.count else { return nil }
       let name = order[cursor]
       cursor += 1
-      if name != own, let record = records[name], record.member.state.isPresent { return record }
+      if name != localName, let record = records[name], record.member.state.isPresent {
+        return record
+      }
     }
     return nil
   }
 
-  private mutating func forget(now: ContinuousClock.Instant, retention: Duration) {
+  private mutating func removeExpired(now: ContinuousClock.Instant, retention: Duration) {
     order.removeAll { name in
       guard let record = records[name], !record.member.state.isPresent,
-        now - record.since > retention
+        now - record.stateChangeTime > retention
       else { return false }
       records[name] = nil
       return true
@@ -67,7 +69,8 @@ struct MemberTable: Sendable {
 
   /// Returns up to `limit` distinct members that satisfy the predicate, chosen uniformly at random.
   func random(
-    _ limit: Int, using generator: inout some RandomNumberGenerator, where fits: (Record) -> Bool
+    _ limit: Int, using generator: inout some RandomNumberGenerator,
+    where isIncluded: (Record) -> Bool
   ) -> [Record] {
     var chosen: [Record] = []
     // A partial Fisher-Yates shuffle that stores only the swapped positions.
@@ -77,7 +80,7 @@ struct MemberTable: Sendable {
       let other = Int.random(in: index..<order.count, using: &generator)
       let position = moved[other] ?? other
       moved[other] = moved[index] ?? index
-      if let record = records[order[position]], fits(record) { chosen.append(record) }
+      if let record = records[order[position]], isIncluded(record) { chosen.append(record) }
     }
     return chosen
   }

@@ -20,7 +20,7 @@ package struct MemberlistParameters: Hashable, Sendable {
   /// How long to wait for an ack before requesting indirect pings.
   package var probeTimeout: Duration
   /// Whether a member that does not respond to a direct ping is also pinged over TCP.
-  package var usesStreamPings: Bool
+  package var usesTCPPings: Bool
   /// The maximum factor by which the local health score lengthens a probe.
   package var awarenessMaxMultiplier: Int
   /// The number of recipients per gossip round, and the interval between rounds. Zero disables gossip.
@@ -28,25 +28,25 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var gossipInterval: Duration
   /// How long dead members still receive gossip, so that a wrongly accused member can refute its death. They are
   /// removed afterward.
-  package var gossipToTheDead: Duration
+  package var gossipToTheDeadTime: Duration
   /// Whether unencrypted messages are rejected, and whether this member encrypts. Both apply only if there is a key.
   package var verifiesIncoming: Bool
   package var verifiesOutgoing: Bool
   package var compresses: Bool
   /// The maximum size of an outgoing datagram, in bytes.
-  package var datagramBudget: Int
+  package var maximumDatagramSize: Int
   /// The time after which the name of a dead member may be reused with another address.
   ///
   /// If zero, the dead member must be removed from the table first. The name of a member that left can be reused
   /// immediately.
-  package var deadNodeReclaim: Duration
+  package var deadNodeReclaimTime: Duration
   /// The interval between attempts to join peers that are not members. This is not part of the protocol.
   package var rejoinInterval: Duration
   /// How long a node may be silent before kernel probes declare it dead. This is not part of the protocol.
   ///
   /// Moving an address resets its connections, and short outages are more common than crashes. The value must be at
   /// least a second below the minimum suspicion timeout, or gossip declares the node dead first.
-  package var toleratedSilence = Duration.seconds(3)
+  package var unreachableTimeout = Duration.seconds(3)
 
   /// The memberlist defaults for a local network, which MetalLB uses.
   ///
@@ -54,10 +54,11 @@ package struct MemberlistParameters: Hashable, Sendable {
   package static let lan = MemberlistParameters(
     streamTimeout: .seconds(10), indirectChecks: 3, retransmitMultiplier: 4,
     suspicionMultiplier: 4, suspicionMaxTimeoutMultiplier: 6, pushPullInterval: .seconds(30),
-    probeInterval: .seconds(1), probeTimeout: .milliseconds(500), usesStreamPings: true,
+    probeInterval: .seconds(1), probeTimeout: .milliseconds(500), usesTCPPings: true,
     awarenessMaxMultiplier: 8, gossipNodes: 3, gossipInterval: .milliseconds(200),
-    gossipToTheDead: .seconds(30), verifiesIncoming: true, verifiesOutgoing: true,
-    compresses: true, datagramBudget: 1400, deadNodeReclaim: .zero, rejoinInterval: .seconds(10))
+    gossipToTheDeadTime: .seconds(30), verifiesIncoming: true, verifiesOutgoing: true,
+    compresses: true, maximumDatagramSize: 1400, deadNodeReclaimTime: .zero,
+    rejoinInterval: .seconds(10))
 
   /// The memberlist defaults for a wide area network.
   package static let wan = {
@@ -69,7 +70,7 @@ package struct MemberlistParameters: Hashable, Sendable {
     parameters.probeTimeout = .seconds(3)
     parameters.gossipNodes = 4
     parameters.gossipInterval = .milliseconds(500)
-    parameters.gossipToTheDead = .seconds(60)
+    parameters.gossipToTheDeadTime = .seconds(60)
     parameters.rejoinInterval = .seconds(30)
     return parameters
   }()
@@ -89,9 +90,9 @@ package struct MemberlistParameters: Hashable, Sendable {
     parameters.probeInterval = .milliseconds(150)
     parameters.probeTimeout = .milliseconds(60)
     parameters.gossipInterval = .milliseconds(50)
-    parameters.deadNodeReclaim = .seconds(2)
+    parameters.deadNodeReclaimTime = .seconds(2)
     parameters.rejoinInterval = .seconds(2)
-    parameters.toleratedSilence = .zero
+    parameters.unreachableTimeout = .zero
     return parameters
   }()
 }

@@ -29,7 +29,7 @@ package enum Message: Hashable, Sendable {
     case .suspect: self = .suspect(try Accusation(reading: &reader))
     case .alive: self = .alive(try Alive(reading: &reader))
     case .dead: self = .dead(try Accusation(reading: &reader))
-    case .user: self = .user(try reader.take(body.byteCount))
+    case .user: self = .user(try reader.readBytes(count: body.byteCount))
     case .pushPull, .compound, .compressed, .encrypted, .checksum, .error, .label:
       throw .unexpectedType(type.rawValue)
     }
@@ -40,10 +40,10 @@ package enum Message: Hashable, Sendable {
   ) throws(WireError) -> (sequenceNumber: UInt32, payload: [UInt8]?) {
     var sequenceNumber: UInt32 = 0
     var payload: [UInt8]?
-    for _ in 0..<(try reader.mapCount()) {
-      switch try reader.key() {
-      case "Payload": payload = try reader.raw()
-      case "SeqNo": sequenceNumber = try reader.integer()
+    for _ in 0..<(try reader.readMapHeader()) {
+      switch try reader.readKey() {
+      case "Payload": payload = try reader.readRaw()
+      case "SeqNo": sequenceNumber = try reader.readInteger()
       default: try reader.skipValue()
       }
     }
@@ -107,17 +107,17 @@ enum CompressedMessage {
     var reader = MessagePackReader(body)
     var algorithm: UInt8 = 0
     var buffer: [UInt8]?
-    guard try reader.mapCount() == 2 else { throw .malformed }
+    guard try reader.readMapHeader() == 2 else { throw .malformed }
     for _ in 0..<2 {
-      switch try reader.key() {
-      case "Algo": algorithm = try reader.integer()
-      case "Buf" where buffer == nil: buffer = try reader.raw(limit: limit)
+      switch try reader.readKey() {
+      case "Algo": algorithm = try reader.readInteger()
+      case "Buf" where buffer == nil: buffer = try reader.readRaw(limit: limit)
       default: throw .malformed
       }
     }
     guard algorithm == 0, let buffer else { throw .malformed }
     do throws(WireError) {
-      return try LZW.expand(buffer, limit: limit)
+      return try LZW.decompress(buffer, limit: limit)
     } catch .truncated {
       // The buffer is complete, so its content is malformed.
       throw .malformed

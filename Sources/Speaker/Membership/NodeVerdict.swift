@@ -1,25 +1,25 @@
 /// The response of a node's kernel to a connection attempt on the gossip port. A timeout is not represented.
-package enum KernelAnswer: Sendable, Hashable {
+package enum KernelProbeResult: Sendable, Hashable {
   /// The speaker is listening on the port, although it may be starved of CPU time.
   case accepted
   /// The node is up, but its speaker is not running.
   case refused
   /// This node could not send the probe.
-  case impossible
+  case notSent
 }
 
 /// The state of another member's node, as determined by kernel probes. Without a verdict, the gossip state applies.
 ///
 /// | Gossip | Kernel | Verdict |
 /// |---|---|---|
-/// | left, missed a heartbeat, or dead | responds | ``speakerAway(since:)`` |
-/// | the same, for longer than ``NodeWatch/longestAbsence`` or repeatedly | responds | ``speakerGone`` |
+/// | left, missed a heartbeat, or dead | responds | ``speakerDown(since:)`` |
+/// | the same, for longer than ``NodeFailureDetector/maximumSpeakerDowntime`` or repeatedly | responds | ``speakerGone`` |
 /// | missed a heartbeat, or dead | responds only on the links that the node announces on | ``partitioned`` |
 /// | missed a heartbeat | does not respond | ``dead(since:)`` |
 /// | any | does not respond to routine probes either, or was never probed | none |
 package enum NodeVerdict: Sendable, Hashable {
   /// The node still forwards traffic, and its speaker is expected back soon.
-  case speakerAway(since: ContinuousClock.Instant)
+  case speakerDown(since: ContinuousClock.Instant)
   /// The node is up, but its speaker is not expected back.
   case speakerGone
   /// Gossip cannot reach the node, but clients can.
@@ -30,7 +30,7 @@ package enum NodeVerdict: Sendable, Hashable {
   /// Whether the member still counts as part of the cluster.
   package var isPresent: Bool {
     switch self {
-    case .speakerAway, .partitioned: true
+    case .speakerDown, .partitioned: true
     case .speakerGone, .dead: false
     }
   }

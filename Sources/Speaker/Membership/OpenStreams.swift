@@ -1,18 +1,20 @@
 /// The open streams of a member.
 struct OpenStreams: Sendable {
-  private var streams: [StreamID: Memberlist.Stream] = [:]
+  private var streams: [StreamID: MembershipStateMachine.Stream] = [:]
   private var lastNumber: UInt64 = 0
 
-  subscript(id: StreamID) -> Memberlist.Stream? { streams[id] }
+  subscript(id: StreamID) -> MembershipStateMachine.Stream? { streams[id] }
 
-  mutating func add(_ stream: Memberlist.Stream) -> StreamID {
+  mutating func add(_ stream: MembershipStateMachine.Stream) -> StreamID {
     lastNumber += 1
     let id = StreamID(number: lastNumber)
     streams[id] = stream
     return id
   }
 
-  mutating func remove(_ id: StreamID) -> Memberlist.Stream? { streams.removeValue(forKey: id) }
+  mutating func remove(_ id: StreamID) -> MembershipStateMachine.Stream? {
+    streams.removeValue(forKey: id)
+  }
 
   /// Reads bytes of a stream; returns a message once it is complete.
   mutating func receive(

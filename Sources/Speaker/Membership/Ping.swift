@@ -22,10 +22,10 @@ package struct Ping: Hashable, Sendable {
   init(reading reader: inout MessagePackReader) throws(WireError) {
     self.init(sequenceNumber: 0, node: "", origin: nil)
     var source = OriginFields()
-    for _ in 0..<(try reader.mapCount()) {
-      switch try reader.key() {
-      case "Node": node = try reader.text(limit: Limits.nodeName)
-      case "SeqNo": sequenceNumber = try reader.integer()
+    for _ in 0..<(try reader.readMapHeader()) {
+      switch try reader.readKey() {
+      case "Node": node = try reader.readString(limit: Limits.maximumNodeNameLength)
+      case "SeqNo": sequenceNumber = try reader.readInteger()
       case let key: try source.read(key, &reader)
       }
     }
@@ -70,13 +70,13 @@ package struct IndirectPing: Hashable, Sendable {
     var node = ""
     var wantsNack = false
     var source = OriginFields()
-    for _ in 0..<(try reader.mapCount()) {
-      switch try reader.key() {
-      case "Nack": wantsNack = try reader.boolean()
-      case "Node": node = try reader.text(limit: Limits.nodeName)
-      case "Port": port = try reader.integer()
-      case "SeqNo": sequenceNumber = try reader.integer()
-      case "Target": target = try reader.raw(limit: 16)
+    for _ in 0..<(try reader.readMapHeader()) {
+      switch try reader.readKey() {
+      case "Nack": wantsNack = try reader.readBool()
+      case "Node": node = try reader.readString(limit: Limits.maximumNodeNameLength)
+      case "Port": port = try reader.readInteger()
+      case "SeqNo": sequenceNumber = try reader.readInteger()
+      case "Target": target = try reader.readRaw(limit: 16)
       case let key: try source.read(key, &reader)
       }
     }
@@ -122,9 +122,9 @@ private struct OriginFields {
   /// Reads the value of a source field, or skips the value of an unknown field.
   mutating func read(_ key: String, _ reader: inout MessagePackReader) throws(WireError) {
     switch key {
-    case "SourceAddr": address = try reader.raw(limit: 16) ?? []
-    case "SourceNode": node = try reader.text(limit: Limits.nodeName)
-    case "SourcePort": port = try reader.integer()
+    case "SourceAddr": address = try reader.readRaw(limit: 16) ?? []
+    case "SourceNode": node = try reader.readString(limit: Limits.maximumNodeNameLength)
+    case "SourcePort": port = try reader.readInteger()
     default: try reader.skipValue()
     }
   }

@@ -29,7 +29,7 @@ package struct ProtocolVersions: Hashable, Sendable {
 
   /// Reads `Vsn`. Returns nil if it is empty, as it is from old members.
   init?(reading reader: inout MessagePackReader) throws(WireError) {
-    guard let raw = try reader.raw(limit: 64), !raw.isEmpty else { return nil }
+    guard let raw = try reader.readRaw(limit: 64), !raw.isEmpty else { return nil }
     guard raw.count >= 6 else { throw .malformed }
     self.init(bytes: [raw[0], raw[1], raw[2], raw[3], raw[4], raw[5]])
   }
@@ -41,13 +41,13 @@ package struct ProtocolVersions: Hashable, Sendable {
   }
 
   /// False when the range of protocol versions is empty.
-  var isPossible: Bool {
+  var isValid: Bool {
     protocolMin > 0 && protocolMax > 0 && protocolMin <= protocolMax
   }
 
-  var understandsStreamPing: Bool { protocolMax >= 3 }
-  var sendsNack: Bool { protocolMax >= 4 }
-  var understandsChecksum: Bool { protocolMax >= 5 }
+  var supportsTCPPing: Bool { protocolMax >= 3 }
+  var supportsNack: Bool { protocolMax >= 4 }
+  var supportsChecksum: Bool { protocolMax >= 5 }
 }
 
 extension ProtocolVersions {

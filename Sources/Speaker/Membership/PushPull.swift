@@ -42,20 +42,20 @@ extension PushPull.Row {
     var metadata: [UInt8]?
     var state: MemberState?
     var versions: ProtocolVersions?
-    for _ in 0..<(try reader.mapCount()) {
-      switch try reader.key() {
-      case "Addr": address = try reader.raw()
-      case "Incarnation": incarnation = try reader.integer()
-      case "Meta": metadata = try reader.raw()
-      case "Name": name = try reader.text(limit: Limits.nodeName)
-      case "Port": port = try reader.integer()
-      case "State": state = MemberState(rawValue: try reader.integer(as: Int.self))
+    for _ in 0..<(try reader.readMapHeader()) {
+      switch try reader.readKey() {
+      case "Addr": address = try reader.readRaw()
+      case "Incarnation": incarnation = try reader.readInteger()
+      case "Meta": metadata = try reader.readRaw()
+      case "Name": name = try reader.readString(limit: Limits.maximumNodeNameLength)
+      case "Port": port = try reader.readInteger()
+      case "State": state = MemberState(rawValue: try reader.readInteger(as: Int.self))
       case "Vsn": versions = try ProtocolVersions(reading: &reader)
       default: try reader.skipValue()
       }
     }
     guard let address = MemberAddress(bytes: address ?? [], port: port), let state, !name.isEmpty,
-      metadata?.count ?? 0 <= Limits.metadata
+      metadata?.count ?? 0 <= Limits.maximumMetadataSize
     else { return nil }
     self.init(
       name: name, address: address, metadata: metadata, incarnation: incarnation, state: state,
@@ -95,13 +95,14 @@ struct PushPullReader {
         rowsRead += 1
         consumed = reader.offset
       }
-      let userState = try reader.take(header.userStateLength)
+      let userState = try reader.readBytes(count: header.userStateLength)
       consumed = reader.offset
       return PushPull(isJoin: header.isJoin, rows: rows, userState: userState)
     } catch .truncated {
       // An incomplete row is read again with the next bytes, so it must stay small.
-      guard rowsRead == header?.rowCount || bytes.byteCount - consumed <= Limits.row else {
-        throw .tooLarge(limit: Limits.row)
+      guard rowsRead == header?.rowCount || bytes.byteCount - consumed <= Limits.maximumRowSize
+      else {
+        throw .tooLarge(limit: Limits.maximumRowSize)
       }
       return nil
     }
@@ -109,17 +110,17 @@ struct PushPullReader {
 
   private func readHeader(_ reader: inout MessagePackReader) throws(WireError) -> Header {
     var header = Header()
-    for _ in 0..<(try reader.mapCount()) {
-      switch try reader.key() {
-      case "Join": header.isJoin = try reader.boolean()
-      case "Nodes": header.rowCount = try reader.integer()
-      case "UserStateLen": header.userStateLength = try reader.integer()
+    for _ in 0..<(try reader.readMapHeader()) {
+      switch try reader.readKey() {
+      case "Join": header.isJoin = try reader.readBool()
+      case "Nodes": header.rowCount = try reader.readInteger()
+      case "UserStateLen": header.userStateLength = try reader.readInteger()
       default: try reader.skipValue()
       }
     }
     guard header.rowCount >= 0, header.userStateLength >= 0 else { throw .malformed }
-    guard header.userStateLength <= Limits.streamMessage else {
-      throw .tooLarge(limit: Limits.streamMessage)
+    guard header.userStateLength <= Limits.maximumStreamMessageSize else {
+      throw .tooLarge(limit: Limits.maximumStreamMessageSize)
     }
     return header
   }

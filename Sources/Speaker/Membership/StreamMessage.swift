@@ -31,7 +31,7 @@ enum StreamMessage: Hashable, Sendable {
 /// Decodes one message from a stream as its bytes arrive. Each side of a stream sends exactly one message.
 ///
 /// The work is proportional to the number of bytes received, however they are split, and memory is bounded by
-/// ``Limits/streamMessage``. A table is decoded row by row, a user message is discarded as it arrives, and any other
+/// ``Limits/maximumStreamMessageSize``. A table is decoded row by row, a user message is discarded as it arrives, and any other
 /// message is buffered until it is complete.
 struct StreamDecoder {
   private enum State {
@@ -52,44 +52,44 @@ struct StreamDecoder {
   private var consumed = 0
 
   /// Creates a decoder. An inbound stream starts with the peer's label, if it has one.
-  init(format: WireFormat, isDialler: Bool) {
+  init(format: WireFormat, isInitiator: Bool) {
     self.format = format
-    state = isDialler ? .start : .label
+    state = isInitiator ? .start : .label
   }
 
   /// Consumes bytes and returns the message once it is complete. Later bytes are ignored.
   mutating func receive(_ bytes: [UInt8]) throws(WireError) -> StreamMessage? {
     if case .finished = state { return nil }
     if case .user(let remaining) = state {
-      return passUserBytes(bytes.count, of: remaining)
+      return skipUserBytes(bytes.count, of: remaining)
     }
     buffer.append(contentsOf: bytes)
-    let message = try step()
+    let message = try decodeNext()
     // The limit also counts the rows that have been read.
-    guard consumed + buffer.count <= Limits.streamMessage else {
-      throw .tooLarge(limit: Limits.streamMessage)
+    guard consumed + buffer.count <= Limits.maximumStreamMessageSize else {
+      throw .tooLarge(limit: Limits.maximumStreamMessageSize)
     }
     if message != nil { state = .finished }
     return message
   }
 
-  private mutating func step() throws(WireError) -> StreamMessage? {
+  private mutating func decodeNext() throws(WireError) -> StreamMessage? {
     switch state {
     case .label:
       guard try readLabel() else { return nil }
       state = .start
-      return try step()
-    case .start: return try start()
+      return try decodeNext()
+    case .start: return try readMessageType()
     case .pushPull(var reader):
       let table = try read(&reader)
       state = .pushPull(reader)
       return table
     case .message(let type):
       do throws(WireError) {
-        return try complete(type, buffer[...])
+        return try decodeBody(type, buffer[...])
       } catch .truncated {
-        guard type == .compressed || buffer.count <= Limits.row else {
-          throw .tooLarge(limit: Limits.row)
+        guard type == .compressed || buffer.count <= Limits.maximumRowSize else {
+          throw .tooLarge(limit: Limits.maximumRowSize)
         }
         return nil
       }
@@ -113,7 +113,7 @@ struct StreamDecoder {
     return true
   }
 
-  private mutating func start() throws(WireError) -> StreamMessage? {
+  private mutating func readMessageType() throws(WireError) -> StreamMessage? {
     guard let first = buffer.first else { return nil }
     guard let type = MessageType(rawValue: first) else { throw .unexpectedType(first) }
     if type == .encrypted {
@@ -128,17 +128,19 @@ struct StreamDecoder {
       throw .unexpectedType(first)
     }
     buffer.removeFirst()
-    return try step()
+    return try decodeNext()
   }
 
   private mutating func readEncrypted(_ cipher: GossipCipher) throws(WireError) -> StreamMessage? {
     guard buffer.count >= 5 else { return nil }
     let length = buffer[1..<5].reduce(0) { $0 << 8 | Int($1) }
-    guard length <= Limits.streamMessage - 5 else { throw .tooLarge(limit: Limits.streamMessage) }
+    guard length <= Limits.maximumStreamMessageSize - 5 else {
+      throw .tooLarge(limit: Limits.maximumStreamMessageSize)
+    }
     guard buffer.count >= 5 + length else { return nil }
     let plaintext = try cipher.open(
       buffer[5..<5 + length], authenticating: buffer[..<5] + format.label)
-    return try whole(plaintext)
+    return try decodeMessage(plaintext)
   }
 
   private mutating func read(_ reader: inout PushPullReader) throws(WireError) -> StreamMessage? {
@@ -149,17 +151,17 @@ struct StreamDecoder {
     return table.map(StreamMessage.pushPull)
   }
 
-  private mutating func passUserBytes(_ count: Int, of remaining: Int) -> StreamMessage? {
+  private mutating func skipUserBytes(_ count: Int, of remaining: Int) -> StreamMessage? {
     state = count < remaining ? .user(remaining: remaining - count) : .finished
     return count < remaining ? nil : .user
   }
 
   /// Decodes a message whose bytes have all arrived.
-  private mutating func whole(_ bytes: [UInt8]) throws(WireError) -> StreamMessage {
+  private mutating func decodeMessage(_ bytes: [UInt8]) throws(WireError) -> StreamMessage {
     guard let first = bytes.first else { throw .malformed }
     guard let type = MessageType(rawValue: first) else { throw .unexpectedType(first) }
     do throws(WireError) {
-      guard let message = try complete(type, bytes.dropFirst()) else { throw WireError.malformed }
+      guard let message = try decodeBody(type, bytes.dropFirst()) else { throw WireError.malformed }
       return message
     } catch .truncated {
       throw .malformed
@@ -168,14 +170,15 @@ struct StreamDecoder {
 
   /// Decodes the body of a message. Throws `truncated` if it is incomplete, except that an incomplete user message or
   /// table returns nil.
-  private mutating func complete(
+  private mutating func decodeBody(
     _ type: MessageType, _ body: ArraySlice<UInt8>
   ) throws(WireError) -> StreamMessage? {
     switch type {
     case .compressed:
-      let expanded = try CompressedMessage.decode(body.span.bytes, limit: Limits.streamMessage)
+      let expanded = try CompressedMessage.decode(
+        body.span.bytes, limit: Limits.maximumStreamMessageSize)
       guard expanded.first != MessageType.compressed.rawValue else { throw .nestedTooDeep }
-      return try whole(expanded)
+      return try decodeMessage(expanded)
     case .pushPull:
       var reader = PushPullReader()
       var count = 0
@@ -188,15 +191,15 @@ struct StreamDecoder {
       }
     case .user:
       var reader = MessagePackReader(body.span.bytes)
-      let length = try Self.readOne("UserMsgLen", &reader) { reader throws(WireError) in
-        try reader.integer(as: Int.self)
+      let length = try Self.readValue(forKey: "UserMsgLen", &reader) { reader throws(WireError) in
+        try reader.readInteger(as: Int.self)
       }
       guard let length, length >= 0 else { throw .malformed }
-      return passUserBytes(body.count - reader.offset, of: length)
+      return skipUserBytes(body.count - reader.offset, of: length)
     case .error:
       var reader = MessagePackReader(body.span.bytes)
-      let text = try Self.readOne("Error", &reader) { reader throws(WireError) in
-        try reader.text(limit: 4096)
+      let text = try Self.readValue(forKey: "Error", &reader) { reader throws(WireError) in
+        try reader.readString(limit: 4096)
       }
       return .error(text ?? "")
     case .indirectPing, .suspect, .alive, .dead, .compound, .encrypted, .nack, .checksum, .label:
@@ -205,13 +208,13 @@ struct StreamDecoder {
   }
 
   /// Reads a map and returns the value of one key, or nil if the key is missing.
-  private static func readOne<Value>(
-    _ wanted: String, _ reader: inout MessagePackReader,
+  private static func readValue<Value>(
+    forKey wanted: String, _ reader: inout MessagePackReader,
     _ read: (inout MessagePackReader) throws(WireError) -> Value
   ) throws(WireError) -> Value? {
     var value: Value?
-    for _ in 0..<(try reader.mapCount()) {
-      if try reader.key() == wanted {
+    for _ in 0..<(try reader.readMapHeader()) {
+      if try reader.readKey() == wanted {
         value = try read(&reader)
       } else {
         try reader.skipValue()

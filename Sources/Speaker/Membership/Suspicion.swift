@@ -1,9 +1,9 @@
 /// The suspicion that a member is dead, and its accusers. As in Lifeguard, more accusers shorten the timeout.
 struct Suspicion: Hashable, Sendable {
-  private let expected: Int
+  private let requiredConfirmations: Int
   private let minimum: Duration
   private let maximum: Duration
-  private var start: ContinuousClock.Instant
+  private var startTime: ContinuousClock.Instant
   private var accusers: Set<String>
 
   /// The first accuser does not count as a confirmation.
@@ -11,10 +11,10 @@ struct Suspicion: Hashable, Sendable {
     by accuser: String, expectedConfirmations: Int, minimum: Duration, maximum: Duration,
     now: ContinuousClock.Instant
   ) {
-    expected = expectedConfirmations
+    requiredConfirmations = expectedConfirmations
     self.minimum = minimum
     self.maximum = expectedConfirmations > 0 ? maximum : minimum
-    start = now
+    startTime = now
     accusers = [accuser]
   }
 
@@ -22,21 +22,22 @@ struct Suspicion: Hashable, Sendable {
 
   /// The time at which the member is declared dead.
   var deadline: ContinuousClock.Instant {
-    guard expected > 0 else { return start + minimum }
-    return start
+    guard requiredConfirmations > 0 else { return startTime + minimum }
+    return startTime
       + remainingSuspicionTime(
-        confirmations: confirmations, expected: expected, elapsed: .zero, minimum: minimum,
+        confirmations: confirmations, expected: requiredConfirmations, elapsed: .zero,
+        minimum: minimum,
         maximum: maximum)
   }
 
   /// Adds a confirmation. Returns false if there are already enough confirmations or the accuser is a duplicate.
   mutating func confirm(by accuser: String) -> Bool {
-    guard confirmations < expected else { return false }
+    guard confirmations < requiredConfirmations else { return false }
     return accusers.insert(accuser).inserted
   }
 
   /// Restarts the timeout and keeps the accusers.
   mutating func restart(now: ContinuousClock.Instant) {
-    start = now
+    startTime = now
   }
 }

@@ -114,19 +114,19 @@ struct WireFormat: Sendable {
 /// The messages of one datagram.
 struct DatagramMessages {
   private(set) var messages: [Message] = []
-  private(set) var problems: [WireError] = []
-  private var expansionLeft = Limits.expandedDatagram
+  private(set) var errors: [WireError] = []
+  private var decompressionBudget = Limits.maximumDecompressedDatagramSize
 
   fileprivate mutating func add(_ bytes: ArraySlice<UInt8>, depth: Int) {
     do throws(WireError) {
       try unwrap(bytes, depth: depth)
     } catch {
-      problems.append(error)
+      errors.append(error)
     }
   }
 
   private mutating func unwrap(_ bytes: ArraySlice<UInt8>, depth: Int) throws(WireError) {
-    guard depth <= Limits.datagramNesting else { throw .nestedTooDeep }
+    guard depth <= Limits.maximumNestingDepth else { throw .nestedTooDeep }
     guard let first = bytes.first else { throw .truncated }
     guard let type = MessageType(rawValue: first) else { throw .unexpectedType(first) }
     let body = bytes.dropFirst()
@@ -134,8 +134,8 @@ struct DatagramMessages {
     case .compound:
       for part in try CompoundMessage.decode(body) { add(part, depth: depth + 1) }
     case .compressed:
-      let expanded = try CompressedMessage.decode(body.span.bytes, limit: expansionLeft)
-      expansionLeft -= expanded.count
+      let expanded = try CompressedMessage.decode(body.span.bytes, limit: decompressionBudget)
+      decompressionBudget -= expanded.count
       add(expanded[...], depth: depth + 1)
     case .ping, .indirectPing, .ack, .suspect, .alive, .dead, .pushPull, .user, .encrypted, .nack,
       .checksum, .error, .label:

@@ -13,8 +13,8 @@ struct GossipSocket: Sendable {
   private let descriptor: Int32
 
   /// The requested size of the socket's receive buffer, in bytes. The kernel may grant less.
-  private static let receiveBuffer = 2 << 20
-  private static let longestDatagram = 64 << 10
+  private static let receiveBufferSize = 2 << 20
+  private static let maximumDatagramSize = 64 << 10
 
   /// Opens and binds the socket.
   ///
@@ -25,9 +25,9 @@ struct GossipSocket: Sendable {
   ) async throws -> GossipSocket {
     let descriptor = try DatagramSocket.open(on: address)
     let channel = try await DatagramBootstrap(group: eventLoop)
-      .channelOption(.socketOption(.so_rcvbuf), value: receiveBuffer)
+      .channelOption(.socketOption(.so_rcvbuf), value: receiveBufferSize)
       .channelOption(
-        .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: longestDatagram)
+        .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: maximumDatagramSize)
       )
       .channelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
@@ -43,7 +43,7 @@ struct GossipSocket: Sendable {
   /// Call this method on the channel's event loop while the channel is active, which guarantees that the descriptor is
   /// open.
   func send(_ bytes: [UInt8], to address: MemberAddress) throws(LinuxError) {
-    guard let host = IPAddress(bytes: address.shortestBytes) else { return }
+    guard let host = IPAddress(bytes: address.unmappedBytes) else { return }
     try DatagramSocket.send(
       bytes, to: TransportAddress(host, port: address.port), from: descriptor)
   }

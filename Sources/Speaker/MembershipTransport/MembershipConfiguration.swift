@@ -18,7 +18,7 @@ package struct MembershipConfiguration: Sendable {
   package var label = ""
   /// The gossip keys. The first key encrypts, and any key can decrypt. An empty list disables encryption.
   package var keys: [GossipKey] = []
-  /// The metadata that all members receive, at most `Limits.metadata` bytes.
+  /// The metadata that all members receive, at most `Limits.maximumMetadataSize` bytes.
   package var metadata: [UInt8] = []
   package var versions = ProtocolVersions()
   package var parameters = MemberlistParameters.lan
@@ -31,14 +31,14 @@ package struct MembershipConfiguration: Sendable {
     self.port = port
   }
 
-  func core(at address: MemberAddress) -> Memberlist.Configuration {
-    var core = Memberlist.Configuration(name: name, address: address)
-    core.label = label
-    core.keys = keys
-    core.metadata = metadata
-    core.versions = versions
-    core.parameters = parameters
-    return core
+  func stateMachineConfiguration(address: MemberAddress) -> MembershipStateMachine.Configuration {
+    var configuration = MembershipStateMachine.Configuration(name: name, address: address)
+    configuration.label = label
+    configuration.keys = keys
+    configuration.metadata = metadata
+    configuration.versions = versions
+    configuration.parameters = parameters
+    return configuration
   }
 }
 
@@ -48,7 +48,7 @@ package enum MembershipError: Error, Sendable {
   case bindFailed(address: IPAddress, port: UInt16, cause: any Error)
   /// The bind address is unspecified, and no interface has an address to advertise.
   case noAddressToAdvertise
-  case badConfiguration(Memberlist.ConfigurationError)
+  case invalidConfiguration(MembershipStateMachine.ConfigurationError)
   /// There are too many incoming connections.
   case tooManyStreams
 }
@@ -60,7 +60,7 @@ extension MembershipError: CustomStringConvertible {
       "memberlist cannot listen on \(address) port \(port) (UDP and TCP): \(cause.plainText)"
     case .noAddressToAdvertise:
       "memberlist has no address to advertise: bind it to a specific address instead of the wildcard address"
-    case .badConfiguration(let error): "cannot start memberlist: \(error)"
+    case .invalidConfiguration(let error): "cannot start memberlist: \(error)"
     case .tooManyStreams: "memberlist has too many open connections"
     }
   }
@@ -73,14 +73,14 @@ package struct MembershipView: Sendable, Hashable {
   /// The verdicts of the node watch by member name, for members whose gossip state they override.
   package var verdicts: [String: NodeVerdict] = [:]
   /// The time at which each departed member was last known to be alive, by name.
-  package var lastSigns: [String: ContinuousClock.Instant] = [:]
+  package var lastSeen: [String: ContinuousClock.Instant] = [:]
   /// The configured peers that gossip cannot reach because they have no address in this member's IP family. Their
   /// liveness has to come from another source.
-  package var outOfReach: Set<MemberAddress> = []
+  package var unreachablePeers: Set<MemberAddress> = []
   /// The last metadata of members that left before this member joined, by name.
   package var earlierDepartures: [String: [UInt8]] = [:]
   /// Whether the initial join has finished. A peer that is still missing at that point was not running.
-  package var isSettled = false
+  package var isInitialJoinComplete = false
   /// 0 when this member is healthy, higher when its own probes fail.
   package var healthScore = 0
 

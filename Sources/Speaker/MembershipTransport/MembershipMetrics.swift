@@ -6,13 +6,13 @@ package struct MembershipMetrics: Sendable {
   private let members: Gauge
   private let healthScore: Gauge
   private let openStreams: Gauge
-  private let beyondReach: Gauge
+  private let unreachablePeers: Gauge
   private let datagramsReceived: Counter
   private let datagramsSent: Counter
   private let datagramsUnsent: Counter
   private let bytesReceived: Counter
   private let bytesSent: Counter
-  private let streamsRefused: Counter
+  private let streamsRejected: Counter
   private let joinFailures: Counter
   private let socketLosses: Counter
   private let factory: any MetricsFactory
@@ -27,45 +27,45 @@ package struct MembershipMetrics: Sendable {
     members = Gauge(label: "metallb_memberlist_members", factory: factory)
     healthScore = Gauge(label: "metallb_memberlist_health_score", factory: factory)
     openStreams = Gauge(label: "metallb_memberlist_streams_open", factory: factory)
-    beyondReach = Gauge(label: "metallb_memberlist_peers_out_of_reach", factory: factory)
+    unreachablePeers = Gauge(label: "metallb_memberlist_peers_out_of_reach", factory: factory)
     datagramsReceived = counter("datagrams_received")
     datagramsSent = counter("datagrams_sent")
     datagramsUnsent = counter("datagrams_unsent")
     bytesReceived = counter("datagram_bytes_received")
     bytesSent = counter("datagram_bytes_sent")
-    streamsRefused = counter("streams_refused")
+    streamsRejected = counter("streams_refused")
     joinFailures = counter("join_failures")
     socketLosses = counter("socket_losses")
     members.record(0)
     healthScore.record(0)
     openStreams.record(0)
-    beyondReach.record(0)
+    unreachablePeers.record(0)
   }
 
-  func view(_ view: MembershipView) {
+  func record(_ view: MembershipView) {
     members.record(view.present.count)
     healthScore.record(view.healthScore)
   }
 
-  func received(_ bytes: Int) {
+  func recordReceived(bytes: Int) {
     datagramsReceived.increment()
     bytesReceived.increment(by: bytes)
   }
 
-  func sent(_ bytes: Int) {
+  func recordSent(bytes: Int) {
     datagramsSent.increment()
     bytesSent.increment(by: bytes)
   }
 
-  func unsendable() { datagramsUnsent.increment() }
-  func refusedStream() { streamsRefused.increment() }
-  func joinFailed() { joinFailures.increment() }
-  func socketsLost() { socketLosses.increment() }
-  func peersOutOfReach(_ count: Int) { beyondReach.record(count) }
-  func streamsOpen(_ count: Int) { openStreams.record(count) }
+  func recordSendFailure() { datagramsUnsent.increment() }
+  func recordRejectedStream() { streamsRejected.increment() }
+  func recordJoinFailure() { joinFailures.increment() }
+  func recordSocketLoss() { socketLosses.increment() }
+  func recordUnreachablePeers(_ count: Int) { unreachablePeers.record(count) }
+  func recordOpenStreams(_ count: Int) { openStreams.record(count) }
 
   /// Counts an ignored message by reason.
-  func ignored(_ reason: Memberlist.IgnoredReason) {
+  func recordIgnored(_ reason: MembershipStateMachine.IgnoredReason) {
     Counter(
       label: "metallb_memberlist_ignored_total", dimensions: [("reason", reason.label)],
       factory: factory
@@ -73,14 +73,14 @@ package struct MembershipMetrics: Sendable {
   }
 }
 
-extension Memberlist.IgnoredReason {
+extension MembershipStateMachine.IgnoredReason {
   /// The value of the metric's `reason` label, from a fixed set.
   var label: String {
     switch self {
-    case .unreadable(let error): error.label
-    case .notForUs: "notForUs"
-    case .impossibleVersions: "impossibleVersions"
-    case .impossibleIncarnation: "impossibleIncarnation"
+    case .undecodable(let error): error.label
+    case .wrongRecipient: "notForUs"
+    case .invalidVersions: "impossibleVersions"
+    case .invalidIncarnation: "impossibleIncarnation"
     case .otherFamily: "otherFamily"
     case .tooManyMembers: "tooManyMembers"
     case .tooBusy: "tooBusy"

@@ -7,21 +7,21 @@ import NetworkAddresses
 
 /// The UDP and TCP sockets that a member listens on, which use the same port.
 struct MembershipSockets: Sendable {
-  let streams: any Channel
-  let datagrams: GossipSocket
+  let tcpListener: any Channel
+  let udpSocket: GossipSocket
   /// The address that is advertised to other members.
   let advertised: MemberAddress
   /// Fulfilled when one of the two sockets is closed.
-  let lost: EventLoopFuture<Void>
+  let closeFuture: EventLoopFuture<Void>
 
   /// The listen backlog. When it is full, the kernel stops responding, and other members would declare the node of a
   /// stalled process dead.
   private static let backlog: CInt = 4096
   /// The `TCP_DEFER_ACCEPT` time in seconds (tcp(7)). It keeps a `KernelProbe`, which sends no data, out of the
   /// accept queue.
-  private static let deferral = 1
+  private static let deferAcceptSeconds = 1
   /// The number of attempts to find a free port. The port chosen for TCP may be in use for UDP.
-  private static let attempts = 10
+  private static let maximumBindAttempts = 10
 
   /// Binds the TCP socket.
   static func listen(
@@ -30,7 +30,7 @@ struct MembershipSockets: Sendable {
   ) async throws -> any Channel {
     try await ServerBootstrap(group: eventLoop)
       .serverChannelOption(.backlog, value: backlog)
-      .serverChannelOption(.tcpOption(.init(rawValue: TCP_DEFER_ACCEPT)), value: deferral)
+      .serverChannelOption(.tcpOption(.init(rawValue: TCP_DEFER_ACCEPT)), value: deferAcceptSeconds)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .childChannelOption(.allowRemoteHalfClosure, value: true)
       // Pause accepting when the process runs out of file descriptors.
@@ -76,8 +76,8 @@ struct MembershipSockets: Sendable {
           let lost = eventLoop.makePromise(of: Void.self)
           for channel in [streams, datagrams.channel] { channel.closeFuture.cascade(to: lost) }
           return MembershipSockets(
-            streams: streams, datagrams: datagrams, advertised: advertised,
-            lost: lost.futureResult)
+            tcpListener: streams, udpSocket: datagrams, advertised: advertised,
+            closeFuture: lost.futureResult)
         } catch {
           streams.close(promise: nil)
           throw error
@@ -86,7 +86,7 @@ struct MembershipSockets: Sendable {
         throw error
       } catch {
         attempt += 1
-        guard configuration.port == 0, attempt <= attempts else {
+        guard configuration.port == 0, attempt <= maximumBindAttempts else {
           throw .bindFailed(address: address, port: configuration.port, cause: error)
         }
       }
@@ -94,7 +94,7 @@ struct MembershipSockets: Sendable {
   }
 
   func close() {
-    for channel in [streams, datagrams.channel] { channel.close(promise: nil) }
+    for channel in [tcpListener, udpSocket.channel] { channel.close(promise: nil) }
   }
 
   private static func advertisedAddress(
@@ -104,24 +104,24 @@ struct MembershipSockets: Sendable {
     guard configuration.bindAddress.number == 0 else { return configuration.bindAddress }
     let addresses = try System.enumerateDevices()
       .compactMap { $0.address?.ipAddress }.compactMap { IPAddress($0) }
-    var used: [AddressFamily: IPAddress] = [:]
+    var sourceAddresses: [AddressFamily: IPAddress] = [:]
     for family in AddressFamily.allCases {
-      used[family] = await addressTowardsOthers(family, on: eventLoop)
+      sourceAddresses[family] = await defaultSourceAddress(family, on: eventLoop)
     }
-    return IPAddress.toAdvertise(
-      boundTo: configuration.bindAddress.family, of: addresses, towardsOthers: used)
+    return IPAddress.advertisedAddress(
+      boundTo: configuration.bindAddress.family, of: addresses, defaultSources: sourceAddresses)
   }
 
   /// Returns the source address that this host uses for remote destinations, or nil if there is no route. No packet is
   /// sent.
-  private static func addressTowardsOthers(
+  private static func defaultSourceAddress(
     _ family: AddressFamily, on eventLoop: any EventLoop
   ) async -> IPAddress? {
     // RFC 5737, RFC 3849
-    let somewhere = family == .ipv4 ? "192.0.2.1" : "2001:db8::1"
+    let remoteAddress = family == .ipv4 ? "192.0.2.1" : "2001:db8::1"
     guard
       let channel = try? await DatagramBootstrap(group: eventLoop)
-        .connect(to: SocketAddress(ipAddress: somewhere, port: 9)).get()
+        .connect(to: SocketAddress(ipAddress: remoteAddress, port: 9)).get()
     else { return nil }
     defer { channel.close(promise: nil) }
     return channel.localAddress?.ipAddress.flatMap { IPAddress($0) }
@@ -137,25 +137,25 @@ extension IPAddress {
   /// - Parameters:
   ///   - family: The family of the bind address. An IPv6 socket is also reachable over IPv4.
   ///   - addresses: All addresses of this host.
-  ///   - used: The source addresses of its routes to remote destinations.
-  static func toAdvertise(
+  ///   - sourceAddresses: The source addresses of its routes to remote destinations.
+  static func advertisedAddress(
     boundTo family: AddressFamily, of addresses: [IPAddress],
-    towardsOthers used: [AddressFamily: IPAddress]
+    defaultSources sourceAddresses: [AddressFamily: IPAddress]
   ) -> IPAddress? {
     let families: [AddressFamily] = family == .ipv6 ? [.ipv6, .ipv4] : [.ipv4]
     for family in families {
       let candidates = addresses.filter { $0.family == family && $0.isReachable }.sorted()
-      if let address = used[family], candidates.contains(address) { return address }
+      if let address = sourceAddresses[family], candidates.contains(address) { return address }
       if let address = candidates.first(where: \.isPrivate) ?? candidates.first { return address }
     }
     return nil
   }
 
-  private static let ownBlocks = ["127.0.0.0/8", "169.254.0.0/16", "::1/128", "fe80::/10"]
+  private static let localScopeBlocks = ["127.0.0.0/8", "169.254.0.0/16", "::1/128", "fe80::/10"]
     .compactMap { CIDRBlock($0) }
 
   /// Whether other hosts can reach the address, which excludes loopback and link-local addresses.
-  private var isReachable: Bool { !Self.ownBlocks.contains { $0.contains(self) } }
+  private var isReachable: Bool { !Self.localScopeBlocks.contains { $0.contains(self) } }
 
   private static let privateBlocks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"]
     .compactMap { CIDRBlock($0) }
@@ -170,20 +170,20 @@ extension MemberAddress {
   /// Converts a socket address. Returns nil if it is not an IP address.
   init?(_ address: SocketAddress) {
     // sockaddr_in: family, port, address; sockaddr_in6: family, port, flow, address.
-    let place: Range<Int>
+    let addressRange: Range<Int>
     switch address {
-    case .v4: place = 4..<8
-    case .v6: place = 8..<24
+    case .v4: addressRange = 4..<8
+    case .v6: addressRange = 8..<24
     case .unixDomainSocket: return nil
     }
     let bytes = address.withSockAddr { pointer, size in
-      Array(UnsafeRawBufferPointer(start: pointer, count: size)[place])
+      Array(UnsafeRawBufferPointer(start: pointer, count: size)[addressRange])
     }
     self.init(bytes: bytes, port: UInt16(truncatingIfNeeded: address.port ?? 0))
   }
 
   /// The socket address. It is never nil in practice, because a member's address has 4 or 16 bytes.
   var socketAddress: SocketAddress? {
-    try? SocketAddress(packedIPAddress: ByteBuffer(bytes: shortestBytes), port: Int(port))
+    try? SocketAddress(packedIPAddress: ByteBuffer(bytes: unmappedBytes), port: Int(port))
   }
 }

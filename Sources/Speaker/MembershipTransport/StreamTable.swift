@@ -9,27 +9,27 @@ import NIOCore
 /// The caller closes connections, because closing a channel calls back synchronously.
 struct StreamTable {
   /// The maximum number of inbound connections from one host.
-  static let perHost = 16
+  static let maximumConnectionsPerHost = 16
   /// The maximum number of bytes received on all open inbound connections combined.
-  static let inboundBytes = 16 << 20
+  static let maximumInboundBytes = 16 << 20
 
   private struct Entry {
     var channel: any Channel
     /// The remote address of an inbound connection.
     var host: [UInt8]?
-    var received = 0
+    var bytesReceived = 0
     var isFinishing = false
     var isInputClosed = false
   }
 
   private var entries: [StreamID: Entry] = [:]
-  private var hosts: [[UInt8]: Int] = [:]
-  private var inbound = 0
+  private var connectionCounts: [[UInt8]: Int] = [:]
+  private var inboundByteCount = 0
 
   var count: Int { entries.count }
 
-  func mayAccept(from host: [UInt8]) -> Bool {
-    hosts[host, default: 0] < Self.perHost
+  func canAccept(from host: [UInt8]) -> Bool {
+    connectionCounts[host, default: 0] < Self.maximumConnectionsPerHost
   }
 
   /// Adds a connection.
@@ -37,15 +37,15 @@ struct StreamTable {
   /// - Parameter host: The host that opened the connection, or nil for an outbound connection.
   mutating func add(_ id: StreamID, _ channel: any Channel, from host: [UInt8]?) {
     entries[id] = Entry(channel: channel, host: host)
-    if let host { hosts[host, default: 0] += 1 }
+    if let host { connectionCounts[host, default: 0] += 1 }
   }
 
   /// Counts received bytes. Returns false if the limit is exceeded, in which case the caller must close the connection.
   mutating func receive(_ count: Int, on id: StreamID) -> Bool {
     guard let entry = entries[id], entry.host != nil else { return true }
-    entries[id]?.received += count
-    inbound += count
-    return inbound <= Self.inboundBytes
+    entries[id]?.bytesReceived += count
+    inboundByteCount += count
+    return inboundByteCount <= Self.maximumInboundBytes
   }
 
   /// Records that the peer has finished sending. Returns the channel to close, or nil while a response is being
@@ -67,9 +67,9 @@ struct StreamTable {
   mutating func remove(_ id: StreamID) -> (any Channel)? {
     guard let entry = entries.removeValue(forKey: id) else { return nil }
     if let host = entry.host {
-      inbound -= entry.received
-      let left = hosts[host, default: 1] - 1
-      hosts[host] = left > 0 ? left : nil
+      inboundByteCount -= entry.bytesReceived
+      let left = connectionCounts[host, default: 1] - 1
+      connectionCounts[host] = left > 0 ? left : nil
     }
     return entry.channel
   }

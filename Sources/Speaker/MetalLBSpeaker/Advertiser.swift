@@ -37,10 +37,10 @@ protocol Advertiser: Reconciler {
   func apply(_ view: SpeakerView)
 
   /// Reconciles the announcement of one Service with the view.
-  func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AnnouncementResult
+  func reconcile(_ service: ServiceSnapshot, in view: SpeakerView) -> AnnouncementResult
 
   /// Does low-priority work for a Service without blocking, some time after the Service or the view has changed.
-  func review(_ service: ServiceSituation, in view: SpeakerView)
+  func review(_ service: ServiceSnapshot, in view: SpeakerView)
 
   /// Called once every Service in the initial list has been reconciled, so that the set of announced Services is
   /// complete.
@@ -61,8 +61,8 @@ protocol Advertiser: Reconciler {
   ///
   /// - Parameter target: The Service in the query, or nil if the query is not about a Service.
   func respond(
-    to query: SpeakerQuestion, about target: QueryTarget?, in view: SpeakerView,
-    into response: inout SpeakerAnswer
+    to query: SpeakerQuery, about target: QueryTarget?, in view: SpeakerView,
+    into response: inout SpeakerResponse
   ) async
 
   /// Stops making new announcements because the process is shutting down. Does not block.
@@ -80,14 +80,14 @@ extension Advertiser {
   func waitUntilReady() async throws { try await tracker.performInitialSync(of: self) }
   func waitUntilBackendIsReady() async throws {}
   func prepare(for change: Change<KubernetesAPI.Service>) {}
-  func review(_ service: ServiceSituation, in view: SpeakerView) {}
+  func review(_ service: ServiceSnapshot, in view: SpeakerView) {}
   var problems: [ConfigurationProblem] { [] }
 }
 
 /// Whether an advertiser announces a Service.
 enum AnnouncementResult: Sendable, Hashable {
   enum Reason: Sendable, Hashable {
-    case layer2(WithholdReason)
+    case layer2(Layer2WithholdReason)
     /// This node was elected for layer 2, but has no suitable interface.
     case interfacesMissing
     /// A node that is missing from gossip answers for the addresses on layer 2.

@@ -32,7 +32,7 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
   private func loadView() async throws {
     try await informers.waitForSync()
     onReady(.caches)
-    try await gossip.waitUntilKnown()
+    try await gossip.waitForMembership()
     await clusterView.load()
     onReady(.configuration)
     try await hostRules?.waitForHandoverRules()
@@ -55,7 +55,9 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
       advertiser.beginShutdown(within: timeout, cause: cause)
     }
     // Clear the MAC addresses so that other speakers do not wait for this speaker to return.
-    if cause != .departure(.comesBack) { gossip.updateMetadata { $0.links = LinkAddresses() } }
+    if cause != .departure(.restart) {
+      gossip.updateMetadata { $0.interfaceMACAddresses = NodeMACAddresses() }
+    }
     await gossip.leave()
     await withDiscardingTaskGroup { group in
       for advertiser in tracker.advertisers {

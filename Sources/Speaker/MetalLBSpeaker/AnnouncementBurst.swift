@@ -8,7 +8,7 @@ struct AnnouncementBurst: Sendable {
   static let backlogThreshold = 32
   /// How long backlogs pause after a change. During a rollout or a drain, Pods change at intervals of about a second or
   /// less.
-  private static let pause = Duration.seconds(1)
+  private static let pauseDuration = Duration.seconds(1)
   /// While changes continue, backlogs alternate between pausing and running for this long, so they take at most twice
   /// as long.
   private static let timeSlice = Duration.seconds(10)
@@ -22,6 +22,6 @@ struct AnnouncementBurst: Sendable {
 
   func pausesBacklogs(now: ContinuousClock.Instant) -> Bool {
     guard let (first, last) = changes else { return false }
-    return now - last < Self.pause && Int((now - first) / Self.timeSlice).isMultiple(of: 2)
+    return now - last < Self.pauseDuration && Int((now - first) / Self.timeSlice).isMultiple(of: 2)
   }
 }

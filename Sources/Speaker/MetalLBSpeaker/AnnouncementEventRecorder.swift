@@ -9,7 +9,7 @@ import NetworkAddresses
 struct AnnouncementEventRecorder: Sendable {
   /// The withdrawal reason for an address that is replaced by another address of the Service, either immediately or
   /// once kube-proxy has rules for the new address.
-  static let addressChanged = "loadBalancerIPChanged"
+  static let addressChangedReason = "loadBalancerIPChanged"
 
   let protocolName: String
   let node: String
@@ -19,7 +19,7 @@ struct AnnouncementEventRecorder: Sendable {
 
   /// Updates the metric of a Service's announced addresses.
   func updateMetric(of service: NamespacedName, from old: [IPAddress], to new: [IPAddress]) {
-    metrics.announce(service, by: protocolName, from: old, to: new)
+    metrics.updateAnnounced(service, protocolName: protocolName, from: old, to: new)
   }
 
   func recordAnnounced(

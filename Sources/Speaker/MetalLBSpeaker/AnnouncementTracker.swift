@@ -13,9 +13,9 @@ final class AnnouncementTracker: Sendable {
   private struct State {
     var advertisers: [any Advertiser] = []
     /// The advertisers whose initial sync has started. The others do not need changes to be queued.
-    var active: [any Advertiser] = []
+    var activeAdvertisers: [any Advertiser] = []
     /// The names of the protocols whose initial sync is complete.
-    var synced: Set<String> = []
+    var syncedProtocols: Set<String> = []
     /// The last results, keyed by protocol name.
     var results: [String: [NamespacedName: AnnouncementResult]] = [:]
     var burst = AnnouncementBurst()
@@ -28,8 +28,8 @@ final class AnnouncementTracker: Sendable {
   private let kubeProxy: KubeProxyProber
   private let metrics: SpeakerMetrics
   private let time: TimeSource
-  private let started = Gate()
-  private let synced = Gate()
+  private let started = Latch()
+  private let synced = Latch()
   private let state = Mutex(State())
 
   init(
@@ -92,7 +92,7 @@ final class AnnouncementTracker: Sendable {
 
   /// Whether Services are waiting to be reconciled.
   var isBusy: Bool {
-    let (active, synced) = state.withLock { ($0.active, $0.synced) }
+    let (active, synced) = state.withLock { ($0.activeAdvertisers, $0.syncedProtocols) }
     return active.count > synced.count || active.contains { $0.hasQueuedKeys }
   }
 
@@ -103,14 +103,17 @@ final class AnnouncementTracker: Sendable {
 
   /// Queues a Service for all advertisers.
   func enqueue(_ service: NamespacedName) {
-    for advertiser in state.withLock(\.active) { advertiser.enqueue(service) }
+    for advertiser in state.withLock(\.activeAdvertisers) { advertiser.enqueue(service) }
   }
 
   /// Passes a new view to all advertisers and queues all Services.
   func apply(_ view: SpeakerView) {
     for advertiser in advertisers {
       advertiser.apply(view)
-      guard state.withLock(\.active).contains(where: { $0.protocolName == advertiser.protocolName })
+      guard
+        state.withLock(\.activeAdvertisers).contains(where: {
+          $0.protocolName == advertiser.protocolName
+        })
       else { continue }
       for service in informers.services.store.keys { advertiser.enqueue(service) }
     }
@@ -128,7 +131,7 @@ final class AnnouncementTracker: Sendable {
   func performInitialSync(of advertiser: some Advertiser) async throws {
     try await started.wait()
     try await advertiser.waitUntilBackendIsReady()
-    state.withLock { $0.active.append(advertiser) }
+    state.withLock { $0.activeAdvertisers.append(advertiser) }
     for service in informers.services.store.keys {
       try Task.checkCancellation()
       reconcile(service, with: advertiser, isInitial: true)
@@ -139,8 +142,8 @@ final class AnnouncementTracker: Sendable {
     advertiser.didCompleteInitialSync()
     let name = advertiser.protocolName
     let isLast = state.withLock { state in
-      state.synced.insert(name)
-      return state.synced.count == state.advertisers.count
+      state.syncedProtocols.insert(name)
+      return state.syncedProtocols.count == state.advertisers.count
     }
     if isLast { synced.open() }
   }
@@ -156,10 +159,10 @@ final class AnnouncementTracker: Sendable {
   ) {
     guard !state.withLock(\.isStopped), let view = view.current else { return }
     metrics.updates.increment()
-    var situation = informers.situation(of: service, in: view)
-    situation.unserved = kubeProxy.addressesWithoutRules(of: situation, isInitial: isInitial)
-    let result = advertiser.reconcile(situation, in: view)
-    let (name, new) = (advertiser.protocolName, situation.facts == nil ? nil : result)
+    var snapshot = informers.snapshot(of: service, in: view)
+    snapshot.pendingAddresses = kubeProxy.addressesWithoutRules(of: snapshot, isInitial: isInitial)
+    let result = advertiser.reconcile(snapshot, in: view)
+    let (name, new) = (advertiser.protocolName, snapshot.info == nil ? nil : result)
     let handlers = state.withLock { state in
       let old = exchange(&state.results[name, default: [:]][service], with: new)
       if !isInitial, (old == .announced) != (result == .announced) {

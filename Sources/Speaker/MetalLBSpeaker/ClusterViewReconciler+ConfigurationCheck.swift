@@ -44,8 +44,8 @@ extension ClusterViewReconciler {
     check.stateWriter.report(assessment)
     for problem in problems where !check.problems.contains(problem) { record(problem) }
     check.problems = problems
-    for warning in check.delayedWarnings.due(warnings, now: time.now) { record(warning) }
-    if check.delayedWarnings.isWaiting {
+    for warning in check.delayedWarnings.takeDue(warnings, now: time.now) { record(warning) }
+    if check.delayedWarnings.hasPendingReports {
       queue.add(.configurationCheck, after: DelayedWarnings.delay)
     }
   }
@@ -67,7 +67,7 @@ extension ClusterViewReconciler {
     logger.error(
       "part of the configuration was not applied", metadata: [LogKey.problem: "\(problem)"])
     recorder.record(
-      .warning, reason: problem.fault.reason.rawValue, "node \"\(options.nodeName)\": \(problem)",
+      .warning, reason: problem.error.reason.rawValue, "node \"\(options.nodeName)\": \(problem)",
       on: problem.object.reference)
   }
 }

@@ -8,12 +8,12 @@ import Timekeeping
 extension ClusterViewReconciler {
   /// The state of ``Key/review(_:)``.
   struct ServiceReviews {
-    fileprivate var elections = ElectionMemory()
-    fileprivate var presences: [NamespacedName: ServicePresence] = [:]
-    fileprivate var counts: [ServicePresence: Int] = [:]
+    fileprivate var electionCache = ElectionCache()
+    fileprivate var states: [NamespacedName: ServiceAnnouncementState] = [:]
+    fileprivate var counts: [ServiceAnnouncementState: Int] = [:]
     /// The Services that no node announces, with the time at which each is reported next.
     fileprivate var unannounced:
-      [NamespacedName: (obstacle: AnnouncementObstacle, due: ContinuousClock.Instant)] = [:]
+      [NamespacedName: (obstacle: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
   }
 
   /// How long a Service must stay unannounced before it is reported, because related objects are rarely created at the
@@ -26,43 +26,43 @@ extension ClusterViewReconciler {
   /// reports those that no node announces, and lets advertisers check the Services of other nodes.
   func review(_ service: NamespacedName) {
     guard let view = store.current else { return }
-    let situation = informers.situation(of: service, in: view)
-    let obstacle = AnnouncementObstacle(
-      situation, cluster: view.cluster, ignoresExclusionLabel: options.ignoresExclusionLabel,
-      memory: &reviews.elections)
-    let presence = situation.presence(with: obstacle)
-    let old = exchange(&reviews.presences[service], with: presence)
-    if old != presence {
+    let snapshot = informers.snapshot(of: service, in: view)
+    let reason = UnannouncedReason(
+      snapshot, cluster: view.cluster, ignoresExclusionLabel: options.ignoresExclusionLabel,
+      cache: &reviews.electionCache)
+    let announcementState = snapshot.announcementState(reason: reason)
+    let old = exchange(&reviews.states[service], with: announcementState)
+    if old != announcementState {
       if let old { reviews.counts[old, default: 0] -= 1 }
-      if let presence { reviews.counts[presence, default: 0] += 1 }
-      metrics.countServices(reviews.counts)
+      if let announcementState { reviews.counts[announcementState, default: 0] += 1 }
+      metrics.recordServiceCounts(reviews.counts)
     }
-    for advertiser in tracker.advertisers { advertiser.review(situation, in: view) }
+    for advertiser in tracker.advertisers { advertiser.review(snapshot, in: view) }
     // The first member in alphabetical order reports for the whole cluster.
-    if let obstacle, view.cluster.members.min() == view.node, !tracker.isAnnounced(service) {
-      reportWhenDue(obstacle, of: service)
+    if let reason, view.cluster.members.min() == view.node, !tracker.isAnnounced(service) {
+      reportWhenDue(reason, of: service)
     } else {
       reviews.unannounced[service] = nil
     }
   }
 
   /// Reports why no node announces a Service if the report is due, and schedules the next review.
-  private func reportWhenDue(_ obstacle: AnnouncementObstacle, of key: NamespacedName) {
+  private func reportWhenDue(_ reason: UnannouncedReason, of key: NamespacedName) {
     let now = time.now
-    let known = reviews.unannounced[key].flatMap { $0.obstacle == obstacle ? $0.due : nil }
-    var due = known ?? now + Self.reportDelay
+    let scheduled = reviews.unannounced[key].flatMap { $0.obstacle == reason ? $0.due : nil }
+    var due = scheduled ?? now + Self.reportDelay
     if due <= now {
       due = now + Self.reportInterval
       if let service = informers.services.store[key] {
         logger.warning(
           "no node is announcing the Service",
-          metadata: [LogKey.service: "\(key)", LogKey.reason: "\(obstacle)"])
+          metadata: [LogKey.service: "\(key)", LogKey.reason: "\(reason)"])
         recorder.record(
           .warning, reason: EventReason.notAnnounced.rawValue,
-          "no node is announcing the Service: \(obstacle)", on: service)
+          "no node is announcing the Service: \(reason)", on: service)
       }
     }
-    reviews.unannounced[key] = (obstacle, due)
+    reviews.unannounced[key] = (reason, due)
     store.scheduleReview(of: key, after: due - now)
   }
 }

@@ -42,9 +42,9 @@ actor ClusterViewReconciler: Reconciler {
   var reviews = ServiceReviews()
   private nonisolated let gossip: SpeakerGossip
   private var cluster: ClusterView?
-  private var memory = PeerMemory()
+  private var peerMetadata = PeerMetadataCache()
   /// Nil until the first join attempt has finished.
-  private var startup: StartupWait?
+  private var startupGracePeriod: StartupGracePeriod?
   private var addresses: [String: [IPAddress]] = [:]
   private var nodesWithoutSpeaker: Set<String> = []
   private var configuredAddresses: Set<IPAddress>?
@@ -110,7 +110,8 @@ actor ClusterViewReconciler: Reconciler {
     guard hasChanged, let configuration = configuration.current?.configuration, let cluster
     else { return }
     let view = SpeakerView(
-      node: options.nodeName, configuration: configuration, cluster: cluster, memory: memory,
+      node: options.nodeName, configuration: configuration, cluster: cluster,
+      peerMetadata: peerMetadata,
       addresses: addresses, nodesWithoutSpeaker: nodesWithoutSpeaker,
       configuredAddresses: configuredAddresses)
     store.publish(view)
@@ -121,36 +122,36 @@ actor ClusterViewReconciler: Reconciler {
   /// Returns whether the configuration has changed.
   private func loadConfiguration() -> Bool {
     let labels = informers.node(named: options.nodeName)?.metadata.labels
-    let step = configuration.step(for: .speaker(nodeLabels: labels ?? [:]))
-    let assessment = step.assessment
-    metrics.configured(isStale: !assessment.isValid)
+    let update = configuration.update(for: .speaker(nodeLabels: labels ?? [:]))
+    let assessment = update.assessment
+    metrics.recordConfiguration(isStale: !assessment.isValid)
     store.scheduleConfigurationCheck()
     // The controller reports these problems in events, once for all nodes.
-    for problem in step.problems {
+    for problem in update.newProblems {
       // The documentation of MetalLB mentions this text.
       logger.error(
         "failed to parse the configuration", metadata: [LogKey.problem: "\(problem)"])
       // The controller does not read passwords, so the speaker reports problems with Secrets.
-      guard [.secretNotFound, .invalidSecret].contains(problem.fault.reason) else { continue }
+      guard [.secretNotFound, .invalidSecret].contains(problem.error.reason) else { continue }
       recorder.record(
-        .warning, reason: problem.fault.reason.rawValue, "\(problem)", on: problem.object.reference)
+        .warning, reason: problem.error.reason.rawValue, "\(problem)", on: problem.object.reference)
     }
-    if step.isNew {
+    if update.hasChanged {
       // The view of the cluster depends on the configuration.
       queue.add(.cluster)
       logger.info(
         "configuration applied",
         metadata: [LogKey.pools: "\(assessment.configuration.pools.map(\.name))"])
     }
-    if step.isWaiting { queue.add(.configuration, after: DelayedProblems.delay) }
-    return step.isNew
+    if update.hasPendingReports { queue.add(.configuration, after: DelayedProblems.delay) }
+    return update.hasChanged
   }
 
   /// Returns whether the parts of the view other than the configuration have changed.
   private func loadCluster() -> Bool {
     let nodes = informers.nodes.store.values
     let speakers = informers.speakers?.all
-    let (old, oldMemory, oldAddresses) = (cluster, memory, addresses)
+    let (old, oldPeerMetadata, oldAddresses) = (cluster, peerMetadata, addresses)
     let now = time.now
     guard var view = makeClusterView(nodes: nodes, speakers: speakers, now: now) else {
       return false
@@ -165,12 +166,15 @@ actor ClusterViewReconciler: Reconciler {
         return (node.metadata.name, addresses.compactMap { IPAddress($0.address) })
       }
     ) { first, _ in first }
-    gossip.watchNodes(view.extensions.contains(.nodeQuestions))
-    for deadline in [startup?.end, store.withLostSpeakers { $0.next(after: now) }] {
+    gossip.setKernelProbesEnabled(view.extensions.contains(.kernelProbes))
+    for deadline in [
+      startupGracePeriod?.deadline, store.withMissingSpeakers { $0.nextDeadline(after: now) },
+    ] {
       if let deadline, now < deadline { queue.add(.cluster, after: deadline - now) }
     }
     logChange(from: old, to: view)
-    return applyKernelAddresses(speakers: speakers) || old != view || oldMemory != memory
+    return applyKernelAddresses(speakers: speakers) || old != view
+      || oldPeerMetadata != peerMetadata
       || oldAddresses != addresses
   }
 
@@ -180,35 +184,37 @@ actor ClusterViewReconciler: Reconciler {
   private func makeClusterView(
     nodes: [Node], speakers: [Pod]?, now: ContinuousClock.Instant
   ) -> ClusterView? {
-    let facts = Dictionary(nodes.map { ($0.metadata.name, NodeFacts($0)) }) { first, _ in first }
+    let info = Dictionary(nodes.map { ($0.metadata.name, NodeInfo($0)) }) { first, _ in first }
     let ready = SpeakerMembership.members(nodes: nodes, speakers: speakers)
     switch gossip.membership {
     case .joining: return nil
-    case .useReadiness: return ClusterView(nodes: facts, members: ready)
-    case .members(var metadata, let absentees, let outOfReach, let partitioned):
+    case .useReadiness: return ClusterView(nodes: info, members: ready)
+    case .members(var metadata, let absentees, let unreachablePeers, let partitioned):
       // Treat unreachable speakers like upstream speakers, which have no metadata.
-      for name in ready where outOfReach.contains(name) && metadata[name] == nil {
+      for name in ready where unreachablePeers.contains(name) && metadata[name] == nil {
         metadata[name] = []
       }
       // A kernel that responds does not prove that the speaker runs or that the node still reaches the API server.
       for name in partitioned.subtracting(ready) { metadata[name] = nil }
       // Without the Pods, the running speakers are unknown.
       let running = speakers == nil ? [] : ready
-      memory.note(metadata, nodes: Set(facts.keys), running: running, absentees: absentees)
-      let cutOff = store.withLostSpeakers { lost in
-        lost.note(running: running, members: metadata.keys, now: now)
-        return lost.proven(now: now)
+      peerMetadata.update(metadata, nodes: Set(info.keys), running: running, absentees: absentees)
+      let aliveNonMembers = store.withMissingSpeakers { lost in
+        lost.update(running: running, members: metadata.keys, now: now)
+        return lost.confirmedAlive(now: now)
       }
-      let startup = self.startup ?? StartupWait(nodes: nodes, speakers: speakers ?? [], now: now)
-      self.startup = startup
+      let startup =
+        self.startupGracePeriod
+        ?? StartupGracePeriod(nodes: nodes, speakers: speakers ?? [], now: now)
+      self.startupGracePeriod = startup
       let node = options.nodeName
       let restarting = startup.restarting(
         among: gossip.earlierDepartures, members: metadata, now: now)
-      metadata = startup.members(metadata, own: node, now: now).merging(restarting) { $1 }
+      metadata = startup.members(metadata, localNode: node, now: now).merging(restarting) { $1 }
       var view = ClusterView(
-        nodes: facts, metadata: metadata, memory: memory,
+        nodes: info, metadata: metadata, cache: peerMetadata,
         absentees: absentees.union(restarting.keys), suspects: gossip.suspects)
-      view.cutOff = cutOff.subtracting([node])
+      view.aliveNonMembers = aliveNonMembers.subtracting([node])
       view.partitioned = partitioned.intersection(view.members)
       return view
     }
@@ -222,7 +228,7 @@ actor ClusterViewReconciler: Reconciler {
     nodesWithoutSpeaker = []
     // If this kernel replies for every Service, the kernels of other nodes probably do, too.
     if let speakers, kernel?.repliesForServices != true {
-      nodesWithoutSpeaker = Set(addresses.keys.filter { !memory.contains($0) })
+      nodesWithoutSpeaker = Set(addresses.keys.filter { !peerMetadata.contains($0) })
         .subtracting(cluster?.members ?? [])
         .subtracting(speakers.filter(\.isReady).compactMap { $0.spec?.nodeName })
     }
@@ -258,12 +264,12 @@ extension ValidatedConfiguration {
 
 /// The parts of a Node that change the view.
 private struct NodeState: Equatable {
-  var facts: NodeFacts
+  var info: NodeInfo
   var isReady: Bool
   var addresses: [NodeAddress]?
 
   init(_ node: Node) {
-    facts = NodeFacts(node)
+    info = NodeInfo(node)
     isReady = node.isReady
     addresses = node.status?.addresses
   }

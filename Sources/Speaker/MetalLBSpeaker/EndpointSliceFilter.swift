@@ -6,31 +6,31 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Restricts the EndpointSlice informer to the Services that the speaker needs, following ``EndpointSelection``.
+/// Restricts the EndpointSlice informer to the Services that the speaker needs, following ``EndpointSliceWatchPolicy``.
 final class EndpointSliceFilter: ServiceLifecycle.Service {
   private let services: Informer<KubernetesAPI.Service>
   private let slices: Informer<EndpointSlice>
-  private let isChosen: Gate
+  private let filterChosen: Latch
   private let client: APIClient
   private let time: TimeSource
   /// Nil until the first review, so that the initial list does not count as a burst.
-  private let selection = Mutex<EndpointSelection?>(nil)
+  private let policy = Mutex<EndpointSliceWatchPolicy?>(nil)
 
-  /// - Parameter isChosen: The gate that starts `slices`. It opens when the first filter has been chosen.
+  /// - Parameter filterChosen: The gate that starts `slices`. It opens when the first filter has been chosen.
   init(
-    services: Informer<KubernetesAPI.Service>, slices: Informer<EndpointSlice>, isChosen: Gate,
+    services: Informer<KubernetesAPI.Service>, slices: Informer<EndpointSlice>, filterChosen: Latch,
     client: APIClient,
     time: TimeSource
   ) {
     self.services = services
     self.slices = slices
-    self.isChosen = isChosen
+    self.filterChosen = filterChosen
     self.client = client
     self.time = time
     services.onChange { [self] change in
       guard change.new?.needsEndpoints == true else { return }
-      selection.withLock { selection in
-        if selection?.add(change.key.name, now: time.now) == true { apply(selection?.scope) }
+      policy.withLock { policy in
+        if policy?.add(change.key.name, now: time.now) == true { apply(policy?.scope) }
       }
     }
   }
@@ -43,25 +43,26 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
   private func reviewPeriodically() async throws {
     var total = await countSlices() ?? 0
     // In a small cluster, there is no need to wait for the Services.
-    if !EndpointSelection.isWorthwhile(names: 0, total: total) { isChosen.open() }
+    if !EndpointSliceWatchPolicy.isWorthwhile(names: 0, total: total) { filterChosen.open() }
     try await services.waitForSync()
     while true {
-      selection.withLock { [total] selection in
+      policy.withLock { [total] selection in
         // Reading the store under the lock ensures that a concurrent addition is not lost.
         let names = services.store.snapshot.values.lazy.filter(\.needsEndpoints).map(
           \.metadata.name)
-        var next = selection ?? EndpointSelection()
+        var next = selection ?? EndpointSliceWatchPolicy()
         let needed = Set(names).union([KubeProxyProber.apiService.name])
         if next.review(needed, total: total, now: time.now) { apply(next.scope) }
         selection = next
       }
-      isChosen.open()
-      try await time.sleep(for: EndpointSelection.reviewInterval * Double.random(in: 1...1.5))
+      filterChosen.open()
+      try await time.sleep(
+        for: EndpointSliceWatchPolicy.reviewInterval * Double.random(in: 1...1.5))
       total = await countSlices() ?? total
     }
   }
 
-  private func apply(_ scope: EndpointSelection.Scope?) {
+  private func apply(_ scope: EndpointSliceWatchPolicy.Scope?) {
     guard case .names(let names) = scope else { return slices.setFilter(nil) }
     slices.setFilter(
       .labels("\(EndpointSlice.serviceNameLabel) in (\(names.sorted().joined(separator: ",")))"))
@@ -69,7 +70,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
 
   /// Returns the number of EndpointSlices in the cluster, or nil if the request fails.
   private func countSlices() async -> Int? {
-    try? await client.timeout(.seconds(5)).count(EndpointSlice.resource)
+    try? await client.withTimeout(.seconds(5)).count(EndpointSlice.resource)
   }
 }
 

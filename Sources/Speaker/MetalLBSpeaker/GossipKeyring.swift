@@ -16,26 +16,27 @@ import Membership
 struct GossipKeyring {
   /// A kubelet checks Secrets every minute, and its cache may be a minute old.
   static let propagationDelay = Duration.seconds(120)
-  static let retention = Duration.seconds(300)
+  static let retentionPeriod = Duration.seconds(300)
 
   /// The keys in the files at the last read.
-  private var files: [GossipKey]
+  private var fileKeys: [GossipKey]
   /// The key for encryption.
   private var primary: GossipKey?
   /// The time at which the first key in the files replaces `primary`.
   private var switchTime: ContinuousClock.Instant?
   private var retired: [(key: GossipKey, until: ContinuousClock.Instant)] = []
 
-  /// - Parameter files: The initial keys, with the encryption key first.
-  init(_ files: [GossipKey]) {
-    self.files = files
-    primary = files.first
+  /// - Parameter fileKeys: The initial keys, with the encryption key first.
+  init(_ fileKeys: [GossipKey]) {
+    self.fileKeys = fileKeys
+    primary = fileKeys.first
   }
 
   /// The keys in use. The first is used for encryption, and all are used for decryption.
   var keys: [GossipKey] {
     var keys: [GossipKey] = []
-    for key in [primary].compactMap(\.self) + files + retired.map(\.key) where !keys.contains(key) {
+    for key in [primary].compactMap(\.self) + fileKeys + retired.map(\.key)
+    where !keys.contains(key) {
       keys.append(key)
     }
     return keys
@@ -43,7 +44,7 @@ struct GossipKeyring {
 
   /// Updates the keyring with the keys currently in the files. Call this periodically.
   mutating func update(_ read: [GossipKey], now: ContinuousClock.Instant) {
-    if read != files { replace(with: read, now: now) }
+    if read != fileKeys { replace(with: read, now: now) }
     if let switchTime, switchTime <= now { switchOver() }
     retired.removeAll { $0.until <= now }
   }
@@ -51,9 +52,9 @@ struct GossipKeyring {
   private mutating func replace(with read: [GossipKey], now: ContinuousClock.Instant) {
     let known = keys
     // Keys that are already retired keep their deadline.
-    let used = ([primary].compactMap(\.self) + files).filter { !read.contains($0) }
-    retired += used.map { ($0, now.advanced(by: Self.retention)) }
-    files = read
+    let used = ([primary].compactMap(\.self) + fileKeys).filter { !read.contains($0) }
+    retired += used.map { ($0, now.advanced(by: Self.retentionPeriod)) }
+    fileKeys = read
     guard let first = read.first, first != primary else { return switchTime = nil }
     if known.contains(first) {
       switchOver()
@@ -63,7 +64,7 @@ struct GossipKeyring {
   }
 
   private mutating func switchOver() {
-    primary = files.first
+    primary = fileKeys.first
     switchTime = nil
   }
 }

@@ -6,7 +6,7 @@ package struct GossipOptions: Sendable, Hashable {
   /// The trade-off between the speed and the cost of failure detection.
   package enum Profile: String, Sendable, Hashable, CaseIterable {
     /// Memberlist's defaults, as used by upstream speakers. Detection takes about 6 seconds, or between 3 and 4 seconds
-    /// with ``GossipOptions/watchesNodes``.
+    /// with ``GossipOptions/usesKernelProbes``.
     case upstream
     /// Detection takes less than a second on a single switch, and costs about 7 small datagrams per second per node.
     /// A network outage of half a second can move addresses.
@@ -27,7 +27,7 @@ package struct GossipOptions: Sendable, Hashable {
   package var profile = Profile.upstream
   /// Whether this speaker probes the kernels of silent nodes and answers on behalf of restarting speakers. This takes
   /// effect once all speakers enable it.
-  package var watchesNodes = false
+  package var usesKernelProbes = false
   /// `--ml-wan-config`: use memberlist's WAN profile instead of ``Profile/upstream``.
   package var isWAN = false
   /// The path of an optional file that sets all memberlist parameters.

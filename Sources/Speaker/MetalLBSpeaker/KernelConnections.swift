@@ -49,7 +49,7 @@ struct KernelConnections: Sendable, Hashable {
 
 extension KernelConnections {
   /// The current connections.
-  static var present: Self {
+  static var current: Self {
     let tables = ["tcp", "tcp6"].map { name in
       (try? String(contentsOf: URL(filePath: "/proc/net/\(name)"), encoding: .utf8)) ?? ""
     }

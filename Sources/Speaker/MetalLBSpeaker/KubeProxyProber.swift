@@ -8,18 +8,18 @@ import Timekeeping
 
 /// Checks whether kube-proxy works on this node, and whether it has programmed the rules for new addresses.
 ///
-/// This is the I/O layer around ``ProxyHealth`` and ``ProxyWaits``. ``NodeStateReconciler`` runs the checks.
+/// This is the I/O layer around ``KubeProxyHealth`` and ``KubeProxySyncGate``. ``NodeStateReconciler`` runs the checks.
 final class KubeProxyProber: Sendable {
   /// The Service whose endpoints are the API servers.
   static let apiService = NamespacedName(namespace: "default", name: "kubernetes")
-  private static let liveness = TCPProbe(
+  private static let livenessProbe = TCPProbe(
     address: .v4(IPv4Address(rawValue: 0x7f00_0001)), port: KubeProxyStartup.port, path: "/healthz")
   /// The polling interval while addresses are waiting for rules.
   private static let pollInterval = Duration.milliseconds(50)
 
   private struct State {
-    var waits: ProxyWaits
-    var health = ProxyHealth()
+    var syncGate: KubeProxySyncGate
+    var health = KubeProxyHealth()
     /// The result of the last complete health check.
     var failure: KubeProxyFailure?
   }
@@ -27,29 +27,29 @@ final class KubeProxyProber: Sendable {
   private let node: String
   private let queue: WorkQueue<NodeStateReconciler.Key>
   private let informers: SpeakerInformers
-  private let fetchReport: @Sendable () async -> ProxyReport?
+  private let fetchSyncStatus: @Sendable () async -> KubeProxySyncStatus?
   private let runProbe: TCPProbe.Runner
   private let time: TimeSource
   /// Opens with the first health check. Earlier changes of Services, such as the initial list, are irrelevant.
-  private let isChecking = Gate()
+  private let healthChecksStarted = Latch()
   private let state: Mutex<State>
 
-  /// - Parameter fetchReport: Returns kube-proxy's sync state, or nil if kube-proxy does not respond.
+  /// - Parameter fetchSyncStatus: Returns kube-proxy's sync state, or nil if kube-proxy does not respond.
   init(
     node: String, queue: WorkQueue<NodeStateReconciler.Key>, informers: SpeakerInformers,
-    time: TimeSource, fetchReport: @escaping @Sendable () async -> ProxyReport?,
+    time: TimeSource, fetchSyncStatus: @escaping @Sendable () async -> KubeProxySyncStatus?,
     runProbe: @escaping TCPProbe.Runner
   ) {
     self.node = node
     self.queue = queue
     self.informers = informers
     self.time = time
-    self.fetchReport = fetchReport
+    self.fetchSyncStatus = fetchSyncStatus
     self.runProbe = runProbe
-    state = Mutex(State(waits: ProxyWaits(node: node)))
+    state = Mutex(State(syncGate: KubeProxySyncGate(node: node)))
     queue.add(.kubeProxyHealth)
     informers.services.onChange { [self] change in
-      guard isChecking.isOpen, let new = change.new, new.status != nil,
+      guard healthChecksStarted.isOpen, let new = change.new, new.status != nil,
         new.spec != change.old?.spec || new.status != change.old?.status
       else { return }
       state.withLock { $0.health.recordChange(of: change.key) }
@@ -62,10 +62,10 @@ final class KubeProxyProber: Sendable {
   /// Returns the addresses of a Service for which this node has no rules yet.
   ///
   /// - Parameter isInitial: Whether the Service existed before this process started.
-  func addressesWithoutRules(of service: ServiceSituation, isInitial: Bool) -> Set<IPAddress> {
-    let (now, wall) = (time.now, time.sinceEpoch)
+  func addressesWithoutRules(of service: ServiceSnapshot, isInitial: Bool) -> Set<IPAddress> {
+    let (now, wallTime) = (time.now, time.sinceEpoch)
     let addresses = state.withLock {
-      $0.waits.addresses(of: service, isOld: isInitial, now: now, time: wall)
+      $0.syncGate.pendingAddresses(of: service, isPreexisting: isInitial, now: now, time: wallTime)
     }
     if !addresses.isEmpty { queue.add(.kubeProxyRules) }
     return addresses
@@ -73,11 +73,11 @@ final class KubeProxyProber: Sendable {
 
   /// Polls kube-proxy if addresses are waiting for rules, and returns the Services that may now be announced.
   func pollRules() async -> [NamespacedName] {
-    guard !state.withLock(\.waits.isEmpty) else { return [] }
-    let report = await fetchReport()
-    let (now, wall) = (time.now, time.sinceEpoch)
+    guard !state.withLock(\.syncGate.isEmpty) else { return [] }
+    let status = await fetchSyncStatus()
+    let (now, wallTime) = (time.now, time.sinceEpoch)
     let (ready, isDone) = state.withLock {
-      ($0.waits.take(report, now: now, time: wall), $0.waits.isEmpty)
+      ($0.syncGate.handle(status, now: now, time: wallTime), $0.syncGate.isEmpty)
     }
     if !isDone { queue.add(.kubeProxyRules, after: Self.pollInterval) }
     return ready
@@ -96,7 +96,8 @@ final class KubeProxyProber: Sendable {
       if old != nil { state.withLock { $0.health.recordAPIServerChange(now: now) } }
       return
     }
-    guard isChecking.isOpen, let service = informers.services.store[key], service.status != nil
+    guard healthChecksStarted.isOpen, let service = informers.services.store[key],
+      service.status != nil
     else { return }
     if service.spec?.externalTrafficPolicy == .local {
       let local = [old, new].map { ($0?.endpoints ?? []).filter { $0.nodeName == node } }
@@ -111,7 +112,7 @@ final class KubeProxyProber: Sendable {
   func checkHealth(
     isAnnounced: (NamespacedName) -> Bool
   ) async -> (hasChanged: Bool, interval: Duration) {
-    isChecking.open()
+    healthChecksStarted.open()
     await checkRules()
     await checkLiveness(isAnnounced: isAnnounced)
     return state.withLock { state in
@@ -134,7 +135,7 @@ final class KubeProxyProber: Sendable {
   }
 
   private func checkLiveness(isAnnounced: (NamespacedName) -> Bool) async {
-    let result = await runProbe(Self.liveness)
+    let result = await runProbe(Self.livenessProbe)
     let now = time.now
     let services = state.withLock { state in
       state.health.recordLiveness(result, now: now)
@@ -151,9 +152,9 @@ final class KubeProxyProber: Sendable {
   /// replaced kube-proxy.
   private func probe(of key: NamespacedName) -> TCPProbe? {
     guard let service = informers.services.store[key] else { return nil }
-    guard let port = ServiceFacts(service).ports.healthCheck else { return service.clusterIPProbe }
+    guard let port = ServiceInfo(service).ports.healthCheck else { return service.clusterIPProbe }
     // The cluster IP ignores the `Local` policy, so it would also reach the Pods of other nodes.
-    return informers.node(named: node).flatMap { NodeFacts($0).addresses.first }
+    return informers.node(named: node).flatMap { NodeInfo($0).addresses.first }
       .map { TCPProbe(address: $0, port: port, path: "/healthz") }
   }
 }
@@ -161,7 +162,7 @@ final class KubeProxyProber: Sendable {
 extension KubernetesAPI.Service {
   fileprivate var clusterIPProbe: TCPProbe? {
     guard let address = spec?.clusterIP.flatMap({ IPAddress($0) }),
-      let port = ServiceFacts(self).ports.tcp
+      let port = ServiceInfo(self).ports.tcp
     else { return nil }
     return TCPProbe(address: address, port: port)
   }

@@ -19,10 +19,10 @@ struct KubeProxyStartup: Sendable {
   /// The port of kube-proxy's health server (`--healthz-bind-address`), which is also open when K3s embeds kube-proxy
   /// in another process.
   static let port: UInt16 = 10256
-  static let bootTime = Duration.seconds(300)
+  static let recentBootThreshold = Duration.seconds(300)
   static let timeout = Duration.seconds(8)
   static let rulesDelay = Duration.seconds(2)
-  private static let interval = Duration.milliseconds(200)
+  private static let pollInterval = Duration.milliseconds(200)
   /// The number of other nodes to probe.
   private static let sampleSize = 3
 
@@ -30,7 +30,7 @@ struct KubeProxyStartup: Sendable {
   var logger: Logger
   /// The time since the boot; nil when unknown.
   var uptime: Duration? = .sinceBoot
-  var connections: @Sendable () -> KernelConnections = { .present }
+  var connections: @Sendable () -> KernelConnections = { .current }
   var runProbe: TCPProbe.Runner = { await $0.run() }
 
   private var isRunning: Bool { connections().listeningPorts.contains(Self.port) }
@@ -39,14 +39,14 @@ struct KubeProxyStartup: Sendable {
   ///
   /// - Parameter otherNodes: The addresses of the other nodes that have a ready speaker.
   func wait(otherNodes: [IPAddress]) async throws {
-    guard let uptime, uptime < Self.bootTime, !isRunning else { return }
+    guard let uptime, uptime < Self.recentBootThreshold, !isRunning else { return }
     let probes = otherNodes.prefix(Self.sampleSize).map { TCPProbe(address: $0, port: Self.port) }
     guard await probes.results(runProbe).contains(.success) else { return }
     logger.info("the node booted recently; waiting for kube-proxy")
-    let end = time.now + Self.timeout
+    let deadline = time.now + Self.timeout
     while !isRunning {
-      guard time.now < end else { return }
-      try await time.sleep(for: Self.interval)
+      guard time.now < deadline else { return }
+      try await time.sleep(for: Self.pollInterval)
     }
     try await time.sleep(for: Self.rulesDelay)
   }
@@ -54,11 +54,13 @@ struct KubeProxyStartup: Sendable {
 
 extension SpeakerInformers {
   /// Returns one address of each ready node that has a ready speaker.
-  func addressesOfSpeakerNodes(except own: String) -> [IPAddress] {
+  func addressesOfSpeakerNodes(except localNode: String) -> [IPAddress] {
     let all = nodes.store.values
-    let names = SpeakerMembership.members(nodes: all, speakers: speakers?.all).subtracting([own])
+    let names = SpeakerMembership.members(nodes: all, speakers: speakers?.all).subtracting([
+      localNode
+    ])
     return all.filter { names.contains($0.metadata.name) }
-      .compactMap { NodeFacts($0).addresses.first }
+      .compactMap { NodeInfo($0).addresses.first }
   }
 }
 

@@ -25,7 +25,7 @@ enum MemberlistTuning {
   ) throws(InvalidFileError) -> MemberlistParameters {
     guard let gossip else { return .lan }
     var result = try parameters(gossip)
-    if speaker.reportsDeadNodes { result.toleratedSilence = .zero }
+    if speaker.reportsDeadNodes { result.unreachableTimeout = .zero }
     return result
   }
 
@@ -38,7 +38,7 @@ enum MemberlistTuning {
       case (.upstream, true): .wan
       case (.upstream, false): .lan
       }
-    guard options.isTuned else { return profile }
+    guard options.hasTuningFile else { return profile }
     do {
       let text = try String(contentsOf: URL(filePath: options.tuningPath), encoding: .utf8)
       return try parameters(json: text, base: profile)
@@ -67,15 +67,15 @@ enum MemberlistTuning {
     parameters.pushPullInterval = try reader.duration("PushPullInterval")
     parameters.probeTimeout = try reader.duration("ProbeTimeout")
     parameters.probeInterval = try reader.duration("ProbeInterval")
-    parameters.usesStreamPings = try !reader.bool("DisableTcpPings")
+    parameters.usesTCPPings = try !reader.bool("DisableTcpPings")
     parameters.awarenessMaxMultiplier = try reader.number("AwarenessMaxMultiplier")
     parameters.gossipNodes = try reader.number("GossipNodes")
     parameters.gossipInterval = try reader.duration("GossipInterval")
-    parameters.gossipToTheDead = try reader.duration("GossipToTheDeadTime")
+    parameters.gossipToTheDeadTime = try reader.duration("GossipToTheDeadTime")
     parameters.verifiesIncoming = try reader.bool("GossipVerifyIncoming")
     parameters.verifiesOutgoing = try reader.bool("GossipVerifyOutgoing")
     parameters.compresses = try reader.bool("EnableCompression")
-    parameters.datagramBudget = try reader.number("UDPBufferSize")
+    parameters.maximumDatagramSize = try reader.number("UDPBufferSize")
     // These two fields tune queues that this implementation does not have.
     _ = try reader.number("HandoffQueueDepth")
     _ = try reader.duration("QueueCheckInterval")
@@ -89,7 +89,7 @@ enum MemberlistTuning {
       guard let text = object[name]?.stringValue else {
         throw InvalidFileError(path: "", reason: "\(name) must be a duration such as 500ms")
       }
-      guard let duration = Duration(goText: text), duration >= .zero else {
+      guard let duration = Duration(goDuration: text), duration >= .zero else {
         throw InvalidFileError(
           path: "",
           reason: "\(name) has the invalid value \(text): must be a duration such as 500ms")
@@ -118,5 +118,5 @@ enum MemberlistTuning {
 
 extension GossipOptions {
   /// Whether there is a file with parameters.
-  var isTuned: Bool { FileManager.default.fileExists(atPath: tuningPath) }
+  var hasTuningFile: Bool { FileManager.default.fileExists(atPath: tuningPath) }
 }

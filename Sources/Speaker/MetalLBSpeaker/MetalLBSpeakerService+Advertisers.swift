@@ -21,7 +21,8 @@ extension MetalLBSpeakerService {
   /// Creates the advertiser for BGP, or returns nil if there is no BGP backend. An FRR backend is added to the manager.
   func bgpReconciler(
     manager: Manager, informers: SpeakerInformers, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, statuses: StatusReconciler, recorder: EventRecorder, pod: OwnPod
+    tracker: AnnouncementTracker, statuses: StatusReconciler, recorder: EventRecorder,
+    pod: CurrentPod
   ) -> BGPReconciler? {
     let events = AnnouncementEventRecorder(
       protocolName: "bgp", node: options.nodeName, metrics: metrics, recorder: recorder,

@@ -88,14 +88,14 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let informers = SpeakerInformers(client: client, options: options, time: time, logger: logger)
     let gossip = try SpeakerGossip(
       options: options, informers: informers, metrics: metricsFactory, time: time, logger: logger)
-    let pod = OwnPod(options.podName, namespace: options.namespace, client: client)
+    let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     manager.add(services: [recorder] + informers.all + [gossip])
 
     let nodeStateQueue: WorkQueue<NodeStateReconciler.Key> = manager.makeQueue()
     let view = SpeakerViewStore(manager: manager, nodeStateQueue: nodeStateQueue)
     let kubeProxy = KubeProxyProber(
       node: options.nodeName, queue: nodeStateQueue, informers: informers, time: time,
-      fetchReport: backends.fetchKubeProxyReport, runProbe: backends.runProbe)
+      fetchSyncStatus: backends.fetchKubeProxySyncStatus, runProbe: backends.runProbe)
     let tracker = AnnouncementTracker(
       informers: informers, view: view, kubeProxy: kubeProxy, metrics: metrics, time: time)
     recorder.deferEvents { queued in

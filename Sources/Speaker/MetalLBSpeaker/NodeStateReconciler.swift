@@ -31,7 +31,7 @@ actor NodeStateReconciler: Reconciler {
   }
 
   /// The maximum number of node addresses that the CRD accepts.
-  private static let addressLimit = 1024
+  private static let maximumNodeAddresses = 1024
   /// The timeout for reporting a failure, which may have affected the connection to the API server, too.
   private static let reportTimeout = Duration.seconds(4)
 
@@ -77,7 +77,7 @@ actor NodeStateReconciler: Reconciler {
   nonisolated var watches: [Watch<Key>] {
     let failures: [Key] = [.kubeProxyFailures] + (options.reportsDeadNodes ? [.deadNodes] : [])
     return [
-      stateWriter.reports.watch.compactMap { _ in .configurationStatus },
+      stateWriter.assessmentUpdates.watch.compactMap { _ in .configurationStatus },
       Watch { [informers, gossip] enqueue in
         gossip.onChange { failures.forEach(enqueue) }
         // The object may be created later, or may still contain the previous speaker's status.
@@ -149,7 +149,7 @@ actor NodeStateReconciler: Reconciler {
     do {
       try await patchExtension(
         "deadNodes", to: nodes.isEmpty ? .null : .strings(nodes),
-        using: client.timeout(Self.reportTimeout))
+        using: client.withTimeout(Self.reportTimeout))
     } catch let error as KubernetesError where error.isNotFound {
       return
     }
@@ -163,7 +163,7 @@ actor NodeStateReconciler: Reconciler {
   /// Addresses outside all pools are included, because the controller allocates from a new pool immediately.
   private func writeNodeAddresses() async throws {
     guard let configured = view.kernelAddresses?.configured, let object else { return }
-    let addresses = configured.sorted().prefix(Self.addressLimit).map(\.description)
+    let addresses = configured.sorted().prefix(Self.maximumNodeAddresses).map(\.description)
     guard addresses != object.status?.extensions?.nodeAddresses else { return }
     do {
       try await patchExtension("nodeAddresses", to: .strings(addresses), using: client)
@@ -224,7 +224,7 @@ actor NodeStateReconciler: Reconciler {
     do {
       try await patchExtension(
         "kubeProxyFailures", to: list.isEmpty ? .null : .array(list),
-        using: client.timeout(Self.reportTimeout))
+        using: client.withTimeout(Self.reportTimeout))
     } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
       return
     }

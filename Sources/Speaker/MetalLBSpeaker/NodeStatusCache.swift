@@ -44,7 +44,7 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
   /// Returns the other nodes that have an object for a subject, newest object first.
   func otherNodes(about subject: Object.Subject) -> [String] {
     objects(about: subject)
-      .filter { !$0.speaks(for: node) && $0.metadata.deletionTimestamp == nil }
+      .filter { !$0.belongs(to: node) && $0.metadata.deletionTimestamp == nil }
       .sorted { $0.creationTime > $1.creationTime }.compactMap(\.node)
   }
 }

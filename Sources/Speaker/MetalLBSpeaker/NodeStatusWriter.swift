@@ -66,14 +66,14 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private struct State {
     var source: (any NodeStatusSource<Object>)?
     /// The subjects that were scheduled before writing started, or nil once it has started.
-    var held: Set<Object.Subject>? = []
+    var deferredSubjects: Set<Object.Subject>? = []
     /// True from when the queue exceeds the backlog threshold until it may contain only backlog keys.
     var isDiverting = false
     var backlog = Deque<Object.Subject>()
     /// The elements of `backlog`.
     var backlogged: Set<Object.Subject> = []
     /// The subjects that are being written. A subject can be in the queue and in the backlog at the same time.
-    var active: Set<Object.Subject> = []
+    var activeSubjects: Set<Object.Subject> = []
     /// The writes that the informer has not delivered yet.
     var pending = PendingWrites<NamespacedName, Object>()
     /// Whether the API server has denied access to this kind of object.
@@ -112,19 +112,19 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     self.cache = cache
     self.reconciler = reconciler
     cache.informer.skipOwnWrites(
-      lastWrite: { [self] name in state.withLock { $0.pending.written(name) } },
+      lastWrite: { [self] name in state.withLock { $0.pending.lastWrite(of: name) } },
       hasBacklog: { [self] in !state.withLock(\.backlog.isEmpty) })
     cache.informer.onChange { [self] change in
       let written = state.withLock { state in
         defer { state.pending.observe(change.key, change.new) }
-        return state.pending.written(change.key)?.metadata.resourceVersion
+        return state.pending.lastWrite(of: change.key)?.metadata.resourceVersion
       }
       // Do not reconcile in response to our own write.
       guard written == nil || written != change.new?.metadata.resourceVersion,
         let subject = change.new?.subject ?? change.old?.subject
       else { return }
-      let isOwnLoss = change.new == nil && change.old?.speaks(for: cache.node) == true
-      schedule(subject, after: isOwnLoss ? Self.recreationDelay : .zero)
+      let isOwnDeletion = change.new == nil && change.old?.belongs(to: cache.node) == true
+      schedule(subject, after: isOwnDeletion ? Self.recreationDelay : .zero)
     }
   }
 
@@ -139,13 +139,13 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   /// Schedules a subject whose status may have changed.
   func schedule(_ subject: Object.Subject, after delay: Duration = .zero) {
-    if delay <= .zero, hold(subject) { return }
+    if delay <= .zero, deferIfNotStarted(subject) { return }
     reconciler.queue.add(key(.subject(subject)), after: delay)
   }
 
   /// Holds a subject back if writing has not started, and returns whether it did.
-  private func hold(_ subject: Object.Subject) -> Bool {
-    state.withLock { $0.held?.insert(subject) != nil }
+  private func deferIfNotStarted(_ subject: Object.Subject) -> Bool {
+    state.withLock { $0.deferredSubjects?.insert(subject) != nil }
   }
 
   private func key(_ work: Work) -> StatusReconciler.Key {
@@ -156,7 +156,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     switch work {
     case .start:
       try await cancelWhenGracefulShutdown { try await self.cache.informer.waitForSync() }
-      let held = state.withLock { exchange(&$0.held, with: nil) } ?? []
+      let held = state.withLock { exchange(&$0.deferredSubjects, with: nil) } ?? []
       if held.count > AnnouncementBurst.backlogThreshold {
         addToBacklog(Array(held))
       } else {
@@ -164,7 +164,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       }
       return .done
     case .subject(let subject):
-      if hold(subject) { return .done }
+      if deferIfNotStarted(subject) { return .done }
       let queued = reconciler.queue.count
       let isDiverting = state.withLock { state in
         let limit =
@@ -209,10 +209,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   private func reconcileExclusively(_ subject: Object.Subject) async throws -> ReconcileResult {
     guard let source = state.withLock({ $0.source }) else { return .done }
-    guard state.withLock({ $0.active.insert(subject).inserted }) else {
+    guard state.withLock({ $0.activeSubjects.insert(subject).inserted }) else {
       return .requeue(after: Self.busyDelay)
     }
-    defer { state.withLock { _ = $0.active.remove(subject) } }
+    defer { state.withLock { _ = $0.activeSubjects.remove(subject) } }
     return try await reconcile(subject, source: source)
   }
 
@@ -289,14 +289,14 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     state.withLock { state in
       let pending = state.pending
       let stored = cache.objects(about: subject)
-      let cached = stored.filter { $0.speaks(for: cache.node) }
+      let cached = stored.filter { $0.belongs(to: cache.node) }
       let own =
-        cached.compactMap { pending.current($0.namespacedName, shown: $0) }
+        cached.compactMap { pending.current($0.namespacedName, cached: $0) }
         + pending.written.filter { written in
           written.subject == subject
             && !cached.contains { $0.namespacedName == written.namespacedName }
         }
-      return (own, stored.filter { !$0.speaks(for: cache.node) })
+      return (own, stored.filter { !$0.belongs(to: cache.node) })
     }
   }
 
@@ -305,12 +305,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private func create(_ subject: Object.Subject, owner: OwnerReference?) async throws -> Object {
     let metadata = ObjectMeta(
       generateName: Object.namePrefix(node: cache.node), namespace: cache.namespace,
-      labels: Object.labels(about: subject, node: cache.node),
+      labels: Object.labels(for: subject, node: cache.node),
       ownerReferences: owner.map { [$0] } ?? [])
     var object = try await reconciler.client.create(Object(metadata: metadata, status: nil))
     object.metadata.shareStorage(with: metadata)
     let key = object.namespacedName
-    state.withLock { $0.pending.add(key, created: object, shown: cache.informer.store[key]) }
+    state.withLock { $0.pending.add(key, created: object, cached: cache.informer.store[key]) }
     return object
   }
 

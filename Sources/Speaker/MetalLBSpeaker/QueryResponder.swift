@@ -12,7 +12,7 @@ import Timekeeping
 /// sent, so queries cannot be used to scan the network.
 actor QueryResponder {
   /// The maximum number of ports to probe for one Service.
-  private static let portLimit = 8
+  private static let maximumProbedPorts = 8
 
   private let options: SpeakerOptions
   private let client: APIClient
@@ -21,7 +21,7 @@ actor QueryResponder {
   private let hostRules: HostRulesReconciler?
   private let time: TimeSource
   private let logger: Logger
-  private var rateLimit = QuestionGate()
+  private var rateLimiter = QueryRateLimiter()
   /// Whether the API server has denied permission to write annotations.
   private var isForbidden = false
 
@@ -59,44 +59,44 @@ actor QueryResponder {
     in object: ConfigurationState, _ view: SpeakerView
   ) async throws -> ReconcileResult {
     let annotations = object.metadata.annotations
-    let query = annotations[SpeakerQuestion.annotation]
-      .flatMap { SpeakerQuestion(annotation: $0) }
-    switch rateLimit.note(query, now: time.now) {
-    case .nothing(let delay): return delay.map { .requeue(after: $0) } ?? .done
-    case .tidy:
+    let query = annotations[SpeakerQuery.annotation]
+      .flatMap { SpeakerQuery(annotation: $0) }
+    switch rateLimiter.decide(query, now: time.now) {
+    case .ignore(let delay): return delay.map { .requeue(after: $0) } ?? .done
+    case .cleanUp:
       try await annotate(
-        object, [SpeakerQuestion.annotation: .null, SpeakerAnswer.annotation: .null])
+        object, [SpeakerQuery.annotation: .null, SpeakerResponse.annotation: .null])
       return .done
-    case .refuse(let query):
+    case .reject(let query):
       try await write(
-        SpeakerAnswer(id: query.id, version: options.version, error: .busy), to: object)
-    case .answer(let query):
-      let last = annotations[SpeakerAnswer.annotation].flatMap { SpeakerAnswer(annotation: $0) }
+        SpeakerResponse(id: query.id, version: options.version, error: .busy), to: object)
+    case .respond(let query):
+      let last = annotations[SpeakerResponse.annotation].flatMap { SpeakerResponse(annotation: $0) }
       // The previous process has already responded.
       guard last?.id != query.id else { break }
       try await write(makeResponse(to: query, view), to: object)
     }
-    return .requeue(after: QuestionGate.window)
+    return .requeue(after: QueryRateLimiter.window)
   }
 
   private func makeResponse(
-    to query: SpeakerQuestion, _ view: SpeakerView
-  ) async throws -> SpeakerAnswer {
-    var response = SpeakerAnswer(id: query.id, version: options.version)
+    to query: SpeakerQuery, _ view: SpeakerView
+  ) async throws -> SpeakerResponse {
+    var response = SpeakerResponse(id: query.id, version: options.version)
     var target: QueryTarget?
     if !query.about.isEmpty {
       target = try await self.target(of: query, view)
       guard target != nil else {
-        return SpeakerAnswer(id: query.id, version: options.version, error: .notServed)
+        return SpeakerResponse(id: query.id, version: options.version, error: .notServed)
       }
     }
-    if query.wants(.state), let target {
-      let flows = UntranslatedFlows.present(to: target.service.addresses)
+    if query.includes(.state), let target {
+      let flows = UntranslatedFlows.find(to: target.service.addresses)
       response.untranslated = flows.isEmpty ? nil : flows
-      response.filters = await ForeignFilters.present(on: target.service.addresses)
+      response.filters = await ThirdPartyFilters.find(affecting: target.service.addresses)
     }
-    if query.wants(.rules) { response.rules = await ForeignFilters.allRules() }
-    if query.wants(.handover) {
+    if query.includes(.rules) { response.rules = await ThirdPartyFilters.allRules() }
+    if query.includes(.handover) {
       response.handover = await hostRules?.handoverResponse(about: target?.service, in: view)
     }
     for advertiser in tracker.advertisers {
@@ -107,21 +107,21 @@ actor QueryResponder {
 
   /// Returns nil unless the Service exists and is eligible for announcement by this installation.
   private func target(
-    of query: SpeakerQuestion, _ view: SpeakerView
+    of query: SpeakerQuery, _ view: SpeakerView
   ) async throws -> QueryTarget? {
     guard let name = query.service,
       let service = try await client.find(Service.self, name.name, namespace: name.namespace),
       let eligible = try? EligibleService(
-        ServiceFacts(service), loadBalancerClass: options.handledClass,
+        ServiceInfo(service), loadBalancerClass: options.handledClass,
         configuration: view.configuration)
     else { return nil }
     let ports = (service.spec?.ports ?? []).filter { $0.transport == .tcp }
       .compactMap { UInt16(exactly: $0.port) }
-    return QueryTarget(service: eligible, ports: Array(ports.prefix(Self.portLimit)))
+    return QueryTarget(service: eligible, ports: Array(ports.prefix(Self.maximumProbedPorts)))
   }
 
-  private func write(_ response: SpeakerAnswer, to object: ConfigurationState) async throws {
-    try await annotate(object, [SpeakerAnswer.annotation: .string(response.text)])
+  private func write(_ response: SpeakerResponse, to object: ConfigurationState) async throws {
+    try await annotate(object, [SpeakerResponse.annotation: .string(response.annotationValue)])
   }
 
   private func annotate(_ object: ConfigurationState, _ annotations: JSONValue) async throws {

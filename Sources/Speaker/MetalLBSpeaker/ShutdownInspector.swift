@@ -8,7 +8,7 @@ import Timekeeping
 enum ShutdownCause: Sendable, Hashable {
   /// The DaemonSet has been deleted or is being deleted.
   case uninstalled
-  case departure(NodeDeparture)
+  case departure(SpeakerShutdownReason)
 }
 
 /// Determines why this speaker is shutting down, which decides what happens to its addresses.
@@ -16,7 +16,7 @@ enum ShutdownCause: Sendable, Hashable {
 /// | Cause | Routers | Other speakers (layer 2) |
 /// |---|---|---|
 /// | the DaemonSet is deleted or being deleted | drop the routes immediately | take over the addresses |
-/// | the node shuts down or leaves (``NodeDeparture``) | shift traffic, then drop the routes | take over the addresses |
+/// | the node shuts down or leaves (``SpeakerShutdownReason``) | shift traffic, then drop the routes | take over the addresses |
 /// | anything else, such as an update or a crash | keep the routes until the restart | answer on its behalf until then |
 ///
 /// If the DaemonSet cannot be read, the deletion of the speaker's Pod is treated as an update.
@@ -33,7 +33,7 @@ struct ShutdownInspector: Sendable {
   private static let shortTimeout = Duration.seconds(1)
 
   let client: APIClient
-  let pod: OwnPod
+  let pod: CurrentPod
   let podName: String
   let namespace: String
   /// The Pods of all speakers, or nil if they are not tracked.
@@ -42,10 +42,10 @@ struct ShutdownInspector: Sendable {
 
   func cause(_ view: SpeakerView?) async -> ShutdownCause {
     let node = view.flatMap { $0.cluster.nodes[$0.node] }
-    guard NodeDeparture(of: node, isReplaced: true) == .comesBack else {
-      return .departure(.goesAway)
+    guard SpeakerShutdownReason(node: node, isReplaced: true) == .restart else {
+      return .departure(.nodeShutdown)
     }
-    let mayLeave = NodeDeparture(of: node, isReplaced: false) == .leaves
+    let mayLeave = SpeakerShutdownReason(node: node, isReplaced: false) == .nodeDrain
     let owner = await owner(within: mayLeave ? Self.shortTimeout : Self.timeout)
     var daemonSet: DaemonSet?
     switch owner {
@@ -56,7 +56,8 @@ struct ShutdownInspector: Sendable {
     let pods = speakers?.all ?? []
     let own = pods.first { $0.metadata.name == podName }
     return .departure(
-      NodeDeparture(of: node, isReplaced: own?.isReplaced(by: daemonSet, among: pods) ?? true))
+      SpeakerShutdownReason(
+        node: node, isReplaced: own?.isReplaced(by: daemonSet, among: pods) ?? true))
   }
 
   /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
@@ -69,7 +70,7 @@ struct ShutdownInspector: Sendable {
   }
 
   private func owner(within duration: Duration) async -> Owner {
-    let result = try? await time.limit(duration) { () async throws -> Owner in
+    let result = try? await time.withTimeout(duration) { () async throws -> Owner in
       guard let owner = try await pod.controller(), owner.kind == DaemonSet.resource.kind else {
         return .unknown
       }

@@ -12,8 +12,9 @@ struct SpeakerBackends: Sendable {
   /// The backend for native BGP. The FRR backends depend on informers, so they are created later.
   var bgp: (any BGPBackend)?
   var bfd: BFDDaemon?
-  var connections: @Sendable () -> KernelConnections = { .present }
-  var fetchKubeProxyReport: @Sendable () async -> ProxyReport? = KubeProxy().report
+  var connections: @Sendable () -> KernelConnections = { .current }
+  var fetchKubeProxySyncStatus: @Sendable () async -> KubeProxySyncStatus? = KubeProxyClient()
+    .fetchSyncStatus
   var runProbe: TCPProbe.Runner = { await $0.run() }
   /// Creates advertisers in addition to those for layer 2 and BGP.
   var makeOtherAdvertisers: @Sendable (Manager, AnnouncementTracker) -> [any Advertiser] = { _, _ in
@@ -24,10 +25,10 @@ struct SpeakerBackends: Sendable {
 extension SpeakerBackends {
   /// Creates the daemons that the options select.
   init(options: SpeakerOptions, metrics factory: any MetricsFactory, logger: Logger) throws {
-    self.init(layer2: try Layer2Announcer(options: options, metrics: factory, logger: logger))
+    self.init(layer2: try Layer2Daemon(options: options, metrics: factory, logger: logger))
     guard options.bgpType == .native else { return }
     var bgpConfiguration = BGPDaemon.Configuration()
-    bgpConfiguration.monitoringStation = MonitoringStation(
+    bgpConfiguration.bmpStation = BMPStation(
       options.bmpCollector, systemName: options.nodeName, version: options.version)
     bgp = BGPDaemon(bgpConfiguration, metrics: factory, logger: logger)
     var bfdConfiguration = BFDDaemon.Configuration()

@@ -14,7 +14,7 @@ import Timekeeping
 ///
 /// ```
 ///  speakers' Pods ─▶ addresses ─┐                    ┌─▶ live speakers, and their metadata
-///  secret files ──▶ keys ───────┼─▶ MembershipNode ──┤
+///  secret files ──▶ keys ───────┼─▶ MembershipDaemon ──┤
 ///  interfaces ────▶ metadata ───┘                    └─▶ this node was suspected: announce again
 /// ```
 ///
@@ -29,20 +29,21 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     /// The first join attempt has not finished. No decisions change until it has.
     case joining
     /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
-    /// the nodes in `outOfReach`, readiness is used instead of gossip. The nodes in `partitioned` respond only on the
+    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitioned` respond only on the
     /// links that they announce on.
     case members(
-      [String: [UInt8]], absentees: Set<String>, outOfReach: Set<String>, partitioned: Set<String>)
+      [String: [UInt8]], absentees: Set<String>, unreachablePeers: Set<String>,
+      partitioned: Set<String>)
   }
 
   /// The interval at which key files are read. The kubelet replaces them about once a minute.
-  private static let keyInterval = Duration.seconds(10)
+  private static let keyReloadInterval = Duration.seconds(10)
 
   private struct State {
     var view: MembershipView?
     var isJoining = true
     var metadata: SpeakerMetadata
-    var node: MembershipNode?
+    var daemon: MembershipDaemon?
     /// The known gossip addresses of other nodes.
     var peers: [String: MemberAddress] = [:]
     /// Members that left gracefully and have not returned.
@@ -64,7 +65,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private let metrics: MembershipMetrics?
   private let time: TimeSource
   private let logger: Logger
-  private let known = Gate()
+  private let membershipKnown = Latch()
   private let state: Mutex<State>
   private let handlers = Mutex(Handlers())
 
@@ -83,14 +84,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     self.speakers = speakers
     parameters = try MemberlistTuning.parameters(speaker: options, gossip: gossip)
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
-    var capabilities = SpeakerMetadata.Capabilities.known
+    var capabilities = SpeakerMetadata.Capabilities.supported
     // Custom tuning implies that the user wants slower failure detection, which kernel probes would override.
-    if gossip?.watchesNodes != true || gossip?.isTuned == true {
-      capabilities.subtract([.nodeQuestions, .gracefulRestart])
+    if gossip?.usesKernelProbes != true || gossip?.hasTuningFile == true {
+      capabilities.subtract([.kernelProbes, .gracefulRestart])
     }
     state = Mutex(
       State(metadata: SpeakerMetadata(version: options.version, capabilities: capabilities)))
-    if gossip == nil { known.open() }
+    if gossip == nil { membershipKnown.open() }
   }
 
   /// Calls the handler when members join, leave or change their metadata.
@@ -112,7 +113,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return .members(
         Dictionary(view.present.map { ($0.name, $0.metadata) }) { first, _ in first },
         absentees: view.absentees,
-        outOfReach: Set(state.peers.filter { view.outOfReach.contains($0.value) }.keys),
+        unreachablePeers: Set(state.peers.filter { view.unreachablePeers.contains($0.value) }.keys),
         partitioned: view.partitioned)
     }
   }
@@ -142,10 +143,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   }
 
   /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
-  func watchNodes(_ isOn: Bool) { state.withLock { $0.node }?.watchNodes(isOn) }
+  func setKernelProbesEnabled(_ isEnabled: Bool) {
+    state.withLock { $0.daemon }?.setKernelProbesEnabled(isEnabled)
+  }
 
   /// Sets whether a silent node is declared dead within a second.
-  func setFastFailover(_ isEnabled: Bool) { state.withLock { $0.node }?.setFastFailover(isEnabled) }
+  func setFastFailover(_ isEnabled: Bool) {
+    state.withLock { $0.daemon }?.setFastFailover(isEnabled)
+  }
 
   /// Publishes this node's addresses on the links that it announces on, and probes silent nodes on those links.
   func setAnnouncedLinks(_ links: AnnouncedLinks) {
@@ -166,7 +171,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
           state.announcedLinks.probeTargets(among: published)
             .compactMap { MemberAddress(bytes: $0.bytes, port: port) })
       }
-      state.node?.setLinkAddresses(addresses)
+      state.daemon?.setLinkAddresses(addresses)
     }
   }
 
@@ -174,25 +179,25 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   func departure(of node: String) -> Takeover.Departure {
     state.withLock { state in
       Takeover.Departure(
-        isPolite: state.departedGracefully.contains(node), lastSign: state.view?.lastSigns[node])
+        isGraceful: state.departedGracefully.contains(node), lastSeen: state.view?.lastSeen[node])
     }
   }
 
   /// Waits until the source of membership in ``membership`` is determined. Throws `CancellationError`.
-  func waitUntilKnown() async throws { try await known.wait() }
+  func waitForMembership() async throws { try await membershipKnown.wait() }
 
   /// Changes the metadata of this speaker.
   func updateMetadata(_ change: (inout SpeakerMetadata) -> Void) {
     let (node, metadata) = state.withLock { state in
       change(&state.metadata)
-      return (state.node, state.metadata.encoded)
+      return (state.daemon, state.metadata.encoded)
     }
     node?.setMetadata(metadata)
   }
 
   /// Leaves the gossip cluster. Returns when enough members have been notified, or after one second.
   func leave() async {
-    await state.withLock { $0.node }?.leave()
+    await state.withLock { $0.daemon }?.leave()
   }
 
   // MARK: Running
@@ -226,12 +231,12 @@ final class SpeakerGossip: ServiceLifecycle.Service {
         "no memberlist key is configured; gossip between speakers is not encrypted or authenticated"
       )
     }
-    let node = MembershipNode(configuration, metrics: metrics, logger: logger) { view, events in
+    let node = MembershipDaemon(configuration, metrics: metrics, logger: logger) { view, events in
       self.handle(view, events)
     }
-    defer { state.withLock { $0.node = nil } }
+    defer { state.withLock { $0.daemon = nil } }
     let metadata = state.withLock { state in
-      state.node = node
+      state.daemon = node
       return state.metadata.encoded
     }
     node.setMetadata(metadata)
@@ -253,11 +258,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       "the memberlist key is missing; using Pod readiness to track speakers until the key is available",
       metadata: [LogKey.path: "\(options?.secretDirectory ?? "")"])
     state.withLock { $0.isJoining = false }
-    known.open()
+    membershipKnown.open()
     notifyChange()
     return try? await cancelWhenGracefulShutdown { [time] in
       while true {
-        try await time.sleep(for: Self.keyInterval)
+        try await time.sleep(for: Self.keyReloadInterval)
         if let keys = GossipKeys.read(source) { return keys }
       }
     }
@@ -268,14 +273,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     guard case .directory = source else { return }
     var keyring = GossipKeyring(first)
     while true {
-      try await time.sleep(for: Self.keyInterval)
+      try await time.sleep(for: Self.keyReloadInterval)
       guard let read = GossipKeys.read(source) else { continue }
       let last = keyring.keys
       keyring.update(read, now: time.now)
       let keys = keyring.keys
       guard keys != last else { continue }
       logger.info("memberlist keys changed", metadata: [LogKey.count: "\(keys.count)"])
-      state.withLock { $0.node }?.setKeys(keys)
+      state.withLock { $0.daemon }?.setKeys(keys)
     }
   }
 
@@ -285,18 +290,19 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     let (changes, change) = AsyncStream.makeStream(
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
     speakers?.onChange { change.yield() }
-    try await speakers?.waitUntilKnown()
+    try await speakers?.waitForSync()
     readPeers()
     // Without permission to read Pods, there are no peers to join, so membership follows readiness.
-    if speakers?.all == nil { known.open() }
+    if speakers?.all == nil { membershipKnown.open() }
     for await _ in changes { readPeers() }
   }
 
   private func readPeers() {
-    guard let port = options?.bindPort, let speakers, speakers.isKnown, let pods = speakers.all
+    guard let port = options?.bindPort, let speakers, speakers.hasSynced, let pods = speakers.all
     else { return }
     // The old Pod of a replaced machine may still exist, so the latest Pod of each node counts.
-    let known = pods.sorted { $0.age < $1.age }.compactMap { pod -> (String, MemberAddress)? in
+    let known = pods.sorted { $0.precedence < $1.precedence }.compactMap {
+      pod -> (String, MemberAddress)? in
       guard let name = pod.spec?.nodeName, name != nodeName, let text = pod.status?.podIP,
         let address = IPAddress(text).flatMap({ MemberAddress(bytes: $0.bytes, port: port) })
       else { return nil }
@@ -305,7 +311,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     let names = Dictionary(known) { _, latest in latest }
     let node = state.withLock { state in
       state.peers = names
-      return state.node
+      return state.daemon
     }
     node?.setPeers(Set(known.map(\.1)), names: names)
     updateLinkAddresses()
@@ -313,14 +319,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   // MARK: Events
 
-  private func handle(_ view: MembershipView, _ events: [Memberlist.Event]) {
-    guard view.isSettled else { return }
+  private func handle(_ view: MembershipView, _ events: [MembershipStateMachine.Event]) {
+    guard view.isInitialJoinComplete else { return }
     let isSplitBrainPossible = state.withLock { state in
       state.view = view
       return events.map { state.departedGracefully.record($0) }.contains(true)
     }
     updateLinkAddresses()
-    known.open()
+    membershipKnown.open()
     notifyChange()
     if isSplitBrainPossible {
       for handler in handlers.withLock(\.onPossibleSplitBrain) { handler() }
@@ -334,29 +340,30 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
 extension Pod {
   /// The order of Pods: those that are being deleted first, then the older ones.
-  fileprivate var age: (Int, Int64) {
+  fileprivate var precedence: (Int, Int64) {
     (metadata.deletionTimestamp == nil ? 1 : 0, metadata.creationTimestamp?.microseconds ?? 0)
   }
 }
 
 extension Set<String> {
   /// The maximum size of the set, which exceeds the number of nodes in any cluster.
-  fileprivate static let limit = 10_000
+  fileprivate static let maximumCount = 10_000
 
   /// Tracks the members that left gracefully. Returns whether other nodes may have announced this node's addresses
   /// because they considered it dead or were partitioned from it.
-  fileprivate mutating func record(_ event: Memberlist.Event) -> Bool {
+  fileprivate mutating func record(_ event: MembershipStateMachine.Event) -> Bool {
     switch event {
-    case .refuted, .paused: return true
+    case .refuted, .stalled: return true
     case .joined(let member): return remove(member.name) == nil
     case .left(let member):
-      if member.state == .left, count < Self.limit {
+      if member.state == .left, count < Self.maximumCount {
         insert(member.name)
       } else {
         remove(member.name)
       }
       return false
-    case .updated, .suspected, .judged, .conflict, .answersOnlyStreams, .peerJoined, .peerFailed,
+    case .updated, .suspected, .verdictChanged, .conflict, .reachableOnlyOverTCP, .peerJoined,
+      .peerFailed,
       .ignored,
       .hasLeft:
       return false

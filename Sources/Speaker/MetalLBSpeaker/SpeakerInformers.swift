@@ -37,7 +37,7 @@ struct SpeakerInformers: Sendable {
   /// The class of Services to handle, or nil for Services without a class.
   let handledClass: String?
   private let sliceFilter: EndpointSliceFilter
-  private let isSliceFilterChosen = Gate()
+  private let sliceFilterChosen = Latch()
 
   init(
     client: APIClient, options: SpeakerOptions, time: TimeSource, logger: Logger
@@ -50,13 +50,14 @@ struct SpeakerInformers: Sendable {
     services = Informer(
       client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }],
       listPolicy: streamed, time: time, logger: logger
-    ) { [options, isSliceFilterChosen] service in
+    ) { [options, sliceFilterChosen] service in
       service.dropUnusedFields(keepsPorts: options.hasHostRules)
       // With this many load balancers there is no filter, so the EndpointSlices need not wait for the rest of the list.
       if service.spec?.type == .loadBalancer,
-        counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSelection.nameLimit + 1
+        counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSliceWatchPolicy
+          .nameLimit + 1
       {
-        isSliceFilterChosen.open()
+        sliceFilterChosen.open()
       }
     }
     // Host rules also cover the external IPs of other Services.
@@ -67,10 +68,10 @@ struct SpeakerInformers: Sendable {
     endpointSlices = Informer(
       client: client,
       indexes: [StoreIndex(name: Self.serviceIndex) { $0.service.map { ["\($0)"] } ?? [] }],
-      startsAfter: isSliceFilterChosen, listPolicy: streamed, time: time, logger: logger
+      startsAfter: sliceFilterChosen, listPolicy: streamed, time: time, logger: logger
     ) { $0.dropUnusedFields() }
     sliceFilter = EndpointSliceFilter(
-      services: services, slices: endpointSlices, isChosen: isSliceFilterChosen, client: client,
+      services: services, slices: endpointSlices, filterChosen: sliceFilterChosen, client: client,
       time: time)
     nodes = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
       $0.dropUnusedFields()
@@ -86,13 +87,14 @@ struct SpeakerInformers: Sendable {
         client: client, namespace: namespace, labels: options.speakerLabels,
         interval: options.gossip == nil ? .seconds(10) : .seconds(60), listPolicy: compressed,
         time: time, logger: logger)
-    var extent = ConfigurationInformers.Extent()
-    extent.requiresAdvertisements = true
+    var informerOptions = ConfigurationInformers.Options()
+    informerOptions.requiresAdvertisements = true
     // The passwords of BGP sessions.
-    extent.secrets = !options.frr.passesSecretsThrough
-    extent.frrExtras = options.bgpType != .native
+    informerOptions.watchesSecrets = !options.frr.passesSecretsThrough
+    informerOptions.watchesFRRExtras = options.bgpType != .native
     configuration = ConfigurationInformers(
-      client: client, namespace: namespace, configMapName: options.configMapName, extent: extent,
+      client: client, namespace: namespace, configMapName: options.configMapName,
+      options: informerOptions,
       time: time, logger: logger)
     states = Informer(
       client: client, namespace: namespace,
@@ -109,10 +111,10 @@ struct SpeakerInformers: Sendable {
   func waitForSync() async throws {
     try await services.waitForSync()
     try await apiService.waitForSync()
-    try await isSliceFilterChosen.wait()
+    try await sliceFilterChosen.wait()
     try await endpointSlices.waitForSync()
     try await nodes.waitForSync()
-    try await speakers?.waitUntilKnown()
+    try await speakers?.waitForSync()
     try await configuration.waitForSync()
   }
 }
@@ -140,21 +142,21 @@ extension SpeakerInformers {
   }
 
   /// Returns a snapshot of one Service.
-  func situation(of key: NamespacedName, in view: SpeakerView) -> ServiceSituation {
-    var facts = services.store[key].map { ServiceFacts($0) }
-    if let present = view.configuredAddresses {
-      facts?.correctConfiguredAddresses(of: view.node, to: present)
+  func snapshot(of key: NamespacedName, in view: SpeakerView) -> ServiceSnapshot {
+    var info = services.store[key].map { ServiceInfo($0) }
+    if let configured = view.configuredAddresses {
+      info?.correctConfiguredAddresses(of: view.node, to: configured)
     }
-    var situation = ServiceSituation(
-      key, facts,
+    var snapshot = ServiceSnapshot(
+      key, info,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
       configuration: view.configuration, loadBalancerClass: handledClass,
-      holders: {
-        services.store.values(index: Self.addressIndex, key: "\($0)").map { ServiceFacts($0) }
+      servicesWithAddress: {
+        services.store.values(index: Self.addressIndex, key: "\($0)").map { ServiceInfo($0) }
       })
-    situation.drainTerminatingEndpoints(cluster: view.cluster)
-    return situation
+    snapshot.drainTerminatingEndpoints(cluster: view.cluster)
+    return snapshot
   }
 }
 
@@ -181,7 +183,9 @@ extension KubernetesAPI.Service {
     kept.loadBalancerClass = spec?.loadBalancerClass
     kept.externalTrafficPolicy = spec?.externalTrafficPolicy
     spec = kept
-    metadata.annotations = metadata.annotations.filter { ServiceAnnotation.isForSpeakers($0.key) }
+    metadata.annotations = metadata.annotations.filter {
+      ServiceAnnotation.isUsedBySpeakers($0.key)
+    }
     metadata.ownerReferences = []
     if status?.loadBalancer?.ingress?.isEmpty ?? true { status = nil }
     status?.conditions = nil
@@ -221,10 +225,10 @@ extension Node {
       $0.type == .internalIP || $0.type == .externalIP
     }
     kept.conditions = status?.conditions?
-      .filter { NodeFacts.readConditions.contains($0.type) }
+      .filter { NodeInfo.relevantConditions.contains($0.type) }
       .map { condition in
         var kept = NodeCondition(type: condition.type, status: condition.status)
-        if condition.message == NodeFacts.shutdownMessage { kept.message = condition.message }
+        if condition.message == NodeInfo.shutdownMessage { kept.message = condition.message }
         return kept
       }
     status = kept

@@ -15,7 +15,7 @@ struct SpeakerMetrics: Sendable {
   private let factory: any MetricsFactory
   private let node: String
   /// The number of Services in each state.
-  private let services: [(state: ServicePresence, gauge: Gauge)]
+  private let services: [(state: ServiceAnnouncementState, gauge: Gauge)]
 
   init(factory: any MetricsFactory, node: String) {
     self.factory = factory
@@ -24,7 +24,7 @@ struct SpeakerMetrics: Sendable {
     isLoaded = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
     isStale = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
     updateErrors = Counter(label: "metallb_k8s_client_update_errors_total", factory: factory)
-    services = ServicePresence.allCases.map { state in
+    services = ServiceAnnouncementState.allCases.map { state in
       let gauge = Gauge(
         label: "metallb_speaker_services", dimensions: [("state", state.rawValue)],
         factory: factory)
@@ -39,20 +39,20 @@ struct SpeakerMetrics: Sendable {
   }
 
   /// Records that a configuration has been applied. `isStale` is true if it lacks the latest version of some object.
-  func configured(isStale: Bool) {
+  func recordConfiguration(isStale: Bool) {
     isLoaded.record(1)
     self.isStale.record(isStale ? 1 : 0)
     if isStale { updateErrors.increment() }
   }
 
   /// Counts the load balancer Services of the whole cluster by state.
-  func countServices(_ counts: [ServicePresence: Int]) {
+  func recordServiceCounts(_ counts: [ServiceAnnouncementState: Int]) {
     for (state, gauge) in services { gauge.record(counts[state, default: 0]) }
   }
 
   /// Replaces the series of a Service for one protocol.
-  func announce(
-    _ service: NamespacedName, by protocolName: String, from old: [IPAddress], to new: [IPAddress]
+  func updateAnnounced(
+    _ service: NamespacedName, protocolName: String, from old: [IPAddress], to new: [IPAddress]
   ) {
     // The factory returns the existing series if there is one with these dimensions.
     func gauge(_ address: IPAddress) -> Gauge {

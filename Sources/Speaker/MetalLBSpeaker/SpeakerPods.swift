@@ -24,7 +24,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   private let interval: Duration
   private let time: TimeSource
   private let backoff: Backoff
-  private let known = Gate()
+  private let synced = Latch()
   private let state = Mutex(State())
 
   init(
@@ -47,12 +47,12 @@ final class SpeakerPods: ServiceLifecycle.Service {
 
   /// All speaker Pods, or nil if the speaker is not permitted to read them.
   var all: [Pod]? {
-    guard informer.unavailable != nil else { return informer.store.values }
+    guard informer.unavailableError != nil else { return informer.store.values }
     return state.withLock { $0.isForbidden ? nil : $0.listed ?? informer.store.values }
   }
 
   /// Whether ``all`` is complete.
-  var isKnown: Bool { known.isOpen }
+  var hasSynced: Bool { synced.isOpen }
 
   /// Calls the handler after each change, and after each list.
   func onChange(_ handler: @escaping @Sendable () -> Void) {
@@ -61,7 +61,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   }
 
   /// Returns once ``all`` is complete; throws `CancellationError`.
-  func waitUntilKnown() async throws { try await known.wait() }
+  func waitForSync() async throws { try await synced.wait() }
 
   /// Watches and lists until graceful shutdown or cancellation.
   func run() async throws {
@@ -82,9 +82,9 @@ final class SpeakerPods: ServiceLifecycle.Service {
     try await informer.waitForSync()
     var failures = 0
     while true {
-      if informer.unavailable == nil {
+      if informer.unavailableError == nil {
         state.withLock { ($0.listed, $0.isForbidden) = (nil, false) }
-        known.open()
+        synced.open()
       } else {
         do {
           let pods = try await client.list(
@@ -104,7 +104,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
 
   private func update(_ pods: [Pod]?) {
     state.withLock { ($0.listed, $0.isForbidden) = (pods, pods == nil) }
-    known.open()
+    synced.open()
     for handler in state.withLock({ $0.handlers }) { handler() }
   }
 }

@@ -9,7 +9,7 @@ struct SpeakerView: Sendable, Hashable {
   var configuration: ValidatedConfiguration
   var cluster: ClusterView
   /// The last gossip metadata of other nodes.
-  var memory: PeerMemory
+  var peerMetadata: PeerMetadataCache
   /// The addresses of every Node, by name.
   var addresses: [String: [IPAddress]]
   /// The nodes whose ARP and NDP replies can come only from their kernel, so that a reply indicates an address conflict.

@@ -17,7 +17,7 @@ final class SpeakerViewStore: Sendable {
   private struct State {
     var view: SpeakerView?
     var kernelAddresses: KernelAddresses?
-    var lostSpeakers = LostSpeakers()
+    var missingSpeakers = MissingSpeakerTracker()
   }
 
   let queue: WorkQueue<ClusterViewReconciler.Key>
@@ -52,15 +52,16 @@ final class SpeakerViewStore: Sendable {
   /// - Parameter label: The value of the object's node label.
   func recordStatusWrite(by label: String) {
     let now = time.now
-    let isNewProof = withLostSpeakers {
-      $0.noteWrite(by: { StatusLabel.value(ofNode: $0) == label }, now: now)
+    let isNewlyConfirmed = withMissingSpeakers {
+      $0.recordWrite(by: { StatusLabel.value(ofNode: $0) == label }, now: now)
     }
-    if isNewProof { queue.add(.cluster) }
+    if isNewlyConfirmed { queue.add(.cluster) }
   }
 
   /// Reads or updates the speakers that are running but missing from gossip. `body` must not use this store.
-  func withLostSpeakers<Value: Sendable>(_ body: (inout LostSpeakers) -> Value) -> Value {
-    state.withLock { body(&$0.lostSpeakers) }
+  func withMissingSpeakers<Value: Sendable>(_ body: (inout MissingSpeakerTracker) -> Value) -> Value
+  {
+    state.withLock { body(&$0.missingSpeakers) }
   }
 
   /// Schedules a check of the configuration against this node's interfaces and ports.

@@ -27,10 +27,10 @@ struct StatusReconciler: Reconciler {
   let queue: WorkQueue<Key>
   /// Four workers remain for new changes even if every kind has a backlog.
   let concurrency = ReconcileConcurrency(
-    workers: allBacklogWorkers + 4, executor: RequestThread.shared)
+    workers: allBacklogWorkers + 4, executor: EventLoopTaskExecutor.shared)
   let client: APIClient
   /// The Pod that owns this node's status objects.
-  let pod: OwnPod
+  let pod: CurrentPod
   let tracker: AnnouncementTracker
   let time: TimeSource
   let logger: Logger

@@ -11,7 +11,7 @@ struct TCPProbe: Sendable, Hashable {
   /// A function that runs a probe. Tests replace it.
   typealias Runner = @Sendable (TCPProbe) async -> ProbeResult
 
-  private static let longestPollInterval = Duration.milliseconds(20)
+  private static let maximumPollInterval = Duration.milliseconds(20)
 
   var address: IPAddress
   var port: UInt16
@@ -67,15 +67,15 @@ struct TCPProbe: Sendable, Hashable {
   private static func wait(for event: CInt, on descriptor: CInt, _ timeout: Duration) async throws
     -> Bool
   {
-    let end = ContinuousClock.now + timeout
+    let deadline = ContinuousClock.now + timeout
     var interval = Duration.milliseconds(1)
     while true {
-      let isLast = ContinuousClock.now >= end
+      let isLast = ContinuousClock.now >= deadline
       var events = pollfd(fd: descriptor, events: Int16(event), revents: 0)
       if poll(&events, 1, 0) > 0 { return true }
       if isLast { return false }
       try await Task.sleep(for: interval)
-      interval = min(interval * 2, longestPollInterval)
+      interval = min(interval * 2, maximumPollInterval)
     }
   }
 }

@@ -14,9 +14,9 @@ import NetworkAddresses
 /// keeps the entry alive.
 enum UntranslatedFlows {
   /// The number of flows to list.
-  private static let count = 10
+  private static let maximumFlows = 10
 
-  static func present(to addresses: [IPAddress]) -> [SpeakerAnswer.Flow] {
+  static func find(to addresses: [IPAddress]) -> [SpeakerResponse.Flow] {
     guard let table = try? Data(contentsOf: URL(filePath: "/proc/net/nf_conntrack")) else {
       return []
     }
@@ -24,10 +24,10 @@ enum UntranslatedFlows {
   }
 
   static func flows(to addresses: [IPAddress], in table: some Collection<UInt8>)
-    -> [SpeakerAnswer.Flow]
+    -> [SpeakerResponse.Flow]
   {
-    var flows: [SpeakerAnswer.Flow] = []
-    for line in table.split(separator: UInt8(ascii: "\n")) where flows.count < count {
+    var flows: [SpeakerResponse.Flow] = []
+    for line in table.split(separator: UInt8(ascii: "\n")) where flows.count < maximumFlows {
       let words = line.split(separator: UInt8(ascii: " "))
       guard words.contains(where: { $0.elementsEqual("udp".utf8) }) else { continue }
       let text = words.map { String(decoding: $0, as: UTF8.self) }
@@ -41,7 +41,7 @@ enum UntranslatedFlows {
         let sourcePort = values("sport").first.flatMap({ Int($0) })
       else { continue }
       flows.append(
-        SpeakerAnswer.Flow(
+        SpeakerResponse.Flow(
           from: String(sources[0]), fromPort: sourcePort, to: "\(address)", port: port))
     }
     return flows

@@ -16,7 +16,7 @@ import Testing
     #expect(
       SHA256Digest(of: message).bytes
         == Self.bytes("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"))
-    var parts = SHA256Hash()
+    var parts = SHA256Hasher()
     for byte in message { withUnsafeBytes(of: byte) { parts.update($0) } }
     #expect(parts.finalize() == SHA256Digest(of: message))
   }
@@ -74,18 +74,18 @@ import Testing
     commonName: "authority", organizations: ["example", "Ünïcode"])
 
   @Test func `NIOSSL can parse the issued certificates`() throws {
-    let authorityKey = try PrivateKey.rsa()
+    let authorityKey = try PrivateKey.generateRSA()
     let validity: Range<Int64> = 1_767_225_600..<2_600_000_000
     let authority = try CertificateTemplate(.authority, Self.authorityName, validity: validity)
       .selfSigned(with: authorityKey)
-    let key = try PrivateKey.p256()
+    let key = try PrivateKey.generateP256()
     let long = String(repeating: "a", count: 100)
     let leaf = try CertificateTemplate(
       .server, CertificateSubject(commonName: long), dnsNames: ["one.example", "two.example"],
-      addresses: [[192, 0, 2, 1]], validity: validity
+      ipAddresses: [[192, 0, 2, 1]], validity: validity
     ).signed(for: key, by: authority, key: authorityKey)
 
-    #expect(authority.isAuthority && !leaf.isAuthority)
+    #expect(authority.isCA && !leaf.isCA)
     #expect(authority.subject == Self.authorityName)
     #expect(leaf.subject.commonName == long)
     #expect(leaf.dnsNames == ["one.example", "two.example"])
@@ -105,7 +105,7 @@ import Testing
   }
 
   @Test func `Keys round-trip through both PEM formats`() throws {
-    for key in [try PrivateKey.rsa(), try PrivateKey.p256()] {
+    for key in [try PrivateKey.generateRSA(), try PrivateKey.generateP256()] {
       for text in [key.pem, key.traditionalPEM] {
         #expect(try PrivateKey(pem: Array(text.utf8)).publicKey == key.publicKey)
         _ = try NIOSSLPrivateKey(bytes: Array(text.utf8), format: .pem)
@@ -128,7 +128,7 @@ import Testing
   }
 
   @Test func `Corrupted certificates and keys never trap (long)`() throws {
-    let key = try PrivateKey.p256()
+    let key = try PrivateKey.generateP256()
     let certificate = try CertificateTemplate(
       .authority, Self.authorityName, dnsNames: ["one.example"], validity: 0..<86_400
     ).selfSigned(with: key)

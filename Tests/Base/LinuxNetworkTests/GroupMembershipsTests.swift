@@ -30,7 +30,8 @@ struct GroupMembershipsNamespaceTests {
         let first = try #require(IPv6Address("ff02::1:ff00:0"))
         let all = (0..<3_000).map {
           MulticastMembership(
-            group: IPv6Address(rawValue: first.rawValue + UInt128($0)), interface: interface.index)
+            group: IPv6Address(rawValue: first.rawValue + UInt128($0)),
+            interfaceIndex: interface.index)
         }
         var memberships = GroupMemberships()
         for membership in all + all { try memberships.join(membership) }
@@ -51,7 +52,7 @@ struct GroupMembershipsNamespaceTests {
         try await NetworkThread.run(name: "groups", in: namespaces[0].networkNamespace) {
           let group = try #require(IPv6Address("ff02::1:ff00:1"))
           var memberships = GroupMemberships()
-          try memberships.join(.init(group: group, interface: 99))
+          try memberships.join(.init(group: group, interfaceIndex: 99))
         }
       }
       #expect(error?.isInterfaceUnavailable == true)

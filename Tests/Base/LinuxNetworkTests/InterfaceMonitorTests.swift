@@ -6,7 +6,7 @@ import Testing
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct InterfaceMonitorNamespaceTests {
   /// Runs a monitor on its own thread until `isFinished` returns true, and returns the observed changes.
-  private func follow(
+  private func monitorInterfaces(
     _ namespace: TestNamespace, until isFinished: @escaping @Sendable ([NetworkInterface]) -> Bool,
     whenReady: @escaping @Sendable () -> Void
   ) async throws -> [InterfaceTable.Change] {
@@ -24,7 +24,7 @@ struct InterfaceMonitorNamespaceTests {
       var tokens: [UInt64] = []
       while !signal.isStopped, !isFinished(monitor.interfaces) {
         try poller.wait(timeout: nil, into: &tokens)
-        changes += try monitor.process()
+        changes += try monitor.processNotifications()
       }
       return changes
     }
@@ -50,7 +50,7 @@ struct InterfaceMonitorNamespaceTests {
       let namespace = namespaces[0]
       try await namespace.ip("link", "add", "a0", "type", "veth", "peer", "name", "b0")
       let (ready, continuation) = AsyncStream.makeStream(of: Void.self)
-      async let followed = follow(namespace) { interfaces in
+      async let followed = monitorInterfaces(namespace) { interfaces in
         !interfaces.contains { $0.name == "a0" }
       } whenReady: {
         continuation.finish()
@@ -68,7 +68,7 @@ struct InterfaceMonitorNamespaceTests {
       }
       #expect(states.first?.flags.contains(.up) == false)
       #expect(states.contains { $0.flags.isSuperset(of: [.up, .running]) })
-      #expect(states.contains { $0.hardwareAddress == MACAddress("02:00:00:00:00:77") })
+      #expect(states.contains { $0.macAddress == MACAddress("02:00:00:00:00:77") })
       let index = try #require(states.first?.index)
       #expect(changes.contains(.removed(index: index)))
     }
@@ -79,19 +79,19 @@ struct InterfaceMonitorNamespaceTests {
       let namespace = namespaces[0]
       try await namespace.ip("link", "add", "a0", "type", "veth", "peer", "name", "b0")
       let (ready, isReady) = AsyncStream.makeStream(of: Void.self)
-      let goOn = try ThreadSignal()
+      let resume = try ThreadSignal()
       async let mtu = NetworkThread.run(
-        name: "monitor", in: namespace.networkNamespace, signal: goOn
+        name: "monitor", in: namespace.networkNamespace, signal: resume
       ) { () -> (Int?, Bool) in
         defer { isReady.finish() }
         var monitor = try InterfaceMonitor()
         _ = try monitor.resynchronize()
         let poller = try Poller()
-        try poller.add(goOn.descriptor, token: 0)
+        try poller.add(resume.descriptor, token: 0)
         isReady.finish()
         var tokens: [UInt64] = []
-        while !goOn.isStopped { try poller.wait(timeout: nil, into: &tokens) }
-        let changes = try monitor.process()
+        while !resume.isStopped { try poller.wait(timeout: nil, into: &tokens) }
+        let changes = try monitor.processNotifications()
         let interfaces = monitor.interfaces
         // 2,000 changes were made; seeing fewer proves that some were dropped.
         return (interfaces.first { $0.name == "a0" }?.mtu, changes.count < 1_500)
@@ -103,7 +103,7 @@ struct InterfaceMonitorNamespaceTests {
         ]
       try await namespace.run(
         "sh", "-c", "echo '\(script.joined(separator: "\n"))' | ip -batch -")
-      goOn.stop()
+      resume.stop()
       let result = try await mtu
       #expect(result.0 == 1432)
       #expect(result.1)

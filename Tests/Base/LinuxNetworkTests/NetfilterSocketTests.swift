@@ -9,7 +9,7 @@ struct NetfilterSocketTests {
   private static let table = "trial"
 
   /// A transaction with every kind of expression, set and chain.
-  private var everything: NetfilterTransaction {
+  private var fullTransaction: NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.table)
     transaction.addTable()
     transaction.add(NetfilterSet(name: "hosts", key: [.ipv4Address], timeout: .seconds(60)))
@@ -18,31 +18,32 @@ struct NetfilterSocketTests {
         name: "ports", key: [.ipv6Address, .transportProtocol, .port], timeout: .seconds(60)))
     transaction.add(
       NetfilterSet(
-        name: "sources", key: [.ipv4Address, .ipv4Address], timeout: .seconds(60), hasRanges: true))
+        name: "sources", key: [.ipv4Address, .ipv4Address], timeout: .seconds(60),
+        hasIntervals: true))
     transaction.add(
       NetfilterChain(name: "entry", hook: .init(.filter, .prerouting, priority: -95)))
     transaction.add(NetfilterChain(name: "echo", hook: .init(.nat, .output, priority: -105)))
     transaction.add(NetfilterChain(name: "refusal"))
     transaction.addRule(
-      NetfilterExpression.isFamily(.ipv6) + [
+      NetfilterExpression.matchFamily(.ipv6) + [
         .load(.connectionState), .mask(.hostOrder(8)), .compare(.hostOrder(0), isEqual: false),
         .load(.destination(.ipv6)), .load(.transportProtocol, at: 16),
-        .load(.transport(offset: 2, length: 2), at: 20),
+        .load(.transportHeader(offset: 2, length: 2), at: 20),
         .lookup(set: "ports", isContained: false), .verdict(.goto(chain: "refusal")),
       ], to: "entry")
     transaction.addRule(
-      NetfilterExpression.isFamily(.ipv4) + [
+      NetfilterExpression.matchFamily(.ipv4) + [
         .load(.destination(.ipv4)), .load(.source(.ipv4), at: 4), .lookup(set: "sources"),
         .verdict(.drop),
       ], to: "entry")
     transaction.addRule(
-      NetfilterExpression.isFamily(.ipv4) + [
+      NetfilterExpression.matchFamily(.ipv4) + [
         .load(.destination(.ipv4)), .lookup(set: "hosts"), .redirect,
       ], to: "echo")
     transaction.addRule(
-      [.load(.destinationKind), .compare(.hostOrder(2)), .verdict(.return)], to: "refusal")
+      [.load(.destinationAddressType), .compare(.hostOrder(2)), .verdict(.return)], to: "refusal")
     transaction.addRule(
-      [.load(.transportProtocol), .compare([6]), .reject(.reset)], to: "refusal")
+      [.load(.transportProtocol), .compare([6]), .reject(.tcpReset)], to: "refusal")
     transaction.addRule(
       [.load(.transportProtocol), .compare([17]), .reject(.portUnreachable)], to: "refusal")
     transaction.add([NetfilterElement([192, 0, 2, 1])], to: "hosts")
@@ -55,7 +56,7 @@ struct NetfilterSocketTests {
     return transaction
   }
 
-  private func with<Value: Sendable>(
+  private func withSocket<Value: Sendable>(
     _ namespace: TestNamespace,
     _ body: @escaping @Sendable (borrowing NetfilterSocket) throws -> Value
   ) async throws -> Value {
@@ -66,8 +67,8 @@ struct NetfilterSocketTests {
 
   @Test func `nft lists every kind of rule and set as intended`() async throws {
     try await TestNamespace.with { namespaces in
-      let transaction = everything
-      try await with(namespaces[0]) { try $0.commit(transaction) }
+      let transaction = fullTransaction
+      try await withSocket(namespaces[0]) { try $0.commit(transaction) }
       let text = try await namespaces[0].run("nft", "-n", "list", "table", "inet", Self.table)
       for line in [
         "type ipv4_addr", "type ipv6_addr . inet_proto . inet_service",
@@ -86,15 +87,15 @@ struct NetfilterSocketTests {
 
   @Test func `A transaction whose last command fails changes nothing`() async throws {
     try await TestNamespace.with { namespaces in
-      var transaction = everything
+      var transaction = fullTransaction
       transaction.remove([NetfilterElement([192, 0, 2, 9])], from: "hosts")
-      let refused = transaction
-      let error = try await with(namespaces[0]) { socket in
-        #expect(throws: LinuxError.self) { try socket.commit(refused) }
+      let rejected = transaction
+      let error = try await withSocket(namespaces[0]) { socket in
+        #expect(throws: LinuxError.self) { try socket.commit(rejected) }
       }
       #expect(error?.isNotFound == true)
       #expect(error?.operation == "nftables: remove elements from set hosts")
-      #expect(try await with(namespaces[0]) { try $0.ruleCount(in: Self.table) } == 0)
+      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.table) } == 0)
     }
   }
 
@@ -102,10 +103,10 @@ struct NetfilterSocketTests {
     async throws
   {
     try await TestNamespace.with { namespaces in
-      let transaction = everything
+      let transaction = fullTransaction
       // Use enough elements to need several messages and several datagrams.
       let elements = (0..<5000).map { NetfilterElement([10, 1, UInt8($0 / 256), UInt8($0 % 256)]) }
-      try await with(namespaces[0]) { socket in
+      try await withSocket(namespaces[0]) { socket in
         try socket.commit(transaction)
         var addition = NetfilterTransaction(table: Self.table)
         addition.add(elements, to: "hosts")
@@ -116,13 +117,13 @@ struct NetfilterSocketTests {
         try socket.commit(renewal)
       }
       // The kernel keeps reorganizing the set for a moment.
-      try await TestProcess.until("all elements are listed once") {
-        let keys = try await with(namespaces[0]) { try $0.keys(of: "hosts", in: Self.table) }
+      try await TestProcess.waitUntil("all elements are listed once") {
+        let keys = try await withSocket(namespaces[0]) { try $0.keys(of: "hosts", in: Self.table) }
         return keys.count == 5001 && Set(keys) == Set(elements.map(\.key) + [[192, 0, 2, 1]])
       }
       let range = NetfilterElement(
         [192, 0, 2, 1, 10, 0, 0, 0], through: [192, 0, 2, 1, 10, 255, 255, 255])
-      try await with(namespaces[0]) { socket in
+      try await withSocket(namespaces[0]) { socket in
         var renewal = NetfilterTransaction(table: Self.table)
         renewal.remove([range], from: "sources")
         renewal.add([range], to: "sources")
@@ -161,24 +162,25 @@ struct NetfilterSocketTests {
       try await client.ip("route", "add", "fd00:2::/64", "via", "fd00:1::1")
       try await client.run("python3", "-c", Self.senders)
 
-      func list() async throws -> [UnansweredConnection] {
-        try await with(node) { try $0.unansweredConnections() }
+      func list() async throws -> [UnrepliedConnection] {
+        try await withSocket(node) { try $0.unrepliedConnections() }
       }
-      func summary(_ connections: [UnansweredConnection]) -> Set<String> {
+      func summary(_ connections: [UnrepliedConnection]) -> Set<String> {
         Set(
           connections.map {
             let address = IPAddress(bytes: $0.destination)?.description ?? "?"
-            return "\(address) \($0.isEcho ? "echo" : "\($0.transportProtocol)/\($0.port ?? 0)")"
+            return
+              "\(address) \($0.isEchoRequest ? "echo" : "\($0.transportProtocol)/\($0.destinationPort ?? 0)")"
           })
       }
       let all = try await list()
       #expect(
         summary(all) == ["192.0.2.1 echo", "fd00:2::1 echo", "192.0.2.1 17/53", "fd00:2::1 6/80"])
-      let datagrams = all.filter { $0.port == 53 }
-      try await with(node) { try $0.forget(datagrams) }
+      let datagrams = all.filter { $0.destinationPort == 53 }
+      try await withSocket(node) { try $0.deleteConnections(datagrams) }
       #expect(try await summary(list()) == ["192.0.2.1 echo", "fd00:2::1 echo", "fd00:2::1 6/80"])
       // Deleting an entry that no longer exists is not an error.
-      try await with(node) { try $0.forget(all) }
+      try await withSocket(node) { try $0.deleteConnections(all) }
       #expect(try await list().isEmpty)
     }
   }
@@ -220,11 +222,11 @@ struct NetfilterSocketTests {
           }
         }
         """)
-      let chains = try await with(namespaces[0]) { try $0.droppingChains() }
+      let chains = try await withSocket(namespaces[0]) { try $0.droppingChains() }
       #expect(
         Set(chains.map(\.description)) == ["ip filter FORWARD", "inet guard entry"], "\(chains)")
-      #expect(chains.first { $0.name == "FORWARD" }?.compared == nil)
-      let compared = chains.filter { $0.name == "entry" }.compactMap(\.compared)
+      #expect(chains.first { $0.name == "FORWARD" }?.matchedValues == nil)
+      let compared = chains.filter { $0.name == "entry" }.compactMap(\.matchedValues)
       #expect(compared.count == 2)
       #expect(compared.contains { $0.contains([192, 0, 2, 1]) })
       #expect(compared.contains { $0.contains([0xfd, 0] + Array(repeating: 0, count: 13) + [1]) })
@@ -235,18 +237,18 @@ struct NetfilterSocketTests {
     async throws
   {
     try await TestNamespace.with { namespaces in
-      let transaction = everything
-      let (rules, generation) = try await with(namespaces[0]) { socket in
+      let transaction = fullTransaction
+      let (rules, generation) = try await withSocket(namespaces[0]) { socket in
         try socket.commit(transaction)
         return (try socket.ruleCount(in: Self.table), try socket.generation())
       }
       #expect(rules == 6)
-      #expect(try await with(namespaces[0]) { try $0.generation() } == generation)
+      #expect(try await withSocket(namespaces[0]) { try $0.generation() } == generation)
       try await namespaces[0].run("nft", "flush", "ruleset")
-      #expect(try await with(namespaces[0]) { try $0.generation() } != generation)
-      #expect(try await with(namespaces[0]) { try $0.ruleCount(in: Self.table) } == 0)
+      #expect(try await withSocket(namespaces[0]) { try $0.generation() } != generation)
+      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.table) } == 0)
       await #expect(throws: LinuxError.self) {
-        try await with(namespaces[0]) { _ = try $0.keys(of: "hosts", in: Self.table) }
+        try await withSocket(namespaces[0]) { _ = try $0.keys(of: "hosts", in: Self.table) }
       }
     }
   }

@@ -85,11 +85,12 @@ struct NetworkThreadNamespaceTests {
       let current = { @Sendable in
         try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/thread-self/ns/net")
       }
-      let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/ns/net")
+      let originalNamespace = try FileManager.default.destinationOfSymbolicLink(
+        atPath: "/proc/self/ns/net")
       let entered = try await NetworkThread.run(
         name: "entered", in: namespaces[0].networkNamespace, current)
-      #expect(entered != own)
-      #expect(try await NetworkThread.run(name: "after", current) == own)
+      #expect(entered != originalNamespace)
+      #expect(try await NetworkThread.run(name: "after", current) == originalNamespace)
       let file = try #require(
         FileHandle(forReadingAtPath: namespaces[0].networkNamespace.path))
       #expect(
@@ -101,7 +102,8 @@ struct NetworkThreadNamespaceTests {
 
   @Test func `Dispatch workers do not inherit the namespace of a network thread`() async throws {
     try await TestNamespace.with { namespaces in
-      let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/ns/net")
+      let originalNamespace = try FileManager.default.destinationOfSymbolicLink(
+        atPath: "/proc/self/ns/net")
       let seen = try await NetworkThread.run(name: "submit", in: namespaces[0].networkNamespace) {
         let seen = Mutex<Set<String?>>([])
         let started = DispatchSemaphore(value: 0)
@@ -121,7 +123,7 @@ struct NetworkThreadNamespaceTests {
         for _ in 0..<workers { released.signal() }
         return seen.withLock { $0 }
       }
-      #expect(seen == [own])
+      #expect(seen == [originalNamespace])
     }
   }
 }

@@ -35,7 +35,7 @@ import Testing
     #expect(try Filtered(.arp, frames).accepted == [1, 2])
     #expect(try Filtered(.arp, [Self.ethernet + Self.arpStart]).accepted == [])
     let ipv4 = Self.ethernet + [0x08, 0x00] + frames[1].dropFirst(14)
-    #expect(try Filtered(.arpInBothDirections, frames + [ipv4]).accepted == [1, 2])
+    #expect(try Filtered(.arpIncludingOutgoing, frames + [ipv4]).accepted == [1, 2])
   }
 
   @Test func `Solicitations and advertisements pass, other messages and protocols do not`() throws {

@@ -49,7 +49,7 @@ struct PacketSocketNamespaceTests {
           try poller.wait(timeout: nil, into: &tokens)
           try socket.receive(into: &batch)
           for index in 0..<batch.count {
-            let mark = batch.frame(index).withUnsafeBytes { $0[41] }
+            let mark = batch.frame(at: index).withUnsafeBytes { $0[41] }
             marks.append(mark)
           }
         }

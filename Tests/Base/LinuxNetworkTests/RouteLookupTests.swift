@@ -17,7 +17,7 @@ struct RouteLookupTests {
       try await host.ip("addr", "add", "10.99.0.1/24", "dev", "eth0")
       try await host.ip("addr", "add", "fd99::1/64", "dev", "eth0", "nodad")
       try await host.ip("route", "add", "10.98.0.0/16", "via", "10.99.0.2")
-      func look(_ destination: String, from source: String? = nil) async throws -> RouteLookup {
+      func lookUp(_ destination: String, from source: String? = nil) async throws -> RouteLookup {
         let destination = try #require(IPAddress(destination))
         let source = source.flatMap { IPAddress($0) }
         return try await NetworkThread.run(name: "lookup", in: host.networkNamespace) {
@@ -27,16 +27,16 @@ struct RouteLookupTests {
       let index = try await NetworkThread.run(name: "index", in: host.networkNamespace) {
         NetworkInterface.index(of: "eth0")
       }
-      let neighbor = try await look("10.99.0.2", from: "10.99.0.1")
-      #expect(neighbor.interface == index)
+      let neighbor = try await lookUp("10.99.0.2", from: "10.99.0.1")
+      #expect(neighbor.interfaceIndex == index)
       #expect(!neighbor.hasGateway)
       #expect(!neighbor.isLocal)
-      let remote = try await look("10.98.0.2")
-      #expect(remote.interface == index)
+      let remote = try await lookUp("10.98.0.2")
+      #expect(remote.interfaceIndex == index)
       #expect(remote.hasGateway)
-      #expect(try await look("10.99.0.1").isLocal)
-      #expect(try await look("fd99::2", from: "fd99::1").interface == index)
-      await #expect(throws: LinuxError.self) { try await look("192.0.2.1") }
+      #expect(try await lookUp("10.99.0.1").isLocal)
+      #expect(try await lookUp("fd99::2", from: "fd99::1").interfaceIndex == index)
+      await #expect(throws: LinuxError.self) { try await lookUp("192.0.2.1") }
     }
   }
 }

@@ -23,7 +23,7 @@ import Testing
     let link = try #require(try interface("eth0", after: "ipv6 address added"))
     let mac = try #require(MACAddress("02:00:00:00:00:0b"))
     #expect(link.index == 3)
-    #expect(link.hardwareAddress == mac)
+    #expect(link.macAddress == mac)
     #expect(link.flags.isSuperset(of: [.up, .running, .broadcast, .multicast]))
     #expect(link.flags.isDisjoint(with: [.loopback, .noARP]))
     #expect(link.mtu == 1500)
@@ -36,7 +36,7 @@ import Testing
     #expect(link.linkLocalAddress == IPv6Address("fe80::ff:fe00:b"))
     let loopback = try #require(try interface("lo", after: "lo up"))
     #expect(loopback.flags.contains(.loopback))
-    #expect(loopback.hardwareAddress == .zero)
+    #expect(loopback.macAddress == .zero)
     #expect(loopback.kind == nil)
   }
 
@@ -49,7 +49,7 @@ import Testing
 
   @Test func `Changes of MAC address, master, MTU and link state are tracked`() throws {
     #expect(
-      try interface("eth0", after: "mac changed")?.hardwareAddress
+      try interface("eth0", after: "mac changed")?.macAddress
         == MACAddress("02:00:00:00:00:1b"))
     #expect(try interface("peer0", after: "port joined bridge")?.master == 4)
     #expect(try interface("br0", after: "bridge added")?.kind == "bridge")
@@ -86,7 +86,7 @@ import Testing
     bytes += [16, 0, 0, 0, 18, 0, 1, 3, 7, 0, 0, 0, 0, 0, 0, 0]
     #expect(
       RouteMessage.decode(bytes.span.bytes) == [
-        RouteMessage(sequence: 7, body: .answer(code: 16))
+        RouteMessage(sequence: 7, body: .acknowledgment(code: 16))
       ])
   }
 
@@ -94,7 +94,7 @@ import Testing
     let bytes: [UInt8] = [20, 0, 0, 0, 3, 0, 0x12, 0, 9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]
     #expect(
       RouteMessage.decode(bytes.span.bytes) == [
-        RouteMessage(sequence: 9, isInterrupted: true, body: .done)
+        RouteMessage(sequence: 9, isDumpInterrupted: true, body: .done)
       ])
   }
 
@@ -132,9 +132,10 @@ import Testing
 
   @Test func `Truncated datagrams decode without the incomplete message`() throws {
     for (_, bytes) in try RouteRecording.datagrams() {
-      let whole = RouteMessage.decode(bytes.span.bytes).count
+      let complete = RouteMessage.decode(bytes.span.bytes).count
       for length in 0..<bytes.count {
-        #expect(RouteMessage.decode(bytes.span.bytes.extracting(0..<length)).count < max(whole, 1))
+        #expect(
+          RouteMessage.decode(bytes.span.bytes.extracting(0..<length)).count < max(complete, 1))
       }
     }
   }

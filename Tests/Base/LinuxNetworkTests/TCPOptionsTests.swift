@@ -89,7 +89,7 @@ private struct TCPLink {
   }
 
   /// Expects a connection attempt to time out.
-  func expectSilence(
+  func expectConnectTimeout(
     from address: String = "192.0.2.2", sourceLocation: SourceLocation = #_sourceLocation,
     _ preparation: @escaping Preparation = { _ in }
   ) async {
@@ -101,21 +101,21 @@ private struct TCPLink {
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct TCPSignatureNamespaceTests {
-  private static func peers(_ block: String) throws -> TCPSignature.Peers {
+  private static func peers(_ block: String) throws -> TCPMD5Signature.Peers {
     .init(try #require(CIDRBlock(block)))
   }
 
   /// Returns a preparation that sets the key for a block of addresses.
   private static func key(_ key: String, _ block: String = "192.0.2.2/32") -> TCPLink.Preparation {
-    { try TCPSignature.setKey(key, for: try peers(block), on: $0) }
+    { try TCPMD5Signature.setKey(key, for: try peers(block), on: $0) }
   }
 
   @Test func `Only a peer with the same key can connect`() async throws {
     try await TCPLink.with { link in
       try await link.listening(on: "192.0.2.2", Self.key("right", "192.0.2.1/32")) { _ in
         try await link.connect(Self.key("right"))
-        await link.expectSilence(Self.key("wrong"))
-        await link.expectSilence()
+        await link.expectConnectTimeout(Self.key("wrong"))
+        await link.expectConnectTimeout()
       }
     }
   }
@@ -142,8 +142,8 @@ struct TCPSignatureNamespaceTests {
         try await link.connect(Self.key("old"))
         try await change(Self.key("new", block))
         try await link.connect(Self.key("new"))
-        await link.expectSilence(Self.key("old"))
-        try await change { try TCPSignature.removeKey(for: try Self.peers(block), on: $0) }
+        await link.expectConnectTimeout(Self.key("old"))
+        try await change { try TCPMD5Signature.removeKey(for: try Self.peers(block), on: $0) }
         try await link.connect()
       }
     }
@@ -157,8 +157,8 @@ struct TCPSignatureNamespaceTests {
       } _: { _ in
         try await link.connect(Self.key("four"))
         try await link.connect(to: "fd00::2", Self.key("six", "fd00::2/128"))
-        await link.expectSilence(Self.key("six"))
-        await link.expectSilence(from: "fd00::2", Self.key("four", "fd00::2/128"))
+        await link.expectConnectTimeout(Self.key("six"))
+        await link.expectConnectTimeout(from: "fd00::2", Self.key("four", "fd00::2/128"))
       }
     }
   }
@@ -173,7 +173,7 @@ struct TCPSignatureNamespaceTests {
         ("", peers), (String(repeating: "ü", count: 41), peers), ("secret", vrf),
       ] {
         let error = await #expect(throws: LinuxError.self) {
-          try await link.connect { try TCPSignature.setKey(key, for: peers, on: $0) }
+          try await link.connect { try TCPMD5Signature.setKey(key, for: peers, on: $0) }
         }
         #expect(error?.code == EINVAL)
         #expect(error?.operation.contains("192.0.2.0/24") == true)
@@ -198,7 +198,7 @@ struct TCPOptionsNamespaceTests {
       try await link.listening(secured) { change in
         try await link.connect(to: address, secured)
         // This connection arrives with a TTL of 64, as if it came from 192 hops away.
-        await link.expectSilence(from: address)
+        await link.expectConnectTimeout(from: address)
         try await change(Self.options(TCPOptions(ttlSecurityHops: 192)))
         try await link.connect(to: address)
       }

@@ -40,7 +40,7 @@ import Testing
     #expect(range.blocks.map(\.description) == blocks)
   }
 
-  static func invalidEntries() throws -> [(text: String, error: AddressNotationError)] {
+  static func invalidEntries() throws -> [(text: String, error: AddressParsingError)] {
     func address(_ text: String) throws -> IPAddress { try #require(IPAddress(text)) }
     return try [
       ("", .malformedAddress("")),
@@ -48,7 +48,7 @@ import Testing
       ("10.0.0.1-", .malformedAddress("")),
       ("10.0.0.1 10.0.0.2", .malformedAddress("10.0.0.1 10.0.0.2")),
       ("10.0.0.1-10.0.0.2-10.0.0.3", .malformedAddress("10.0.0.2-10.0.0.3")),
-      ("10.0.0.9-10.0.0.1", .reversed(address("10.0.0.9"), address("10.0.0.1"))),
+      ("10.0.0.9-10.0.0.1", .reversedRange(address("10.0.0.9"), address("10.0.0.1"))),
       ("10.0.0.1-::1", .mixedFamilies(address("10.0.0.1"), address("::1"))),
       ("::1-10.0.0.1", .mixedFamilies(address("::1"), address("10.0.0.1"))),
       ("::ffff:10.0.0.1-::ffff:10.0.0.9", .mappedAddress(address("::ffff:10.0.0.1"))),
@@ -61,7 +61,7 @@ import Testing
   }
 
   @Test(arguments: try invalidEntries())
-  func `An invalid entry is rejected with the cause`(text: String, error: AddressNotationError) {
+  func `An invalid entry is rejected with the cause`(text: String, error: AddressParsingError) {
     #expect(throws: error) { try AddressRange(notation: text) }
     #expect(AddressRange(text) == nil)
   }

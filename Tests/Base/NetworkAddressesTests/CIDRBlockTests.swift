@@ -42,8 +42,8 @@ import Testing
         "::ffff:10.0.0.0/120",
         .mappedAddress(.v6(IPv6Address(mapping: IPv4Address(rawValue: 0x0a00_0000))))
       ),
-    ] as [(String, AddressNotationError)])
-  func `An invalid block is rejected with the cause`(text: String, expected: AddressNotationError) {
+    ] as [(String, AddressParsingError)])
+  func `An invalid block is rejected with the cause`(text: String, expected: AddressParsingError) {
     #expect(throws: expected) { try CIDRBlock(notation: text) }
     #expect(CIDRBlock(text) == nil)
   }

@@ -83,10 +83,10 @@ struct Literal: CustomTestStringConvertible {
     let plain = try #require(IPAddress("10.0.0.5"))
     #expect(mapped != plain)
     #expect(mapped.family == .ipv6)
-    #expect(mapped.isMapped)
+    #expect(mapped.isIPv4Mapped)
     #expect(mapped.unmapped == plain)
     #expect(plain.unmapped == plain)
-    #expect(!plain.isMapped)
+    #expect(!plain.isIPv4Mapped)
     #expect(
       IPv6Address(mapping: IPv4Address(rawValue: 0x0a00_0005)).description == "::ffff:10.0.0.5")
   }

@@ -7,10 +7,10 @@ import Testing
     #expect(address.bytes == [0x02, 0x00, 0x5e, 0x10, 0x00, 0x0f])
     #expect(address.description == "02:00:5e:10:00:0f")
     #expect(MACAddress(bytes: address.bytes) == address)
-    #expect(!address.isGroup)
+    #expect(!address.isMulticast)
     #expect(MACAddress.broadcast.description == "ff:ff:ff:ff:ff:ff")
-    #expect(MACAddress.broadcast.isGroup)
-    #expect(MACAddress("33:33:ff:00:00:01")?.isGroup == true)
+    #expect(MACAddress.broadcast.isMulticast)
+    #expect(MACAddress("33:33:ff:00:00:01")?.isMulticast == true)
   }
 
   @Test(arguments: [

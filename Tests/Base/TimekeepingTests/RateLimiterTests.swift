@@ -10,7 +10,7 @@ struct RateLimiterTests {
       (0..<10).count { _ in limiter.tryAcquire(at: start + .seconds(seconds)) }
     }
     #expect([0, 0.5, 1, 3, 100].map(allowed) == [3, 0, 1, 2, 3])
-    #expect(limiter.nextAllowed == start + .seconds(101))
+    #expect(limiter.nextAllowedTime == start + .seconds(101))
   }
 
   @Test func `The first few repairs are immediate, and later ones back off`() {

@@ -3,13 +3,15 @@ import Testing
 import Timekeeping
 
 @Suite struct TimeLimitTests {
-  private struct Fault: Error {}
+  private struct TestError: Error {}
 
   /// The system clock shares one timer among all timeouts, whereas other clocks do not.
   @Test func `A body that finishes in time returns its value or throws its error`() async throws {
     for time in [TimeSource.system, TimeSource(clock: ManualClock())] {
-      #expect(try await time.limit(.seconds(60)) { 7 } == 7)
-      await #expect(throws: Fault.self) { try await time.limit(.seconds(60)) { throw Fault() } }
+      #expect(try await time.withTimeout(.seconds(60)) { 7 } == 7)
+      await #expect(throws: TestError.self) {
+        try await time.withTimeout(.seconds(60)) { throw TestError() }
+      }
     }
   }
 
@@ -18,7 +20,9 @@ import Timekeeping
       for index in 0..<200 {
         group.addTask {
           // Every other task has a short timeout and a body that runs until it is canceled.
-          try await TimeSource.system.limit(.milliseconds(index % 2 == 0 ? 60_000 : 10 + index)) {
+          try await TimeSource.system.withTimeout(
+            .milliseconds(index % 2 == 0 ? 60_000 : 10 + index)
+          ) {
             try await Task.sleep(for: index % 2 == 0 ? .milliseconds(300) : .seconds(600))
             return index
           }
@@ -33,12 +37,12 @@ import Timekeeping
   {
     let clock = ManualClock()
     let result: Void? = try await TimeSource(clock: clock).withAlarm(after: .seconds(5)) { alarm in
-      #expect(try await alarm.limit { 7 } == 7)
+      #expect(try await alarm.run { 7 } == 7)
       await clock.waitForSleepers()
       clock.advance(by: .seconds(5))
-      try? await alarm.limit { try await Gate().wait() }
-      #expect(alarm.hasRung)
-      try await alarm.limit { try await Gate().wait() }
+      try? await alarm.run { try await Latch().wait() }
+      #expect(alarm.hasFired)
+      try await alarm.run { try await Latch().wait() }
     }
     #expect(result == nil)
   }
@@ -46,7 +50,9 @@ import Timekeeping
   @Test func `Canceling the caller cancels the body and is not reported as a timeout`() async throws
   {
     let task = Task {
-      try await TimeSource.system.limit(.seconds(60)) { try await Task.sleep(for: .seconds(600)) }
+      try await TimeSource.system.withTimeout(.seconds(60)) {
+        try await Task.sleep(for: .seconds(600))
+      }
     }
     task.cancel()
     await #expect(throws: CancellationError.self) { try await task.value }

@@ -86,7 +86,7 @@ struct ConversionInputTests {
     ("{kind: ConfigMap, metadata: {name: x}, data: {}}", .missingKey(configMap: "x")),
     (
       "{kind: ConfigMap, metadata: {name: a}, data: {config: ''}}\n---\n{kind: ConfigMap, metadata: {name: b}, data: {config: ''}}",
-      .severalConfigMaps(["a", "b"])
+      .multipleConfigMaps(["a", "b"])
     ),
   ])
   func `Conversion requires exactly one ConfigMap`(text: String, error: ConversionError) {
@@ -146,19 +146,19 @@ struct ConversionInputTests {
     }
   }
 
-  struct Fault: CustomTestStringConvertible {
+  struct ErrorCase: CustomTestStringConvertible {
     var testDescription: String
     var data: String
     /// The object, the entry and the field with which the error must start.
     var location: String
   }
 
-  static let faults = [
-    Fault(
+  static let errorCases = [
+    ErrorCase(
       testDescription: "a field of a peer",
       data: "peers: [{my-asn: 1, peer-asn: 2, peer-address: nowhere}]",
       location: "ConfigMap lb/config, peers[0]: peer-address: "),
-    Fault(
+    ErrorCase(
       testDescription: "two pools with the same addresses",
       data: """
         address-pools:
@@ -166,7 +166,7 @@ struct ConversionInputTests {
         - {name: B_1, protocol: bgp, addresses: [10.0.0.0/25]}
         """,
       location: "ConfigMap lb/config, pool \"B_1\": addresses[0]: "),
-    Fault(
+    ErrorCase(
       testDescription: "an aggregation length",
       data: """
         address-pools:
@@ -177,13 +177,13 @@ struct ConversionInputTests {
 
   @Test func `Errors refer to the entries and fields of the ConfigMap`() throws {
     var text = ""
-    for fault in Self.faults {
-      let input = try ConversionInput(manifests: Self.manifest(fault.data))
+    for errorCase in Self.errorCases {
+      let input = try ConversionInput(manifests: Self.manifest(errorCase.data))
       let error = try #require(throws: ConversionError.self) {
         try input.convert(LegacyConversion.Options())
       }
-      #expect(error.description.hasPrefix(fault.location), "\(error)")
-      text += "# \(fault.testDescription)\n\(error)\n"
+      #expect(error.description.hasPrefix(errorCase.location), "\(error)")
+      text += "# \(errorCase.testDescription)\n\(error)\n"
     }
     try expectGolden(text, "convert-errors.txt")
   }
@@ -212,7 +212,7 @@ struct ConversionInputTests {
     both.legacy = ConfigMap(metadata: ObjectMeta(name: "config"), data: ["config": data])
     let assessment = assembler.assemble(both)
     #expect(assessment.problems == [])
-    #expect(assessment.unclaimed == [])
+    #expect(assessment.unmigratedEntries == [])
   }
 
   @Test(arguments: [
@@ -260,7 +260,7 @@ struct ConversionInputTests {
       let input = try await ConversionInput(reading: client, namespace: cluster.namespace)
       var options = LegacyConversion.Options()
       options.namespace = cluster.namespace
-      options.makesSecrets = true
+      options.createsSecrets = true
       let conversion = try input.convert(options).conversion
       for object in conversion.secrets { _ = try await client.create(object) }
       for object in conversion.peers { _ = try await client.create(object) }

@@ -5,10 +5,10 @@ import NetworkAddresses
 import Testing
 
 /// A broken cluster, and the failure that `metallb explain` must report for it.
-struct ExplainedFault: CustomTestStringConvertible {
+struct ExplainCase: CustomTestStringConvertible {
   var testDescription: String
   var cluster: ShopCluster
-  var wire = WireProof.none
+  var probes = ProbeReport.none
   /// The name of the first check that fails.
   var check: String
   var reason: FindingReason
@@ -21,12 +21,12 @@ struct ExplainedFault: CustomTestStringConvertible {
 
   init(
     _ description: String, _ change: @escaping (inout ShopCluster) -> Void,
-    wire: WireProof = .none, check: String, reason: FindingReason, mentions: [String],
+    probes: ProbeReport = .none, check: String, reason: FindingReason, mentions: [String],
     commands: [String] = [], fixes: [String] = []
   ) {
     testDescription = description
     cluster = ShopCluster(change)
-    self.wire = wire
+    self.probes = probes
     self.check = check
     self.reason = reason
     self.mentions = mentions
@@ -35,7 +35,7 @@ struct ExplainedFault: CustomTestStringConvertible {
   }
 }
 
-extension ExplainedFault {
+extension ExplainCase {
   private static func web(ports: [(String, Int, PortProtocol)]) -> Pod {
     var pod = ShopCluster.pod("web", in: "shop", labels: ["app": "web"])
     pod.spec?.containers?[0].ports = ports.map {
@@ -50,33 +50,33 @@ extension ExplainedFault {
       metadata: ObjectMeta(name: "controller"), status: .init(result: "Valid"))
     state.status?.extensions = .init(quarantined: [
       .init(
-        address: address, hardwareAddress: "02:00:5e:10:00:01",
+        address: address, macAddress: "02:00:5e:10:00:01",
         until: ShopCluster.now.advanced(by: .seconds(seconds)))
     ])
     return state
   }
 
   /// Returns a probe result in which one speaker gets a reply from the owner and connects to port 80.
-  static func witness(_ outcome: SpeakerAnswer.Connection.Outcome) -> WireProof {
-    var answer = SpeakerAnswer(id: "1")
-    answer.answer = [
+  static func probeReport(_ outcome: SpeakerResponse.Connection.Outcome) -> ProbeReport {
+    var response = SpeakerResponse(id: "1")
+    response.answer = [
       .init(
         address: "192.0.2.8", interface: "eth0", from: "02:00:5e:00:00:02", node: "worker-2",
         microseconds: 210)
     ]
-    answer.connection = [.init(address: "192.0.2.8", port: 80, outcome: outcome)]
-    return WireProof(silence: nil, answers: ["worker-3": answer])
+    response.connection = [.init(address: "192.0.2.8", port: 80, outcome: outcome)]
+    return ProbeReport(queryFailure: nil, responses: ["worker-3": response])
   }
 
   static let all = common + misleading
 
   /// Faults whose cause is easy to miss, or for which an obvious command would not be a fix.
   private static let misleading = [
-    ExplainedFault(
+    ExplainCase(
       "the Service is headless",
       { ($0.service.spec, $0.endpoints) = (headless, []) },
       check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"]),
-    ExplainedFault(
+    ExplainCase(
       "the Service is not a load balancer, and MetalLB handles one class",
       {
         $0.service.spec?.type = "ClusterIP"
@@ -86,7 +86,7 @@ extension ExplainedFault {
       fixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer","loadBalancerClass":"lab"}}'"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "only the second pool that assigns on request has the Service's IP family",
       {
         $0.service = ShopCluster.service("web", [])
@@ -96,7 +96,7 @@ extension ExplainedFault {
       },
       check: "address", reason: .noPoolFits, mentions: ["autoAssign"],
       fixes: ["kubectl -n shop annotate --overwrite service web metallb.io/address-pool=b"]),
-    ExplainedFault(
+    ExplainCase(
       "the advertisement with the pool's name is restricted and selects another pool",
       {
         $0.l2Advertisements = [
@@ -109,17 +109,17 @@ extension ExplainedFault {
       fixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold-2","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "a routed pool has no advertisement",
       {
-        $0.useRouter()
+        $0.configureBGP()
         $0.bgpAdvertisements = []
       },
       check: "advertised", reason: .notAdvertised, mentions: ["gold"],
       fixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"BGPAdvertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "the excluded nodes have no local endpoint either",
       {
         for index in $0.nodes.indices {
@@ -130,16 +130,16 @@ extension ExplainedFault {
         $0.endpoints = [("10.0.0.1", "worker-9", true)]
       },
       check: "nodes", reason: .noNode, mentions: ["exclude-from-external-load-balancers"]),
-    ExplainedFault(
+    ExplainCase(
       "the Pod with similar labels is not ready",
       {
         $0.endpoints = []
-        $0.neighbors = [
+        $0.namespacePods = [
           ShopCluster.pod("web-1", in: "shop", labels: ["app": "wep"], isReady: false)
         ]
       },
       check: "endpoints", reason: .noPodSelected, mentions: ["app=wep"]),
-    ExplainedFault(
+    ExplainCase(
       "no endpoint has a nodeName",
       {
         $0.service.spec?.externalTrafficPolicy = "Local"
@@ -150,16 +150,16 @@ extension ExplainedFault {
       fixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "kube-proxy ignores the Service",
       { $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other" },
-      wire: witness(.silent),
+      probes: probeReport(.silent),
       check: "data plane", reason: .otherProxy, mentions: ["service-proxy-name=other"],
       fixes: ["kubectl -n shop label service web service.kubernetes.io/service-proxy-name-"]),
-    ExplainedFault(
+    ExplainCase(
       "the speakers reject the password of the only peer",
       {
-        $0.useRouter()
+        $0.configureBGP()
         $0.states = $0.nodes.map {
           ShopCluster.invalidState(
             on: $0.metadata.name, "BGPPeer metallb-system/router-a: the password is too long")
@@ -175,25 +175,25 @@ extension ExplainedFault {
   }
 
   private static let common = [
-    ExplainedFault(
+    ExplainCase(
       "the Service is not a load balancer", { $0.service.spec?.type = "ClusterIP" },
       check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"],
       fixes: [#"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer"}}'"#]),
-    ExplainedFault(
+    ExplainCase(
       "the Service has another class", { $0.service.spec?.loadBalancerClass = "other" },
       check: "class", reason: .otherClass, mentions: ["other"],
       fixes: [
         #"kubectl -n metallb-system patch ipaddresspool gold --type=merge -p '{"spec":{"extensions":{"announceForClasses":["other"]}}}'"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "the Service has another class and no address",
       { $0.service = ShopCluster.service("web", []) { $0.spec?.loadBalancerClass = "other" } },
       check: "class", reason: .otherClass, mentions: ["other"]),
-    ExplainedFault(
+    ExplainCase(
       "no pool has an available address",
       {
         $0.service = ShopCluster.service("web", [])
-        $0.rivals = (0..<16).map { ShopCluster.service("other-\($0)", ["192.0.2.\($0)"]) }
+        $0.otherServices = (0..<16).map { ShopCluster.service("other-\($0)", ["192.0.2.\($0)"]) }
         $0.pools += [
           ShopCluster.pool("office", ["198.51.100.0/28"]) {
             $0.serviceAllocation = .init(namespaces: ["office", "it"])
@@ -205,25 +205,25 @@ extension ExplainedFault {
       commands: [
         "kubectl -n metallb-system edit ipaddresspool gold", "kubectl metallb status pools gold",
       ]),
-    ExplainedFault(
+    ExplainCase(
       "the requested address is in use",
       {
         $0.service = ShopCluster.service("web", []) {
           $0.metadata.annotations["metallb.io/loadBalancerIPs"] = "192.0.2.7"
         }
-        $0.rivals = [ShopCluster.service("shop", ["192.0.2.7"])]
+        $0.otherServices = [ShopCluster.service("shop", ["192.0.2.7"])]
       },
       check: "address", reason: .addressHeld,
       mentions: ["192.0.2.7", "shop/shop", "metallb.io/loadBalancerIPs"],
       commands: ["kubectl -n shop edit service web"]),
-    ExplainedFault(
+    ExplainCase(
       "the controller has not assigned an address", { $0.service = ShopCluster.service("web", []) },
-      check: "address", reason: .controllerSilent, mentions: ["gold", "192.0.2.0"],
+      check: "address", reason: .controllerUnresponsive, mentions: ["gold", "192.0.2.0"],
       commands: ["kubectl metallb status"]),
-    ExplainedFault(
+    ExplainCase(
       "no Pod matches the selector", { $0.endpoints = [] },
       check: "endpoints", reason: .noPodSelected, mentions: ["app=web"]),
-    ExplainedFault(
+    ExplainCase(
       "no Pod is ready",
       {
         $0.endpoints = [("10.0.0.1", "worker-1", false)]
@@ -233,7 +233,7 @@ extension ExplainedFault {
       },
       check: "endpoints", reason: .noneReady, mentions: ["web-7d9f", "CrashLoopBackOff"],
       commands: ["kubectl -n shop describe pod web-7d9f"]),
-    ExplainedFault(
+    ExplainCase(
       "the advertisement selects another pool",
       {
         $0.l2Advertisements = [
@@ -246,7 +246,7 @@ extension ExplainedFault {
       fixes: [
         #"kubectl -n metallb-system patch l2advertisement office --type=json -p '[{"op":"add","path":"/spec/ipAddressPools/-","value":"gold"}]'"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "no advertisement exists",
       {
         $0.l2Advertisements = []
@@ -256,7 +256,7 @@ extension ExplainedFault {
       fixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "all nodes are excluded",
       {
         $0.nodes = ["worker-1", "worker-2", "worker-3"].map {
@@ -270,30 +270,30 @@ extension ExplainedFault {
       fixes: [
         "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
       ]),
-    ExplainedFault(
+    ExplainCase(
       "the BGP session carries only one IP family",
       {
         $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/28", "2001:db8::/120"])]
         $0.service = ShopCluster.service("web", ["192.0.2.8", "2001:db8::8"])
-        $0.useRouter()
+        $0.configureBGP()
         $0.sessions = [ShopCluster.session(.established, on: "worker-1")]
       },
       check: "router-a", reason: .familyNotCarried, mentions: ["IPv6", "dualStackAddressFamily"],
       commands: ["kubectl -n metallb-system edit bgppeer router-a"]),
-    ExplainedFault(
+    ExplainCase(
       "all BGP sessions are down",
       {
-        $0.useRouter()
+        $0.configureBGP()
         $0.bgpStatuses = []
         $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
           ShopCluster.session(.active, on: $0, error: "connection refused")
         }
       },
       check: "router-a", reason: .sessionDown, mentions: ["connection refused"]),
-    ExplainedFault(
+    ExplainCase(
       "all nodes are excluded from BGP",
       {
-        $0.useRouter()
+        $0.configureBGP()
         $0.nodes = ["worker-1", "worker-2", "worker-3"].map {
           ShopCluster.node(
             $0, labels: ["node.kubernetes.io/exclude-from-external-load-balancers": ""])
@@ -304,10 +304,10 @@ extension ExplainedFault {
       fixes: [
         "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
       ]),
-    ExplainedFault(
+    ExplainCase(
       "no BGP node has a local endpoint",
       {
-        $0.useRouter()
+        $0.configureBGP()
         $0.service.spec?.externalTrafficPolicy = "Local"
         $0.endpoints = [("10.0.0.1", "worker-9", true)]
       },
@@ -315,24 +315,24 @@ extension ExplainedFault {
       fixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "no node announces the Service", { $0.owners = [] },
       check: "owner", reason: .noOwner, mentions: ["worker-2"]),
-    ExplainedFault(
+    ExplainCase(
       "the speaker reports a missing interface",
       {
         $0.owners = []
         $0.l2Advertisements = [ShopCluster.advertisement("gold") { $0.interfaces = ["eth9"] }]
       },
-      wire: {
-        var answer = SpeakerAnswer(id: "1")
-        answer.state = .init(outcome: "interfacesMissing", reason: nil, links: [], members: 3)
-        answer.state?.explanation = "the node has no interface eth9"
-        return WireProof(silence: nil, answers: ["worker-2": answer])
+      probes: {
+        var response = SpeakerResponse(id: "1")
+        response.state = .init(outcome: "interfacesMissing", reason: nil, links: [], members: 3)
+        response.state?.explanation = "the node has no interface eth9"
+        return ProbeReport(queryFailure: nil, responses: ["worker-2": response])
       }(),
       check: "owner", reason: .noOwner, mentions: ["worker-2", "eth9"],
       commands: ["kubectl -n metallb-system edit l2advertisement gold"]),
-    ExplainedFault(
+    ExplainCase(
       "an event reports why the speaker does not announce",
       {
         $0.owners = []
@@ -344,20 +344,20 @@ extension ExplainedFault {
       },
       check: "owner", reason: .noOwner, mentions: ["worker-2", "eth0 is down"],
       commands: ["kubectl describe node worker-2"]),
-    ExplainedFault(
+    ExplainCase(
       "two nodes announce the Service", { $0.owners = [("worker-1", 1), ("worker-2", 1)] },
       check: "owner", reason: .twoOwners, mentions: ["worker-1", "worker-2"]),
-    ExplainedFault(
+    ExplainCase(
       "kube-proxy is not ready",
       {
-        $0.ownerPods = [
+        $0.ownerNodePods = [
           ShopCluster.pod("kube-proxy", in: "kube-system", isReady: false, waiting: "ErrImagePull")
         ]
-      }, wire: witness(.open),
+      }, probes: probeReport(.open),
       check: "data plane", reason: .proxyNotReady,
       mentions: ["kube-proxy", "worker-2", "ErrImagePull"],
       commands: ["kubectl -n kube-system describe pod kube-proxy"]),
-    ExplainedFault(
+    ExplainCase(
       "a NetworkPolicy may drop the traffic",
       {
         $0.pods = [ShopCluster.pod("web", in: "shop", labels: ["app": "web"])]
@@ -366,25 +366,25 @@ extension ExplainedFault {
             metadata: ObjectMeta(name: name, namespace: "shop"),
             spec: .init(podSelector: LabelSelector(matchLabels: labels), policyTypes: ["Ingress"]))
         }
-      }, wire: witness(.silent),
+      }, probes: probeReport(.silent),
       check: "connection", reason: .noReply, mentions: ["80", "worker-2"],
       commands: ["kubectl -n shop describe networkpolicies deny"]),
-    ExplainedFault(
-      "connections time out", { _ in }, wire: witness(.silent),
+    ExplainCase(
+      "connections time out", { _ in }, probes: probeReport(.silent),
       check: "connection", reason: .noReply, mentions: ["80", "worker-2"],
       commands: ["kubectl -n shop port-forward service/web :80"]),
-    ExplainedFault(
+    ExplainCase(
       "no container has the named target port",
       {
         $0.service.spec?.ports?[0].targetPort = "htpp"
         $0.slicePorts = []
         $0.pods = [web(ports: [("http", 8080, "TCP"), ("metrics", 9090, "TCP")])]
-      }, wire: witness(.silent),
+      }, probes: probeReport(.silent),
       check: "ports", reason: .noTargetPort, mentions: ["80", "htpp", "metrics"],
       fixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":"http"}]'"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "the target port uses another protocol",
       {
         $0.service.spec?.ports = [
@@ -395,7 +395,7 @@ extension ExplainedFault {
       },
       check: "ports", reason: .noTargetPort, mentions: ["53", "dns", "UDP", "TCP"],
       commands: ["kubectl -n shop edit service web"]),
-    ExplainedFault(
+    ExplainCase(
       "a manually managed EndpointSlice uses another port name",
       {
         $0.service.spec?.selector = nil
@@ -404,40 +404,42 @@ extension ExplainedFault {
       },
       check: "ports", reason: .noTargetPort, mentions: ["80", "web", "http"],
       commands: ["kubectl -n shop edit endpointslice web-1"]),
-    ExplainedFault(
+    ExplainCase(
       "the Pods do not listen on the target port",
       {
         $0.service.spec?.ports?[0].targetPort = 8081
         $0.slicePorts = [.init(name: "", port: 8081, protocol: "TCP")]
         $0.pods = [web(ports: [("http", 8080, "TCP")])]
-      }, wire: witness(.refused),
-      check: "connection", reason: .refused, mentions: ["worker-2", "8081", "8080"],
+      }, probes: probeReport(.refused),
+      check: "connection", reason: .connectionRefused, mentions: ["worker-2", "8081", "8080"],
       fixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":8080}]'"#
       ]),
-    ExplainedFault(
+    ExplainCase(
       "the selector has a typo",
       {
         $0.endpoints = []
-        $0.neighbors = [ShopCluster.pod("web-7d9f", in: "shop", labels: ["app": "wep", "a": "b"])]
+        $0.namespacePods = [
+          ShopCluster.pod("web-7d9f", in: "shop", labels: ["app": "wep", "a": "b"])
+        ]
       },
       check: "endpoints", reason: .noPodSelected, mentions: ["app=web", "web-7d9f", "app=wep"],
       fixes: [#"kubectl -n shop patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#]),
-    ExplainedFault(
+    ExplainCase(
       "the last free address is quarantined",
       {
         $0.service = ShopCluster.service("web", [])
-        $0.rivals = (0..<15).map { ShopCluster.service("other-\($0)", ["192.0.2.\($0)"]) }
+        $0.otherServices = (0..<15).map { ShopCluster.service("other-\($0)", ["192.0.2.\($0)"]) }
         $0.states = [quarantine("192.0.2.15", seconds: 480)]
       },
       check: "address", reason: .poolsFull,
       mentions: ["gold", "192.0.2.15", "02:00:5e:10:00:01", "8m"]),
-    ExplainedFault(
+    ExplainCase(
       "another host uses the address",
       {
         $0.conflicts = [
           .init(
-            address: "192.0.2.8", hardwareAddress: "02:00:5e:10:00:01", interface: "eth0",
+            address: "192.0.2.8", macAddress: "02:00:5e:10:00:01", interface: "eth0",
             announced: true)
         ]
       },

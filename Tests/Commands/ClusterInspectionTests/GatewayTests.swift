@@ -13,8 +13,8 @@ import Testing
     let gateway: JSONValue = [
       "spec": ["addresses": .array(addresses.map { ["value": .string($0)] })]
     ]
-    return GatewayExamination(NamespacedName(namespace: "shop", name: "public"), gateway)
-      .checks(of: shop.service, in: shop.cluster, PastedCommands())
+    return GatewayChecker(NamespacedName(namespace: "shop", name: "public"), gateway)
+      .checks(of: shop.service, in: shop.cluster, CommandBuilder())
   }
 
   @Test func `An external IP that the pool ignores is reported with the setting`() {
@@ -33,9 +33,9 @@ import Testing
     #expect(
       cause?.advice.fixes.first?.contains(#""announceForClasses":["\#(Self.nginx)"]"#) == true)
     shop.pools[0].spec.extensions = .init(announceForClasses: [Self.nginx])
-    #expect(shop.explain().result == .looksRight)
-    #expect(ServiceSurvey([shop.service], in: shop.cluster).rows.map(\.state) == [.announced])
-    shop.rivals = [ShopCluster.service("ours", ["192.0.2.8"])]
+    #expect(shop.explain().result == .looksHealthy)
+    #expect(ServiceInventory([shop.service], in: shop.cluster).rows.map(\.state) == [.announced])
+    shop.otherServices = [ShopCluster.service("ours", ["192.0.2.8"])]
     #expect(shop.explain().cause?.reason == .addressHeld)
   }
 
@@ -45,8 +45,8 @@ import Testing
     var other = ShopCluster.service("other", [], age: .seconds(900))
     other.spec?.loadBalancerClass = Self.nginx
     other.spec?.loadBalancerIP = "192.0.2.7"
-    shop.rivals = [other]
-    #expect(shop.explain().cause?.reason == .controllerSilent)
+    shop.otherServices = [other]
+    #expect(shop.explain().cause?.reason == .controllerUnresponsive)
   }
 
   @Test func `A second IP family needs the annotation, and an address outside all pools is named`()
@@ -74,14 +74,14 @@ import Testing
       $0.pools[0].spec.extensions = .init(retainFor: "24h")
       $0.retained = ["shop.old": "192.0.2.0 \(ShopCluster.now.rfc3339)", "shop.web": "192.0.2.8"]
     }
-    let survey = ServiceSurvey([shop.service], in: shop.cluster)
-    #expect(survey.retained.map(\.service.name) == ["old"])
-    let report = StatusReport(shop.cluster, survey: survey)
+    let survey = ServiceInventory([shop.service], in: shop.cluster)
+    #expect(survey.retainedAddresses.map(\.service.name) == ["old"])
+    let report = StatusReport(shop.cluster, inventory: survey)
     let text = report.text(.pools, name: nil, namespace: nil, isWide: false)
     #expect(text.contains("shop/old") && text.contains("Available: 192.0.2.1-"))
     #expect(report.json(.pools)[0]?["retained"]?[0]?["service"] == "shop/old")
     let address = try #require(IPAddress("192.0.2.0"))
     #expect(
-      report.explanation(ofUnused: address, .plain, PastedCommands()).text.contains("shop/old"))
+      report.explanation(ofUnused: address, .plain, CommandBuilder()).text.contains("shop/old"))
   }
 }

@@ -8,19 +8,19 @@ import Testing
 @Suite struct HandoverCheckTests {
   /// Returns the check for the coverage that each speaker reports, keyed by node name.
   private func check(
-    _ reports: [String: SpeakerAnswer.Coverage], state: FeatureState? = .enabled,
+    _ reports: [String: SpeakerResponse.Coverage], state: FeatureState? = .enabled,
     _ change: (inout ShopCluster) -> Void = { _ in }
   ) throws -> Check {
     var shop = ShopCluster(change)
     shop.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
     shop.metalLB?.spec?.extensions = .init(connectionHandover: state)
-    let answers = reports.mapValues { coverage in
-      var answer = SpeakerAnswer(id: "1")
-      answer.handover = .init(coverage: coverage)
-      return answer
+    let responses = reports.mapValues { coverage in
+      var response = SpeakerResponse(id: "1")
+      response.handover = .init(coverage: coverage)
+      return response
     }
-    let checks = shop.explain(WireProof(silence: nil, answers: answers)).checks
-    return try #require(checks.first { $0.link == .handover })
+    let checks = shop.explain(ProbeReport(queryFailure: nil, responses: responses)).checks
+    return try #require(checks.first { $0.step == .handover })
   }
 
   @Test func `A Service is covered only if a speaker confirms it`() throws {
@@ -28,7 +28,7 @@ import Testing
     #expect(covered.state == .ok && covered.message.mentions("worker-2", "worker-3"))
     #expect(try check([:]).state == .unknown)
     let disabled = try check([:], state: nil)
-    #expect(disabled.state == .notLookedAt && disabled.message.contains("connectionHandover"))
+    #expect(disabled.state == .skipped && disabled.message.contains("connectionHandover"))
   }
 
   @Test func `Each limitation has its own warning, which does not change the result`() throws {
@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test func `Upstream speakers are reported without a query`() throws {
-    let check = try check([:]) { $0.make = "quay.io/metallb/speaker:v0.15.3" }
+    let check = try check([:]) { $0.image = "quay.io/metallb/speaker:v0.15.3" }
     #expect(check.reason == .handoverLimited && check.message.contains("upstream"))
   }
 }

@@ -12,83 +12,84 @@ import Testing
     var cause: FindingReason
     var cluster = ShopCluster()
     /// The speakers' probes. By default, another node connects to the Service.
-    var wire = ExplainedFault.witness(.open)
+    var probes = ExplainCase.probeReport(.open)
     /// The outcome for each port, starting at 80, of the connections from this machine.
-    var outcomes: [WireProof.Attempt.Outcome] = [.silent]
+    var outcomes: [ProbeReport.ConnectionAttempt.Outcome] = [.timedOut]
     var source: String? = "10.9.0.7"
 
     func explain() throws -> ServiceExplanation {
       let address = try #require(IPAddress("192.0.2.8"))
-      var wire = wire
-      wire.attempts = outcomes.enumerated().map { index, outcome in
+      var probes = probes
+      probes.attempts = outcomes.enumerated().map { index, outcome in
         .init(
           address: address, port: 80 + index, outcome: outcome,
           source: source.flatMap { IPAddress($0) })
       }
-      return cluster.explain(wire)
+      return cluster.explain(probes)
     }
   }
 
   private static let routed = ShopCluster {
-    $0.useRouter()
+    $0.configureBGP()
     $0.sessions = $0.nodes.map { ShopCluster.session(.established, on: $0.metadata.name) }
   }
 
-  private static func wire(
-    adding node: String, _ change: (inout SpeakerAnswer) -> Void
-  ) -> WireProof {
-    var (wire, answer) = (ExplainedFault.witness(.open), SpeakerAnswer(id: "1"))
-    change(&answer)
-    wire.answers[node] = answer
-    return wire
+  private static func probeReport(
+    adding node: String, _ change: (inout SpeakerResponse) -> Void
+  ) -> ProbeReport {
+    var (probes, response) = (ExplainCase.probeReport(.open), SpeakerResponse(id: "1"))
+    change(&response)
+    probes.responses[node] = response
+    return probes
   }
 
   static let scenarios = [
     Scenario(
       testDescription: "the pool is the unedited sample", cause: .documentationAddress,
-      cluster: ShopCluster { $0.numberNodes("10.1.0") }),
+      cluster: ShopCluster { $0.assignNodeAddresses("10.1.0") }),
     Scenario(
       testDescription: "the pool is outside the nodes' subnet", cause: .outsideSubnet,
-      wire: wire(adding: "worker-2") {
-        let link = SpeakerAnswer.Link(
-          name: "eth0", hardwareAddress: "02:00:5e:00:00:02", networks: ["10.1.0.0/24"])
+      probes: probeReport(adding: "worker-2") {
+        let link = SpeakerResponse.Link(
+          name: "eth0", macAddress: "02:00:5e:00:00:02", networks: ["10.1.0.0/24"])
         $0.state = .init(outcome: "announced", reason: nil, links: [link], members: 3)
       }),
     Scenario(
       testDescription: "the source ranges exclude this machine", cause: .outsideSourceRanges,
       cluster: ShopCluster { $0.service.spec?.loadBalancerSourceRanges = [" 10.1.0.0/24"] }),
     Scenario(
-      testDescription: "this machine has no route", cause: .notFromHere,
+      testDescription: "this machine has no route", cause: .unreachableFromLocalHost,
       outcomes: [.unreachable("network is unreachable")], source: nil),
-    Scenario(testDescription: "only the nodes can connect", cause: .notFromHere),
+    Scenario(testDescription: "only the nodes can connect", cause: .unreachableFromLocalHost),
     Scenario(
-      testDescription: "only one of two ports responds", cause: .notFromHere,
-      outcomes: [.open(after: .zero), .silent]),
+      testDescription: "only one of two ports responds", cause: .unreachableFromLocalHost,
+      outcomes: [.open(after: .zero), .timedOut]),
     Scenario(
       testDescription: "only one of two nodes can connect", cause: .noReply,
-      wire: wire(adding: "worker-1") {
-        $0.answer = ExplainedFault.witness(.silent).answers["worker-3"]?.answer
+      probes: probeReport(adding: "worker-1") {
+        $0.answer = ExplainCase.probeReport(.silent).responses["worker-3"]?.answer
         $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .silent)]
       }, outcomes: [.open(after: .zero)]),
     Scenario(
       testDescription: "the router accepts no routes", cause: .routeNotAccepted, cluster: routed,
-      wire: WireProof(silence: .nobody), outcomes: [.unreachable("no route to host")]),
+      probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.unreachable("no route to host")]),
     Scenario(
       testDescription: "this machine is the router and has no route", cause: .routeNotAccepted,
-      cluster: routed, wire: WireProof(silence: .nobody),
+      cluster: routed, probes: ProbeReport(queryFailure: .noSpeaker),
       outcomes: [.unreachable("network is unreachable")], source: nil),
     Scenario(
       testDescription: "a routed pool is on the clients' subnet", cause: .notAdvertised,
-      cluster: routed, wire: WireProof(silence: .nobody), source: "192.0.2.100"),
+      cluster: routed, probes: ProbeReport(queryFailure: .noSpeaker), source: "192.0.2.100"),
     Scenario(
-      testDescription: "a routed Service refuses connections", cause: .refused, cluster: routed,
-      wire: WireProof(silence: .nobody), outcomes: [.refused]),
+      testDescription: "a routed Service refuses connections", cause: .connectionRefused,
+      cluster: routed,
+      probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.refused]),
     Scenario(
       testDescription: "kube-proxy ignores a routed Service", cause: .otherProxy,
       cluster: ShopCluster {
         $0 = routed
         $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
-      }, wire: WireProof(silence: .nobody)),
+      }, probes: ProbeReport(queryFailure: .noSpeaker)),
   ]
 
   @Test(arguments: scenarios)
@@ -109,8 +110,8 @@ import Testing
   @Test func `A connection from a node does not verify the announcement`() throws {
     var scenario = Scenario(
       testDescription: "", cause: .insideCluster, cluster: Self.routed,
-      wire: WireProof(silence: .nobody), outcomes: [.open(after: .zero)])
-    scenario.cluster.numberNodes("10.1.0")
+      probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.open(after: .zero)])
+    scenario.cluster.assignNodeAddresses("10.1.0")
     #expect(try scenario.explain().result == .works)
     scenario.source = "10.1.0.2"
     let explanation = try scenario.explain()
@@ -122,6 +123,6 @@ import Testing
     let cluster = ShopCluster {
       $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
     }
-    #expect(cluster.explain(ExplainedFault.witness(.open)).result == .works)
+    #expect(cluster.explain(ExplainCase.probeReport(.open)).result == .works)
   }
 }

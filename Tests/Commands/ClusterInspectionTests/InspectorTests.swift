@@ -13,16 +13,17 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct InspectorTests {
   /// A cluster with two Nodes, one pool, and a Service `web` whose address from that pool is announced by the first
   /// Node.
-  struct Scene {
+  struct Fixture {
     let cluster: TestCluster
     let web: NamespacedName
     let nodes: [String]
 
     func inspector(
-      _ client: APIClient? = nil, probes: Bool = true, settles: Bool = true
+      _ client: APIClient? = nil, probes: Bool = true, waitsForConvergence: Bool = true
     ) -> Inspector {
       Inspector(
-        client: client ?? cluster.client, probes: probes, settles: settles,
+        client: client ?? cluster.client, sendsProbes: probes,
+        waitsForConvergence: waitsForConvergence,
         metalLBNamespace: cluster.namespace)
     }
 
@@ -35,9 +36,9 @@ import Testing
   @Test func `A Gateway is followed to its Service, and a missing address is reported`()
     async throws
   {
-    try await withScene { scene in
-      let (client, namespace) = (scene.cluster.client, scene.web.namespace)
-      try await scene.cluster.installCRDs(
+    try await withFixture { fixture in
+      let (client, namespace) = (fixture.cluster.client, fixture.web.namespace)
+      try await fixture.cluster.installCRDs(
         yaml: """
           apiVersion: apiextensions.k8s.io/v1
           kind: CustomResourceDefinition
@@ -65,17 +66,17 @@ import Testing
           ],
         ], kind)
       let name = NamespacedName(namespace: namespace, name: "public")
-      let inspector = scene.inspector(probes: false, settles: false)
+      let inspector = fixture.inspector(probes: false, waitsForConvergence: false)
       await #expect(throws: InspectionError.self) { try await inspector.explain(gateway: name) }
       let labels = [
         "gateway.envoyproxy.io/owning-gateway-name": "public",
         "gateway.envoyproxy.io/owning-gateway-namespace": namespace,
       ]
       _ = try await client.patch(
-        Service.self, scene.web.name, namespace: namespace,
+        Service.self, fixture.web.name, namespace: namespace,
         .merge(["metadata": ["labels": .strings(labels)]]))
       let explanations = try await inspector.explain(gateway: name).map(\.service)
-      #expect(explanations.map(\.service) == [scene.web])
+      #expect(explanations.map(\.service) == [fixture.web])
       #expect(
         explanations.first?.result == .broken
           && explanations.first?.cause?.reason == .gatewayAddressMissing)
@@ -83,14 +84,14 @@ import Testing
   }
 
   /// - Parameter isOld: Whether the installation predates the speakers' status objects.
-  private func withScene(
-    isOld: Bool = false, _ body: (Scene) async throws -> Void
+  private func withFixture(
+    isOld: Bool = false, _ body: (Fixture) async throws -> Void
   ) async throws {
     // The totals in the report cover the whole cluster.
-    try await withTestCluster(isAlone: true) { cluster in
+    try await withTestCluster(isExclusive: true) { cluster in
       let nodes = (0..<2).map { _ in cluster.uniqueName("node") }
       do {
-        try await withScene(cluster, nodes, isOld: isOld, body)
+        try await withFixture(cluster, nodes, isOld: isOld, body)
       } catch {
         for node in nodes { try? await cluster.client.delete(Node.self, node) }
         throw error
@@ -120,7 +121,7 @@ import Testing
 
   /// A controller and speakers that are ready.
   private func addWorkloads(_ cluster: TestCluster, _ nodes: Int) async throws {
-    func parts(_ component: String) -> (ObjectMeta, LabelSelector, PodTemplateSpec) {
+    func workloadFields(_ component: String) -> (ObjectMeta, LabelSelector, PodTemplateSpec) {
       let labels = ["app": "metallb", "component": component]
       var pod = PodSpec()
       pod.containers = [Container(name: component, image: "metallb:v1.4.0")]
@@ -130,14 +131,14 @@ import Testing
         PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod)
       )
     }
-    let (name, selector, template) = parts("controller")
+    let (name, selector, template) = workloadFields("controller")
     var deployment = try await cluster.client.create(
       Deployment(metadata: name, spec: .init(selector: selector, template: template)))
     deployment.status = Deployment.Status()
     deployment.status?.replicas = 1
     deployment.status?.readyReplicas = 1
     _ = try await cluster.client.updateStatus(deployment)
-    let speaker = parts("speaker")
+    let speaker = workloadFields("speaker")
     var daemonSet = try await cluster.client.create(
       DaemonSet(metadata: speaker.0, spec: .init(selector: speaker.1, template: speaker.2)))
     daemonSet.status = .init(
@@ -146,9 +147,9 @@ import Testing
     _ = try await cluster.client.updateStatus(daemonSet)
   }
 
-  private func withScene(
+  private func withFixture(
     _ cluster: TestCluster, _ nodes: [String], isOld: Bool,
-    _ body: (Scene) async throws -> Void
+    _ body: (Fixture) async throws -> Void
   ) async throws {
     let kinds = CustomResourceDefinitions.yaml.filter { kind in
       !isOld || !["configurationstates", "servicel2statuses"].contains(kind.plural)
@@ -181,7 +182,7 @@ import Testing
         addressType: "IPv4", endpoints: [endpoint],
         ports: [.init(name: "", port: 53, protocol: "UDP")]))
     if !isOld { try await writeStatus(cluster, nodes) }
-    try await body(Scene(cluster: cluster, web: service.namespacedName, nodes: nodes))
+    try await body(Fixture(cluster: cluster, web: service.namespacedName, nodes: nodes))
   }
 
   /// Writes the speakers' status: the first node announces the Service, and both speakers support queries.
@@ -204,21 +205,21 @@ import Testing
           metadata: ObjectMeta(
             name: "speaker-\(node)", namespace: namespace,
             labels: [StatusLabel.componentType: "speaker", StatusLabel.nodeName: node],
-            annotations: [SpeakerAnswer.readiness: "1"])))
+            annotations: [SpeakerResponse.legacySupportAnnotation: "1"])))
     }
   }
 
   /// A hook that runs before a speaker responds.
-  private typealias Change = @Sendable (inout SpeakerAnswer) async throws -> Void
+  private typealias Change = @Sendable (inout SpeakerResponse) async throws -> Void
 
   /// Responds to the queries for one speaker until the task is canceled.
-  private func standIn(
-    for node: String, _ scene: Scene, _ change: @escaping Change
+  private func runFakeSpeaker(
+    for node: String, _ fixture: Fixture, _ change: @escaping Change
   ) async throws {
     let name = "speaker-\(node)"
-    let client = scene.cluster.client
+    let client = fixture.cluster.client
     let events = try await client.watch(
-      ConfigurationState.resource, namespace: scene.cluster.namespace,
+      ConfigurationState.resource, namespace: fixture.cluster.namespace,
       options: WatchOptions(fieldSelector: "metadata.name=\(name)"))
     for try await event in events {
       let object: JSONValue
@@ -227,39 +228,45 @@ import Testing
       case .deleted, .bookmark, .error: continue
       }
       let annotations = object[path: ["metadata", "annotations"]]
-      guard annotations?[SpeakerAnswer.annotation] == nil,
-        let text = annotations?[SpeakerQuestion.annotation]?.stringValue,
-        let question = SpeakerQuestion(annotation: text)
+      guard annotations?[SpeakerResponse.annotation] == nil,
+        let text = annotations?[SpeakerQuery.annotation]?.stringValue,
+        let query = SpeakerQuery(annotation: text)
       else { continue }
-      var answer = SpeakerAnswer(id: question.id, version: "1.4.0")
-      if question.wants(.answer) {
-        answer.answer = [
+      var response = SpeakerResponse(id: query.id, version: "1.4.0")
+      if query.includes(.answer) {
+        response.answer = [
           .init(
             address: "192.0.2.3", interface: "eth0", from: "02:00:5e:00:00:01",
-            node: scene.nodes[0], microseconds: 200)
+            node: fixture.nodes[0], microseconds: 200)
         ]
       }
-      if question.wants(.moves) {
-        let isOwner = node == scene.nodes[0]
-        let move = SpeakerAnswer.Move(
-          service: scene.web, addresses: ["192.0.2.3"], from: scene.nodes[1], cause: .death,
+      if query.includes(.moves) {
+        let isOwner = node == fixture.nodes[0]
+        let move = SpeakerResponse.Move(
+          service: fixture.web, addresses: ["192.0.2.3"], from: fixture.nodes[1], cause: .death,
           at: Timestamp(seconds: 1_800_000_000), gapMilliseconds: 740)
-        answer.moves = .init(
+        response.moves = .init(
           since: Timestamp(seconds: 1_700_000_000), moves: isOwner ? [move] : [])
       }
-      try await change(&answer)
+      try await change(&response)
       _ = try await client.patch(
-        ConfigurationState.self, name, namespace: scene.cluster.namespace,
-        .merge(["metadata": ["annotations": [SpeakerAnswer.annotation: .string(answer.text)]]]))
+        ConfigurationState.self, name, namespace: fixture.cluster.namespace,
+        .merge([
+          "metadata": [
+            "annotations": [SpeakerResponse.annotation: .string(response.annotationValue)]
+          ]
+        ]))
     }
   }
 
   /// Runs `body` while both speakers respond to queries.
   private func withSpeakers<Result: Sendable>(
-    _ scene: Scene, change: @escaping Change = { _ in }, _ body: () async throws -> Result
+    _ fixture: Fixture, change: @escaping Change = { _ in }, _ body: () async throws -> Result
   ) async throws -> Result {
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for node in scene.nodes { group.addTask { try await standIn(for: node, scene, change) } }
+      for node in fixture.nodes {
+        group.addTask { try await runFakeSpeaker(for: node, fixture, change) }
+      }
       defer { group.cancelAll() }
       return try await body()
     }
@@ -268,49 +275,50 @@ import Testing
   @Test func `A speaker's probe is reported, and the query is cleaned up`()
     async throws
   {
-    try await withScene { scene in
-      let explanation = try await withSpeakers(scene) {
-        try await scene.inspector().explain(scene.web).service
+    try await withFixture { fixture in
+      let explanation = try await withSpeakers(fixture) {
+        try await fixture.inspector().explain(fixture.web).service
       }
       let text = explanation.text()
       // An ARP reply does not show that a UDP Service receives traffic.
-      #expect(explanation.result == .looksRight, "\(text)")
-      let (owner, witness) = (scene.nodes[0], scene.nodes[1])
-      let probe = explanation.checks.first { $0.link == .answer }
+      #expect(explanation.result == .looksHealthy, "\(text)")
+      let (owner, probingNode) = (fixture.nodes[0], fixture.nodes[1])
+      let probe = explanation.checks.first { $0.step == .answer }
       #expect(probe?.state == .ok, "\(text)")
-      #expect(probe?.message.mentions(witness, "192.0.2.3", owner, "0.2 ms") == true, "\(text)")
-      for node in scene.nodes {
-        let state = try await scene.cluster.client.get(
-          ConfigurationState.self, "speaker-\(node)", namespace: scene.cluster.namespace)
-        #expect(state.metadata.annotations == [SpeakerAnswer.readiness: "1"])
+      #expect(probe?.message.mentions(probingNode, "192.0.2.3", owner, "0.2 ms") == true, "\(text)")
+      for node in fixture.nodes {
+        let state = try await fixture.cluster.client.get(
+          ConfigurationState.self, "speaker-\(node)", namespace: fixture.cluster.namespace)
+        #expect(state.metadata.annotations == [SpeakerResponse.legacySupportAnnotation: "1"])
       }
     }
   }
 
   /// Enables connection handover in a new MetalLB resource.
-  private func enableHandover(_ scene: Scene) async throws {
+  private func enableHandover(_ fixture: Fixture) async throws {
     var spec = MetalLB.Spec()
     spec.extensions = .init(connectionHandover: .enabled)
-    _ = try await scene.cluster.client.create(
+    _ = try await fixture.cluster.client.create(
       MetalLB(
-        metadata: ObjectMeta(name: MetalLB.singletonName, namespace: scene.cluster.namespace),
+        metadata: ObjectMeta(name: MetalLB.singletonName, namespace: fixture.cluster.namespace),
         spec: spec))
   }
 
   @Test func `Waiting for a drain ends only when the speaker reports zero connections`()
     async throws
   {
-    try await withScene { scene in
-      let (inspector, node) = (scene.inspector(), scene.nodes[1])
+    try await withFixture { fixture in
+      let (inspector, node) = (fixture.inspector(), fixture.nodes[1])
       await #expect(throws: InspectionError.self) {
         _ = try await inspector.waitUntilDrained(node, timeout: .seconds(600))
       }
-      try await enableHandover(scene)
+      try await enableHandover(fixture)
       let counts = Mutex<[Int?]>([2, nil, 0])
-      let change = { @Sendable (answer: inout SpeakerAnswer) in
-        answer.handover = .init(connections: counts.withLock { $0.isEmpty ? 0 : $0.removeFirst() })
+      let change = { @Sendable (response: inout SpeakerResponse) in
+        response.handover = .init(
+          connections: counts.withLock { $0.isEmpty ? 0 : $0.removeFirst() })
       }
-      let plan = try await withSpeakers(scene, change: change) {
+      let plan = try await withSpeakers(fixture, change: change) {
         try await inspector.waitUntilDrained(node, timeout: .seconds(600), interval: .zero)
       }
       let remaining = counts.withLock { $0 }
@@ -321,16 +329,16 @@ import Testing
   }
 
   @Test func `Losing Pods during a probe is not reported as a network failure`() async throws {
-    try await withScene { scene in
-      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
-        guard answer.answer != nil else { return }
+    try await withFixture { fixture in
+      let change = { @Sendable (response: inout SpeakerResponse) async throws in
+        guard response.answer != nil else { return }
         // The owner stops replying, because the address no longer has endpoints.
-        answer.answer = [.init(address: "192.0.2.3", interface: "eth0")]
-        try await scene.cluster.client.delete(
-          EndpointSlice.self, "web-1", namespace: scene.cluster.namespace)
+        response.answer = [.init(address: "192.0.2.3", interface: "eth0")]
+        try await fixture.cluster.client.delete(
+          EndpointSlice.self, "web-1", namespace: fixture.cluster.namespace)
       }
-      let explanation = try await withSpeakers(scene, change: change) {
-        try await scene.inspector().explain(scene.web).service
+      let explanation = try await withSpeakers(fixture, change: change) {
+        try await fixture.inspector().explain(fixture.web).service
       }
       let failed = explanation.checks.filter { $0.state == .failed }
       #expect(failed.map(\.name) == ["endpoints"], "\(explanation.text())")
@@ -338,16 +346,16 @@ import Testing
   }
 
   @Test func `A node that should announce but does not is queried for the reason`() async throws {
-    try await withScene { scene in
-      for status in try await scene.cluster.client.list(
-        ServiceL2Status.self, namespace: scene.cluster.namespace
-      ).items { try await scene.cluster.client.delete(status) }
-      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
-        answer.state = .init(outcome: "interfacesMissing", reason: nil, links: [], members: 2)
-        answer.state?.explanation = "it has no interface eth9"
+    try await withFixture { fixture in
+      for status in try await fixture.cluster.client.list(
+        ServiceL2Status.self, namespace: fixture.cluster.namespace
+      ).items { try await fixture.cluster.client.delete(status) }
+      let change = { @Sendable (response: inout SpeakerResponse) async throws in
+        response.state = .init(outcome: "interfacesMissing", reason: nil, links: [], members: 2)
+        response.state?.explanation = "it has no interface eth9"
       }
-      let explanation = try await withSpeakers(scene, change: change) {
-        try await scene.inspector(settles: false).explain(scene.web).service
+      let explanation = try await withSpeakers(fixture, change: change) {
+        try await fixture.inspector(waitsForConvergence: false).explain(fixture.web).service
       }
       let owner = explanation.checks.first { $0.name == "owner" }
       #expect(owner?.state == .failed)
@@ -356,59 +364,63 @@ import Testing
   }
 
   @Test func `Speakers report the move history of addresses`() async throws {
-    try await withScene { scene in
-      let (history, _) = try await withSpeakers(scene) {
-        try await scene.inspector().history(of: scene.web)
+    try await withFixture { fixture in
+      let (history, _) = try await withSpeakers(fixture) {
+        try await fixture.inspector().history(of: fixture.web)
       }
-      #expect(history.entries.map(\.node) == [scene.nodes[0]])
-      #expect(history.entries.first?.move.from == scene.nodes[1])
-      let unasked = try await scene.inspector(probes: false).history(of: scene.web).history
-      #expect(unasked.silence == .notWanted)
+      #expect(history.entries.map(\.node) == [fixture.nodes[0]])
+      #expect(history.entries.first?.move.from == fixture.nodes[1])
+      let withoutQueries = try await fixture.inspector(probes: false).history(of: fixture.web)
+        .history
+      #expect(withoutQueries.queryFailure == .disabled)
     }
   }
 
   @Test func `Speakers that reject a query are reported as busy, not as absent`() async throws {
-    try await withScene { scene in
-      try await withSpeakers(scene, change: { $0 = SpeakerAnswer(id: $0.id, error: .busy) }) {
-        let inspector = scene.inspector()
-        let busy = WireProof.Silence.busy
-        let probe = try await inspector.explain(scene.web).service.checks.first {
-          $0.link == .answer
+    try await withFixture { fixture in
+      try await withSpeakers(fixture, change: { $0 = SpeakerResponse(id: $0.id, error: .busy) }) {
+        let inspector = fixture.inspector()
+        let busy = ProbeReport.QueryFailure.busy
+        let probe = try await inspector.explain(fixture.web).service.checks.first {
+          $0.step == .answer
         }
-        #expect(probe?.state == .unknown && probe?.reason == .speakerSilent)
+        #expect(probe?.state == .unknown && probe?.reason == .speakerUnresponsive)
         #expect(probe?.message.hasSuffix(busy.text) == true)
-        let (history, now) = try await inspector.history(of: scene.web)
-        #expect(history.silent == Dictionary(uniqueKeysWithValues: scene.nodes.map { ($0, busy) }))
+        let (history, now) = try await inspector.history(of: fixture.web)
+        #expect(
+          history.failuresByNode
+            == Dictionary(uniqueKeysWithValues: fixture.nodes.map { ($0, busy) }))
         // There is one line for each speaker below the heading, and none that claims an empty history.
         let lines = history.text(now: now).split(separator: "\n").dropFirst()
-        #expect(lines.count == scene.nodes.count)
-        for node in scene.nodes { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
-        let failed = try await inspector.status(asksSpeakers: true).unreadable.failed
-        #expect(failed.count == scene.nodes.count)
-        for node in scene.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
+        #expect(lines.count == fixture.nodes.count)
+        for node in fixture.nodes { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
+        let failed = try await inspector.status(queriesSpeakers: true).readIssues.failed
+        #expect(failed.count == fixture.nodes.count)
+        for node in fixture.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
         #expect(try await inspector.sessions().unreadable.failed == failed)
       }
     }
   }
 
   @Test func `The overview detects blocked gossip and speakers that do not respond`() async throws {
-    try await withScene { scene in
-      let silent = try await scene.inspector().status()
-      #expect(silent.unreadable.failed.count == scene.nodes.count)
-      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
-        answer.state = .init(outcome: nil, reason: nil, links: [], members: 1)
+    try await withFixture { fixture in
+      let silent = try await fixture.inspector().status()
+      #expect(silent.readIssues.failed.count == fixture.nodes.count)
+      let change = { @Sendable (response: inout SpeakerResponse) async throws in
+        response.state = .init(outcome: nil, reason: nil, links: [], members: 1)
       }
-      let report = try await withSpeakers(scene, change: change) {
-        try await scene.inspector().status()
+      let report = try await withSpeakers(fixture, change: change) {
+        try await fixture.inspector().status()
       }
-      #expect(report.problems.contains { $0.reason == .speakersApart }, "\(report.unreadable)")
+      #expect(
+        report.problems.contains { $0.reason == .speakersPartitioned }, "\(report.readIssues)")
       #expect(report.result == .broken)
     }
   }
 
   @Test func `A missing speaker is a failure that shows why its Pod was rejected`() async throws {
-    try await withScene { scene in
-      let (client, namespace) = (scene.cluster.client, scene.cluster.namespace)
+    try await withFixture { fixture in
+      let (client, namespace) = (fixture.cluster.client, fixture.cluster.namespace)
       var daemonSet = try await client.get(DaemonSet.self, "speaker", namespace: namespace)
       daemonSet.status?.desiredNumberScheduled = 3
       _ = try await client.updateStatus(daemonSet)
@@ -418,7 +430,7 @@ import Testing
           apiVersion: "apps/v1", kind: "DaemonSet", namespace: namespace, name: "speaker"))
       (event.reason, event.message) = ("FailedCreate", "exceeded quota: pods")
       _ = try await client.create(event)
-      let report = try await scene.inspector(probes: false).status()
+      let report = try await fixture.inspector(probes: false).status()
       #expect(report.result == .broken)
       #expect(report.problems.filter { $0.state == .failed }.map(\.object) == ["DaemonSet speaker"])
       #expect(report.problems.first?.message.contains("exceeded quota: pods") == true)
@@ -428,7 +440,7 @@ import Testing
       _ = try await client.patch(
         Event.self, "speaker.1", namespace: namespace,
         .merge(["message": "unable to validate against any security context constraint"]))
-      let onOpenShift = try await scene.inspector(probes: false).status()
+      let onOpenShift = try await fixture.inspector(probes: false).status()
       #expect("\(onOpenShift.problems)".contains(manifest))
     }
   }
@@ -436,12 +448,12 @@ import Testing
   @Test func `Without host rules, the support archive does not mention nftables rules`()
     async throws
   {
-    try await withScene { scene in
-      let change = { @Sendable (answer: inout SpeakerAnswer) async throws in
-        answer.rules = ["permission denied"]
+    try await withFixture { fixture in
+      let change = { @Sendable (response: inout SpeakerResponse) async throws in
+        response.rules = ["permission denied"]
       }
-      let files = try await withSpeakers(scene, change: change) {
-        try await scene.inspector().gather(limit: 1_000_000).files
+      let files = try await withSpeakers(fixture, change: change) {
+        try await fixture.inspector().gather(limit: 1_000_000).files
       }
       #expect(files.contains { $0.path == "status.txt" })
       #expect(!files.contains { $0.path.hasPrefix("rules/") || $0.text.hasPrefix("rules/") })
@@ -449,29 +461,29 @@ import Testing
   }
 
   @Test func `Without probes nothing is written`() async throws {
-    try await withScene { scene in
+    try await withFixture { fixture in
       let kind = ConfigurationState.resource
-      let before = try await scene.cluster.client.list(kind, namespace: scene.cluster.namespace)
-      let explanation = try await scene.inspector(probes: false).explain(scene.web).service
-      #expect(explanation.result == .looksRight, "\(explanation.text())")
-      let after = try await scene.cluster.client.list(kind, namespace: scene.cluster.namespace)
+      let before = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
+      let explanation = try await fixture.inspector(probes: false).explain(fixture.web).service
+      #expect(explanation.result == .looksHealthy, "\(explanation.text())")
+      let after = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
       #expect(before.items == after.items)
     }
   }
 
   @Test func `A read-only user is shown that probes are forbidden`() async throws {
-    try await withScene { scene in
+    try await withFixture { fixture in
       let read = ["get", "list", "watch"]
-      let user = try await scene.account(
+      let user = try await fixture.account(
         "viewer", [PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: read)])
       let kind = ConfigurationState.resource
-      let before = try await scene.cluster.client.list(kind, namespace: scene.cluster.namespace)
-      let checks = try await scene.inspector(user).explain(scene.web).service.checks
-      let probe = checks.first { $0.link == .answer }
-      #expect(probe?.state == .unknown && probe?.reason == .mayNotAsk, "\(checks)")
-      let status = try await scene.inspector(user).status(asksSpeakers: true)
-      #expect(status.unreadable.mayNotAskIn == scene.cluster.namespace)
-      let after = try await scene.cluster.client.list(kind, namespace: scene.cluster.namespace)
+      let before = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
+      let checks = try await fixture.inspector(user).explain(fixture.web).service.checks
+      let probe = checks.first { $0.step == .answer }
+      #expect(probe?.state == .unknown && probe?.reason == .queryForbidden, "\(checks)")
+      let status = try await fixture.inspector(user).status(queriesSpeakers: true)
+      #expect(status.readIssues.queriesForbiddenIn == fixture.cluster.namespace)
+      let after = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
       #expect(before.items == after.items)
     }
   }
@@ -479,23 +491,23 @@ import Testing
   @Test func `A user limited to one namespace gets a partial explanation and the role to request`()
     async throws
   {
-    try await withScene { scene in
-      let user = try await scene.account("tenant", .viewServices)
+    try await withFixture { fixture in
+      let user = try await fixture.account("tenant", .viewServices)
       let event = Event(
-        metadata: ObjectMeta(name: "web.1", namespace: scene.web.namespace),
+        metadata: ObjectMeta(name: "web.1", namespace: fixture.web.namespace),
         involvedObject: ObjectReference(
-          apiVersion: "v1", kind: "Service", namespace: scene.web.namespace, name: "web"))
+          apiVersion: "v1", kind: "Service", namespace: fixture.web.namespace, name: "web"))
       var assigned = event
       assigned.reason = "nodeAssigned"
-      assigned.message = "announcing from node \"\(scene.nodes[0])\" with protocol \"layer2\""
-      _ = try await scene.cluster.client.create(assigned)
-      let explanation = try await scene.inspector(user).explain(scene.web)
+      assigned.message = "announcing from node \"\(fixture.nodes[0])\" with protocol \"layer2\""
+      _ = try await fixture.cluster.client.create(assigned)
+      let explanation = try await fixture.inspector(user).explain(fixture.web)
       let text = explanation.service.text()
       #expect(explanation.service.result != .broken, "\(text)")
       #expect(text.contains("address     ok       192.0.2.3\n"), "\(text)")
-      #expect(text.contains("owner       ok       \(scene.nodes[0])"), "\(text)")
-      let missing = explanation.unreadable.text(PastedCommands())
-      #expect(!explanation.unreadable.forbidden.isEmpty)
+      #expect(text.contains("owner       ok       \(fixture.nodes[0])"), "\(text)")
+      let missing = explanation.readIssues.text(CommandBuilder())
+      #expect(!explanation.readIssues.forbidden.isEmpty)
       #expect(missing.contains("--clusterrole=metallb-tools-view"))
     }
   }
@@ -503,8 +515,8 @@ import Testing
   @Test func `Objects are never reported as nonexistent to a user with access to one namespace`()
     async throws
   {
-    try await withScene { scene in
-      let cluster = scene.cluster
+    try await withFixture { fixture in
+      let cluster = fixture.cluster
       let home = cluster.uniqueName("home")
       _ = try await cluster.client.create(Namespace(metadata: ObjectMeta(name: home)))
       var service = Service(
@@ -515,25 +527,27 @@ import Testing
         loadBalancer: .init(ingress: [Service.LoadBalancerIngress(ip: "192.0.2.9")]))
       _ = try await cluster.client.updateStatus(service)
       let user = try await cluster.account("tenant", .viewServices, in: home)
-      let inspector = scene.inspector(user, probes: false)
+      let inspector = fixture.inspector(user, probes: false)
 
-      let status = try await inspector.status(orIn: home)
+      let status = try await inspector.status(fallbackNamespace: home)
       #expect(status.result == .unclear)
-      #expect(status.survey?.rows.map(\.name.name) == ["echo"])
-      #expect(status.problems.isEmpty && !status.unreadable.forbidden.isEmpty)
+      #expect(status.inventory?.rows.map(\.name.name) == ["echo"])
+      #expect(status.problems.isEmpty && !status.readIssues.forbidden.isEmpty)
       #expect {
         try status.explanation(ofPool: "gold", .plain, inspector.commands)
       } throws: {
         "\($0)" == ReadFailure.forbidden.message("pool \"gold\"")
       }
       #expect {
-        try status.explanation(ofNode: scene.nodes[0], .plain, inspector.commands)
+        try status.explanation(ofNode: fixture.nodes[0], .plain, inspector.commands)
       } throws: {
-        "\($0)" == ReadFailure.forbidden.message("node \"\(scene.nodes[0])\"")
+        "\($0)" == ReadFailure.forbidden.message("node \"\(fixture.nodes[0])\"")
       }
       let address = try #require(IPAddress("192.0.2.9"))
       #expect(
-        try await inspector.services(on: address, orIn: home) == [service.namespacedName])
+        try await inspector.services(on: address, fallbackNamespace: home) == [
+          service.namespacedName
+        ])
       #expect(try await inspector.sessions().report.result == .unclear)
       try await cluster.client.delete(Namespace.self, home)
     }
@@ -541,40 +555,40 @@ import Testing
 
   /// Neither 429, 5xx nor a webhook that rejects the query indicates missing permissions.
   @Test(
-    .faultsOnRequest, arguments: [(429, "list"), (500, "list"), (503, "patch"), (500, "watch")])
+    .faultInjection, arguments: [(429, "list"), (500, "list"), (503, "patch"), (500, "watch")])
   func `Server errors are not reported as missing permissions`(
     code: Int, verb: String
   ) async throws {
-    try await withScene { scene in
-      try scene.cluster.inject(.status(code), ["configurationstates"], verbs: [verb])
-      let explanation = try await scene.inspector().explain(scene.web)
+    try await withFixture { fixture in
+      try fixture.cluster.inject(.status(code), ["configurationstates"], verbs: [verb])
+      let explanation = try await fixture.inspector().explain(fixture.web)
       let text =
-        explanation.service.text() + explanation.unreadable.text(scene.inspector().commands)
-      let probe = explanation.service.checks.first { $0.link == .answer }
-      #expect(probe?.reason == .speakerSilent, "\(text)")
+        explanation.service.text() + explanation.readIssues.text(fixture.inspector().commands)
+      let probe = explanation.service.checks.first { $0.step == .answer }
+      #expect(probe?.reason == .speakerUnresponsive, "\(text)")
       #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
       #expect(!text.contains("rolebinding"), "\(text)")
-      #expect(text.contains(WireProof.Silence.undelivered("").text), "\(text)")
-      let status = try await scene.inspector().status(asksSpeakers: true)
-      #expect(status.unreadable.mayNotAskIn == nil && status.unreadable.forbidden.isEmpty)
+      #expect(text.contains(ProbeReport.QueryFailure.undelivered("").text), "\(text)")
+      let status = try await fixture.inspector().status(queriesSpeakers: true)
+      #expect(status.readIssues.queriesForbiddenIn == nil && status.readIssues.forbidden.isEmpty)
       #expect(status.result != .broken, "\(status.problems)")
     }
   }
 
-  @Test(.faultsOnRequest)
+  @Test(.faultInjection)
   func `Plans do not treat unreadable objects as absent`() async throws {
-    try await withScene { scene in
-      try scene.cluster.inject(.status(500), ["l2advertisements"])
-      let silence = InspectionError(ReadFailure.failed.message("l2advertisements"))
-      await #expect(throws: silence) {
-        _ = try await scene.inspector(probes: false).drain(scene.nodes[0])
+    try await withFixture { fixture in
+      try fixture.cluster.inject(.status(500), ["l2advertisements"])
+      let readError = InspectionError(ReadFailure.failed.message("l2advertisements"))
+      await #expect(throws: readError) {
+        _ = try await fixture.inspector(probes: false).drainPlan(for: fixture.nodes[0])
       }
-      await #expect(throws: silence) {
-        try await scene.inspector(probes: false).rebalance { _ in false }
+      await #expect(throws: readError) {
+        try await fixture.inspector(probes: false).rebalance { _ in false }
       }
       await #expect(throws: KubernetesError.self) {
         _ = try await ClusterState(
-          reading: scene.cluster.client, namespace: scene.cluster.namespace)
+          reading: fixture.cluster.client, namespace: fixture.cluster.namespace)
       }
     }
   }
@@ -582,9 +596,9 @@ import Testing
   @Test func `A webhook without a server is a failure, because it blocks all changes to its kinds`()
     async throws
   {
-    try await withScene { scene in
-      let (client, namespace) = (scene.cluster.client, scene.cluster.namespace)
-      let (name, labels) = (scene.cluster.uniqueName("webhook"), ["component": "webhook-server"])
+    try await withFixture { fixture in
+      let (client, namespace) = (fixture.cluster.client, fixture.cluster.namespace)
+      let (name, labels) = (fixture.cluster.uniqueName("webhook"), ["component": "webhook-server"])
       let registrations = ResourceKind(
         group: "admissionregistration.k8s.io", version: "v1",
         kind: "ValidatingWebhookConfiguration", plural: "validatingwebhookconfigurations",
@@ -619,9 +633,9 @@ import Testing
             ]
           ],
         ], registrations)
-      let status = try await scene.inspector(probes: false).status()
+      let status = try await fixture.inspector(probes: false).status()
       let problem = status.problems.first { $0.state == .failed }
-      #expect(problem?.reason == .webhookUnserved, "\(status.problems)")
+      #expect(problem?.reason == .webhookUnavailable, "\(status.problems)")
       #expect(problem?.message.mentions("ipaddresspools", "Deployment webhook-server") == true)
       #expect(
         problem?.advice.fixes == [
@@ -633,77 +647,77 @@ import Testing
             name: "webhook-1", namespace: namespace,
             labels: [EndpointSlice.serviceNameLabel: "webhook"]),
           addressType: "IPv4", endpoints: [.init(addresses: ["10.0.0.9"])]))
-      #expect(try await scene.inspector(probes: false).status().result == .works)
+      #expect(try await fixture.inspector(probes: false).status().result == .works)
       try await client.delete(registrations, name)
     }
   }
 
-  @Test(.faultsOnRequest)
+  @Test(.faultInjection)
   func `An unreadable kind is reported, and the other kinds are still evaluated`() async throws {
-    try await withScene { scene in
-      try scene.cluster.inject(.status(500), ["bgppeers", "l2advertisements", "configmaps"])
-      let status = try await scene.inspector(probes: false).status()
+    try await withFixture { fixture in
+      try fixture.cluster.inject(.status(500), ["bgppeers", "l2advertisements", "configmaps"])
+      let status = try await fixture.inspector(probes: false).status()
       #expect(status.pools.map(\.name) == ["gold"])
-      #expect(status.survey?.rows.map(\.state) == [.announced])
-      let text = status.unreadable.text(PastedCommands())
-      #expect(text.contains("bgppeers in \(scene.cluster.namespace): "), "\(text)")
-      let (peers, _) = try await scene.inspector(probes: false).sessions()
+      #expect(status.inventory?.rows.map(\.state) == [.announced])
+      let text = status.readIssues.text(CommandBuilder())
+      #expect(text.contains("bgppeers in \(fixture.cluster.namespace): "), "\(text)")
+      let (peers, _) = try await fixture.inspector(probes: false).sessions()
       #expect(peers.result == .unclear)
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `Without status kinds the owner is computed from the election`() async throws {
-    try await withScene(isOld: true) { scene in
-      let explanation = try await scene.inspector().explain(scene.web)
+    try await withFixture(isOld: true) { fixture in
+      let explanation = try await fixture.inspector().explain(fixture.web)
       let owner = explanation.service.checks.first { $0.name == "owner" }
       #expect(owner?.state == .ok)
       #expect(
-        scene.nodes.contains { owner?.message.hasPrefix($0) == true },
+        fixture.nodes.contains { owner?.message.hasPrefix($0) == true },
         "\(explanation.service.text())")
       // Kinds that the server does not serve are not reported as unreadable.
-      #expect(explanation.unreadable.isEmpty, "\(explanation.unreadable)")
+      #expect(explanation.readIssues.isEmpty, "\(explanation.readIssues)")
     }
   }
 
   @Test func `A Service in another namespace is suggested`() async throws {
-    try await withScene { scene in
+    try await withFixture { fixture in
       await #expect {
-        try await scene.inspector().explain(NamespacedName(namespace: "default", name: "web"))
+        try await fixture.inspector().explain(NamespacedName(namespace: "default", name: "web"))
       } throws: { error in
-        "\(error)".mentions("web", "default", scene.web.namespace)
+        "\(error)".mentions("web", "default", fixture.web.namespace)
       }
     }
   }
 
   @Test func `Speakers in another namespace are reported`() async throws {
-    try await withScene { scene in
+    try await withFixture { fixture in
       let elsewhere = try await Inspector(
-        client: scene.cluster.client, probes: false, metalLBNamespace: "default"
+        client: fixture.cluster.client, sendsProbes: false, metalLBNamespace: "default"
       ).status()
       #expect(elsewhere.result == .broken)
       #expect(elsewhere.problems.first?.reason == .notInstalled)
-      #expect(elsewhere.unreadable.otherInstallations.contains(scene.cluster.namespace))
+      #expect(elsewhere.readIssues.otherInstallations.contains(fixture.cluster.namespace))
     }
   }
 
   @Test func `Status counts Services and finds those that no node announces`() async throws {
-    try await withScene { scene in
-      let inspector = scene.inspector(probes: false)
+    try await withFixture { fixture in
+      let inspector = fixture.inspector(probes: false)
       let report = try await inspector.status()
       #expect(report.pools.map(\.used) == [1])
-      let rows = report.survey?.rows.filter { $0.name == scene.web }
+      let rows = report.inventory?.rows.filter { $0.name == fixture.web }
       #expect(rows?.map(\.state) == [.announced])
-      let statuses = try await scene.cluster.client.list(
-        ServiceL2Status.self, namespace: scene.cluster.namespace
+      let statuses = try await fixture.cluster.client.list(
+        ServiceL2Status.self, namespace: fixture.cluster.namespace
       ).items
-      for status in statuses { try await scene.cluster.client.delete(status) }
+      for status in statuses { try await fixture.cluster.client.delete(status) }
       var broken = try await inspector.status()
       // The Service may be new.
       while broken.result == .works { broken = try await inspector.status() }
       #expect(broken.result == .broken)
       let problem = broken.problems.first { $0.reason == .noOwner }
-      #expect(problem?.object == "service \(scene.web)", "\(broken.problems)")
+      #expect(problem?.object == "service \(fixture.web)", "\(broken.problems)")
       #expect(problem?.message.contains("192.0.2.3") == true)
     }
   }

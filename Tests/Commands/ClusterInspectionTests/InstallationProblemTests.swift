@@ -13,12 +13,13 @@ import Testing
     var result = InspectionResult.broken
     /// A value that the problem's message must contain.
     var mentions: String
-    var change: @Sendable (inout ClusterKnowledge) -> Void
+    var change: @Sendable (inout ClusterSnapshot) -> Void
 
     var report: StatusReport {
       var cluster = ShopCluster { $0.metalLB = ShopCluster.metalLB() }.cluster
       change(&cluster)
-      return StatusReport(cluster, survey: ServiceSurvey([ShopCluster().service], in: cluster))
+      return StatusReport(
+        cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster))
     }
   }
 
@@ -30,7 +31,7 @@ import Testing
     return pod
   }
 
-  private static func report(_ failure: KubeProxyFailure, in cluster: inout ClusterKnowledge) {
+  private static func report(_ failure: KubeProxyFailure, in cluster: inout ClusterSnapshot) {
     var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-1"), status: .init())
     state.status?.extensions = .init()
     state.status?.extensions?.kubeProxyFailures = [.init(node: "worker-2", reason: failure)]
@@ -62,21 +63,25 @@ import Testing
       var other = ShopCluster.deployment("operator")
       other.metadata = ObjectMeta(
         name: "backup-controller-manager", labels: ["control-plane": "controller-manager"])
-      $0.parts = InstalledParts(
+      $0.components = InstalledComponents(
         deployments: [other, ShopCluster.deployment("controller")],
         daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)])
     },
-    Scenario(testDescription: "a speaker is missing", reason: .partNotReady, mentions: "worker-3") {
+    Scenario(
+      testDescription: "a speaker is missing", reason: .componentNotReady, mentions: "worker-3"
+    ) {
       $0.pods?.removeLast()
     },
-    Scenario(testDescription: "the gossip port is taken", reason: .partNotReady, mentions: "7946") {
+    Scenario(
+      testDescription: "the gossip port is taken", reason: .componentNotReady, mentions: "7946"
+    ) {
       var pod = ShopCluster.speaker(on: "worker-3", isReady: false, waiting: "CrashLoopBackOff")
       pod.status?.containerStatuses?[0].lastState = [
         "terminated": ["message": "memberlist cannot listen on port 7946\n"]
       ]
       $0.pods?[2] = pod
     },
-    Scenario(testDescription: "speakers reject a Secret", reason: .objectRefused, mentions: "long")
+    Scenario(testDescription: "speakers reject a Secret", reason: .objectRejected, mentions: "long")
     {
       $0.states = .found(
         ["worker-1", "worker-2"].map {
@@ -99,7 +104,7 @@ import Testing
       testDescription: "the pool is the unedited sample", reason: .documentationAddress,
       result: .works, mentions: "192.0.2.0/28"
     ) {
-      $0.nodes = ShopCluster { $0.numberNodes("10.1.0") }.nodes
+      $0.nodes = ShopCluster { $0.assignNodeAddresses("10.1.0") }.nodes
     },
     Scenario(
       testDescription: "a node recently stopped serving", reason: .nodeNotServing, result: .works,
@@ -136,29 +141,30 @@ import Testing
 
   @Test func `The output for each problem matches the golden file`() throws {
     let sections = Self.scenarios.map {
-      "# \($0.testDescription)\n\($0.report.allProblemsText(commands: PastedCommands()))"
+      "# \($0.testDescription)\n\($0.report.allProblemsText(commands: CommandBuilder()))"
     }
     try expectGolden(sections.joined(separator: "\n"), "status-problems.txt")
   }
 
   @Test func `A speaker that does not respond makes the result inconclusive`() {
     let shop = ShopCluster()
-    let survey = ServiceSurvey([shop.service], in: shop.cluster)
-    for (silence, result) in [
-      (WireProof.Silence.noAnswer, InspectionResult.unclear), (.busy, .works),
+    let survey = ServiceInventory([shop.service], in: shop.cluster)
+    for (queryFailure, result) in [
+      (ProbeReport.QueryFailure.timedOut, InspectionResult.unclear), (.busy, .works),
     ] {
-      let report = StatusReport(shop.cluster, survey: survey, silences: ["worker-1": silence])
+      let report = StatusReport(
+        shop.cluster, inventory: survey, queryFailures: ["worker-1": queryFailure])
       #expect(report.result == result)
     }
   }
 
   @Test(arguments: [false, true])
   func `The explanation of a Service names a broken kube-proxy on an announcing node`(isBGP: Bool) {
-    let shop = ShopCluster { if isBGP { $0.useRouter() } }
+    let shop = ShopCluster { if isBGP { $0.configureBGP() } }
     var cluster = shop.cluster
     cluster.kubeProxyPods = (1...3).map { Self.kubeProxy(on: "worker-\($0)") }
     Self.report(.notResponding, in: &cluster)
-    let explanation = ServiceExplanation(shop.knowledge, in: cluster)
+    let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
     let check = explanation.checks.first { $0.reason == .proxyNotReady }
     #expect(explanation.result == .unclear)
     #expect(check?.advice.fixes == ["kubectl -n kube-system delete pod kube-proxy-worker-2"])
@@ -169,7 +175,7 @@ import Testing
     state.status?.extensions = .init()
     state.status?.extensions?.contestedServices = [.init(service: "shop/web", manager: "other")]
     let shop = ShopCluster { $0.states = [state] }
-    let report = StatusReport(shop.cluster, survey: nil)
+    let report = StatusReport(shop.cluster, inventory: nil)
     #expect(report.problems.map(\.reason) == [.statusOverwritten])
     #expect(report.result == .broken)
     #expect(shop.explain().cause?.reason == .statusOverwritten)
@@ -181,10 +187,10 @@ import Testing
       $0.service.spec?.externalTrafficPolicy = "Local"
       $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
     }
-    var survey = ServiceSurvey([shop.service], in: shop.cluster)
-    survey.note(
+    var survey = ServiceInventory([shop.service], in: shop.cluster)
+    survey.applyEndpoints(
       [shop.service.namespacedName: UsableEndpoints(exist: true, nodes: [])], in: shop.cluster)
-    let problems = StatusReport(shop.cluster, survey: survey).problems
+    let problems = StatusReport(shop.cluster, inventory: survey).problems
     #expect(problems.map(\.reason) == [.noOwner, .otherProxy])
     #expect(problems.first?.message.contains("nodeName") == true)
   }
@@ -192,10 +198,12 @@ import Testing
   @Test func `The available addresses exclude buggy and quarantined addresses`() {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/23"]) { $0.avoidBuggyIPs = true }]
-      $0.states = [ExplainedFault.quarantine("192.0.2.9", seconds: 60)]
+      $0.states = [ExplainCase.quarantine("192.0.2.9", seconds: 60)]
     }
-    let text = StatusReport(shop.cluster, survey: ServiceSurvey([shop.service], in: shop.cluster))
-      .text(.pools, name: nil, namespace: nil, isWide: false)
+    let text = StatusReport(
+      shop.cluster, inventory: ServiceInventory([shop.service], in: shop.cluster)
+    )
+    .text(.pools, name: nil, namespace: nil, isWide: false)
     #expect(
       text.mentions("192.0.2.1-192.0.2.7", "192.0.2.10-192.0.2.254", "192.0.3.1-192.0.3.254"),
       "\(text)")
@@ -211,15 +219,16 @@ import Testing
       ]
       $0.nodes[0].spec = .init()
       $0.nodes[0].spec?.unschedulable = true
-      $0.nodes[0].metadata.labels[NodeFacts.exclusionLabel] = ""
+      $0.nodes[0].metadata.labels[NodeInfo.exclusionLabel] = ""
     }
-    var report = StatusReport(shop.cluster, survey: ServiceSurvey([shop.service], in: shop.cluster))
+    var report = StatusReport(
+      shop.cluster, inventory: ServiceInventory([shop.service], in: shop.cluster))
     report.localEndpoints = [
       shop.service.namespacedName: UsableEndpoints(exist: true, nodes: ["worker-2"])
     ]
     func reasons(_ node: String) throws -> [String] {
-      let explanation = try report.explanation(ofNode: node, .plain, PastedCommands())
-      #expect(explanation.result == .looksRight)
+      let explanation = try report.explanation(ofNode: node, .plain, CommandBuilder())
+      #expect(explanation.result == .looksHealthy)
       return (explanation.json["restrictions"]?.arrayValue ?? [])
         .compactMap { $0["reason"]?.stringValue }
     }

@@ -8,30 +8,30 @@ import Testing
   private static let start = Timestamp(seconds: 1_800_000_000)
   private static let web = NamespacedName(namespace: "shop", name: "web")
 
-  private func answer(
+  private func response(
     since days: Int, _ moves: [(seconds: Int, from: String, MoveCause, gap: Int64?)],
-    frames: [SpeakerAnswer.Frame]? = nil
-  ) -> SpeakerAnswer {
-    var answer = SpeakerAnswer(id: "1")
-    answer.moves = .init(
+    frames: [SpeakerResponse.Frame]? = nil
+  ) -> SpeakerResponse {
+    var response = SpeakerResponse(id: "1")
+    response.moves = .init(
       since: Self.start.advanced(by: .seconds(-86_400 * days)),
       moves: moves.map { seconds, from, cause, gap in
         .init(
           service: Self.web, addresses: ["192.0.2.8"], from: from, cause: cause,
           at: Self.start.advanced(by: .seconds(seconds)), gapMilliseconds: gap)
       })
-    answer.frames = frames
-    return answer
+    response.frames = frames
+    return response
   }
 
   @Test func `The moves of all nodes are sorted, and the start of the history is shown`() throws {
     let history = MoveHistory([
-      "worker-1": answer(since: 9, [(20, "worker-2", .start, 0)]),
-      "worker-2": answer(since: 3, [(10, "worker-1", .death, 740)]),
-      "worker-3": SpeakerAnswer(id: "1", error: .busy),
+      "worker-1": response(since: 9, [(20, "worker-2", .start, 0)]),
+      "worker-2": response(since: 3, [(10, "worker-1", .death, 740)]),
+      "worker-3": SpeakerResponse(id: "1", error: .busy),
     ])
     #expect(history.entries.map(\.node) == ["worker-2", "worker-1"])
-    #expect(history.shortest?.node == "worker-2")
+    #expect(history.latestStart?.node == "worker-2")
     try expectGolden(history.text(now: Self.start), "explain-history.txt")
     #expect(history.json[0]?["gapMilliseconds"] == 740)
     #expect(history.json[1]?["to"] == "worker-1")
@@ -41,7 +41,7 @@ import Testing
   func
     `A dead node whose Pods are no endpoints any more has a line, from however many controllers`()
   {
-    var history = MoveHistory(["worker-1": answer(since: 3, [(10, "worker-2", .death, 740)])])
+    var history = MoveHistory(["worker-1": response(since: 3, [(10, "worker-2", .death, 740)])])
     func event(_ seconds: Int, _ reason: String = NodeFailureEvent.reason) -> Event {
       var event = Event(metadata: ObjectMeta(name: "web"), involvedObject: .init(name: "web"))
       event.reason = reason
@@ -49,26 +49,27 @@ import Testing
       event.lastTimestamp = Self.start.advanced(by: .seconds(seconds))
       return event
     }
-    history.note([event(12), event(11), event(9, "nodeAssigned"), event(900)])
-    #expect(history.failures.map(\.at) == [11, 900].map { Self.start.advanced(by: .seconds($0)) })
+    history.recordNodeFailures(from: [event(12), event(11), event(9, "nodeAssigned"), event(900)])
+    #expect(
+      history.failures.map(\.time) == [11, 900].map { Self.start.advanced(by: .seconds($0)) })
     let text = history.text(now: Self.start)
     #expect(text.contains("2027-01-15T08:00:11Z  \(event(11).message ?? "")\n"))
     #expect(history.json[1]?["cause"] == "nodeFailure")
   }
 
   @Test func `If no speaker was queried, the history is empty and shows the reason`() {
-    let text = MoveHistory([:], silence: .upstream).text(now: Self.start)
-    #expect(text.contains(WireProof.Silence.upstream.historyText))
+    let text = MoveHistory([:], queryFailure: .upstream).text(now: Self.start)
+    #expect(text.contains(ProbeReport.QueryFailure.upstream.historyText))
   }
 
   @Test func `The last owner's frames are saved as a file for Wireshark`() throws {
-    let frame = SpeakerAnswer.Frame(
+    let frame = SpeakerResponse.Frame(
       at: Timestamp(microseconds: 0x1_0000_0002), interface: "eth0", bytes: [1, 2, 3, 4, 5])
     #expect(frame.bytes == "0102030405")
-    let other = SpeakerAnswer.Frame(at: Self.start, interface: "eth1", bytes: [9])
+    let other = SpeakerResponse.Frame(at: Self.start, interface: "eth1", bytes: [9])
     let history = MoveHistory([
-      "w1": answer(since: 1, [(10, "w2", .death, nil)], frames: [frame]),
-      "w2": answer(since: 1, [(5, "w1", .death, nil)], frames: [other]),
+      "w1": response(since: 1, [(10, "w2", .death, nil)], frames: [frame]),
+      "w2": response(since: 1, [(5, "w1", .death, nil)], frames: [other]),
     ])
     let capture = try #require(history.capture)
     #expect(capture.node == "w1")
@@ -84,6 +85,6 @@ import Testing
       6, 0, 0, 0, 40, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 5, 0, 0, 0, 5, 0, 0, 0, 1, 2, 3,
       4, 5, 0, 0, 0, 40, 0, 0, 0,
     ]
-    #expect(capture.file == section + interface + packet)
+    #expect(capture.pcapngData == section + interface + packet)
   }
 }

@@ -27,7 +27,7 @@ import Testing
   @Test func `A drain plan shows where and when each address moves`() throws {
     let plan = drain("worker-2", ShopCluster())
     #expect(plan.rows.map(\.service.name) == ["web"])
-    #expect(plan.rows.first?.next.count == 1 && plan.rows.first?.next != ["worker-2"])
+    #expect(plan.rows.first?.nextNodes.count == 1 && plan.rows.first?.nextNodes != ["worker-2"])
     #expect(plan.rows.first?.movesOnCordon == false)
     #expect(!plan.isDisruptive)
     #expect(plan.text.contains("drainOn"))
@@ -38,7 +38,7 @@ import Testing
   @Test func `The last node that may announce an address keeps it`() {
     let plan = drain(
       "worker-2", ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] })
-    #expect(plan.rows.first?.next == [])
+    #expect(plan.rows.first?.nextNodes == [])
     #expect(plan.isDisruptive)
   }
 
@@ -58,12 +58,14 @@ import Testing
   }
 
   @Test func `A missing connection count is never treated as zero`() {
-    var unreadable = SpeakerAnswer(id: "1")
+    var unreadable = SpeakerResponse(id: "1")
     unreadable.handover = .init()
     var plan = drain("worker-1", ShopCluster())
     #expect(plan.progress.exitStatus == 1)
-    for answer in [nil, SpeakerAnswer(id: "1"), SpeakerAnswer(id: "1", error: .busy), unreadable] {
-      plan.heldConnections = HeldConnections(answer)
+    for response in [
+      nil, SpeakerResponse(id: "1"), SpeakerResponse(id: "1", error: .busy), unreadable,
+    ] {
+      plan.heldConnections = HeldConnections(response)
       #expect(plan.progress.exitStatus == 1)
       #expect(plan.json["heldConnections"] == .null)
     }
@@ -71,13 +73,13 @@ import Testing
 
   @Test func `With one next hop, another node takes over the route`() {
     let shop = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.bgpAdvertisements[0].spec = .init()
       $0.bgpAdvertisements[0].spec?.extensions = .init()
       $0.bgpAdvertisements[0].spec?.extensions?.maxNextHops = 1
     }
     let plans = shop.nodes.map { drain($0.metadata.name, shop) }
-    #expect(plans.flatMap(\.rows).map(\.next.count) == [1])
+    #expect(plans.flatMap(\.rows).map(\.nextNodes.count) == [1])
   }
 
   @Test(arguments: [
@@ -89,7 +91,7 @@ import Testing
   func `A change of selectors or peers that ends an announcement is disruptive`(
     object: String?
   ) throws {
-    let shop = ShopCluster { $0.useRouter() }
+    let shop = ShopCluster { $0.configureBGP() }
     var change = ConfigurationChange.delete(kind: "bgppeer", name: "router-a")
     if let object {
       let name = object.contains("BGPPeer") ? "router-a" : "gold"
@@ -104,7 +106,7 @@ import Testing
     let plan = drain(
       "worker-2", ShopCluster { $0.l2Advertisements = [Self.balanced(["Cordoned"])] })
     #expect(plan.rows.first?.movesOnCordon == true)
-    #expect(plan.rows.first?.next.count == 1)
+    #expect(plan.rows.first?.nextNodes.count == 1)
     #expect(!plan.text.contains("drainOn"))
   }
 
@@ -115,7 +117,7 @@ import Testing
         Container(name: "speaker", image: "quay.io/metallb/speaker:v0.15.3")
       ]
     }
-    let owner = shop.explain().checks.first { $0.link == .owner }
+    let owner = shop.explain().checks.first { $0.step == .owner }
     #expect(shop.cluster.upstreamSpeakers == ["worker-3"])
     #expect(
       owner?.message.split(separator: ";").last.map(String.init)?.mentions("worker-3", "upstream")
@@ -138,7 +140,7 @@ import Testing
     let status = ServiceL2Status(
       metadata: ObjectMeta(
         name: "l2-api", namespace: ShopCluster.namespace,
-        labels: ServiceL2Status.labels(about: second.namespacedName, node: "worker-2")),
+        labels: ServiceL2Status.labels(for: second.namespacedName, node: "worker-2")),
       status: .init(node: "worker-2", serviceName: "api", serviceNamespace: "shop"))
     cluster.layer2Statuses = .found(cluster.layer2Statuses.items + [status])
     let plan = RebalancePlan(services: [shop.service, second], endpoints: [:], in: cluster)
@@ -146,14 +148,14 @@ import Testing
     #expect(plan.moves.first?.from == "worker-2")
     try expectGolden(plan.text, "rebalance.txt")
 
-    let survey = ServiceSurvey([shop.service, second], in: cluster)
-    let report = StatusReport(cluster, survey: survey, plan: plan)
+    let survey = ServiceInventory([shop.service, second], in: cluster)
+    let report = StatusReport(cluster, inventory: survey, plan: plan)
     let next = try #require(plan.moves.first?.to)
     let shares = Dictionary(uniqueKeysWithValues: report.nodes.map { ($0.name, $0.evenShare) })
     #expect(shares["worker-2"] == 1 && shares[next] == 1)
     #expect(report.problems.map(\.reason) == [.unevenShare])
     #expect(report.problems.first?.message.mentions(next, "worker-2", "2 of 2") == true)
     #expect(report.problems.first?.advice.fixes == ["kubectl metallb rebalance --yes"])
-    try expectGolden(report.allProblemsText(commands: PastedCommands()), "status-uneven.txt")
+    try expectGolden(report.allProblemsText(commands: CommandBuilder()), "status-uneven.txt")
   }
 }

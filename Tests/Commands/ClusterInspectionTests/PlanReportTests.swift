@@ -119,7 +119,7 @@ struct PlanReportTests {
       let error = await #expect(throws: ConfigurationChangeError.self) {
         try await report([try metalLB("", name: "other")], cluster)
       }
-      #expect(error == .otherName("other"))
+      #expect(error == .wrongName("other"))
 
       let deleted = try await report([.delete(kind: "ipaddresspool", name: "gold")], cluster)
       #expect(deleted.json["changes"]?[0]?["change"] == "NotAnnounced")
@@ -136,9 +136,9 @@ struct PlanReportTests {
       #expect(other.text(.plain, isWide: true).contains("gold"))
       #expect(!other.text.contains("gold"))
       let same = "loadBalancerClass: test.metallb.io/\(cluster.namespace)"
-      let calm = try await report([try metalLB("\(same), logLevel: debug")], cluster)
-      #expect(!calm.isDisruptive)
-      #expect(calm.text == grown.text)
+      let nonDisruptive = try await report([try metalLB("\(same), logLevel: debug")], cluster)
+      #expect(!nonDisruptive.isDisruptive)
+      #expect(nonDisruptive.text == grown.text)
 
       let bad = try await report([try manifest("nonsense")], cluster)
       #expect(bad.problems.count == 1)
@@ -230,7 +230,7 @@ struct PlanReportTests {
       error(
         .put([
           "kind": "Community", "metadata": ["name": "a", "namespace": "n"],
-        ])) == .otherNamespace(kind: "Community", name: "a", namespace: "n"))
+        ])) == .wrongNamespace(kind: "Community", name: "a", namespace: "n"))
     #expect(
       error(.put(["kind": "Community", "metadata": ["name": "a"]])) == nil)
     #expect(sources.communities.map(\.metadata.namespace) == ["m"])

@@ -8,10 +8,10 @@ import Testing
 @Suite struct ServiceExplanationTests {
   @Test func `The explanation of a working Service fits on one screen`() throws {
     let address = try #require(IPAddress("192.0.2.8"))
-    let wire = WireProof(
-      silence: nil,
-      answers: [
-        "worker-3": answer {
+    let probeReport = ProbeReport(
+      queryFailure: nil,
+      responses: [
+        "worker-3": response {
           $0.answer = [
             .init(
               address: "192.0.2.8", interface: "eth0", from: "02:00:5e:00:00:02", node: "worker-2",
@@ -21,15 +21,15 @@ import Testing
             .init(address: "192.0.2.8", port: 80, outcome: .open, microseconds: 390)
           ]
         },
-        "worker-2": answer {
+        "worker-2": response {
           $0.state = .init(
             outcome: "announced", reason: nil,
-            links: [.init(name: "eth0", hardwareAddress: "02:00:5e:00:00:02")], members: 3)
+            links: [.init(name: "eth0", macAddress: "02:00:5e:00:00:02")], members: 3)
           $0.state?.gratuitousSent = 12
           $0.state?.requestsAnswered = 431
         },
       ], attempts: [.init(address: address, port: 80, outcome: .open(after: .microseconds(1200)))])
-    let explanation = ShopCluster().explain(wire)
+    let explanation = ShopCluster().explain(probeReport)
     #expect(explanation.result == .works)
     #expect(explanation.checks.allSatisfy { $0.state == .ok })
     try expectGolden(explanation.text(), "explain-layer2.txt")
@@ -37,7 +37,7 @@ import Testing
 
   @Test func `A Service that is advertised over BGP has a check for each peer`() throws {
     let explanation = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
         ShopCluster.session(.established, on: $0)
       }
@@ -47,20 +47,20 @@ import Testing
   }
 
   @Test func `If no port responds, third-party packet filters on the owner are reported`() throws {
-    let owner = answer {
+    let owner = response {
       $0.filters = [
         .init(chain: "ip filter FORWARD"), .init(chain: "inet guard entry", address: "192.0.2.8"),
       ]
     }
-    let witness = answer {
+    let probeResponse = response {
       $0.answer = [
         .init(address: "192.0.2.8", interface: "eth0", from: "02:00:5e:00:00:02", node: "worker-2")
       ]
       $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .silent)]
     }
     let explanation = ShopCluster().explain(
-      WireProof(
-        silence: nil, answers: ["worker-2": owner, "worker-3": witness], attempts: []))
+      ProbeReport(
+        queryFailure: nil, responses: ["worker-2": owner, "worker-3": probeResponse], attempts: []))
     let advice = try #require(explanation.checks.first { $0.reason == .noReply }).advice
     #expect(
       advice.map(\.command) == [
@@ -70,14 +70,14 @@ import Testing
   }
 
   @Test func `A UDP flow that predates the kube-proxy rules is reported`() {
-    let owner = answer {
+    let owner = response {
       $0.untranslated = [
         .init(from: "192.0.2.77", fromPort: 5000, to: "192.0.2.8", port: 514),
         .init(from: "192.0.2.78", fromPort: 5000, to: "192.0.2.8", port: 514),
       ]
     }
     let explanation = ShopCluster().explain(
-      WireProof(silence: nil, answers: ["worker-2": owner], attempts: []))
+      ProbeReport(queryFailure: nil, responses: ["worker-2": owner], attempts: []))
     let check = explanation.checks.first { $0.reason == .untranslatedFlow }
     #expect(check?.message.mentions("worker-2", "192.0.2.77", "5000", "514") == true)
     #expect(check?.state == .warning)
@@ -96,7 +96,7 @@ import Testing
       return cluster.explain().checks.first { $0.name == "ping" }
     }
     #expect(check(nil)?.message.contains("spec.extensions.hostRules") == true)
-    #expect(check(nil)?.state == .notLookedAt && check("Enabled")?.state == .notLookedAt)
+    #expect(check(nil)?.state == .skipped && check("Enabled")?.state == .skipped)
     #expect(check("Enabled")?.message.contains("spec.extensions.hostRules") == false)
     let restricted = check("Enabled") {
       $0.service.spec?.loadBalancerSourceRanges = ["192.0.2.0/24"]
@@ -106,7 +106,7 @@ import Testing
       var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-2"))
       state.status = .init(conditions: [
         Condition(
-          type: ConfigurationState.withoutHostRules, status: "True",
+          type: ConfigurationState.withoutHostRulesCondition, status: "True",
           lastTransitionTime: ShopCluster.now, reason: "NoHostRules", message: "IPVS")
       ])
       $0.states = [state]
@@ -115,21 +115,21 @@ import Testing
     #expect(withheld?.message.mentions("speaker-worker-2", "IPVS") == true)
   }
 
-  private func answer(_ change: (inout SpeakerAnswer) -> Void) -> SpeakerAnswer {
-    var answer = SpeakerAnswer(id: "1")
-    change(&answer)
-    return answer
+  private func response(_ change: (inout SpeakerResponse) -> Void) -> SpeakerResponse {
+    var response = SpeakerResponse(id: "1")
+    change(&response)
+    return response
   }
 
   @Test(
-    arguments: [("192.0.2.128/25", .notLookedAt), ("192.0.2.0/25", .failed)]
+    arguments: [("192.0.2.128/25", .skipped), ("192.0.2.0/25", .failed)]
       as [(String, CheckState)])
   func `A probe from outside the source ranges is inconclusive`(range: String, state: CheckState) {
     let cluster = ShopCluster {
       $0.service.spec?.loadBalancerSourceRanges = [range]
       $0.nodes[2].status?.addresses = [NodeAddress(type: "InternalIP", address: "192.0.2.3")]
     }
-    let silence = answer {
+    let noReply = response {
       $0.answer = [
         .init(
           address: "192.0.2.8", interface: "eth0", from: "02:00:5e:00:00:02", node: "worker-2",
@@ -138,66 +138,70 @@ import Testing
       $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .silent, microseconds: nil)]
     }
     let explanation = cluster.explain(
-      WireProof(silence: nil, answers: ["worker-3": silence], attempts: []))
+      ProbeReport(queryFailure: nil, responses: ["worker-3": noReply], attempts: []))
     let check = explanation.checks.first { $0.name == "connection" }
     #expect(check?.state == state, "\(explanation.text())")
   }
 
-  @Test(arguments: ExplainedFault.all)
-  func `Reports the failed check and its fix`(fault: ExplainedFault) throws {
-    let explanation = fault.cluster.explain(fault.wire)
+  @Test(arguments: ExplainCase.all)
+  func `Reports the failed check and its fix`(testCase: ExplainCase) throws {
+    let explanation = testCase.cluster.explain(testCase.probes)
     #expect(explanation.result == .broken)
     let check = try #require(explanation.checks.first { $0.state == .failed })
-    #expect(check.name == fault.check)
-    #expect(check.reason == fault.reason)
+    #expect(check.name == testCase.check)
+    #expect(check.reason == testCase.reason)
     let sentences =
       [check.message] + check.details.flatMap { [$0.subject, $0.text] }
       + check.advice.compactMap { if case .nextStep(let text, _) = $0 { text } else { nil } }
-    for value in fault.mentions { #expect(sentences.contains { $0.contains(value) }, "\(check)") }
-    for command in fault.commands {
+    for value in testCase.mentions {
+      #expect(sentences.contains { $0.contains(value) }, "\(check)")
+    }
+    for command in testCase.commands {
       #expect(check.advice.map(\.command).contains(command), "\(check)")
     }
-    #expect(check.advice.fixes == fault.fixes)
+    #expect(check.advice.fixes == testCase.fixes)
   }
 
   @Test func `The output for each failure matches the golden file`() throws {
-    let sections = ExplainedFault.all.map {
-      "# \($0.testDescription)\n\($0.cluster.explain($0.wire).text())"
+    let sections = ExplainCase.all.map {
+      "# \($0.testDescription)\n\($0.cluster.explain($0.probes).text())"
     }
     try expectGolden(sections.joined(separator: "\n"), "explain-failures.txt")
   }
 
   @Test(arguments: [nil, "02:00:5e:10:00:01"] as [String?])
   func `A current probe takes precedence over a conflict that the speakers recorded earlier`(
-    foreign: String?
+    conflictingMAC: String?
   ) {
     let cluster = ShopCluster {
       $0.conflicts = [
         .init(
-          address: "192.0.2.8", hardwareAddress: "02:00:5e:10:00:01", interface: "eth0",
+          address: "192.0.2.8", macAddress: "02:00:5e:10:00:01", interface: "eth0",
           announced: true)
       ]
     }
-    let witness = answer {
+    let probeResponse = response {
       $0.answer = [
         .init(
           address: "192.0.2.8", interface: "eth0", from: "02:00:5e:00:00:02", node: "worker-2",
           microseconds: 210)
       ]
-      if let foreign {
-        $0.answer?.append(.init(address: "192.0.2.8", interface: "eth0", from: foreign))
+      if let conflictingMAC {
+        $0.answer?.append(.init(address: "192.0.2.8", interface: "eth0", from: conflictingMAC))
       }
       $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .open, microseconds: 390)]
     }
-    let explanation = cluster.explain(WireProof(silence: nil, answers: ["worker-3": witness]))
+    let explanation = cluster.explain(
+      ProbeReport(queryFailure: nil, responses: ["worker-3": probeResponse]))
     let check = explanation.checks.first { $0.name == "answer" }
-    #expect(explanation.result == (foreign == nil ? .works : .broken), "\(explanation.text())")
-    #expect(check?.reason == (foreign == nil ? nil : .otherHost))
+    #expect(
+      explanation.result == (conflictingMAC == nil ? .works : .broken), "\(explanation.text())")
+    #expect(check?.reason == (conflictingMAC == nil ? nil : .otherHost))
     #expect(check?.message.contains("02:00:5e:10:00:01") == true)
   }
 
   @Test func `A conflicting host is reported even if the owner's speaker sends no response`() {
-    let witness = answer {
+    let probeResponse = response {
       $0.answer = [
         .init(
           address: "192.0.2.8", interface: "eth0", from: "02:00:5e:00:00:02", node: "worker-2"),
@@ -205,8 +209,8 @@ import Testing
       ]
     }
     let check = ShopCluster { _ in }.explain(
-      WireProof(silence: nil, answers: ["worker-3": witness])
-    ).checks.first { $0.link == .answer }
+      ProbeReport(queryFailure: nil, responses: ["worker-3": probeResponse])
+    ).checks.first { $0.step == .answer }
     #expect(check?.reason == .otherHost, "\(check?.message ?? "")")
   }
 
@@ -216,10 +220,10 @@ import Testing
     event.reason = "nodeAssigned"
     event.message = #"announcing from node "worker-3" with protocol "layer2""#
     event.firstTimestamp = ShopCluster.now.advanced(by: .seconds(-120))
-    func owners(_ events: [Event]) -> Owners {
+    func owners(_ events: [Event]) -> Layer2Owners {
       let shop = ShopCluster { ($0.owners, $0.events) = (nil, events) }
-      let owners = shop.cluster.owners(of: shop.knowledge)
-      let check = shop.explain().checks.first { $0.link == .owner }
+      let owners = shop.cluster.owners(of: shop.serviceObjects)
+      let check = shop.explain().checks.first { $0.step == .owner }
       #expect(check?.message.hasPrefix(owners.nodes.first?.name ?? "-") == true)
       return owners
     }
@@ -241,37 +245,39 @@ import Testing
 
   @Test func `Reports the previous owner and the maximum downtime`() {
     let moved = ShopCluster {
-      $0.previous = .init(
+      $0.previousOwner = .init(
         node: "worker-1", at: ShopCluster.now.advanced(by: .seconds(-3 * 86_400)), cause: .death,
         gapMilliseconds: 740)
-    }.explain().checks.first { $0.link == .moved }
+    }.explain().checks.first { $0.step == .moved }
     #expect(moved?.state == .ok)
     #expect(moved?.message.mentions("3d", "worker-1", "0.74 s") == true)
   }
 
   @Test func `Without probes the result is looksRight, and unclear if they could not run`() throws {
-    #expect(ShopCluster().explain().result == .looksRight)
-    #expect(ShopCluster().explain(WireProof(silence: .upstream)).result == .unclear)
+    #expect(ShopCluster().explain().result == .looksHealthy)
+    #expect(ShopCluster().explain(ProbeReport(queryFailure: .upstream)).result == .unclear)
     let udp = ShopCluster { $0.service.spec?.ports = [.init(protocol: "UDP", port: 53)] }
-    #expect(udp.explain(WireProof(silence: .upstream)).result == .looksRight)
+    #expect(udp.explain(ProbeReport(queryFailure: .upstream)).result == .looksHealthy)
     let address = try #require(IPAddress("192.0.2.8"))
-    let open = WireProof.Attempt(address: address, port: 80, outcome: .open(after: .zero))
+    let open = ProbeReport.ConnectionAttempt(
+      address: address, port: 80, outcome: .open(after: .zero))
     #expect(
-      ShopCluster().explain(WireProof(silence: .upstream, attempts: [open])).result == .works)
+      ShopCluster().explain(ProbeReport(queryFailure: .upstream, attempts: [open])).result == .works
+    )
   }
 
   @Test func `The result is unclear if objects are unreadable, with or without probes`() {
     let shop = ShopCluster()
     for missing in [Node.resource, Pod.resource, IPAddressPool.resource] {
       var cluster = shop.cluster
-      cluster.missing = [missing]
+      cluster.unreadableKinds = [missing]
       if missing == Node.resource { cluster.nodes = nil }
       if missing == Pod.resource { cluster.pods = nil }
-      let explanation = ServiceExplanation(shop.knowledge, in: cluster)
+      let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
       #expect(explanation.result == .unclear, "\(explanation.text())")
       #expect(explanation.text().contains(ReadFailure.forbidden.rawValue))
-      cluster.unanswered = [missing]
-      let text = ServiceExplanation(shop.knowledge, in: cluster).text()
+      cluster.failedKinds = [missing]
+      let text = ServiceExplanation(shop.serviceObjects, in: cluster).text()
       #expect(text.contains(ReadFailure.failed.rawValue), "\(text)")
       #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
     }
@@ -281,24 +287,25 @@ import Testing
   @Test func `A BGP session does not prove connectivity`() throws {
     let address = try #require(IPAddress("192.0.2.8"))
     let cluster = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
         ShopCluster.session(.established, on: $0)
       }
     }
-    func explain(_ outcome: WireProof.Attempt.Outcome) -> ServiceExplanation {
+    func explain(_ outcome: ProbeReport.ConnectionAttempt.Outcome) -> ServiceExplanation {
       cluster.explain(
-        WireProof(
-          silence: .nobody, attempts: [.init(address: address, port: 80, outcome: outcome)]))
+        ProbeReport(
+          queryFailure: .noSpeaker, attempts: [.init(address: address, port: 80, outcome: outcome)])
+      )
     }
-    let silent = explain(.silent)
+    let silent = explain(.timedOut)
     #expect(silent.result == .unclear, "\(silent.text())")
-    let local = silent.checks.first { $0.link == .fromHere }
+    let local = silent.checks.first { $0.step == .fromHere }
     #expect(local?.isInconclusive == true, "\(silent.text())")
     #expect(explain(.unreachable("no route")).result == .unclear)
     #expect(explain(.open(after: .zero)).result == .works)
-    #expect(cluster.explain(WireProof(silence: .nobody)).result == .unclear)
-    #expect(cluster.explain().result == .looksRight)
+    #expect(cluster.explain(ProbeReport(queryFailure: .noSpeaker)).result == .unclear)
+    #expect(cluster.explain().result == .looksHealthy)
   }
 
   @Test func `Pods that external clients cannot reach are reported`() {
@@ -331,14 +338,14 @@ import Testing
 
   @Test func `Every suggested command is safe to paste, and all other lines fit a terminal`() {
     let terminal = TerminalStyle(isTerminal: true, hasColor: false, width: 80)
-    for fault in ExplainedFault.all {
-      let explanation = fault.cluster.explain(fault.wire)
+    for testCase in ExplainCase.all {
+      let explanation = testCase.cluster.explain(testCase.probes)
       let commands = explanation.checks.flatMap(\.advice).compactMap(\.command)
       for line in commands {
         // A shell interprets these characters outside quotes.
-        let bare = line.split(separator: "'", omittingEmptySubsequences: false).enumerated()
+        let unquoted = line.split(separator: "'", omittingEmptySubsequences: false).enumerated()
           .filter { $0.offset.isMultiple(of: 2) }.map(\.element).joined()
-        #expect(!bare.contains { "()<>;&\"#*?".contains($0) }, "\(line)")
+        #expect(!unquoted.contains { "()<>;&\"#*?".contains($0) }, "\(line)")
         #expect(line.count { $0 == "'" }.isMultiple(of: 2), "\(line)")
       }
       for line in explanation.text(terminal).split(separator: "\n") {
@@ -352,22 +359,24 @@ import Testing
     image: String
   ) throws {
     let cluster = ShopCluster {
-      $0.useRouter()
-      $0.make = image
+      $0.configureBGP()
+      $0.image = image
     }
     let explanation = cluster.explain()
     #expect(explanation.checks.first { $0.isSession }?.reason == .sessionUnknown)
-    #expect(explanation.result == .looksRight, "\(explanation.text())")
-    #expect(cluster.explain(WireProof(silence: .upstream)).result == .unclear)
+    #expect(explanation.result == .looksHealthy, "\(explanation.text())")
+    #expect(cluster.explain(ProbeReport(queryFailure: .upstream)).result == .unclear)
     let address = try #require(IPAddress("192.0.2.8"))
-    let open = WireProof.Attempt(address: address, port: 80, outcome: .open(after: .zero))
-    #expect(cluster.explain(WireProof(silence: .upstream, attempts: [open])).result == .works)
+    let open = ProbeReport.ConnectionAttempt(
+      address: address, port: 80, outcome: .open(after: .zero))
+    #expect(
+      cluster.explain(ProbeReport(queryFailure: .upstream, attempts: [open])).result == .works)
   }
 
   @Test(arguments: [(2, true), (20, false)])
   func `A session that has just started is checked again`(seconds: Int, isConverging: Bool) {
     let explanation = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
         ShopCluster.session(.active, on: $0, seconds: seconds)
       }
@@ -378,7 +387,7 @@ import Testing
 
   @Test func `JSON output lists the sessions over which a Service is advertised`() {
     let json = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.sessions = [ShopCluster.session(.established, on: "worker-2")]
     }.explain().json
     let peers = json["peers"]?.arrayValue ?? []
@@ -388,16 +397,16 @@ import Testing
   }
 
   @Test func `The speaker's own error is preferred as the reason why a session is down`() {
-    var session = SpeakerAnswer.Session(peer: "router-a", state: .active)
+    var session = SpeakerResponse.Session(peer: "router-a", state: .active)
     session.error = .init(code: 2, subcode: 2, message: "Bad Peer AS")
-    let told = answer { $0.peers = [session] }
+    let sessionResponse = response { $0.peers = [session] }
     let explanation = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.bgpStatuses = []
       $0.sessions = ["worker-1", "worker-2", "worker-3"].map {
         ShopCluster.session(.active, on: $0, error: "the peer closes connections")
       }
-    }.explain(WireProof(silence: .nobody, answers: ["worker-2": told]))
+    }.explain(ProbeReport(queryFailure: .noSpeaker, responses: ["worker-2": sessionResponse]))
     let check = explanation.checks.first { $0.isSession }
     #expect(check?.reason == .sessionDown)
     #expect(check?.message.mentions("64500", "2/2") == true)
@@ -407,7 +416,7 @@ import Testing
 
   @Test func `A lost session is only a warning if another router may have the route`() {
     let explanation = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.peers.append(
         BGPPeer(
           metadata: ObjectMeta(name: "router-b", namespace: ShopCluster.namespace),
@@ -421,8 +430,8 @@ import Testing
   }
 
   @Test func `Every reason in JSON output comes from the fixed list`() throws {
-    for fault in ExplainedFault.all {
-      let json = fault.cluster.explain(fault.wire).json
+    for testCase in ExplainCase.all {
+      let json = testCase.cluster.explain(testCase.probes).json
       for check in json["checks"]?.arrayValue ?? [] {
         guard let reason = check["reason"]?.stringValue else { continue }
         #expect(FindingReason(rawValue: reason) != nil)

@@ -6,7 +6,7 @@ import MetalLBAPI
 import Testing
 
 @Suite struct SessionReportTests {
-  private func cluster(_ change: (inout BGPPeer.Spec) -> Void = { _ in }) -> ClusterKnowledge {
+  private func cluster(_ change: (inout BGPPeer.Spec) -> Void = { _ in }) -> ClusterSnapshot {
     ShopCluster { cluster in
       var spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_512, peerAddress: "10.0.0.1")
       change(&spec)
@@ -23,38 +23,43 @@ import Testing
   }
 
   /// Returns a speaker's response about its session.
-  private func answer(
-    _ state: BGPSessionState.BGPStatus, error: SpeakerAnswer.SessionError? = nil, seconds: Int = 240
-  ) -> SpeakerAnswer {
-    var session = SpeakerAnswer.Session(
+  private func response(
+    _ state: BGPSessionState.BGPStatus, error: SpeakerResponse.SessionError? = nil,
+    seconds: Int = 240
+  ) -> SpeakerResponse {
+    var session = SpeakerResponse.Session(
       peer: "router-a", state: state, since: ShopCluster.now.advanced(by: .seconds(-seconds)))
     session.sent = state == .established ? 8 : 0
     session.error = error
-    var answer = SpeakerAnswer(id: "1")
-    answer.peers = [session]
-    return answer
+    var response = SpeakerResponse(id: "1")
+    response.peers = [session]
+    return response
   }
 
   @Test func `All sessions are shown in one table, and failed sessions include a fix`() throws {
-    let refusal = SpeakerAnswer.SessionError(code: 2, subcode: 2, message: "Bad Peer AS")
+    let rejection = SpeakerResponse.SessionError(code: 2, subcode: 2, message: "Bad Peer AS")
     let report = SessionReport(
       cluster(),
-      answers: ["worker-1": answer(.established), "worker-2": answer(.active, error: refusal)])
+      responses: [
+        "worker-1": response(.established), "worker-2": response(.active, error: rejection),
+      ])
     #expect(report.result == .broken)
     try expectGolden(report.text(), "peers-down.txt")
   }
 
   @Test func `Established sessions are healthy`() throws {
     let report = SessionReport(
-      cluster(), answers: ["worker-1": answer(.established), "worker-2": answer(.established)])
+      cluster(),
+      responses: ["worker-1": response(.established), "worker-2": response(.established)])
     #expect(report.result == .works)
     try expectGolden(report.text(), "peers.txt")
   }
 
   @Test func `JSON output has the session details, and the wide table has more columns`() throws {
-    var answer = answer(.active, error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
-    answer.peers?[0].details = ["holdTime": 90]
-    let report = SessionReport(cluster(), answers: ["worker-1": answer])
+    var response = response(
+      .active, error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
+    response.peers?[0].details = ["holdTime": 90]
+    let report = SessionReport(cluster(), responses: ["worker-1": response])
     let step = try #require(report.sessions.first?.nextStep)
     #expect(step.mentions("spec.routerID", "BGPPeer router-a"))
     #expect(
@@ -68,52 +73,56 @@ import Testing
   }
 
   @Test func `Routes that did not fit into a response are counted`() throws {
-    var answer = answer(.established)
-    answer.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
-    let report = SessionReport(cluster(), answers: ["worker-1": answer])
+    var response = response(.established)
+    response.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
+    let report = SessionReport(cluster(), responses: ["worker-1": response])
     #expect(report.routesText().contains("1 of 8"))
     try expectGolden(report.routesText(), "peers-routes.txt")
   }
 
-  struct Fault: Sendable, CustomTestStringConvertible {
-    var error: SpeakerAnswer.SessionError
+  struct ErrorCase: Sendable, CustomTestStringConvertible {
+    var error: SpeakerResponse.SessionError
     /// The value that the reported error must contain.
     var text: String
     var result = InspectionResult.broken
     var testDescription: String { text }
   }
 
-  static let faults = [
-    Fault(error: .init(message: SpeakerAnswer.SessionError.refused), text: "connection refused"),
-    Fault(
-      error: .init(message: SpeakerAnswer.SessionError.noReply),
+  static let errorCases = [
+    ErrorCase(
+      error: .init(message: SpeakerResponse.SessionError.connectionRefused),
+      text: "connection refused"),
+    ErrorCase(
+      error: .init(message: SpeakerResponse.SessionError.noReply),
       text: "4m"),
-    Fault(
+    ErrorCase(
       error: .init(message: "there is no route to the peer"), text: "there is no route to the peer"),
-    Fault(
+    ErrorCase(
       error: .init(code: 2, subcode: 6, message: ""),
       text: "2/6"),
-    Fault(
+    ErrorCase(
       error: .init(code: 6, subcode: 1, message: "10"),
       text: "10"),
-    Fault(
+    ErrorCase(
       error: .init(code: 6, subcode: 2, message: "maintenance"),
       text: "\"maintenance\"", result: .works),
   ]
 
-  @Test(arguments: faults) func `Session errors are described in readable text`(fault: Fault) {
-    let answers = [
-      "worker-1": answer(.established), "worker-2": answer(.active, error: fault.error),
+  @Test(arguments: errorCases) func `Session errors are described in readable text`(
+    errorCase: ErrorCase
+  ) {
+    let responses = [
+      "worker-1": response(.established), "worker-2": response(.active, error: errorCase.error),
     ]
-    let report = SessionReport(cluster(), answers: answers)
-    #expect(report.sessions.last?.lastError?.contains(fault.text) == true)
-    #expect(report.result == fault.result)
+    let report = SessionReport(cluster(), responses: responses)
+    #expect(report.sessions.last?.lastError?.contains(errorCase.text) == true)
+    #expect(report.result == errorCase.result)
   }
 
   @Test func `The errors and their fixes match the golden file`() throws {
-    let sections = Self.faults.map { fault in
+    let sections = Self.errorCases.map { errorCase in
       let session = SessionReport(
-        cluster(), answers: ["worker-1": answer(.active, error: fault.error)]
+        cluster(), responses: ["worker-1": response(.active, error: errorCase.error)]
       ).sessions.first
       return "\(session?.lastError ?? "")\n"
         + (session?.nextStep.map { "  next step: \($0)\n" } ?? "")
@@ -121,23 +130,23 @@ import Testing
     try expectGolden(sections.joined(), "peers-errors.txt")
   }
 
-  private func silence(_ change: (inout BGPPeer.Spec) -> Void) -> String? {
+  private func nextStepAfterTimeout(_ change: (inout BGPPeer.Spec) -> Void) -> String? {
     var cluster = cluster(change)
     cluster.nodes?[0].status?.addresses = [NodeAddress(type: "InternalIP", address: "10.0.0.11")]
-    let error = SpeakerAnswer.SessionError(message: SpeakerAnswer.SessionError.noReply)
-    return SessionReport(cluster, answers: ["worker-1": answer(.active, error: error)])
+    let error = SpeakerResponse.SessionError(message: SpeakerResponse.SessionError.noReply)
+    return SessionReport(cluster, responses: ["worker-1": response(.active, error: error)])
       .sessions.first?.nextStep
   }
 
   @Test func `The fix for a silent router mentions passwords, and multihop only if it can help`() {
-    let near = silence { _ in }
+    let near = nextStepAfterTimeout { _ in }
     #expect(near?.mentions("password", "TTL") == true)
     #expect(near?.contains("ebgpMultiHop") == false)
-    #expect(silence { $0.peerAddress = "192.0.2.1" }?.contains("ebgpMultiHop") == true)
+    #expect(nextStepAfterTimeout { $0.peerAddress = "192.0.2.1" }?.contains("ebgpMultiHop") == true)
     for change in [
       { $0.peerASN = 64_500 }, { $0.ebgpMultiHop = true },
     ] as [(inout BGPPeer.Spec) -> Void] {
-      let fix = silence {
+      let fix = nextStepAfterTimeout {
         $0.peerAddress = "192.0.2.1"
         change(&$0)
       }
@@ -146,28 +155,28 @@ import Testing
   }
 
   @Test func `A password that takes effect with the next session is shown`() {
-    var answer = answer(.established)
-    answer.peers?[0].pendingSettings = ["password"]
-    let session = SessionReport(cluster(), answers: ["worker-1": answer]).sessions.first
+    var response = response(.established)
+    response.peers?[0].pendingSettings = ["password"]
+    let session = SessionReport(cluster(), responses: ["worker-1": response]).sessions.first
     #expect(session?.lastError?.contains("password") == true)
     #expect(session?.isEstablished == true)
   }
 
   @Test func `A peer that selects no node produces a warning`() {
-    var knowledge = cluster()
-    knowledge.sources.bgpPeers?.append(
+    var snapshot = cluster()
+    snapshot.sources.bgpPeers?.append(
       BGPPeer(
         metadata: ObjectMeta(name: "router-b", namespace: ShopCluster.namespace),
         spec: .init(myASN: 64_500, peerASN: 64_512, peerAddress: "10.0.0.2")))
-    knowledge.sources.bgpPeers?[1].spec.nodeSelectors = [
+    snapshot.sources.bgpPeers?[1].spec.nodeSelectors = [
       LabelSelector(matchLabels: ["rack": "a"])
     ]
-    let cluster = ClusterKnowledge(
-      location: knowledge.location, parts: knowledge.parts, sources: knowledge.sources,
-      nodes: knowledge.nodes, pods: knowledge.pods, now: knowledge.now)
+    let cluster = ClusterSnapshot(
+      location: snapshot.location, components: snapshot.components, sources: snapshot.sources,
+      nodes: snapshot.nodes, pods: snapshot.pods, now: snapshot.now)
     #expect(SessionReport(cluster).idlePeers == ["router-b"])
     #expect(SessionReport(cluster).text().contains("BGPPeer router-b"))
-    let problems = StatusReport(cluster, survey: nil).problems
+    let problems = StatusReport(cluster, inventory: nil).problems
     #expect(problems.map(\.reason) == [.likelyMistake])
     #expect(problems.first?.message.mentions("BGPPeer router-b", "spec.nodeSelectors") == true)
   }
@@ -176,12 +185,12 @@ import Testing
     var state = BGPSessionState.Status()
     (state.node, state.peer, state.bgpStatus) = ("worker-1", "router-a", .established)
     let cluster = { (isReady: Bool) in
-      var knowledge = self.cluster()
-      knowledge.sessions = .found([BGPSessionState(metadata: ObjectMeta(name: "a"), status: state)])
-      knowledge.nodes?[0].status?.conditions = [
+      var snapshot = self.cluster()
+      snapshot.sessions = .found([BGPSessionState(metadata: ObjectMeta(name: "a"), status: state)])
+      snapshot.nodes?[0].status?.conditions = [
         NodeCondition(type: "Ready", status: isReady ? "True" : "Unknown")
       ]
-      return knowledge
+      return snapshot
     }
     #expect(SessionReport(cluster(true)).sessions.first?.isEstablished == true)
     let session = SessionReport(cluster(false)).sessions.first
@@ -191,11 +200,12 @@ import Testing
 
   @Test func `The recorded state of a speaker that is not ready or does not respond is ignored`() {
     var shop = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.sessions = $0.nodes.map { ShopCluster.session(.established, on: $0.metadata.name) }
     }
     #expect(SessionReport(shop.cluster).result == .works)
-    let silent = SessionReport(shop.cluster, silences: ["worker-1": .noAnswer, "worker-2": .busy])
+    let silent = SessionReport(
+      shop.cluster, queryFailures: ["worker-1": .timedOut, "worker-2": .busy])
     #expect(silent.sessions.map(\.isEstablished) == [false, false, true])
     #expect(silent.result == .unclear)
     shop.speakers[0] = ShopCluster.speaker(on: "worker-1", isReady: false)
@@ -207,26 +217,26 @@ import Testing
     #expect(invalid.result == .broken)
     #expect(Array(invalid.invalidPeers.keys) == ["router-a"])
     let error = "BGPPeer metallb-system/router-a: the password is too long"
-    var knowledge = cluster()
-    knowledge.states = .found([ShopCluster.invalidState(on: "worker-2", error)])
-    let rejected = SessionReport(knowledge)
+    var snapshot = cluster()
+    snapshot.states = .found([ShopCluster.invalidState(on: "worker-2", error)])
+    let rejected = SessionReport(snapshot)
     #expect(rejected.result == .broken)
     #expect(rejected.sessions.map(\.lastError) == [nil, error])
   }
 
   @Test func `A session that has just started is not yet a failure`() {
-    let answers = ["worker-1": answer(.active, seconds: 2), "worker-2": answer(.established)]
-    #expect(SessionReport(cluster(), answers: answers).result == .unclear)
+    let responses = ["worker-1": response(.active, seconds: 2), "worker-2": response(.established)]
+    #expect(SessionReport(cluster(), responses: responses).result == .unclear)
   }
 
   @Test func `Unreadable peers or nodes are not reported as nonexistent`() {
     for kind in [BGPPeer.resource, Node.resource] {
-      var knowledge = kind == Node.resource ? cluster() : ShopCluster().cluster
-      if kind == Node.resource { knowledge.nodes = nil }
-      knowledge.missing = [kind]
-      let report = SessionReport(knowledge)
+      var snapshot = kind == Node.resource ? cluster() : ShopCluster().cluster
+      if kind == Node.resource { snapshot.nodes = nil }
+      snapshot.unreadableKinds = [kind]
+      let report = SessionReport(snapshot)
       #expect(report.result == .unclear)
-      #expect(report.absence == .unreadable(kind))
+      #expect(report.emptyReason == .unreadable(kind))
       #expect(report.text().contains(kind.plural))
       #expect(report.routesText() == report.text())
     }
@@ -245,15 +255,15 @@ import Testing
       cluster { $0.nodeSelectors = [LabelSelector(matchLabels: ["rack": "a"])] })
     #expect(report.result == .unclear)
     try report.filter("worker-1")
-    #expect(report.result == .looksRight)
-    #expect(report.absence == .notSelected)
-    #expect(report.omissions.map(\.node) == ["worker-1"])
+    #expect(report.result == .looksHealthy)
+    #expect(report.emptyReason == .notSelected)
+    #expect(report.unselectedNodes.map(\.node) == ["worker-1"])
     #expect(report.text(isWide: true).mentions("worker-1", "BGPPeer router-a"))
   }
 
   @Test func `The result is healthy without peers, and unclear without session states`() {
     #expect(SessionReport(ShopCluster().cluster).result == .works)
-    #expect(SessionReport(ShopCluster().cluster).absence == .noPeer)
+    #expect(SessionReport(ShopCluster().cluster).emptyReason == .noPeer)
     #expect(SessionReport(cluster()).result == .unclear)
   }
 }

@@ -18,9 +18,9 @@ import Testing
 
   /// Returns an upstream cluster whose owner is the node that both implementations elect.
   private func upstream(_ change: (inout ShopCluster) -> Void = { _ in }) throws -> ShopCluster {
-    var shop = ShopCluster { $0.make = "quay.io/metallb/controller:v0.15.3" }
+    var shop = ShopCluster { $0.image = "quay.io/metallb/controller:v0.15.3" }
     let owner = try #require(
-      try shop.cluster.standing(of: shop.service, UsableEndpoints?.none).order.first)
+      try shop.cluster.eligibility(of: shop.service, UsableEndpoints?.none).order.first)
     shop.owners = [(owner, 3)]
     change(&shop)
     return shop
@@ -28,7 +28,7 @@ import Testing
 
   @Test func `No changes are reported when both implementations agree`() throws {
     let report = report(try upstream())
-    #expect(!report.isDifferent)
+    #expect(!report.hasDifferences)
     try expectGolden(report.text(.plain), "shadow.txt")
   }
 
@@ -36,13 +36,13 @@ import Testing
     var report = report(try upstream())
     let (one, other) = (MACAddress(number: 0x0a), MACAddress(number: 0x0b))
     let moves = try ["192.0.2.8", "192.0.2.77"].map { text in
-      HeardMove(
+      ObservedMove(
         time: Timestamp(seconds: 0),
         move: .init(
           address: try #require(IPv4Address(text)), from: one, to: try #require(other),
-          silence: .seconds(5.2)))
+          outage: .seconds(5.2)))
     }
-    report.hear(moves)
+    report.record(moves)
     try expectGolden(report.text(.plain), "shadow-listen.txt")
     #expect(report.json["heard"]?[0]?["silenceMilliseconds"] == 5200)
     #expect(report.json["heard"]?[1] == nil)
@@ -75,14 +75,14 @@ import Testing
     let flags = ["--ignore-exclude-lb"]
     let shop = try upstream { shop in
       for index in shop.nodes.indices {
-        shop.nodes[index].metadata.labels[NodeFacts.exclusionLabel] = ""
+        shop.nodes[index].metadata.labels[NodeInfo.exclusionLabel] = ""
       }
     }
     let lost = try report(shop, flags: flags)
     #expect(lost.moves.map(\.expected) == [nil])
     try expectGolden(lost.text(.plain), "shadow-settings.txt")
     let spec = try #require(lost.json["metalLB"]).decode(MetalLB.self).spec
-    #expect(try !report(shop, flags: flags, spec: spec).isDifferent)
+    #expect(try !report(shop, flags: flags, spec: spec).hasDifferences)
   }
 
   @Test func `Services of a class that would no longer be handled are reported`() throws {
@@ -122,16 +122,16 @@ import Testing
         $0.pools.append(ShopCluster.pool("other", ["198.51.100.0/29"]))
       })
     let reason = try #require(report.moves.first?.reason)
-    #expect(report.text(.plain).contains(reason.sentence))
+    #expect(report.text(.plain).contains(reason.message))
     #expect(report.json["nodes"]?[0]?["reason"]?.stringValue == "ipNotAllowed")
   }
 
   @Test func `An address that would be lost and an invalid pool are reported`() throws {
     let report = report(
       try upstream { $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/29"])] })
-    #expect(report.addresses.map(\.before) == [["192.0.2.8"]])
-    let refused = self.report(
+    #expect(report.addressChanges.map(\.before) == [["192.0.2.8"]])
+    let rejected = self.report(
       try upstream { $0.pools.append(ShopCluster.pool("other", ["192.0.2.0/28"])) })
-    #expect(refused.refused.count == 1 && refused.addresses.isEmpty)
+    #expect(rejected.rejected.count == 1 && rejected.addressChanges.isEmpty)
   }
 }

@@ -17,7 +17,7 @@ struct ShopCluster {
   var peers: [BGPPeer] = []
   var owners: [(node: String, days: Int64)]? = [("worker-2", 3)]
   var conflicts: [ServiceL2Status.Conflict] = []
-  var previous: ServiceL2Status.Previous?
+  var previousOwner: ServiceL2Status.PreviousOwner?
   var sessions: [BGPSessionState] = []
   /// The status objects of nodes that announce to routers; nil without the kind, as before MetalLB 0.15.
   var bgpStatuses: [ServiceBGPStatus]?
@@ -31,15 +31,15 @@ struct ShopCluster {
   var hints: [EndpointSlice.Hints?] = []
   var pods: [Pod] = []
   /// The Pods in the namespace, for when the selector matches none.
-  var neighbors: [Pod]?
+  var namespacePods: [Pod]?
   var events: [Event] = []
-  var ownerPods: [Pod]?
+  var ownerNodePods: [Pod]?
   var policies: [NetworkPolicy]?
-  var rivals: [Service]?
+  var otherServices: [Service]?
   /// The data of the ConfigMap of retained addresses.
   var retained: [String: String] = [:]
   var service = service("web", ["192.0.2.8"])
-  var make = "localhost/metallb:v1.4.0"
+  var image = "localhost/metallb:v1.4.0"
   var loadBalancerClass: String?
 
   init(_ change: (inout ShopCluster) -> Void = { _ in }) { change(&self) }
@@ -139,7 +139,7 @@ struct ShopCluster {
   }
 
   /// Gives the nodes the addresses `PREFIX.1`, `PREFIX.2` and so on.
-  mutating func numberNodes(_ prefix: String) {
+  mutating func assignNodeAddresses(_ prefix: String) {
     for index in nodes.indices {
       nodes[index].status?.addresses = [
         NodeAddress(type: "InternalIP", address: "\(prefix).\(index + 1)")
@@ -150,7 +150,7 @@ struct ShopCluster {
   // MARK: BGP
 
   /// Advertises the pool only to `router-a`, and not on layer 2.
-  mutating func useRouter() {
+  mutating func configureBGP() {
     (l2Advertisements, owners) = ([], nil)
     bgpAdvertisements = [
       BGPAdvertisement(metadata: ObjectMeta(name: "gold", namespace: Self.namespace))
@@ -217,8 +217,8 @@ struct ShopCluster {
 
   // MARK: Command input
 
-  var cluster: ClusterKnowledge {
-    var speaker = Container(name: "speaker", image: make)
+  var cluster: ClusterSnapshot {
+    var speaker = Container(name: "speaker", image: image)
     speaker.args = loadBalancerClass.map { ["--lb-class=\($0)"] }
     var controller = speaker
     controller.name = "controller"
@@ -229,15 +229,15 @@ struct ShopCluster {
       bgpAdvertisements: bgpAdvertisements, bgpPeers: peers)
     sources.retained = RetainedAddresses.entries(
       of: ConfigMap(metadata: ObjectMeta(), data: retained))
-    return ClusterKnowledge(
+    return ClusterSnapshot(
       location: MetalLBLocation(namespace: Self.namespace),
-      parts: InstalledParts(
+      components: InstalledComponents(
         deployments: [Self.deployment("controller", controller)]
           + (metalLB == nil ? [] : [Self.deployment("operator")]), daemonSets: [daemonSet]),
       metalLB: metalLB,
       sources: sources,
-      nodes: nodes, pods: speakers, layer2Statuses: statuses.map { .found($0) } ?? .lacking,
-      bgpStatuses: bgpStatuses.map { .found($0) } ?? .lacking,
+      nodes: nodes, pods: speakers, layer2Statuses: statuses.map { .found($0) } ?? .notServed,
+      bgpStatuses: bgpStatuses.map { .found($0) } ?? .notServed,
       states: .found(states), sessions: .found(sessions), now: Self.now)
   }
 
@@ -247,15 +247,15 @@ struct ShopCluster {
         metadata: ObjectMeta(
           name: "l2-\(owner.node)", namespace: Self.namespace,
           creationTimestamp: Self.now.advanced(by: .seconds(-86_400 * owner.days)),
-          labels: ServiceL2Status.labels(about: service.namespacedName, node: owner.node)),
+          labels: ServiceL2Status.labels(for: service.namespacedName, node: owner.node)),
         status: .init(
           node: owner.node, serviceName: service.metadata.name, serviceNamespace: "shop",
           extensions: .init(
-            conflicts: conflicts.isEmpty ? nil : conflicts, previous: previous)))
+            conflicts: conflicts.isEmpty ? nil : conflicts, previous: previousOwner)))
     }
   }
 
-  var knowledge: ServiceKnowledge {
+  var serviceObjects: ServiceObjects {
     var slice = EndpointSlice(
       metadata: ObjectMeta(name: "web-1", namespace: "shop"), addressType: "IPv4",
       endpoints: endpoints.map { address, node, isReady in
@@ -268,15 +268,15 @@ struct ShopCluster {
           .init(name: port.name ?? "", port: port.port, protocol: port.protocol ?? "TCP")
         })
     for (index, hint) in hints.enumerated() { slice.endpoints?[index].hints = hint }
-    var knowledge = ServiceKnowledge(
+    var serviceObjects = ServiceObjects(
       service: service, endpoints: endpoints.isEmpty ? [] : [slice], pods: pods, events: events,
-      ownerPods: ownerPods, rivals: rivals)
-    knowledge.networkPolicies = policies
-    knowledge.neighbors = neighbors
-    return knowledge
+      ownerNodePods: ownerNodePods, otherServices: otherServices)
+    serviceObjects.networkPolicies = policies
+    serviceObjects.namespacePods = namespacePods
+    return serviceObjects
   }
 
-  func explain(_ wire: WireProof = .none) -> ServiceExplanation {
-    ServiceExplanation(knowledge, in: cluster, wire: wire)
+  func explain(_ probeReport: ProbeReport = .none) -> ServiceExplanation {
+    ServiceExplanation(serviceObjects, in: cluster, probeReport: probeReport)
   }
 }

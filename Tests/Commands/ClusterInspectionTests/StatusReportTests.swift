@@ -11,30 +11,30 @@ import Testing
   private func report(
     _ cluster: ShopCluster, _ services: [Service]? = nil
   ) -> StatusReport {
-    let knowledge = cluster.cluster
+    let snapshot = cluster.cluster
     return StatusReport(
-      knowledge, survey: ServiceSurvey(services ?? [cluster.service], in: knowledge))
+      snapshot, inventory: ServiceInventory(services ?? [cluster.service], in: snapshot))
   }
 
   @Test func `A healthy installation is summarized in a few tables`() throws {
     let report = report(ShopCluster())
     #expect(report.result == .works)
-    try expectGolden(report.text(commands: PastedCommands()), "status.txt")
+    try expectGolden(report.text(commands: CommandBuilder()), "status.txt")
   }
 
   @Test(arguments: StatusView.allCases)
   func `Each view matches its golden file`(view: StatusView) throws {
     let text = try report(ShopCluster()).page(
-      view, name: nil, namespace: nil, isWide: false, commands: PastedCommands())
+      view, name: nil, namespace: nil, isWide: false, commands: CommandBuilder())
     try expectGolden(text, "status-\(view.rawValue).txt")
   }
 
   @Test func `The explanations of a pool and a node match their golden files`() throws {
     let report = report(ShopCluster())
     try expectGolden(
-      report.explanation(ofPool: "gold", .plain, PastedCommands()).text, "explain-pool.txt")
+      report.explanation(ofPool: "gold", .plain, CommandBuilder()).text, "explain-pool.txt")
     try expectGolden(
-      report.explanation(ofNode: "worker-2", .plain, PastedCommands()).text, "explain-node.txt")
+      report.explanation(ofNode: "worker-2", .plain, CommandBuilder()).text, "explain-node.txt")
   }
 
   @Test func `A node without a network is ineligible in both status and explain`() throws {
@@ -43,9 +43,9 @@ import Testing
       NodeCondition(type: "NetworkUnavailable", status: "True"))
     let report = report(cluster)
     #expect(report.nodes.map(\.excludedBy) == ["NetworkUnavailable", nil, nil])
-    let explanation = try report.explanation(ofNode: "worker-1", .plain, PastedCommands())
+    let explanation = try report.explanation(ofNode: "worker-1", .plain, CommandBuilder())
     #expect(explanation.result == .broken)
-    #expect(explanation.text.contains(NodeRefusal.networkUnavailable.row.sentence))
+    #expect(explanation.text.contains(NodeRejection.networkUnavailable.descriptor.message))
   }
 
   @Test func `JSON output contains the table rows under stable keys`() throws {
@@ -78,13 +78,13 @@ import Testing
   /// The same cluster with other workloads.
   private func report(
     deployments: [String] = [], daemonSets: [DaemonSet]? = [],
-    _ change: (inout ClusterKnowledge) -> Void = { _ in }
+    _ change: (inout ClusterSnapshot) -> Void = { _ in }
   ) -> StatusReport {
     var cluster = ShopCluster().cluster
-    cluster.parts = InstalledParts(
+    cluster.components = InstalledComponents(
       deployments: deployments.map { ShopCluster.deployment($0) }, daemonSets: daemonSets)
     change(&cluster)
-    return StatusReport(cluster, survey: ServiceSurvey([], in: cluster))
+    return StatusReport(cluster, inventory: ServiceInventory([], in: cluster))
   }
 
   @Test func `Other operators and controllers in the namespace are not components`() {
@@ -101,15 +101,15 @@ import Testing
       deployment.metadata.labels = labels
       return deployment
     }
-    let parts = InstalledParts(deployments: deployments, daemonSets: []).parts
-    #expect(parts.map(\.object) == ["metallb-operator-controller-manager", "lb-controller"])
+    let parts = InstalledComponents(deployments: deployments, daemonSets: []).all
+    #expect(parts.map(\.objectName) == ["metallb-operator-controller-manager", "lb-controller"])
   }
 
   @Test func `An operator without a MetalLB object is an incomplete installation`() {
     let report = report(deployments: ["operator"])
     #expect(report.result == .broken)
     let problem = report.problems.first
-    #expect(problem?.reason == .partNotReady)
+    #expect(problem?.reason == .componentNotReady)
     #expect(problem?.message.mentions("controller", "speaker", "MetalLB") == true)
     #expect(
       problem?.advice.fixes == [
@@ -122,7 +122,7 @@ import Testing
     let report = report(deployments: ["operator", "controller"]) {
       $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: "metallb-system"))
     }
-    #expect(report.problems.first?.reason == .partNotReady)
+    #expect(report.problems.first?.reason == .componentNotReady)
     #expect(report.problems.first?.message.contains("speaker") == true)
     #expect(report.problems.first?.message.contains("controller") == false)
     #expect(
@@ -135,23 +135,23 @@ import Testing
     let report = report(
       deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 0, of: 0)])
     #expect(report.result == .broken)
-    #expect(report.problems.first?.reason == .partNotReady)
+    #expect(report.problems.first?.reason == .componentNotReady)
     #expect(
       report.problems.first?.advice.last?.command
         == "kubectl -n metallb-system edit daemonset speaker")
   }
 
   @Test func `An empty namespace is reported as not installed, and another one is suggested`() {
-    let empty = { (cluster: inout ClusterKnowledge) in cluster.sources = ConfigurationSources() }
+    let empty = { (cluster: inout ClusterSnapshot) in cluster.sources = ConfigurationSources() }
     let absent = report(empty)
     #expect(absent.result == .broken)
     #expect(absent.problems.map(\.reason) == [.notInstalled])
     #expect(
-      absent.text(commands: PastedCommands()).hasPrefix("\(absent.problems.first?.message ?? "")\n")
+      absent.text(commands: CommandBuilder()).hasPrefix("\(absent.problems.first?.message ?? "")\n")
     )
     let elsewhere = report {
       empty(&$0)
-      $0.location.others = ["lab"]
+      $0.location.otherNamespaces = ["lab"]
     }
     #expect(elsewhere.problems.map(\.reason) == [.notInstalled])
     #expect(elsewhere.problems.first?.message.mentions("metallb-system", "lab") == true)
@@ -169,20 +169,20 @@ import Testing
 
   @Test func `Services are unknown if no readable object names their announcing nodes`() {
     var cluster = ShopCluster().cluster
-    cluster.missing = [IPAddressPool.resource, ServiceL2Status.resource]
+    cluster.unreadableKinds = [IPAddressPool.resource, ServiceL2Status.resource]
     cluster.sources = ConfigurationSources()
-    (cluster.nodes, cluster.pods, cluster.parts) = (nil, nil, nil)
+    (cluster.nodes, cluster.pods, cluster.components) = (nil, nil, nil)
     cluster.layer2Statuses = .forbidden
     let service = ShopCluster().service
-    var survey = ServiceSurvey([service], in: cluster)
-    survey.admitGaps(in: cluster, isPartial: true)
+    var survey = ServiceInventory([service], in: cluster)
+    survey.markUnknownStates(in: cluster, isPartial: true)
     #expect(survey.rows.map(\.state) == [.unknown])
     #expect(survey.rows.map { $0.addresses.map(\.description) } == [["192.0.2.8"]])
-    let report = StatusReport(cluster, survey: survey)
+    let report = StatusReport(cluster, inventory: survey)
     #expect(report.result == .unclear)
     #expect(report.problems.isEmpty)
-    let complete = self.report(ShopCluster()).allProblemsText(commands: PastedCommands())
-    #expect(report.allProblemsText(commands: PastedCommands()) != complete)
+    let complete = self.report(ShopCluster()).allProblemsText(commands: CommandBuilder())
+    #expect(report.allProblemsText(commands: CommandBuilder()) != complete)
   }
 
   @Test func `No conclusions are drawn from unreadable advertisements and namespaces`() {
@@ -196,14 +196,14 @@ import Testing
       ]
     }
     var cluster = shop.cluster
-    cluster.missing = [L2Advertisement.resource, Namespace.resource]
-    let explanation = ServiceExplanation(shop.knowledge, in: cluster, wire: .none)
+    cluster.unreadableKinds = [L2Advertisement.resource, Namespace.resource]
+    let explanation = ServiceExplanation(shop.serviceObjects, in: cluster, probeReport: .none)
     #expect(explanation.checks.allSatisfy { $0.state != .failed }, "\(explanation.text())")
-    let waiting = ServiceKnowledge(service: ShopCluster.service("second", []))
-    let address = ServiceExplanation(waiting, in: cluster, wire: .none).checks
+    let waiting = ServiceObjects(service: ShopCluster.service("second", []))
+    let address = ServiceExplanation(waiting, in: cluster, probeReport: .none).checks
       .first { $0.name == "address" }
     #expect(address?.state == .unknown)
-    let report = StatusReport(cluster, survey: ServiceSurvey([waiting.service], in: cluster))
+    let report = StatusReport(cluster, inventory: ServiceInventory([waiting.service], in: cluster))
     #expect(report.problems.isEmpty, "\(report.problems)")
     #expect(report.result == .unclear)
   }
@@ -211,7 +211,7 @@ import Testing
   @Test func `A pending Service is attributed to a quarantined address, not to the controller`() {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.8-192.0.2.9"])]
-      $0.states = [ExplainedFault.quarantine("192.0.2.9", seconds: 480)]
+      $0.states = [ExplainCase.quarantine("192.0.2.9", seconds: 480)]
     }
     let report = report(shop, [shop.service, ShopCluster.service("second", [])])
     #expect(report.problems.map(\.reason) == [.quarantined])
@@ -259,46 +259,46 @@ import Testing
     let unseen = [
       "worker-1": ["cp-1", "worker-3"], "worker-2": ["cp-1", "worker-3"], "worker-3": [],
     ]
-    let answers = unseen.mapValues { names in
-      var answer = SpeakerAnswer(id: "1")
-      answer.state = .init(outcome: nil, reason: nil, links: [], members: 3 - names.count)
-      answer.state?.unseen = names
-      return answer
+    let responses = unseen.mapValues { names in
+      var response = SpeakerResponse(id: "1")
+      response.state = .init(outcome: nil, reason: nil, links: [], members: 3 - names.count)
+      response.state?.unseen = names
+      return response
     }
     let cluster = ShopCluster().cluster
-    let survey = ServiceSurvey([ShopCluster().service], in: cluster)
-    let report = StatusReport(cluster, survey: survey, answers: answers)
+    let survey = ServiceInventory([ShopCluster().service], in: cluster)
+    let report = StatusReport(cluster, inventory: survey, responses: responses)
     let text = try report.page(
-      .nodes, name: nil, namespace: nil, isWide: false, commands: PastedCommands())
+      .nodes, name: nil, namespace: nil, isWide: false, commands: CommandBuilder())
     #expect(report.result == .broken)
-    #expect(report.problems.map(\.reason) == [.speakersApart])
+    #expect(report.problems.map(\.reason) == [.speakersPartitioned])
     #expect(report.problems.first?.object == "node worker-3")
     try expectGolden(text, "status-partition.txt")
     // One response is enough, because a speaker lists all the nodes that it cannot reach.
     let pair = StatusReport(
-      cluster, survey: survey, answers: answers.filter { $0.key == "worker-1" })
+      cluster, inventory: survey, responses: responses.filter { $0.key == "worker-1" })
     #expect(pair.problems.map(\.nodes) == [["worker-1", "worker-3"]])
     var starting = cluster
     starting.pods?[2].status?.conditions?[0].lastTransitionTime = ShopCluster.now
     #expect(
-      StatusReport(starting, survey: survey, answers: answers).problems.allSatisfy {
+      StatusReport(starting, inventory: survey, responses: responses).problems.allSatisfy {
         !$0.nodes.contains("worker-3")
       })
   }
 
   @Test func `A speaker that sees few others is reported even if its list of nodes is partial`() {
     let names = (0..<50).map { "apart-\($0)" }
-    let answers = [("worker-1", 1), ("worker-2", 2), ("worker-3", 3)].map { node, members in
-      var answer = SpeakerAnswer(id: "1")
-      answer.state = .init(outcome: nil, reason: nil, links: [], members: members)
-      answer.state?.unseen = names
-      return (node, answer)
+    let responses = [("worker-1", 1), ("worker-2", 2), ("worker-3", 3)].map { node, members in
+      var response = SpeakerResponse(id: "1")
+      response.state = .init(outcome: nil, reason: nil, links: [], members: members)
+      response.state?.unseen = names
+      return (node, response)
     }
     let cluster = ShopCluster().cluster
     let report = StatusReport(
-      cluster, survey: ServiceSurvey([ShopCluster().service], in: cluster),
-      answers: Dictionary(uniqueKeysWithValues: answers))
-    #expect(report.problems.map(\.reason) == [.speakersApart, .speakersApart])
+      cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster),
+      responses: Dictionary(uniqueKeysWithValues: responses))
+    #expect(report.problems.map(\.reason) == [.speakersPartitioned, .speakersPartitioned])
     #expect(report.problems.map(\.object) == ["node worker-1", "node worker-2"])
     // Each message contains the number of speakers that the node sees, and the total.
     let counts = report.problems.map { $0.message.split(separator: " ").compactMap { Int($0) } }
@@ -310,29 +310,29 @@ import Testing
     for (missing, result) in [
       ([], .broken), ([L2Advertisement.resource], InspectionResult.unclear),
     ] {
-      cluster.missing = Set(missing)
-      let report = StatusReport(cluster, survey: nil)
-      #expect(try report.explanation(ofPool: "gold", .plain, PastedCommands()).result == result)
+      cluster.unreadableKinds = Set(missing)
+      let report = StatusReport(cluster, inventory: nil)
+      #expect(try report.explanation(ofPool: "gold", .plain, CommandBuilder()).result == result)
     }
   }
 
   @Test func `The footer lists what was omitted and who can grant access`() throws {
-    var unreadable = SourceReader.Unreadable()
+    var unreadable = ClusterReader.ReadIssues()
     unreadable.otherInstallations = ["lab", "test"]
-    unreadable.mayNotAskIn = "metallb-system"
+    unreadable.queriesForbiddenIn = "metallb-system"
     unreadable.forbidden = ["nodes", "ipaddresspools in metallb-system"]
     unreadable.failed = ["bgppeers in metallb-system: internal error"]
-    try expectGolden(unreadable.text(PastedCommands()), "unreadable.txt")
+    try expectGolden(unreadable.text(CommandBuilder()), "unreadable.txt")
   }
 
   @Test func `Suggested commands target the same installation`() {
-    let commands = PastedCommands(kubeconfig: "lab.yaml", metalLBNamespace: "lab")
+    let commands = CommandBuilder(kubeconfig: "lab.yaml", metalLBNamespace: "lab")
     #expect(
       commands.metallb("peers")
         == "kubectl metallb peers --metallb-namespace lab --kubeconfig lab.yaml")
     #expect(commands.kubectl("get pods") == "kubectl --kubeconfig lab.yaml get pods")
     #expect(
-      PastedCommands(context: "my lab").kubectl("get pods") == "kubectl --context 'my lab' get pods"
+      CommandBuilder(context: "my lab").kubectl("get pods") == "kubectl --context 'my lab' get pods"
     )
   }
 
@@ -341,10 +341,10 @@ import Testing
     ("/usr/bin/kubectl-metallb", "kubectl metallb"),
   ])
   func `Suggested commands start the tool in the way that it was invoked`(
-    argument: String, program: String
+    argument: String, binary: String
   ) {
-    let commands = PastedCommands(invokedAs: argument)
-    #expect(commands.metallb("peers") == "\(program) peers")
+    let commands = CommandBuilder(invokedAs: argument)
+    #expect(commands.metallb("peers") == "\(binary) peers")
   }
 
   @Test func `A nonexistent name is an error instead of an empty table`() {
@@ -357,7 +357,7 @@ import Testing
     for (view, available) in errors {
       #expect {
         try report.page(
-          view, name: "nope", namespace: "shop", isWide: false, commands: PastedCommands())
+          view, name: "nope", namespace: "shop", isWide: false, commands: CommandBuilder())
       } throws: {
         "\($0)".mentions("nope", available)
       }
@@ -373,27 +373,27 @@ import Testing
   }
 
   @Test(
-    arguments: [(nil, .looksRight), (.established, .works), (.active, .broken)]
+    arguments: [(nil, .looksHealthy), (.established, .works), (.active, .broken)]
       as [(BGPSessionState.BGPStatus?, InspectionResult)])
   func `Without BGP status objects, the announcing nodes are derived from the rules and sessions`(
     state: BGPSessionState.BGPStatus?, result: InspectionResult
   ) throws {
     let cluster = ShopCluster {
-      $0.useRouter()
+      $0.configureBGP()
       $0.sessions = ["worker-1", "worker-2", "worker-3"].flatMap { node in
         state.map { [ShopCluster.session($0, on: node)] } ?? []
       }
     }
-    let knowledge = cluster.cluster
-    var survey = ServiceSurvey([cluster.service], in: knowledge)
-    survey.note(
+    let snapshot = cluster.cluster
+    var survey = ServiceInventory([cluster.service], in: snapshot)
+    survey.applyEndpoints(
       [cluster.service.namespacedName: UsableEndpoints(exist: true, nodes: ["worker-1"])],
-      in: knowledge)
-    let report = StatusReport(knowledge, survey: survey)
+      in: snapshot)
+    let report = StatusReport(snapshot, inventory: survey)
     #expect(report.result == result)
     let row = try #require(survey.rows.first)
     #expect(row.owners == (result != .broken ? ["worker-1", "worker-2", "worker-3"] : []))
-    let text = report.text(commands: PastedCommands())
+    let text = report.text(commands: CommandBuilder())
     let cell = state.map { $0 == .active ? "0/1" : "1/1" } ?? "unknown"
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")
   }
@@ -407,14 +407,14 @@ import Testing
       ])
     #expect(report.result == .broken)
     #expect(report.problems.map(\.reason) == [.poolsFull])
-    try expectGolden(report.text(commands: PastedCommands()), "status-pool-full.txt")
+    try expectGolden(report.text(commands: CommandBuilder()), "status-pool-full.txt")
     let pools = report.text(.pools, name: "gold", namespace: nil, isWide: false)
     try expectGolden(pools, "status-pools-full.txt")
   }
 
   @Test func `A pool whose address count overflows is explained`() throws {
     let report = report(ShopCluster { $0.pools[0].spec.addresses += ["2001:db8::/64"] })
-    let explanation = try report.explanation(ofPool: "gold", .plain, PastedCommands())
+    let explanation = try report.explanation(ofPool: "gold", .plain, CommandBuilder())
     #expect(explanation.result != .broken)
     #expect(explanation.text.contains("\(Int64.max)"), "\(explanation.text)")
   }
@@ -426,13 +426,14 @@ import Testing
           on: "worker-3", isReady: false, waiting: "ErrImagePull")
       })
     #expect(report.result == .broken)
-    #expect(report.problems.map(\.reason) == [.partNotReady])
+    #expect(report.problems.map(\.reason) == [.componentNotReady])
     #expect(report.problems.first?.message.mentions("worker-3", "4m", "ErrImagePull") == true)
   }
 
   @Test func `A configuration that FRR rejects is reported once for all nodes`() {
-    let refusal = Condition(
-      type: ConfigurationState.refusedByFRR, status: "True", lastTransitionTime: ShopCluster.now,
+    let rejection = Condition(
+      type: ConfigurationState.rejectedByFRRCondition, status: "True",
+      lastTransitionTime: ShopCluster.now,
       reason: "RefusedByFRR", message: "line 7: no such command")
     let report = report(
       ShopCluster {
@@ -440,13 +441,13 @@ import Testing
           ConfigurationState(
             metadata: ObjectMeta(
               name: "speaker-\(number)", labels: [StatusLabel.nodeName: "worker-\(number)"]),
-            status: .init(conditions: [refusal]))
+            status: .init(conditions: [rejection]))
         }
       })
     #expect(report.result == .broken)
-    #expect(report.problems.map(\.reason) == [.refusedByFRR])
+    #expect(report.problems.map(\.reason) == [.rejectedByFRR])
     #expect(
-      report.problems.first?.message.mentions("worker-1", "worker-3", refusal.message) == true)
+      report.problems.first?.message.mentions("worker-1", "worker-3", rejection.message) == true)
   }
 
   @Test func `The overview stays below 60 lines regardless of the number of problems`() {
@@ -460,7 +461,7 @@ import Testing
       $0.l2Advertisements = []
     }
     let services = (0..<100).map { ShopCluster.service("web-\($0)", ["198.51.100.\($0 % 50)"]) }
-    let text = report(cluster, services).text(commands: PastedCommands())
+    let text = report(cluster, services).text(commands: CommandBuilder())
     #expect(text.count { $0 == "\n" } < 60, "\(text)")
     #expect(text.contains("\n… and 90 more: kubectl metallb status nodes\n"), "\(text)")
     #expect(text.hasSuffix(" more: kubectl metallb status --problems\n"), "\(text)")

@@ -21,7 +21,7 @@ import Testing
     var testDescription: String { values.replacing("\n", with: " ") }
   }
 
-  static let reads: [Row] = [
+  static let rows: [Row] = [
     Row(values: ""),
     Row(values: "loadBalancerClass: a/b", spec: "loadBalancerClass: a/b"),
     Row(values: "loadBalancerClass: \"\""),
@@ -137,7 +137,7 @@ import Testing
     Row(values: "charts: {metallb: {loadBalancerClass: a/b}}", spec: "loadBalancerClass: a/b"),
   ]
 
-  @Test(arguments: reads) func `Reads what has a counterpart`(row: Row) throws {
+  @Test(arguments: rows) func `Reads what has a counterpart`(row: Row) throws {
     let values = try Self.read(row.values)
     #expect(try JSONValue(encoding: values.metalLB.spec) == JSONValue(yaml: row.spec))
     #expect(values.options.environment == row.environment)
@@ -406,6 +406,6 @@ import Testing
 
   @Test func `Rejects a list and malformed YAML`() {
     #expect(throws: ChartProblem.self) { try Self.read("[1]") }
-    #expect(throws: YAMLReadingError.self) { try Self.read("a: {") }
+    #expect(throws: YAMLError.self) { try Self.read("a: {") }
   }
 }

@@ -5,7 +5,7 @@ import Testing
 
 /// Checks the sample values for Helm charts and packs in `samples/values/`.
 @Suite struct SampleValuesTests {
-  static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../samples/values").standardizedFileURL
 
   @Test(arguments: [
@@ -13,7 +13,7 @@ import Testing
     ("pack-airgap.yaml", 0, nil as String?),
   ])
   func `The sample values are usable`(file: String, objects: Int, backend: String?) throws {
-    let text = try String(contentsOf: Self.folder.appending(path: file), encoding: .utf8)
+    let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
     let values = try ChartValues(yaml: text, namespace: "metallb-system")
     #expect(values.isUsable)
     #expect(values.problems.allSatisfy { $0.path.hasSuffix("enforce-version") })

@@ -173,7 +173,7 @@ import Testing
   }
 
   /// None of these files may be treated as empty.
-  static let refused = [
+  static let invalidFiles = [
     Row("another kind", "{apiVersion: v1, kind: Pod, metadata: {name: a}}"),
     Row(
       "a MetalLB object", "{apiVersion: metallb.io/v1beta1, kind: MetalLB, spec: {logLevel: debug}}"
@@ -210,7 +210,7 @@ import Testing
     Row("a list", "[a]"),
   ]
 
-  @Test(arguments: refused) func `Rejects files that contain no values`(row: Row) {
+  @Test(arguments: invalidFiles) func `Rejects files that contain no values`(row: Row) {
     let values = try? ChartValues(yaml: row.text, namespace: "metallb-system")
     #expect(values?.isUsable != true)
   }

@@ -32,10 +32,10 @@ import Testing
 
   /// Formats each verdict as `name: addresses in the ConfigMap` or `name: -`, followed by the reason of any error.
   private static func outcome(_ admission: AddressPoolAdmission) -> [String] {
-    admission.verdicts.map { verdict in
+    admission.decisions.map { verdict in
       let entry = verdict.entry?.addresses.joined(separator: ",") ?? "-"
-      let fault = verdict.fault.map { " \($0.reason.rawValue)" } ?? ""
-      return "\(verdict.pool.metadata.name): \(entry)\(fault)"
+      let error = verdict.error.map { " \($0.reason.rawValue)" } ?? ""
+      return "\(verdict.pool.metadata.name): \(entry)\(error)"
     }
   }
 
@@ -60,10 +60,10 @@ import Testing
       ], ipAddressPools: [], rendered: [])
     #expect(
       Self.outcome(admission) == ["a: - OverlappingAddresses", "b: 10.0.0.128-10.0.1.5"])
-    let fault = try #require(admission.verdicts[0].fault)
-    #expect(fault.field == "spec.addresses[0]")
+    let error = try #require(admission.decisions[0].error)
+    #expect(error.field == "spec.addresses[0]")
     for name in ["10.0.0.0/24", "10.0.0.128-10.0.1.5", "AddressPool metallb-system/b"] {
-      #expect(fault.message.contains(name))
+      #expect(error.message.contains(name))
     }
   }
 
@@ -222,9 +222,9 @@ import Testing
         Self.pool(
           "a", fixture.addresses, protocol: fixture.protocol, advertisements: fixture.entries)
       ], ipAddressPools: [], rendered: [])
-    #expect(admission.verdicts.first?.fault?.field == fixture.field)
+    #expect(admission.decisions.first?.error?.field == fixture.field)
     if fixture.field != nil {
-      #expect(admission.verdicts.first?.fault?.reason == .invalidAdvertisement)
+      #expect(admission.decisions.first?.error?.reason == .invalidAdvertisement)
     }
   }
 }

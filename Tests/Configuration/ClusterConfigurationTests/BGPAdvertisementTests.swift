@@ -9,14 +9,14 @@ import Testing
 struct BGPAdvertisementTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
-    var reason: ConfigurationFault.Reason
+    var reason: FieldError.Reason
     var field: String
     var fragment: String
     var advertisement: BGPAdvertisement
     var testDescription: String { "\(rule) \(field)" }
 
     init(
-      _ rule: String, _ reason: ConfigurationFault.Reason, _ field: String, _ fragment: String,
+      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ fragment: String,
       _ change: (inout BGPAdvertisement.Spec) -> Void
     ) {
       self.rule = rule
@@ -27,7 +27,7 @@ struct BGPAdvertisementTests {
     }
   }
 
-  static let twice = [
+  static let duplicateSelectors = [
     LabelSelector(matchLabels: ["a": "b"]), LabelSelector(matchLabels: ["a": "b"]),
   ]
   static let malformed = [LabelSelector(matchExpressions: [.init(key: "a", operator: "In")])]
@@ -41,13 +41,13 @@ struct BGPAdvertisementTests {
     },
     Row("A1", .duplicateEntry, "spec.peers[2]", "peer \"p\"") { $0.peers = ["p", "q", "p"] },
     Row("A2", .duplicateSelector, "spec.ipAddressPoolSelectors[1]", "duplicate") {
-      $0.ipAddressPoolSelectors = twice
+      $0.ipAddressPoolSelectors = duplicateSelectors
     },
     Row("A2", .duplicateSelector, "spec.nodeSelectors[1]", "duplicate") {
-      $0.nodeSelectors = twice
+      $0.nodeSelectors = duplicateSelectors
     },
     Row("A2", .duplicateSelector, "spec.serviceSelectors[1]", "duplicate") {
-      $0.serviceSelectors = twice
+      $0.serviceSelectors = duplicateSelectors
     },
     Row(
       "A2", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchExpressions[0].values", "In"
@@ -162,7 +162,7 @@ struct BGPAdvertisementTests {
         ConfigurationSources(
           ipAddressPools: [pool("a", ["10.0.0.0/24"])], bgpAdvertisements: [row.advertisement])
       ).problems
-    }.map(\.fault)
+    }.map(\.error)
     try expectGolden(lines.map { "\($0)\n" }.joined(), "advertisement-errors.txt")
   }
 
@@ -173,9 +173,9 @@ struct BGPAdvertisementTests {
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
         bgpAdvertisements: [row.advertisement, bgpAdvertisement("y")]))
     #expect(assessment.reasons == [row.reason])
-    #expect(assessment.problems.first?.fault.field == row.field)
+    #expect(assessment.problems.first?.error.field == row.field)
     #expect(
-      assessment.problems.first?.fault.message.contains(row.fragment) == true,
+      assessment.problems.first?.error.message.contains(row.fragment) == true,
       "\(assessment.problems)")
     #expect(assessment.problems.first?.consequence == .excluded)
     #expect(assessment.configuration.pools.first?.bgpAdvertisements.count == 1)
@@ -198,7 +198,7 @@ struct BGPAdvertisementTests {
     guard !isTaken else { return }
     let problem = try #require(assessment.problems.first)
     #expect(problem.consequence == .exceptPool("a"))
-    #expect(problem.fault.message.hasPrefix("invalid aggregation length \(length): prefix "))
+    #expect(problem.error.message.hasPrefix("invalid aggregation length \(length): prefix "))
     #expect(problem.description.hasSuffix("pool \"a\")"))
   }
 
@@ -317,11 +317,11 @@ struct BGPAdvertisementTests {
           },
         ]))
     #expect(assessment.reasons == [.conflictingAttribute])
-    let fault = try #require(assessment.problems.first?.fault)
-    #expect(fault.field == "spec.extensions.\(field)")
+    let error = try #require(assessment.problems.first?.error)
+    #expect(error.field == "spec.extensions.\(field)")
     #expect(
-      fault.message.contains("BGPAdvertisement metallb-system/old")
-        && fault.message.contains("pool \"a\""))
+      error.message.contains("BGPAdvertisement metallb-system/old")
+        && error.message.contains("pool \"a\""))
   }
 
   // MARK: Community names
@@ -351,7 +351,7 @@ struct BGPAdvertisementTests {
     #expect(assessment.reasons == [.duplicateCommunity])
     #expect(assessment.problems.first?.object.reference.name == "young")
     #expect(
-      assessment.problems.first?.fault.message.contains("duplicate definition of community") == true
+      assessment.problems.first?.error.message.contains("duplicate definition of community") == true
     )
     #expect(
       assessment.configuration.pools.first?.bgpAdvertisements.first?.communities
@@ -361,7 +361,7 @@ struct BGPAdvertisementTests {
   typealias Aliases = KeyValuePairs<String, String>
 
   @Test(arguments: [
-    (["a": "1"] as Aliases, ConfigurationFault.Reason.invalidCommunity, "format"),
+    (["a": "1"] as Aliases, FieldError.Reason.invalidCommunity, "format"),
     (["a": "1:x"] as Aliases, .invalidCommunity, "invalid section"),
     (["a": "1:+1"] as Aliases, .invalidCommunity, "invalid section"),
     (["a": "x:1:2:3"] as Aliases, .invalidCommunity, "expected community to be of format large"),
@@ -371,11 +371,11 @@ struct BGPAdvertisementTests {
     ),
   ])
   func `An invalid Community is excluded`(
-    aliases: Aliases, reason: ConfigurationFault.Reason, fragment: String
+    aliases: Aliases, reason: FieldError.Reason, fragment: String
   ) {
     let assessment = assess(ConfigurationSources(communities: [community("c", aliases)]))
     #expect(assessment.reasons == [reason])
-    #expect(assessment.problems.first?.fault.message.contains(fragment) == true)
+    #expect(assessment.problems.first?.error.message.contains(fragment) == true)
   }
 
   // MARK: Echo
@@ -454,17 +454,17 @@ struct BGPAdvertisementTests {
           }
         ])
     ).configuration
-    let warnings = configuration.unknownInterfaces(
+    let warnings = configuration.interfaceWarnings(
       node: "n", labels: ["rack": "1"], interfaces: ["eth0", "eth1"])
     #expect(warnings.map(\.reason) == [.unknownInterface])
     #expect(warnings.first?.message.contains("\"eht1\"") == true)
     #expect(
-      configuration.unknownInterfaces(
+      configuration.interfaceWarnings(
         node: "n", labels: ["rack": "1"], interfaces: ["ens3"]
       ).map(\.reason) == [.noInterface])
     #expect(
-      configuration.unknownInterfaces(node: "m", labels: [:], interfaces: []).isEmpty)
-    let ports = configuration.unknownInterfaces(
+      configuration.interfaceWarnings(node: "m", labels: [:], interfaces: []).isEmpty)
+    let ports = configuration.interfaceWarnings(
       node: "n", labels: ["rack": "1"], interfaces: ["eth0", "eth1"],
       unusable: ["eth0": "eth0 is a port of br0", "eth1": "eth1 is down"])
     #expect(ports.map(\.reason) == [.noInterface])

@@ -23,7 +23,7 @@ struct ConfigurationAdmissionTests {
   @Test func `A valid object is admitted even if another object is already invalid`() {
     let admission = Self.review { sources in
       let new = pool("c", ["10.0.2.0/24"], created: 3)
-      sources.put(new, in: \.ipAddressPools)
+      sources.upsert(new, in: \.ipAddressPools)
       return ConfigurationObject(describing: new)
     }
     #expect(admission.denial == nil)
@@ -34,7 +34,7 @@ struct ConfigurationAdmissionTests {
     let admission = Self.review { sources in
       var new = pool("c", ["10.0.1.7"])
       new.metadata.creationTimestamp = nil
-      sources.put(new, in: \.ipAddressPools)
+      sources.upsert(new, in: \.ipAddressPools)
       return ConfigurationObject(describing: new)
     }
     let denial = try #require(admission.denial)
@@ -44,7 +44,7 @@ struct ConfigurationAdmissionTests {
   @Test func `An older object may not displace a newer one`() throws {
     let admission = Self.review { sources in
       let changed = pool("a", ["10.0.0.0/16"], created: 1)
-      sources.put(changed, in: \.ipAddressPools)
+      sources.upsert(changed, in: \.ipAddressPools)
       return ConfigurationObject(describing: changed)
     }
     let denial = try #require(admission.denial)
@@ -57,7 +57,7 @@ struct ConfigurationAdmissionTests {
         $0.communities = ["later"]
         $0.ipAddressPools = ["c"]
       }
-      sources.put(new, in: \.bgpAdvertisements)
+      sources.upsert(new, in: \.bgpAdvertisements)
       return ConfigurationObject(describing: new)
     }
     #expect(admission.denial == nil)
@@ -90,7 +90,7 @@ struct ConfigurationAdmissionTests {
   @Test func `A new object gets warnings that other objects cannot resolve`() {
     let admission = Self.review(isNew: true) { sources in
       let new = pool("c", ["10.0.2.9/24"], created: 3)
-      sources.put(new, in: \.ipAddressPools)
+      sources.upsert(new, in: \.ipAddressPools)
       return ConfigurationObject(describing: new)
     }
     #expect(admission.warnings.count == 1)

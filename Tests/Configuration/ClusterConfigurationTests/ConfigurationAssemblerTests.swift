@@ -21,7 +21,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.reasons == [.overlappingAddresses])
     #expect(assessment.problems.map(\.consequence) == [.excluded])
     try expectGolden(assessment.problems.map { "\($0)\n" }.joined(), "overlapping-pools.txt")
-    #expect(assessment.mayMissAddresses)
+    #expect(assessment.mayBeMissingAddresses)
   }
 
   @Test func `Pools created in the same second are ranked by name`() {
@@ -57,7 +57,7 @@ struct ConfigurationAssemblerTests {
     #expect(
       assessment.configuration.pool(named: "a")?.ranges
         == [AddressRange("10.1.0.0/24")].compactMap(\.self))
-    let message = assessment.problems.last?.fault.message ?? ""
+    let message = assessment.problems.last?.error.message ?? ""
     #expect(message.hasPrefix("ConfigMap metallb-system/config, pool \"a\" already exists"))
     #expect(message.contains("10.1.0.0/24"))
   }
@@ -101,8 +101,8 @@ struct ConfigurationAssemblerTests {
       #expect(assessment.configuration.pools.first?.ranges.count == 1)
       #expect(assessment.problems.map(\.consequence) == [.lastValidVersion])
     }
-    let mended = assembler.assemble(ConfigurationSources(ipAddressPools: [good]))
-    #expect(mended.isValid)
+    let fixed = assembler.assemble(ConfigurationSources(ipAddressPools: [good]))
+    #expect(fixed.isValid)
     #expect(assembler.assemble(ConfigurationSources()).poolNames == [])
     let afterwards = assembler.assemble(ConfigurationSources(ipAddressPools: [bad]))
     #expect(afterwards.problems.map(\.consequence) == [.excluded])
@@ -156,7 +156,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.reasons == [.invalidAddress, .invalidDocument])
     #expect(assessment.problems.map(\.object.entry) == ["pool \"a\"", "pool \"b\""])
     #expect(
-      assessment.problems.map(\.fault.field) == [
+      assessment.problems.map(\.error.field) == [
         "addresses[0]", "line 3, address-pools[1].addresses",
       ])
     #expect(assessment.problems.map(\.consequence) == [.lastValidVersion, .lastValidVersion])
@@ -166,7 +166,7 @@ struct ConfigurationAssemblerTests {
     let assessment = assess(
       ConfigurationSources(legacy: configMap("peers: [{my-asn: 1}]")))
     #expect(assessment.reasons == [.invalidDocument])
-    #expect(!assessment.mayMissAddresses)
+    #expect(!assessment.mayBeMissingAddresses)
   }
 
   // MARK: Advertisements
@@ -228,12 +228,12 @@ struct ConfigurationAssemblerTests {
   struct BadAdvertisement: Sendable, CustomTestStringConvertible {
     var rule: String
     var advertisement: L2Advertisement
-    var reason: ConfigurationFault.Reason
+    var reason: FieldError.Reason
     var field: String
     var testDescription: String { rule }
 
     init(
-      _ rule: String, _ reason: ConfigurationFault.Reason, _ field: String,
+      _ rule: String, _ reason: FieldError.Reason, _ field: String,
       _ change: (inout L2Advertisement.Spec) -> Void
     ) {
       self.rule = rule
@@ -277,8 +277,8 @@ struct ConfigurationAssemblerTests {
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
         l2Advertisements: [row.advertisement, advertisement("good")]))
     #expect(assessment.reasons == [row.reason])
-    #expect(assessment.problems.first?.fault.field == row.field)
-    #expect(!assessment.mayMissAddresses)
+    #expect(assessment.problems.first?.error.field == row.field)
+    #expect(!assessment.mayBeMissingAddresses)
     #expect(
       assessment.configuration.pools.first?.l2Advertisements.map(\.source.reference.name) == [
         "good"

@@ -45,7 +45,7 @@ func assess(_ sources: ConfigurationSources) -> ConfigurationAssessment {
 
 extension ConfigurationAssessment {
   var poolNames: [String] { configuration.pools.map(\.name) }
-  var reasons: [ConfigurationFault.Reason] { problems.map(\.fault.reason) }
+  var reasons: [FieldError.Reason] { problems.map(\.error.reason) }
 }
 
 func peer(

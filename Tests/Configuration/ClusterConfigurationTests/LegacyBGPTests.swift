@@ -65,19 +65,19 @@ struct LegacyBGPTests {
         bgpAdvertisements: [bgpAdvertisement("x") { $0.peers = references }],
         bgpPeers: [peer("router") { $0.holdTime = "30s" }],
         legacy: configMap("peers: [{my-asn: 64512, peer-asn: 64513, peer-address: 192.0.2.1}]")))
-    #expect(assessment.problems.map(\.fault.field) == ["spec.holdTime"])
+    #expect(assessment.problems.map(\.error.field) == ["spec.holdTime"])
     #expect(assessment.configuration.peers.map(\.name) == [name])
     #expect(assessment.configuration.peers.map(\.timers.hold) == [.seconds(90)])
   }
 
   @Test(arguments: [
-    ("aggregation-length: 8", ConfigurationFault.Reason.invalidAggregationLength),
+    ("aggregation-length: 8", FieldError.Reason.invalidAggregationLength),
     ("aggregation-length: 40", .invalidAggregationLength),
     ("communities: [nowhere]", .unknownCommunity),
     ("communities: [\"1:2:3\"]", .invalidCommunity),
   ])
   func `An invalid advertisement is excluded, but the pool's addresses remain`(
-    entry: String, reason: ConfigurationFault.Reason
+    entry: String, reason: FieldError.Reason
   ) {
     let assessment = assess(
       ConfigurationSources(
@@ -90,7 +90,7 @@ struct LegacyBGPTests {
             bgp-advertisements: [{\(entry)}, {localpref: 7}]
           """)))
     #expect(assessment.reasons == [reason])
-    #expect(!assessment.mayMissAddresses)
+    #expect(!assessment.mayBeMissingAddresses)
     #expect(assessment.configuration.pools.map(\.bgpAdvertisements.count) == [1])
   }
 

@@ -77,15 +77,15 @@ import ClusterConfiguration
     (.vultr, "yes"), (.onPremises, "yes"), (.unlisted, "unknown unlikely"),
   ])
   func `Support matches the documented table`(provider: NodeProvider, expected: String) {
-    let (answer, text) =
+    let (response, text) =
       switch provider.support {
-      case .works: ("yes", "")
-      case .worksIf(let advice): ("notes", advice)
-      case .fails(let advice): ("no", advice)
+      case .supported: ("yes", "")
+      case .conditional(let advice): ("notes", advice)
+      case .unsupported(let advice): ("no", advice)
       case .unknown(let advice): ("unknown", advice)
       }
     let words = expected.split(separator: " ", maxSplits: 1)
-    #expect(answer == words[0])
+    #expect(response == words[0])
     if words.count > 1 { #expect(text.contains(words[1])) }
   }
 }

@@ -18,7 +18,7 @@ import Testing
     let nodes = NodeAddresses([
       node("a", "10.0.0.1", "203.0.113.1"), node("b", "10.0.0.2", "203.0.113.1"), node("c"),
     ])
-    #expect(nodes.nodes.count == 2)
+    #expect(nodes.nodeByAddress.count == 2)
     #expect(nodes[try #require(IPAddress("10.0.0.2"))] == "b")
   }
 

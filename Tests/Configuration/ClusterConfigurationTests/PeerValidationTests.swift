@@ -9,14 +9,14 @@ import Testing
 struct PeerValidationTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
-    var reason: ConfigurationFault.Reason
+    var reason: FieldError.Reason
     var field: String
     var fragment: String
     var peer: BGPPeer
     var testDescription: String { "\(rule) \(reason)" }
 
     init(
-      _ rule: String, _ reason: ConfigurationFault.Reason, _ field: String, _ fragment: String,
+      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ fragment: String,
       _ change: (inout BGPPeer.Spec) -> Void
     ) {
       self.rule = rule
@@ -128,7 +128,7 @@ struct PeerValidationTests {
   @Test func `Error messages match the golden file`() throws {
     let lines = Self.rows.flatMap {
       assess(ConfigurationSources(bgpPeers: [$0.peer], secrets: Self.secrets)).problems
-    }.map(\.fault)
+    }.map(\.error)
     try expectGolden(lines.map { "\($0)\n" }.joined(), "peer-errors.txt")
   }
 
@@ -137,12 +137,12 @@ struct PeerValidationTests {
     let assessment = assess(
       ConfigurationSources(bgpPeers: [row.peer, peer("b")], secrets: Self.secrets))
     #expect(assessment.reasons == [row.reason])
-    #expect(assessment.problems.first?.fault.field == row.field)
+    #expect(assessment.problems.first?.error.field == row.field)
     #expect(
-      assessment.problems.first?.fault.message.contains(row.fragment) == true,
+      assessment.problems.first?.error.message.contains(row.fragment) == true,
       "\(assessment.problems)")
     #expect(assessment.configuration.peers.map(\.name) == ["b"])
-    #expect(!assessment.mayMissAddresses)
+    #expect(!assessment.mayBeMissingAddresses)
   }
 
   struct Timers: Sendable, CustomTestStringConvertible {
@@ -313,7 +313,7 @@ struct PeerValidationTests {
       ConfigurationSources(
         bgpPeers: [peer("a") { $0.bfdProfile = "p" }, peer("b")], bfdProfiles: [bad]))
     #expect(assessment.reasons == [.invalidBFDProfile, .unknownBFDProfile])
-    #expect(assessment.problems.first?.fault.field == "spec.\(field)")
+    #expect(assessment.problems.first?.error.field == "spec.\(field)")
     #expect(assessment.configuration.peers.map(\.name) == ["b"])
   }
 }

@@ -46,7 +46,7 @@ import Testing
     for replaces in ["old", nil] {
       let new = pool("new", created: 2, replaces: replaces)
       var after = before
-      after.put(new, in: \.ipAddressPools)
+      after.upsert(new, in: \.ipAddressPools)
       let denial = ConfigurationAdmission(
         before: before, after: after, object: .init(describing: new), isNew: true
       ).denial

@@ -13,13 +13,13 @@ struct PoolValidationTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
     var pool: IPAddressPool
-    var reason: ConfigurationFault.Reason
+    var reason: FieldError.Reason
     var field: String
     var fragment: String
     var testDescription: String { "\(rule) \(reason)" }
 
     init(
-      _ rule: String, _ pool: IPAddressPool, _ reason: ConfigurationFault.Reason, _ field: String,
+      _ rule: String, _ pool: IPAddressPool, _ reason: FieldError.Reason, _ field: String,
       _ fragment: String
     ) {
       self.rule = rule
@@ -122,17 +122,17 @@ struct PoolValidationTests {
 
   @Test func `Error messages match the golden file`() throws {
     let lines = try Self.rows.map { row in
-      try #require(throws: ConfigurationFault.self) { try ParsedPool(row.pool) }
+      try #require(throws: FieldError.self) { try ParsedPool(row.pool) }
     }
     try expectGolden(lines.map { "\($0)\n" }.joined(), "pool-errors.txt")
   }
 
   @Test(arguments: rows)
   func `An invalid pool is rejected with the field and a fix`(row: Row) throws {
-    let fault = try #require(throws: ConfigurationFault.self) { try ParsedPool(row.pool) }
-    #expect(fault.reason == row.reason)
-    #expect(fault.field == row.field)
-    #expect(fault.message.contains(row.fragment), "\(fault)")
+    let error = try #require(throws: FieldError.self) { try ParsedPool(row.pool) }
+    #expect(error.reason == row.reason)
+    #expect(error.field == row.field)
+    #expect(error.message.contains(row.fragment), "\(error)")
   }
 
   @Test(
@@ -160,7 +160,7 @@ struct PoolValidationTests {
       "-a", "a-", "a/b/c", "/a", "a/", "Ex.com/a", "a..b/c", "ä", String(repeating: "x", count: 64),
     ])
   func `Label keys that Kubernetes rejects are rejected`(key: String) {
-    #expect(throws: ConfigurationFault.self) {
+    #expect(throws: FieldError.self) {
       try ParsedPool(Self.selecting(Requirement(key: key, operator: "Exists")))
     }
   }
@@ -174,7 +174,7 @@ struct PoolValidationTests {
       ("192.0.2.17/28", "192.0.2.16-192.0.2.31"),
       ("2001:db8::1/64", "2001:db8::-2001:db8::ffff:ffff:ffff:ffff"),
     ] {
-      let warnings = try ParsedPool(pool("a", [text])).doubtfulAddresses
+      let warnings = try ParsedPool(pool("a", [text])).suspiciousAddresses
       #expect(warnings.map(\.index) == [0], "\(text)")
       let message = try #require(warnings.first?.message)
       #expect(message.hasPrefix("\"\(text)\"") && message.contains(cause))
@@ -185,7 +185,7 @@ struct PoolValidationTests {
 
   @Test(arguments: ["10.0.0.0/8", "192.0.2.7", "192.0.2.7-192.0.2.9", "2001:db8::/64", "240.0.0.1"])
   func `Ordinary addresses cause no warning`(text: String) throws {
-    #expect(try ParsedPool(pool("a", [text])).doubtfulAddresses.isEmpty)
+    #expect(try ParsedPool(pool("a", [text])).suspiciousAddresses.isEmpty)
   }
 
   @Test func `An allocation with only a priority matches every Service`() throws {

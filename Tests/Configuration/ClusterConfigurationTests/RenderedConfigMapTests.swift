@@ -16,8 +16,8 @@ struct RenderedConfigMapTests {
       let assessment = assembler.assemble(ConfigurationSources())
       #expect(assessment.poolNames == ["a"])
       #expect(assessment.reasons == [.configMapGone])
-      #expect(assessment.problems.first?.fault.isPassing == true)
-      #expect(assessment.mayMissAddresses)
+      #expect(assessment.problems.first?.error.isTransient == true)
+      #expect(assessment.mayBeMissingAddresses)
     }
     var empty = rendered
     empty.data = ["config": "{}\n"]

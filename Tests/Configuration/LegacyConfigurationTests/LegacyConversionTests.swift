@@ -85,7 +85,7 @@ struct LegacyConversionTests {
 
   @Test func `Passwords are moved to Secrets on request and never appear in notes`() throws {
     let conversion = try Self.convert(Self.full) {
-      $0.makesSecrets = true
+      $0.createsSecrets = true
       $0.namespace = "lb"
     }
     #expect(conversion.secrets.map(\.metadata.name) == ["peer1-password"])
@@ -129,48 +129,48 @@ struct LegacyConversionTests {
     }
   }
 
-  struct Era: Sendable, CustomTestStringConvertible {
+  struct FormatVersion: Sendable, CustomTestStringConvertible {
     var testDescription: String
     var text: String
     var kinds: [String]
     var addresses: [String]
   }
 
-  static let eras: [Era] = [
-    Era(
+  static let formatVersions: [FormatVersion] = [
+    FormatVersion(
       testDescription: "0.1 with advertisements",
       text: """
         communities: {vpn: "1:1"}
         address-pools:
         - {name: ab, cidr: [10.0.0.0/24], advertisements: [{localpref: 7, communities: [vpn]}]}
         """, kinds: ["IPAddressPool", "BGPAdvertisement", "Community"], addresses: ["10.0.0.0/24"]),
-    Era(
+    FormatVersion(
       testDescription: "0.1 without advertisements",
       text: "address-pools: [{name: ab, cidr: [10.0.0.0/24]}]", kinds: ["IPAddressPool"],
       addresses: ["10.0.0.0/24"]),
-    Era(
+    FormatVersion(
       testDescription: "0.3 with ARP",
       text: "address-pools: [{name: ab, protocol: arp, cidr: [10.0.0.0/30]}]",
       kinds: ["IPAddressPool", "L2Advertisement"], addresses: ["10.0.0.1-10.0.0.3"]),
-    Era(
+    FormatVersion(
       testDescription: "0.4 with NDP",
       text: "address-pools: [{name: ab, protocol: ndp, cidr: [\"fd00::/126\"]}]",
       kinds: ["IPAddressPool", "L2Advertisement"], addresses: ["fd00::/126"]),
-    Era(
+    FormatVersion(
       testDescription: "0.5",
       text: "address-pools: [{name: ab, protocol: bgp, addresses: [10.0.0.1-10.0.0.9]}]",
       kinds: ["IPAddressPool", "BGPAdvertisement"], addresses: ["10.0.0.1-10.0.0.9"]),
-    Era(
+    FormatVersion(
       testDescription: "0.12",
       text: "address-pools: [{name: ab, protocol: layer2, addresses: [10.0.0.1-10.0.0.9]}]",
       kinds: ["IPAddressPool", "L2Advertisement"], addresses: ["10.0.0.1-10.0.0.9"]),
   ]
 
-  @Test(arguments: eras)
-  func `Every version of the format is converted`(era: Era) throws {
-    let conversion = try Self.convert(era.text)
-    #expect(try conversion.objects().map { $0["kind"]?.stringValue } == era.kinds)
-    #expect(conversion.pools.first?.spec.addresses == era.addresses)
+  @Test(arguments: formatVersions)
+  func `Every version of the format is converted`(formatVersion: FormatVersion) throws {
+    let conversion = try Self.convert(formatVersion.text)
+    #expect(try conversion.objects().map { $0["kind"]?.stringValue } == formatVersion.kinds)
+    #expect(conversion.pools.first?.spec.addresses == formatVersion.addresses)
   }
 
   @Test(arguments: [

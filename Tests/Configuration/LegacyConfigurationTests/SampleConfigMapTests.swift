@@ -6,11 +6,11 @@ import Testing
 
 /// The configurations of `samples/legacy/`.
 @Suite struct SampleConfigMapTests {
-  static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../samples/legacy").standardizedFileURL
 
-  private func read(_ file: String) throws -> LegacyReading {
-    let text = try String(contentsOf: Self.folder.appending(path: file), encoding: .utf8)
+  private func read(_ file: String) throws -> LegacyParseResult {
+    let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
     let data = try JSONValue(yaml: text)[path: ["data", "config"]]?.stringValue
     return LegacyDocument.read(try #require(data))
   }

@@ -201,7 +201,7 @@ import Testing
       let peer = Self.peer(
         Self.v1beta1, ["myASN": 1],
         annotations: .object([BGPPeerConversion.annotation: .string(text)]))
-      #expect(throws: BGPPeerConversionError.badAnnotation) {
+      #expect(throws: BGPPeerConversionError.invalidAnnotation) {
         try BGPPeerConversion.convert(peer, to: Self.v1beta2)
       }
     }

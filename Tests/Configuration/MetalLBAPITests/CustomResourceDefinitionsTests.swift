@@ -121,7 +121,7 @@ import Testing
     throws
   {
     func values<Value: CamelCaseValue>(_: Value.Type) -> [String] {
-      Value.allCases.map(\.rawValue) + Value.allCases.map(\.lowercase)
+      Value.allCases.map(\.rawValue) + Value.allCases.map(\.lowercaseValue)
     }
     var withLowercase: [String: [String]] = [:]
     for row in Self.rows {

@@ -13,18 +13,18 @@ final class FieldProbe {
     return probe.fields
   }
 
-  fileprivate func note(_ path: String, _ type: String) { fields.insert("\(path): \(type)") }
+  fileprivate func record(_ path: String, _ type: String) { fields.insert("\(path): \(type)") }
 
   fileprivate func value<Value: Decodable>(of type: Value.Type, at path: String) throws -> Value {
     if type == JSONValue.self, let value = JSONValue.null as? Value {
-      note(path, "any")
+      record(path, "any")
       return value
     }
     if type == ObjectMeta.self, let value = ObjectMeta() as? Value { return value }
     if let enumeration = type as? any CaseIterable.Type,
       let value = enumeration.firstCase as? Value, value is any RawRepresentable<String>
     {
-      note(path, "string")
+      record(path, "string")
       return value
     }
     return try Value(from: ProbingDecoder(probe: self, path: path))
@@ -49,10 +49,10 @@ private struct ProbingDecoder: Decoder {
   var userInfo: [CodingUserInfoKey: Any] { [:] }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedDecodingContainer<Key> {
-    KeyedDecodingContainer(ProbingKeyed(probe: probe, path: path))
+    KeyedDecodingContainer(ProbingKeyedContainer(probe: probe, path: path))
   }
   func unkeyedContainer() -> any UnkeyedDecodingContainer {
-    ProbingUnkeyed(probe: probe, path: path + "[]")
+    ProbingUnkeyedContainer(probe: probe, path: path + "[]")
   }
   func singleValueContainer() -> any SingleValueDecodingContainer { self }
 }
@@ -60,20 +60,20 @@ private struct ProbingDecoder: Decoder {
 extension ProbingDecoder: SingleValueDecodingContainer {
   func decodeNil() -> Bool { false }
   func decode(_ type: Bool.Type) -> Bool {
-    probe.note(path, "boolean")
+    probe.record(path, "boolean")
     return true
   }
   func decode(_ type: String.Type) -> String {
-    probe.note(path, "string")
+    probe.record(path, "string")
     return "1970-01-01T00:00:00Z"
   }
   func decode(_ type: Double.Type) -> Double {
-    probe.note(path, "number")
+    probe.record(path, "number")
     return 1
   }
   func decode(_ type: Float.Type) -> Float { 1 }
   private func integer<Value: FixedWidthInteger>() -> Value {
-    probe.note(path, "integer")
+    probe.record(path, "integer")
     return 1
   }
   func decode(_ type: Int.Type) -> Int { integer() }
@@ -91,7 +91,7 @@ extension ProbingDecoder: SingleValueDecodingContainer {
   }
 }
 
-private struct ProbingKeyed<Key: CodingKey>: KeyedDecodingContainerProtocol {
+private struct ProbingKeyedContainer<Key: CodingKey>: KeyedDecodingContainerProtocol {
   let probe: FieldProbe
   let path: String
   var codingPath: [any CodingKey] { [] }
@@ -131,7 +131,7 @@ private struct ProbingKeyed<Key: CodingKey>: KeyedDecodingContainerProtocol {
   func superDecoder(forKey key: Key) -> any Decoder { decoder(key) }
 }
 
-private struct ProbingUnkeyed: UnkeyedDecodingContainer {
+private struct ProbingUnkeyedContainer: UnkeyedDecodingContainer {
   let probe: FieldProbe
   let path: String
   var codingPath: [any CodingKey] { [] }

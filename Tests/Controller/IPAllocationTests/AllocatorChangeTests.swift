@@ -20,11 +20,11 @@ import Testing
     let split = addresses("10.0.1.3", "2001:db8::2")
     #expect(
       lost == [
-        Allocator.Loss(
+        Allocator.LostClaim(
           service: request("gone").service, addresses: gone, cause: .notInAnyPool(gone[0])),
-        Allocator.Loss(
+        Allocator.LostClaim(
           service: request("half").service, addresses: half, cause: .notInAnyPool(half[1])),
-        Allocator.Loss(
+        Allocator.LostClaim(
           service: request("split").service, addresses: split,
           cause: .differentPools(split[0], pool: "c", split[1], otherPool: "d")),
       ])
@@ -32,7 +32,7 @@ import Testing
     #expect(allocator.assignment(of: request("moved").service)?.pool == "c")
     #expect(allocator.assignment(of: request("gone").service) == nil)
     #expect(allocator.counters(ofPool: "c")?.ipv4.assigned == 1)
-    #expect(try allocator.give(request("new", pool: "c")) == ["10.0.1.0"])
+    #expect(try allocator.allocateStrings(request("new", pool: "c")) == ["10.0.1.0"])
   }
 
   @Test func `Enabling avoidBuggyIPs drops claims on excluded addresses`() throws {
@@ -50,16 +50,18 @@ import Testing
     let pinned = ServiceAllocation(namespaces: ["team"])
     #expect(allocator.setPools([pool("a", "10.0.0.0/24", allocation: pinned)]).isEmpty)
     // The mismatch is detected the next time that the Service is reconciled.
-    #expect(throws: AllocationError.namespaceNotServed(pool: "a", namespace: "ns")) {
+    #expect(throws: AllocationError.namespaceNotAllowed(pool: "a", namespace: "ns")) {
       try allocator.assign(request("s"), to: addresses("10.0.0.1"))
     }
   }
 
   @Test func `An address belongs to one pool even if blocks overlap`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30", "10.0.0.0/31"), pool("b", "10.0.0.0/30"))
-    let given = try (1...4).map { try allocator.give(request("s\($0)"))[0] }
-    #expect(given == ["10.0.0.0", "10.0.0.1", "10.0.0.2", "10.0.0.3"])
-    #expect(throws: AllocationError.exhausted([.ipv4])) { try allocator.give(request("s5")) }
+    let assigned = try (1...4).map { try allocator.allocateStrings(request("s\($0)"))[0] }
+    #expect(assigned == ["10.0.0.0", "10.0.0.1", "10.0.0.2", "10.0.0.3"])
+    #expect(throws: AllocationError.exhausted([.ipv4])) {
+      try allocator.allocateStrings(request("s5"))
+    }
   }
 }
 
@@ -77,7 +79,7 @@ import Testing
   func `Rejects invalid combinations of addresses`(texts: [String]) {
     var allocator = Allocator(pool("a", "10.0.0.0/30", "2001:db8::/126"))
     let existing = texts.compactMap { IPAddress($0) }
-    #expect(throws: AllocationError.familyMismatch(addresses: existing, wanted: [.ipv4])) {
+    #expect(throws: AllocationError.familyMismatch(addresses: existing, expected: [.ipv4])) {
       try allocator.assign(request("s"), to: existing)
     }
   }
@@ -98,36 +100,36 @@ import Testing
 
   @Test func `Reallocating can return the same address`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/32"))
-    #expect(try allocator.give(request("s")) == ["10.0.0.0"])
-    #expect(try allocator.give(request("s")) == ["10.0.0.0"])
+    #expect(try allocator.allocateStrings(request("s")) == ["10.0.0.0"])
+    #expect(try allocator.allocateStrings(request("s")) == ["10.0.0.0"])
     #expect(allocator.counters(ofPool: "a")?.ipv4.assigned == 1)
   }
 
   @Test func `Appends the second family from the same pool`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"), pool("b", "10.0.1.0/30", "2001:db8::/128"))
     let dual = request("s", .preferDual(first: .ipv6))
-    #expect(throws: AllocationError.nothingToExtend) { try allocator.extend(dual) }
+    #expect(throws: AllocationError.nothingToExtend) { try allocator.addSecondFamily(dual) }
     try allocator.assign(dual, to: addresses("10.0.0.1"))
-    #expect(throws: AllocationError.poolLacksFamilies(pool: "a", [.ipv6])) {
-      try allocator.extend(dual)
+    #expect(throws: AllocationError.poolMissingFamilies(pool: "a", [.ipv6])) {
+      try allocator.addSecondFamily(dual)
     }
     try allocator.assign(dual, to: addresses("10.0.1.1"))
-    #expect(try allocator.extend(dual).addresses == addresses("10.0.1.1", "2001:db8::"))
-    #expect(throws: AllocationError.nothingToExtend) { try allocator.extend(dual) }
+    #expect(try allocator.addSecondFamily(dual).addresses == addresses("10.0.1.1", "2001:db8::"))
+    #expect(throws: AllocationError.nothingToExtend) { try allocator.addSecondFamily(dual) }
     try allocator.assign(request("t"), to: addresses("10.0.1.2"))
     let holder = AllocationError.held(
       addresses("2001:db8::")[0], by: request("s").service, .holderDoesNotShare)
     #expect(throws: holder) {
-      try allocator.extend(request("t", .preferDual(first: .ipv4)))
+      try allocator.addSecondFamily(request("t", .preferDual(first: .ipv4)))
     }
   }
 
   @Test func `Availability increases whenever an address or port is released`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/31"))
     let grows = { (change: (inout Allocator) throws -> Void) in
-      let before = allocator.availability
+      let before = allocator.availabilityGeneration
       try change(&allocator)
-      return allocator.availability > before
+      return allocator.availabilityGeneration > before
     }
     #expect(try !grows { try $0.assign(request("a", sharing: "k"), to: addresses("10.0.0.0")) })
     #expect(try !grows { try $0.assign(request("a", sharing: "k"), to: addresses("10.0.0.0")) })
@@ -183,10 +185,13 @@ import Testing
 
   @Test func `Allocates from a block that spans the whole IPv6 address space`() throws {
     var allocator = Allocator(pool("a", "::/0"))
-    let given = try (1...3).map { try allocator.give(request("s\($0)", .single(.ipv6)))[0] }
-    #expect(given == ["::", "::1", "::2"])
+    let assigned = try (1...3).map {
+      try allocator.allocateStrings(request("s\($0)", .single(.ipv6)))[0]
+    }
+    #expect(assigned == ["::", "::1", "::2"])
     let last = "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"
-    #expect(try allocator.give(request("s4", .single(.ipv6), addresses: [last])) == [last])
+    #expect(
+      try allocator.allocateStrings(request("s4", .single(.ipv6), addresses: [last])) == [last])
     #expect(allocator.counters(ofPool: "a")?.ipv6.assigned == 4)
     #expect(allocator.counters(ofPool: "a")?.ipv6.available == .max)
   }

@@ -9,8 +9,8 @@ import Testing
   func `Agrees with the reference`(batch: Int) throws {
     for seed in ModelSeeds.seeds(ofBatch: batch) {
       do {
-        var world = World(seed: seed)
-        for _ in 0..<150 { try world.step() }
+        var model = Model(seed: seed)
+        for _ in 0..<150 { try model.step() }
       } catch {
         Issue.record("METALLB_MODEL_FIRST_SEED=\(seed) METALLB_MODEL_SEEDS=1")
         throw error
@@ -19,12 +19,12 @@ import Testing
   }
 }
 
-private struct World {
+private struct Model {
   var generator: SeededGenerator
   var allocator = Allocator()
   var reference = ReferenceAllocator()
-  /// The failed requests, with the value of `availability` when they failed.
-  var refused: [ServiceKey: (request: ServiceRequest, availability: UInt64)] = [:]
+  /// The failed requests, with the value of `availabilityGeneration` when they failed.
+  var failedRequests: [ServiceKey: (request: ServiceRequest, availability: UInt64)] = [:]
 
   init(seed: UInt64) {
     generator = SeededGenerator(seed: seed)
@@ -57,23 +57,23 @@ private struct World {
       try #require(result?.addresses == expected)
     case 8:
       let expected = reference.extend(request)
-      let result = try? allocator.extend(request)
+      let result = try? allocator.addSecondFamily(request)
       try #require(result?.addresses == expected)
     default:
-      let holdsNothing = reference.claims[request.service] == nil
+      let hasNoAddresses = reference.claims[request.service] == nil
       let possible = (try? allocator.check(request)) != nil
       let offer = request.requestedAddresses.isEmpty ? bestOffer(for: request) : nil
       let expected = reference.allocate(request)
       do {
         let result = try allocator.allocate(request)
         try #require(result.addresses == expected)
-        refused[request.service] = nil
+        failedRequests[request.service] = nil
       } catch let error as AllocationError {
         try #require(expected == nil, "\(error)")
-        refused[request.service] = (request, allocator.availability)
+        failedRequests[request.service] = (request, allocator.availabilityGeneration)
       }
-      if holdsNothing { try #require(possible == (expected != nil)) }
-      if holdsNothing, request.requestedAddresses.isEmpty { try #require(offer == expected) }
+      if hasNoAddresses { try #require(possible == (expected != nil)) }
+      if hasNoAddresses, request.requestedAddresses.isEmpty { try #require(offer == expected) }
     }
     try checkInvariants()
   }
@@ -81,15 +81,16 @@ private struct World {
   /// Returns the best offer among the per-pool verdicts. Pinned pools rank first, then two families before one, then
   /// the order of the verdicts.
   private func bestOffer(for request: ServiceRequest) -> [IPAddress]? {
-    let wishes = [request.families.families] + request.families.families.map { [$0] }
+    let acceptableFamilies = [request.families.families] + request.families.families.map { [$0] }
     typealias Offer = (group: Int, rank: Int, addresses: [IPAddress])
-    let offers = allocator.verdicts(for: request).compactMap { verdict -> Offer? in
-      guard case .offers(let addresses) = verdict.answer else { return nil }
-      let isGeneral = reference.pools.contains {
+    let offers = allocator.evaluatePools(for: request).compactMap { verdict -> Offer? in
+      guard case .available(let addresses) = verdict.outcome else { return nil }
+      let isUnpinned = reference.pools.contains {
         $0.name == verdict.pool && $0.serviceAllocation == nil
       }
-      let rank = wishes.firstIndex(of: addresses.map(\.family)) ?? wishes.count
-      return (isGeneral ? 1 : 0, rank, addresses)
+      let rank =
+        acceptableFamilies.firstIndex(of: addresses.map(\.family)) ?? acceptableFamilies.count
+      return (isUnpinned ? 1 : 0, rank, addresses)
     }
     return offers.min { ($0.group, $0.rank) < ($1.group, $1.rank) }?.addresses
   }
@@ -116,10 +117,11 @@ private struct World {
       }
       try #require(allocator.counters(ofPool: pool.name) == expected)
     }
-    // A failed request keeps failing until `availability` changes.
-    for (service, refusal) in refused where refusal.availability == allocator.availability {
+    // A failed request keeps failing until `availabilityGeneration` changes.
+    for (service, rejection) in failedRequests
+    where rejection.availability == allocator.availabilityGeneration {
       guard reference.claims[service] == nil else { continue }
-      #expect(throws: AllocationError.self) { try allocator.check(refusal.request) }
+      #expect(throws: AllocationError.self) { try allocator.check(rejection.request) }
     }
   }
 
@@ -127,7 +129,7 @@ private struct World {
 
   mutating func randomRequest() -> ServiceRequest {
     let first: AddressFamily = chance(0.5) ? .ipv4 : .ipv6
-    let families: FamilyDemand =
+    let families: FamilyRequirement =
       switch number(0...3) {
       case 0: .preferDual(first: first)
       case 1: .requireDual(first: first)
@@ -141,7 +143,7 @@ private struct World {
       labels: chance(0.5) ? ["tier": chance(0.5) ? "gold" : "silver"] : [:],
       ports: Array(Set(ports)),
       sharing: SharingIdentity(
-        key: ["", "", "a", "b"][number(0...3)], backend: ["", "", "app=x"][number(0...2)]),
+        key: ["", "", "a", "b"][number(0...3)], backendKey: ["", "", "app=x"][number(0...2)]),
       families: families)
     if chance(0.2) { request.requestedAddresses = randomAddresses() }
     if chance(0.2) { request.requestedPool = "pool\(number(0...6))" }

@@ -15,13 +15,13 @@ func pool(
 /// Creates a request for the Service `namespace/name`.
 func request(
   _ name: String, in namespace: String = "ns", labels: [String: String] = [:],
-  _ families: FamilyDemand = .single(.ipv4), ports: [UInt16] = [80], sharing: String = "",
+  _ families: FamilyRequirement = .single(.ipv4), ports: [UInt16] = [80], sharing: String = "",
   backend: String = "", addresses: [String] = [], pool: String? = nil
 ) -> ServiceRequest {
   ServiceRequest(
     service: ServiceKey(namespace: namespace, name: name), labels: labels,
     ports: ports.map { ServicePort(.tcp, $0) },
-    sharing: SharingIdentity(key: sharing, backend: backend), families: families,
+    sharing: SharingIdentity(key: sharing, backendKey: backend), families: families,
     requestedAddresses: addresses.compactMap { IPAddress($0) }, requestedPool: pool)
 }
 
@@ -34,29 +34,33 @@ extension Allocator {
   }
 
   /// Allocates and returns the addresses as text.
-  mutating func give(_ request: ServiceRequest) throws(AllocationError) -> [String] {
+  mutating func allocateStrings(_ request: ServiceRequest) throws(AllocationError) -> [String] {
     try allocate(request).addresses.map(\.description)
   }
 }
 
-@Suite struct AutomaticChoiceTests {
+@Suite struct AutoAssignTests {
   @Test func `Allocates the lowest address, trying blocks in configuration order`() throws {
     var allocator = Allocator(pool("a", "10.0.1.0/31", "10.0.0.4-10.0.0.6"))
-    let given = try (1...5).map { try allocator.give(request("s\($0)")) }
-    #expect(given == [["10.0.1.0"], ["10.0.1.1"], ["10.0.0.4"], ["10.0.0.5"], ["10.0.0.6"]])
-    #expect(throws: AllocationError.exhausted([.ipv4])) { try allocator.give(request("s6")) }
+    let assigned = try (1...5).map { try allocator.allocateStrings(request("s\($0)")) }
+    #expect(assigned == [["10.0.1.0"], ["10.0.1.1"], ["10.0.0.4"], ["10.0.0.5"], ["10.0.0.6"]])
+    #expect(throws: AllocationError.exhausted([.ipv4])) {
+      try allocator.allocateStrings(request("s6"))
+    }
     allocator.release(request("s2").service)
-    #expect(try allocator.give(request("s6")) == ["10.0.1.1"])
+    #expect(try allocator.allocateStrings(request("s6")) == ["10.0.1.1"])
   }
 
   @Test func `Skips .0 and .255 when avoidBuggyIPs is set`() throws {
     var allocator = Allocator(pool("a", "10.0.0.254-10.0.1.1", avoidBuggyIPs: true))
-    #expect(try allocator.give(request("s1")) == ["10.0.0.254"])
-    #expect(try allocator.give(request("s2")) == ["10.0.1.1"])
-    #expect(throws: AllocationError.exhausted([.ipv4])) { try allocator.give(request("s3")) }
+    #expect(try allocator.allocateStrings(request("s1")) == ["10.0.0.254"])
+    #expect(try allocator.allocateStrings(request("s2")) == ["10.0.1.1"])
+    #expect(throws: AllocationError.exhausted([.ipv4])) {
+      try allocator.allocateStrings(request("s3"))
+    }
     #expect(
       throws: AllocationError.avoidedAddress(addresses("10.0.1.0")[0], pool: "a")
-    ) { try allocator.give(request("s3", addresses: ["10.0.1.0"])) }
+    ) { try allocator.allocateStrings(request("s3", addresses: ["10.0.1.0"])) }
   }
 
   @Test func `Tries general pools by name`() throws {
@@ -101,9 +105,9 @@ extension Allocator {
 
   @Test func `Uses pools without autoAssign only on request`() throws {
     var allocator = Allocator(pool("manual", "10.0.0.0/30", autoAssign: false))
-    #expect(throws: AllocationError.noEligiblePool) { try allocator.give(request("s1")) }
-    #expect(try allocator.give(request("s1", pool: "manual")) == ["10.0.0.0"])
-    #expect(try allocator.give(request("s2", addresses: ["10.0.0.3"])) == ["10.0.0.3"])
+    #expect(throws: AllocationError.noEligiblePool) { try allocator.allocateStrings(request("s1")) }
+    #expect(try allocator.allocateStrings(request("s1", pool: "manual")) == ["10.0.0.0"])
+    #expect(try allocator.allocateStrings(request("s2", addresses: ["10.0.0.3"])) == ["10.0.0.3"])
   }
 
   @Test func `Allocates both families from one pool in the requested order`() throws {
@@ -111,21 +115,22 @@ extension Allocator {
       pool("a4", "10.0.0.0/30"), pool("b6", "2001:db8::/126"),
       pool("c46", "10.0.1.0/30", "2001:db8::1:0/126"))
     #expect(
-      try allocator.give(request("s1", .requireDual(first: .ipv4))) == [
+      try allocator.allocateStrings(request("s1", .requireDual(first: .ipv4))) == [
         "10.0.1.0", "2001:db8::1:0",
       ])
     #expect(
-      try allocator.give(request("s2", .preferDual(first: .ipv6))) == [
+      try allocator.allocateStrings(request("s2", .preferDual(first: .ipv6))) == [
         "2001:db8::1:1", "10.0.1.1",
       ])
   }
 
   @Test func `Prefers a pair, then the primary family, then the other`() throws {
     var allocator = Allocator(pool("a4", "10.0.0.0/32"), pool("b6", "2001:db8::/128"))
-    #expect(try allocator.give(request("s1", .preferDual(first: .ipv6))) == ["2001:db8::"])
-    #expect(try allocator.give(request("s2", .preferDual(first: .ipv6))) == ["10.0.0.0"])
+    #expect(
+      try allocator.allocateStrings(request("s1", .preferDual(first: .ipv6))) == ["2001:db8::"])
+    #expect(try allocator.allocateStrings(request("s2", .preferDual(first: .ipv6))) == ["10.0.0.0"])
     #expect(throws: AllocationError.noPoolWithBothFamilies) {
-      try allocator.give(request("s3", .requireDual(first: .ipv4)))
+      try allocator.allocateStrings(request("s3", .requireDual(first: .ipv4)))
     }
   }
 
@@ -133,16 +138,16 @@ extension Allocator {
     var allocator = Allocator(
       pool("general", "10.0.0.0/30", "2001:db8::/126"),
       pool("pinned", "10.0.1.0/30", allocation: ServiceAllocation()))
-    #expect(try allocator.give(request("s1", .preferDual(first: .ipv4))) == ["10.0.1.0"])
+    #expect(try allocator.allocateStrings(request("s1", .preferDual(first: .ipv4))) == ["10.0.1.0"])
     #expect(try allocator.allocate(request("s2", .requireDual(first: .ipv4))).pool == "general")
   }
 
   @Test func `Reports which family no pool offers`() {
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
-    #expect(throws: AllocationError.familiesNotOffered([.ipv6])) {
+    #expect(throws: AllocationError.noPoolWithFamilies([.ipv6])) {
       try allocator.allocate(request("s", .single(.ipv6)))
     }
-    #expect(throws: AllocationError.familiesNotOffered([.ipv6])) {
+    #expect(throws: AllocationError.noPoolWithFamilies([.ipv6])) {
       try allocator.allocate(request("s", .requireDual(first: .ipv4)))
     }
     var none = Allocator()
@@ -155,48 +160,56 @@ extension Allocator {
     var allocator = Allocator(
       pool("a", "10.0.0.0/30", "2001:db8::/126"), pool("b", "10.0.1.0/30", "2001:db8::1:0/126"))
     #expect(
-      try allocator.give(
+      try allocator.allocateStrings(
         request("s1", .requireDual(first: .ipv6), addresses: ["10.0.0.2", "2001:db8::2"]))
         == ["2001:db8::2", "10.0.0.2"])
     let outside = addresses("10.9.9.9")[0]
     #expect(throws: AllocationError.notInAnyPool(outside)) {
-      try allocator.give(request("s2", addresses: ["10.9.9.9"]))
+      try allocator.allocateStrings(request("s2", addresses: ["10.9.9.9"]))
     }
     let pair = addresses("10.0.0.1", "2001:db8::1:1")
     #expect(throws: AllocationError.differentPools(pair[0], pool: "a", pair[1], otherPool: "b")) {
-      try allocator.give(
+      try allocator.allocateStrings(
         request("s2", .requireDual(first: .ipv4), addresses: ["10.0.0.1", "2001:db8::1:1"]))
     }
-    #expect(throws: AllocationError.familyMismatch(addresses: [pair[0]], wanted: [.ipv4, .ipv6])) {
-      try allocator.give(request("s2", .preferDual(first: .ipv4), addresses: ["10.0.0.1"]))
+    #expect(throws: AllocationError.familyMismatch(addresses: [pair[0]], expected: [.ipv4, .ipv6]))
+    {
+      try allocator.allocateStrings(
+        request("s2", .preferDual(first: .ipv4), addresses: ["10.0.0.1"]))
     }
-    #expect(throws: AllocationError.familyMismatch(addresses: [pair[1]], wanted: [.ipv4])) {
-      try allocator.give(request("s2", addresses: ["2001:db8::1:1"]))
+    #expect(throws: AllocationError.familyMismatch(addresses: [pair[1]], expected: [.ipv4])) {
+      try allocator.allocateStrings(request("s2", addresses: ["2001:db8::1:1"]))
     }
     #expect(throws: AllocationError.notInRequestedPool(pair[0], owner: "a", requested: "b")) {
-      try allocator.give(request("s2", addresses: ["10.0.0.1"], pool: "b"))
+      try allocator.allocateStrings(request("s2", addresses: ["10.0.0.1"], pool: "b"))
     }
     #expect(throws: AllocationError.unknownPool("z")) {
-      try allocator.give(request("s2", addresses: ["10.0.0.1"], pool: "z"))
+      try allocator.allocateStrings(request("s2", addresses: ["10.0.0.1"], pool: "z"))
     }
-    #expect(try allocator.give(request("s2", addresses: ["10.0.1.1"], pool: "b")) == ["10.0.1.1"])
+    #expect(
+      try allocator.allocateStrings(request("s2", addresses: ["10.0.1.1"], pool: "b")) == [
+        "10.0.1.1"
+      ])
   }
 
   @Test func `Never falls back from a requested pool to another pool`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/31"), pool("b", "10.0.1.0/30", "2001:db8::/126"))
     #expect(throws: AllocationError.unknownPool("z")) {
-      try allocator.give(request("s", pool: "z"))
+      try allocator.allocateStrings(request("s", pool: "z"))
     }
-    #expect(throws: AllocationError.poolLacksFamilies(pool: "a", [.ipv6])) {
-      try allocator.give(request("s", .single(.ipv6), pool: "a"))
+    #expect(throws: AllocationError.poolMissingFamilies(pool: "a", [.ipv6])) {
+      try allocator.allocateStrings(request("s", .single(.ipv6), pool: "a"))
     }
-    #expect(throws: AllocationError.poolLacksFamilies(pool: "a", [.ipv6])) {
-      try allocator.give(request("s", .requireDual(first: .ipv4), pool: "a"))
+    #expect(throws: AllocationError.poolMissingFamilies(pool: "a", [.ipv6])) {
+      try allocator.allocateStrings(request("s", .requireDual(first: .ipv4), pool: "a"))
     }
-    #expect(try allocator.give(request("s1", .preferDual(first: .ipv6), pool: "a")) == ["10.0.0.0"])
-    #expect(try allocator.give(request("s2", pool: "a")) == ["10.0.0.1"])
+    #expect(
+      try allocator.allocateStrings(request("s1", .preferDual(first: .ipv6), pool: "a")) == [
+        "10.0.0.0"
+      ])
+    #expect(try allocator.allocateStrings(request("s2", pool: "a")) == ["10.0.0.1"])
     #expect(throws: AllocationError.poolExhausted(pool: "a", [.ipv4])) {
-      try allocator.give(request("s3", pool: "a"))
+      try allocator.allocateStrings(request("s3", pool: "a"))
     }
   }
 
@@ -205,12 +218,14 @@ extension Allocator {
     var allocator = Allocator(
       pool("a", "10.0.0.0/30", allocation: ServiceAllocation(namespaces: ["team"])),
       pool("b", "10.0.1.0/30", allocation: ServiceAllocation(serviceSelectors: [selector])))
-    let refused = AllocationError.namespaceNotServed(pool: "a", namespace: "ns")
-    #expect(throws: refused) { try allocator.give(request("s", pool: "a")) }
-    #expect(throws: refused) { try allocator.give(request("s", addresses: ["10.0.0.1"])) }
-    #expect(throws: refused) { try allocator.assign(request("s"), to: addresses("10.0.0.1")) }
+    let rejected = AllocationError.namespaceNotAllowed(pool: "a", namespace: "ns")
+    #expect(throws: rejected) { try allocator.allocateStrings(request("s", pool: "a")) }
+    #expect(throws: rejected) {
+      try allocator.allocateStrings(request("s", addresses: ["10.0.0.1"]))
+    }
+    #expect(throws: rejected) { try allocator.assign(request("s"), to: addresses("10.0.0.1")) }
     #expect(throws: AllocationError.labelsNotSelected(pool: "b")) {
-      try allocator.give(request("s", pool: "b"))
+      try allocator.allocateStrings(request("s", pool: "b"))
     }
   }
 }
@@ -219,81 +234,81 @@ extension Allocator {
   var allocator = Allocator(pool("a", "10.0.0.5-10.0.0.9"))
   let address = addresses("10.0.0.5")[0]
 
-  struct Clash: CustomTestStringConvertible {
+  struct SharingConflictCase: CustomTestStringConvertible {
     var holder: ServiceRequest
-    var asking: ServiceRequest
+    var requester: ServiceRequest
     var conflict: SharingConflict?
     var testDescription: String { conflict.map { "\($0)" } ?? "shares" }
 
     static let rows = [
-      Clash(
-        holder: request("a"), asking: request("b", sharing: "k"), conflict: .holderDoesNotShare),
-      Clash(
-        holder: request("a", sharing: "k"), asking: request("b", ports: [81]),
+      SharingConflictCase(
+        holder: request("a"), requester: request("b", sharing: "k"), conflict: .holderDoesNotShare),
+      SharingConflictCase(
+        holder: request("a", sharing: "k"), requester: request("b", ports: [81]),
         conflict: .requesterDoesNotShare),
-      Clash(
-        holder: request("a", sharing: "k"), asking: request("b", ports: [81], sharing: "l"),
+      SharingConflictCase(
+        holder: request("a", sharing: "k"), requester: request("b", ports: [81], sharing: "l"),
         conflict: .keyDiffers),
-      Clash(
+      SharingConflictCase(
         holder: request("a", sharing: "k", backend: "app=x"),
-        asking: request("b", ports: [81], sharing: "k"), conflict: .backendDiffers),
-      Clash(
+        requester: request("b", ports: [81], sharing: "k"), conflict: .backendDiffers),
+      SharingConflictCase(
         holder: request("a", ports: [80, 443], sharing: "k"),
-        asking: request("b", ports: [81, 443], sharing: "k"),
-        conflict: .portTaken(ServicePort(.tcp, 443))),
-      Clash(
+        requester: request("b", ports: [81, 443], sharing: "k"),
+        conflict: .portConflict(ServicePort(.tcp, 443))),
+      SharingConflictCase(
         holder: request("a", sharing: "k", backend: "app=x"),
-        asking: request("b", ports: [81], sharing: "k", backend: "app=x"), conflict: nil),
+        requester: request("b", ports: [81], sharing: "k", backend: "app=x"), conflict: nil),
     ]
   }
 
-  @Test(arguments: Clash.rows)
-  mutating func `Reports the holder and the sharing conflict`(row: Clash) throws {
+  @Test(arguments: SharingConflictCase.rows)
+  mutating func `Reports the holder and the sharing conflict`(row: SharingConflictCase) throws {
     try allocator.assign(row.holder, to: [address])
-    var asking = row.asking
-    asking.requestedAddresses = [address]
+    var requester = row.requester
+    requester.requestedAddresses = [address]
     let error = AllocationError.held
     if let conflict = row.conflict {
       #expect(throws: error(address, row.holder.service, conflict)) {
-        try allocator.allocate(asking)
+        try allocator.allocate(requester)
       }
       #expect(throws: error(address, row.holder.service, conflict)) {
-        try allocator.assign(asking, to: [address])
+        try allocator.assign(requester, to: [address])
       }
     } else {
-      #expect(try allocator.allocate(asking).addresses == [address])
-      #expect(allocator.services(on: address) == [row.holder.service, asking.service])
+      #expect(try allocator.allocate(requester).addresses == [address])
+      #expect(allocator.services(on: address) == [row.holder.service, requester.service])
     }
   }
 
-  @Test(arguments: Clash.rows)
+  @Test(arguments: SharingConflictCase.rows)
   mutating func `A single-address pool reports the sharing conflict without an address request`(
-    row: Clash
+    row: SharingConflictCase
   ) throws {
     for name in ["a", nil] {
       var allocator = Allocator(pool("a", "10.0.0.5/32"))
       try allocator.assign(row.holder, to: [address])
-      var asking = row.asking
-      asking.requestedPool = name
+      var requester = row.requester
+      requester.requestedPool = name
       guard let conflict = row.conflict else {
-        #expect(try allocator.allocate(asking).addresses == [address])
+        #expect(try allocator.allocate(requester).addresses == [address])
         continue
       }
       #expect(throws: AllocationError.held(address, by: row.holder.service, conflict)) {
-        try allocator.allocate(asking)
+        try allocator.allocate(requester)
       }
     }
   }
 
   @Test mutating func `A full pool reports a conflict within the same sharing key`() throws {
     try allocator.assign(request("a", sharing: "k"), to: [address])
-    for name in ["b", "c", "d", "e"] { _ = try allocator.give(request(name)) }
+    for name in ["b", "c", "d", "e"] { _ = try allocator.allocateStrings(request(name)) }
     #expect(
       throws: AllocationError.held(
-        address, by: request("a").service, .portTaken(ServicePort(.tcp, 80)))
-    ) { try allocator.give(request("f", sharing: "k")) }
+        address, by: request("a").service, .portConflict(ServicePort(.tcp, 80)))
+    ) { try allocator.allocateStrings(request("f", sharing: "k")) }
     #expect(throws: AllocationError.exhausted([.ipv4])) {
-      try allocator.give(request("f", sharing: "l"))
+      try allocator.allocateStrings(request("f", sharing: "l"))
     }
   }
 
@@ -301,7 +316,7 @@ extension Allocator {
     let error = AllocationError.held(
       address, by: ServiceKey(namespace: "ns", name: "a"), .keyDiffers)
     for name in ["10.0.0.5", "ns/a", "sharing key"] { #expect("\(error)".contains(name)) }
-    #expect(error.row.word == .addressHeld)
+    #expect(error.details.word == .addressHeld)
   }
 
   @Test mutating func `TCP and UDP ports do not conflict`() throws {
@@ -314,13 +329,13 @@ extension Allocator {
   @Test mutating func `A shareable address is chosen only if no free address is lower`() throws {
     try allocator.assign(request("a", sharing: "k"), to: addresses("10.0.0.7"))
     // The lowest address is free.
-    #expect(try allocator.give(request("b", ports: [81], sharing: "k")) == ["10.0.0.5"])
+    #expect(try allocator.allocateStrings(request("b", ports: [81], sharing: "k")) == ["10.0.0.5"])
     try allocator.assign(request("c"), to: addresses("10.0.0.6"))
     // Now .5 is shareable and lower than any free address.
-    #expect(try allocator.give(request("d", ports: [82], sharing: "k")) == ["10.0.0.5"])
+    #expect(try allocator.allocateStrings(request("d", ports: [82], sharing: "k")) == ["10.0.0.5"])
     // Port 81 is in use on .5, and the shareable .7 is lower than the free .8.
-    #expect(try allocator.give(request("e", ports: [81], sharing: "k")) == ["10.0.0.7"])
-    #expect(try allocator.give(request("f", ports: [81], sharing: "k")) == ["10.0.0.8"])
+    #expect(try allocator.allocateStrings(request("e", ports: [81], sharing: "k")) == ["10.0.0.7"])
+    #expect(try allocator.allocateStrings(request("f", ports: [81], sharing: "k")) == ["10.0.0.8"])
   }
 
   @Test mutating func `The sole holder may change key and ports in place`() throws {
@@ -341,7 +356,7 @@ extension Allocator {
     // The Service keeps its claim until it is released, and the other Service is unaffected.
     #expect(allocator.services(on: address) == [other, request("b").service])
     allocator.release(request("b").service)
-    #expect(try allocator.give(request("b", ports: [81])) == ["10.0.0.6"])
+    #expect(try allocator.allocateStrings(request("b", ports: [81])) == ["10.0.0.6"])
   }
 
   @Test mutating func `A shared address counts once and is free after the last release`() throws {
@@ -351,10 +366,10 @@ extension Allocator {
     #expect(allocator.counters(ofPool: "a")?.ipv4.assigned == 1)
     for name in ["a", "b"] { allocator.release(request(name).service) }
     #expect(allocator.counters(ofPool: "a")?.ipv4.assigned == 1)
-    let before = allocator.availability
+    let before = allocator.availabilityGeneration
     allocator.release(request("c").service)
-    #expect(allocator.availability > before)
+    #expect(allocator.availabilityGeneration > before)
     #expect(allocator.counters(ofPool: "a")?.ipv4.assigned == 0)
-    #expect(try allocator.give(request("d")) == ["10.0.0.5"])
+    #expect(try allocator.allocateStrings(request("d")) == ["10.0.0.5"])
   }
 }

@@ -8,13 +8,13 @@ import Testing
   func `Returns every position once, lowest first, and frees them all again`(last: UInt128) {
     var index = FreeIndex(last: last)
     for expected in 0...last {
-      #expect(index.first == expected)
-      index.take(expected)
+      #expect(index.firstFree == expected)
+      index.markUsed(expected)
     }
-    #expect(index.first == nil)
+    #expect(index.firstFree == nil)
     for position in (0...last).reversed() {
-      index.giveBack(position)
-      #expect(index.first == position)
+      index.markFree(position)
+      #expect(index.firstFree == position)
     }
   }
 
@@ -25,44 +25,44 @@ import Testing
       (255, 0, Array(1...254)), (511, 0, Array(1...254) + Array(257...510)),
     ] as [(UInt128, UInt8, [Int])])
   func `Skips addresses that end in .0 or .255`(last: UInt128, octet: UInt8, expected: [Int]) {
-    var index = FreeIndex(last: last, avoidingFromOctet: octet)
+    var index = FreeIndex(last: last, firstOctet: octet)
     var found: [Int] = []
-    while let position = index.first {
+    while let position = index.firstFree {
       found.append(Int(octet) + Int(position))
-      index.take(position)
+      index.markUsed(position)
     }
     #expect(found == expected)
   }
 
   @Test func `Skips .0 and .255 throughout a large block`() {
-    var index = FreeIndex(last: (1 << 24) - 1, avoidingFromOctet: 0)
+    var index = FreeIndex(last: (1 << 24) - 1, firstOctet: 0)
     for octet in 1...254 as ClosedRange<UInt128> {
-      #expect(index.first == octet)
-      index.take(octet)
+      #expect(index.firstFree == octet)
+      index.markUsed(octet)
     }
-    #expect(index.first == 257)
+    #expect(index.firstFree == 257)
     #expect(!index.isFree(255))
     #expect(!index.isFree(256))
     #expect(!index.isFree(0xffff00))
     #expect(!index.isFree(0xffffff))
     #expect(index.isFree(0xfffffe))
-    index.giveBack(200)
-    #expect(index.first == 200)
+    index.markFree(200)
+    #expect(index.firstFree == 200)
   }
 
   @Test func `Covers all of IPv6`() {
     var index = FreeIndex(last: .max)
-    #expect(index.first == 0)
-    index.take(.max)
-    index.take(0)
-    index.take(1 << 100)
-    #expect(index.first == 1)
+    #expect(index.firstFree == 0)
+    index.markUsed(.max)
+    index.markUsed(0)
+    index.markUsed(1 << 100)
+    #expect(index.firstFree == 1)
     #expect(!index.isFree(.max))
     #expect(!index.isFree(1 << 100))
     #expect(index.isFree(1 << 100 + 1))
-    index.giveBack(0)
-    index.giveBack(.max)
-    #expect(index.first == 0)
+    index.markFree(0)
+    index.markFree(.max)
+    #expect(index.firstFree == 0)
     #expect(index.isFree(.max))
   }
 
@@ -71,26 +71,26 @@ import Testing
     var generator = SeededGenerator(seed: seed)
     let last = UInt128.random(in: 0...20_000, using: &generator)
     let octet: UInt8? = Bool.random(using: &generator) ? 0 : nil
-    var index = FreeIndex(last: last, avoidingFromOctet: octet)
+    var index = FreeIndex(last: last, firstOctet: octet)
     let usable = (0...last).filter { octet == nil || ($0 % 256 != 0 && $0 % 256 != 255) }
     var taken: Set<UInt128> = []
     for _ in 0..<2_000 {
       switch Int.random(in: 0..<4, using: &generator) {
       case 0, 1:
-        let position = index.first
+        let position = index.firstFree
         #expect(position == usable.first { !taken.contains($0) })
         if let position {
-          index.take(position)
+          index.markUsed(position)
           taken.insert(position)
         }
       case 2:
         guard let position = usable.randomElement(using: &generator) else { continue }
         #expect(index.isFree(position) == !taken.contains(position))
-        index.take(position)
+        index.markUsed(position)
         taken.insert(position)
       default:
         guard let position = taken.min() else { continue }
-        index.giveBack(position)
+        index.markFree(position)
         taken.remove(position)
       }
     }

@@ -5,7 +5,7 @@ import Testing
 @Suite struct QuarantineTests {
   @Test func `A quarantined address is released from its holders and not allocated`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
-    let first = try allocator.give(request("s"))
+    let first = try allocator.allocateStrings(request("s"))
     #expect(first == ["10.0.0.0"])
     let address = addresses("10.0.0.0")[0]
     let losers = allocator.quarantine(address)
@@ -16,21 +16,21 @@ import Testing
     #expect(throws: AllocationError.quarantined(address)) {
       try allocator.assign(request("s"), to: [address])
     }
-    #expect(try allocator.give(request("s")) == ["10.0.0.1"])
-    #expect(try allocator.give(request("t")) == ["10.0.0.2"])
+    #expect(try allocator.allocateStrings(request("s")) == ["10.0.0.1"])
+    #expect(try allocator.allocateStrings(request("t")) == ["10.0.0.2"])
     // The quarantine persists across pool changes.
     _ = allocator.setPools([pool("b", "10.0.0.0/30")])
-    #expect(try allocator.give(request("u")) == ["10.0.0.3"])
-    let availability = allocator.availability
+    #expect(try allocator.allocateStrings(request("u")) == ["10.0.0.3"])
+    let availability = allocator.availabilityGeneration
     allocator.endQuarantine(of: address)
-    #expect(allocator.availability > availability)
-    #expect(try allocator.give(request("v")) == ["10.0.0.0"])
+    #expect(allocator.availabilityGeneration > availability)
+    #expect(try allocator.allocateStrings(request("v")) == ["10.0.0.0"])
   }
 
   @Test func `A request for a quarantined address is honored`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
     _ = allocator.quarantine(addresses("10.0.0.0")[0])
-    #expect(try allocator.give(request("s", addresses: ["10.0.0.0"])) == ["10.0.0.0"])
+    #expect(try allocator.allocateStrings(request("s", addresses: ["10.0.0.0"])) == ["10.0.0.0"])
     #expect(allocator.quarantined.isEmpty)
   }
 
@@ -43,27 +43,27 @@ import Testing
     let losers = allocator.quarantine(elsewhere)
     #expect(losers.isEmpty)
     allocator.endQuarantine(of: elsewhere)
-    #expect(try allocator.give(request("s")) == ["10.0.0.254"])
-    #expect(throws: AllocationError.self) { try allocator.give(request("t")) }
+    #expect(try allocator.allocateStrings(request("s")) == ["10.0.0.254"])
+    #expect(throws: AllocationError.self) { try allocator.allocateStrings(request("t")) }
   }
 
   @Test func `Reserved addresses are allocated only on request, and holders keep them`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
-    #expect(try allocator.give(request("s")) == ["10.0.0.0"])
+    #expect(try allocator.allocateStrings(request("s")) == ["10.0.0.0"])
     allocator.reserve(Set(addresses("10.0.0.0", "10.0.0.1", "192.0.2.1")))
     #expect(allocator.assignment(of: request("s").service)?.addresses == addresses("10.0.0.0"))
-    #expect(try allocator.give(request("t")) == ["10.0.0.2"])
-    #expect(try allocator.give(request("u", addresses: ["10.0.0.1"])) == ["10.0.0.1"])
+    #expect(try allocator.allocateStrings(request("t")) == ["10.0.0.2"])
+    #expect(try allocator.allocateStrings(request("u", addresses: ["10.0.0.1"])) == ["10.0.0.1"])
     // Once released, they are again withheld from automatic allocation, even after a pool change.
     allocator.release(request("s").service)
     allocator.release(request("u").service)
     _ = allocator.setPools([pool("b", "10.0.0.0/30")])
-    #expect(try allocator.give(request("v")) == ["10.0.0.3"])
-    #expect(throws: AllocationError.self) { try allocator.give(request("w")) }
-    let availability = allocator.availability
+    #expect(try allocator.allocateStrings(request("v")) == ["10.0.0.3"])
+    #expect(throws: AllocationError.self) { try allocator.allocateStrings(request("w")) }
+    let availability = allocator.availabilityGeneration
     allocator.reserve(Set(addresses("10.0.0.1")))
-    #expect(allocator.availability > availability)
-    #expect(try allocator.give(request("w")) == ["10.0.0.0"])
+    #expect(allocator.availabilityGeneration > availability)
+    #expect(try allocator.allocateStrings(request("w")) == ["10.0.0.0"])
   }
 
   @Test func `An address is free only when it is neither reserved nor quarantined`() throws {
@@ -72,11 +72,11 @@ import Testing
     allocator.reserve([address])
     _ = allocator.quarantine(address)
     allocator.reserve([])
-    #expect(throws: AllocationError.self) { try allocator.give(request("s")) }
+    #expect(throws: AllocationError.self) { try allocator.allocateStrings(request("s")) }
     allocator.reserve([address])
     allocator.endQuarantine(of: address)
-    #expect(throws: AllocationError.self) { try allocator.give(request("s")) }
+    #expect(throws: AllocationError.self) { try allocator.allocateStrings(request("s")) }
     allocator.reserve([])
-    #expect(try allocator.give(request("s")) == ["10.0.0.1"])
+    #expect(try allocator.allocateStrings(request("s")) == ["10.0.0.1"])
   }
 }

@@ -29,7 +29,7 @@ struct ReferenceAllocator {
       || allocation.serviceSelectors.contains { $0.matches(request.labels) }
   }
 
-  private func mayHold(_ request: ServiceRequest, _ address: IPAddress) -> Bool {
+  private func canAssign(_ request: ServiceRequest, _ address: IPAddress) -> Bool {
     claims.allSatisfy { service, claim in
       guard service != request.service, claim.addresses.contains(address) else { return true }
       return request.sharing != nil && request.sharing == claim.request.sharing
@@ -41,7 +41,7 @@ struct ReferenceAllocator {
     _ request: ServiceRequest, _ pool: Pool, _ families: [AddressFamily]
   ) -> [IPAddress]? {
     let found = families.compactMap { family in
-      addresses(of: pool, family).first { mayHold(request, $0) }
+      addresses(of: pool, family).first { canAssign(request, $0) }
     }
     return found.count == families.count ? found : nil
   }
@@ -55,10 +55,12 @@ struct ReferenceAllocator {
   }
 
   private func choose(_ request: ServiceRequest) -> [IPAddress]? {
-    let wanted = request.families.families
+    let requiredFamilies = request.families.families
     if !request.requestedAddresses.isEmpty {
-      let requested = request.requestedAddresses.sorted { left, _ in left.family == wanted[0] }
-      return requested.map(\.family) == wanted ? requested : nil
+      let requested = request.requestedAddresses.sorted { left, _ in
+        left.family == requiredFamilies[0]
+      }
+      return requested.map(\.family) == requiredFamilies ? requested : nil
     }
     if let name = request.requestedPool {
       guard let pool = pools.first(where: { $0.name == name }) else { return nil }
@@ -86,7 +88,7 @@ struct ReferenceAllocator {
     let owners = addresses.map { owner(of: $0) }
     guard let pool = owners.first ?? nil, owners.allSatisfy({ $0 == pool }),
       Set(addresses.map(\.family)).count == addresses.count, fits(request, pool),
-      addresses.allSatisfy({ mayHold(request, $0) })
+      addresses.allSatisfy({ canAssign(request, $0) })
     else { return nil }
     claims[request.service] = Claim(addresses: addresses, request: request)
     return addresses

@@ -21,7 +21,7 @@ struct AddressQuarantineTests {
       node: "node1", serviceName: service, serviceNamespace: namespace,
       extensions: .init(conflicts: [
         .init(
-          address: address, hardwareAddress: "02:00:00:00:00:99", interface: "eth0",
+          address: address, macAddress: "02:00:00:00:00:99", interface: "eth0",
           announced: announced)
       ]))
     _ = try await harness.client.updateStatus(object)

@@ -51,7 +51,7 @@ import Timekeeping
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
     let logger = Logger(label: "test") { [errors] _ in CountingHandler(errors: errors) }
     return ConfigurationReconciler(
-      Informers(
+      ControllerInformers(
         client: client, options: ControllerOptions(namespace: "metallb-system"), time: time,
         logger: logger),
       tracker: ConfigurationTracker(time: time) { [legacy] in

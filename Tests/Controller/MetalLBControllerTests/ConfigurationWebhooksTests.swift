@@ -20,7 +20,7 @@ import WebhookTesting
     namespaces: [String] = [], bgpType: String = "", converts: Bool = false,
     _ body: (ControllerHarness) async throws -> Void
   ) async throws {
-    try await withHarness(isAlone: converts) { harness in
+    try await withHarness(isExclusive: converts) { harness in
       let options = harness.options { $0.bgpType = bgpType }
       let webhooks = ConfigurationWebhooks(client: harness.client, options: options)
       try await withRegisteredWebhooks(
@@ -31,7 +31,7 @@ import WebhookTesting
   }
 
   static func object(
-    _ kind: ValidatingWebhookName, _ name: String, _ namespace: String, _ spec: JSONValue
+    _ kind: ValidatingWebhookDescriptor, _ name: String, _ namespace: String, _ spec: JSONValue
   ) -> JSONValue {
     [
       "apiVersion": .string(kind.resource.apiVersion), "kind": .string(kind.resource.kind),
@@ -40,7 +40,8 @@ import WebhookTesting
   }
 
   static func create(
-    _ kind: ValidatingWebhookName, _ name: String, _ spec: JSONValue, in harness: ControllerHarness,
+    _ kind: ValidatingWebhookDescriptor, _ name: String, _ spec: JSONValue,
+    in harness: ControllerHarness,
     namespace: String? = nil
   ) async throws {
     _ = try await harness.client.create(
@@ -48,7 +49,8 @@ import WebhookTesting
   }
 
   static func rejection(
-    _ kind: ValidatingWebhookName, _ name: String, _ spec: JSONValue, in harness: ControllerHarness,
+    _ kind: ValidatingWebhookDescriptor, _ name: String, _ spec: JSONValue,
+    in harness: ControllerHarness,
     namespace: String? = nil
   ) async throws -> KubernetesError? {
     do {
@@ -60,7 +62,8 @@ import WebhookTesting
   }
 
   static func update(
-    _ kind: ValidatingWebhookName, _ name: String, _ spec: JSONValue, in harness: ControllerHarness
+    _ kind: ValidatingWebhookDescriptor, _ name: String, _ spec: JSONValue,
+    in harness: ControllerHarness
   ) async throws -> KubernetesError? {
     do {
       _ = try await harness.client.patch(
@@ -71,56 +74,57 @@ import WebhookTesting
     }
   }
 
-  struct Bad: CustomTestStringConvertible, Sendable {
-    var kind: ValidatingWebhookName
+  struct InvalidCase: CustomTestStringConvertible, Sendable {
+    var kind: ValidatingWebhookDescriptor
     var spec: JSONValue
     var fragment: String
     var testDescription: String { "\(kind.resource.kind) \(spec.jsonText)" }
 
-    init(_ kind: ValidatingWebhookName, _ spec: JSONValue, _ fragment: String) {
+    init(_ kind: ValidatingWebhookDescriptor, _ spec: JSONValue, _ fragment: String) {
       (self.kind, self.spec, self.fragment) = (kind, spec, fragment)
     }
   }
 
-  static let bad: [Bad] = [
-    Bad(.ipAddressPool, ["addresses": ["192.0.2.128/25"]], "overlaps with already defined CIDR"),
-    Bad(.ipAddressPool, ["addresses": ["ten"]], "invalid CIDR"),
-    Bad(.ipAddressPool, ["addresses": []], "spec.addresses: "),
-    Bad(
+  static let invalidCases: [InvalidCase] = [
+    InvalidCase(
+      .ipAddressPool, ["addresses": ["192.0.2.128/25"]], "overlaps with already defined CIDR"),
+    InvalidCase(.ipAddressPool, ["addresses": ["ten"]], "invalid CIDR"),
+    InvalidCase(.ipAddressPool, ["addresses": []], "spec.addresses: "),
+    InvalidCase(
       .ipAddressPool,
       ["addresses": ["10.9.0.0/24"], "serviceAllocation": ["namespaces": ["a", "a"]]],
       "duplicate definition of namespace"),
-    Bad(
+    InvalidCase(
       .l2Advertisement, ["ipAddressPools": ["first", "first"]], "duplicate definition of pool"),
-    Bad(
+    InvalidCase(
       .l2Advertisement,
       ["nodeSelectors": [["matchExpressions": [["key": "a", "operator": "Near"]]]]],
       "\"Near\""),
-    Bad(
+    InvalidCase(
       .bgpAdvertisement, ["ipAddressPools": ["small"], "aggregationLength": 26],
       "invalid aggregation length 26: prefix 28 in this pool is more specific than the aggregation length for addresses 198.51.100.0/28"
     ),
-    Bad(
+    InvalidCase(
       .bgpAdvertisement, ["communities": ["large:1:2:x"]],
       "invalid community value: invalid section"),
-    Bad(
+    InvalidCase(
       .bgpAdvertisement, ["communities": ["small:1:2:3"]],
       "expected community to be of format large"),
-    Bad(.bgpAdvertisement, ["communities": ["1:2", "1:2"]], "duplicate"),
-    Bad(
+    InvalidCase(.bgpAdvertisement, ["communities": ["1:2", "1:2"]], "duplicate"),
+    InvalidCase(
       .community, ["communities": [["name": "no-export", "value": "1:2"]]],
       "duplicate definition of community"),
-    Bad(
+    InvalidCase(
       .community, ["communities": [["name": "other", "value": "99999:1"]]],
       "invalid community value: invalid section"),
-    Bad(
+    InvalidCase(
       .bgpPeer, ["myASN": 64512, "peerASN": 64513, "peerAddress": "router.example.com"],
       "invalid BGPPeer address"),
-    Bad(
+    InvalidCase(
       .bgpPeer, ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
       "peer 10.0.0.2 already exists"),
-    Bad(.bgpPeer, ["myASN": 0, "peerASN": 64513, "peerAddress": "10.0.0.1"], "ASN"),
-    Bad(
+    InvalidCase(.bgpPeer, ["myASN": 0, "peerASN": 64513, "peerAddress": "10.0.0.1"], "ASN"),
+    InvalidCase(
       .bgpPeer,
       [
         "myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.1", "holdTime": "30s",
@@ -139,22 +143,25 @@ import WebhookTesting
       try await Self.create(
         .bgpPeer, "first", ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
         in: harness)
-      for bad in Self.bad {
-        let error = try await Self.rejection(bad.kind, "bad", bad.spec, in: harness)
-        #expect(error?.code == 403, "\(bad.testDescription): \(error?.message ?? "taken")")
+      for invalidCases in Self.invalidCases {
+        let error = try await Self.rejection(
+          invalidCases.kind, "bad", invalidCases.spec, in: harness)
+        #expect(error?.code == 403, "\(invalidCases.testDescription): \(error?.message ?? "taken")")
         #expect(
-          error?.message.hasPrefix("admission webhook \"\(bad.kind.name)\" denied the request: ")
+          error?.message.hasPrefix(
+            "admission webhook \"\(invalidCases.kind.name)\" denied the request: ")
             == true)
         #expect(
-          error?.message.contains(bad.fragment) == true,
-          "\(bad.testDescription): \(error?.message ?? "")")
+          error?.message.contains(invalidCases.fragment) == true,
+          "\(invalidCases.testDescription): \(error?.message ?? "")")
       }
       // The webhook also rejects objects that our CRD schema would already reject.
       let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
         .handlers
-      guard case .admission(let judge) = handlers[ValidatingWebhookName.bgpAdvertisement.path]
+      guard
+        case .admission(let validate) = handlers[ValidatingWebhookDescriptor.bgpAdvertisement.path]
       else { return }
-      let response = await judge(
+      let response = await validate(
         AdmissionRequest(
           uid: "u", operation: .create, apiVersion: "metallb.io/v1beta1", kind: "BGPAdvertisement",
           name: "bad", namespace: harness.cluster.namespace,
@@ -165,12 +172,12 @@ import WebhookTesting
               "serviceSelectors": [["matchLabels": ["a": "b"]]],
             ])))
       #expect(
-        response.refusal?.message.contains(
+        response.rejection?.message.contains(
           "serviceSelectors and aggregationLength are mutually exclusive") == true)
     }
   }
 
-  static let good: [(ValidatingWebhookName, JSONValue)] = [
+  static let validCases: [(ValidatingWebhookDescriptor, JSONValue)] = [
     (.ipAddressPool, ["addresses": ["192.0.2.0/24"]]),
     (.l2Advertisement, .object([:])),
     (.bgpAdvertisement, .object([:])),
@@ -187,7 +194,7 @@ import WebhookTesting
       try await withRegisteredWebhooks(
         .controller, webhooks.handlers, in: harness.cluster, namespaces: [elsewhere]
       ) {
-        for (kind, spec) in Self.good {
+        for (kind, spec) in Self.validCases {
           let error = try await Self.rejection(kind, "x", spec, in: harness, namespace: elsewhere)
           #expect(
             error?.message.contains(
@@ -279,7 +286,9 @@ import WebhookTesting
       let handlers = ConfigurationWebhooks(
         client: try await harness.cluster.account("uninstalled", []), options: harness.options()
       ).handlers
-      guard case .admission(let validate)? = handlers[ValidatingWebhookName.bfdProfileDeletion.path]
+      guard
+        case .admission(let validate)? = handlers[
+          ValidatingWebhookDescriptor.bfdProfileDeletion.path]
       else {
         Issue.record("the webhook has no handler")
         return
@@ -288,7 +297,7 @@ import WebhookTesting
         AdmissionRequest(
           uid: "u", operation: .delete, apiVersion: "metallb.io/v1beta1", kind: "BFDProfile",
           name: "fast", namespace: harness.cluster.namespace, object: .null))
-      #expect(response.refusal == nil)
+      #expect(response.rejection == nil)
       #expect(response.warnings.count == 1)
     }
   }
@@ -298,10 +307,10 @@ import WebhookTesting
     try await withHarness { harness in
       let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
         .handlers
-      func judge(
-        _ kind: ValidatingWebhookName, _ spec: JSONValue
+      func review(
+        _ kind: ValidatingWebhookDescriptor, _ spec: JSONValue
       ) async throws -> AdmissionResponse {
-        guard case .admission(let judge) = try #require(handlers[kind.path]) else {
+        guard case .admission(let validate) = try #require(handlers[kind.path]) else {
           return .failed("no admission")
         }
         let namespace = harness.cluster.namespace
@@ -309,18 +318,18 @@ import WebhookTesting
           uid: "u", operation: .create, apiVersion: kind.resource.apiVersion,
           kind: kind.resource.kind, name: "x", namespace: namespace,
           object: Self.object(kind, "x", namespace, spec))
-        #expect(await judge(request) == .allowed())
+        #expect(await validate(request) == .allowed())
         request.operation = .update
         request.oldObject = Self.object(kind, "x", namespace, .object([:]))
-        return await judge(request)
+        return await validate(request)
       }
-      let typo = try await judge(.l2Advertisement, ["ipAddressPools": ["gilt"]])
-      #expect(typo.refusal == nil)
+      let typo = try await review(.l2Advertisement, ["ipAddressPools": ["gilt"]])
+      #expect(typo.rejection == nil)
       #expect(typo.warnings.contains { $0.contains("pool \"gilt\"") })
-      let early = try await judge(
+      let early = try await review(
         .bgpPeer,
         ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.1", "bfdProfile": "later"])
-      #expect(early.refusal == nil)
+      #expect(early.rejection == nil)
       #expect(early.warnings.contains { $0.contains("later") })
     }
   }
@@ -337,21 +346,21 @@ import WebhookTesting
       let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
         .handlers
       guard
-        case .admission(let judge) = try #require(
-          handlers[ValidatingWebhookName.ipAddressPool.path])
+        case .admission(let validate) = try #require(
+          handlers[ValidatingWebhookDescriptor.ipAddressPool.path])
       else { return }
       func response(_ addresses: String) async throws -> AdmissionResponse {
         let old = try await harness.client.get(
           IPAddressPool.resource, "gold", namespace: harness.cluster.namespace)
         var new = old
         new[path: ["spec", "addresses"]] = [.string(addresses)]
-        return await judge(
+        return await validate(
           AdmissionRequest(
             uid: "u", operation: .update, apiVersion: "metallb.io/v1beta1", kind: "IPAddressPool",
             name: "gold", namespace: harness.cluster.namespace, object: new, oldObject: old))
       }
       let shrunk = try await response("203.0.113.0/29")
-      #expect(shrunk.refusal == nil)
+      #expect(shrunk.rejection == nil)
       let name = "\(harness.cluster.namespace)/web"
       #expect(
         shrunk.warnings.contains {
@@ -362,16 +371,17 @@ import WebhookTesting
   }
 
   /// Returns the response of a kind's advisory webhook to an update, or to a deletion if `new` is `nil`.
-  private static func advice(
-    _ kind: ValidatingWebhookName, _ name: String, to new: JSONValue?, in harness: ControllerHarness
+  private static func advisoryResponse(
+    _ kind: ValidatingWebhookDescriptor, _ name: String, to new: JSONValue?,
+    in harness: ControllerHarness
   ) async throws -> AdmissionResponse {
     let namespace = harness.cluster.namespace
     let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())
       .handlers
-    guard case .admission(let judge)? = handlers[kind.path] else { return .denied("no handler") }
+    guard case .admission(let validate)? = handlers[kind.path] else { return .denied("no handler") }
     let old = try await harness.client.get(kind.resource, name, namespace: namespace)
     // For a collection delete, the API server sends each request without a name.
-    return await judge(
+    return await validate(
       AdmissionRequest(
         uid: "u", operation: new == nil ? .delete : .update, apiVersion: "metallb.io/v1beta1",
         kind: kind.resource.kind, name: "", namespace: namespace, object: new, oldObject: old))
@@ -392,22 +402,23 @@ import WebhookTesting
         service.status = .init(loadBalancer: .init(ingress: [.init(ip: address)]))
         _ = try await harness.client.updateStatus(service)
       }
-      let pool = try await Self.advice(.ipAddressPoolPlan, "gold", to: nil, in: harness)
-      #expect(pool.refusal == nil)
+      let pool = try await Self.advisoryResponse(.ipAddressPoolPlan, "gold", to: nil, in: harness)
+      #expect(pool.rejection == nil)
       #expect(
         pool.warnings.contains { $0.hasPrefix("Service \(namespace)/web would change") },
         "\(pool.warnings)")
-      let silence = try await Self.advice(.l2AdvertisementPlan, "all", to: nil, in: harness)
+      let deletionResponse = try await Self.advisoryResponse(
+        .l2AdvertisementPlan, "all", to: nil, in: harness)
       #expect(
-        silence.warnings.contains { $0.hasPrefix("Service \(namespace)/web would keep") },
-        "\(silence.warnings)")
-      let legacy = try await Self.advice(.addressPoolPlan, "old", to: nil, in: harness)
+        deletionResponse.warnings.contains { $0.hasPrefix("Service \(namespace)/web would keep") },
+        "\(deletionResponse.warnings)")
+      let legacy = try await Self.advisoryResponse(.addressPoolPlan, "old", to: nil, in: harness)
       #expect(
         legacy.warnings.contains { $0.hasPrefix("Service \(namespace)/legacy would change") },
         "\(legacy.warnings)")
       var narrow = try await harness.client.get(AddressPool.resource, "old", namespace: namespace)
       narrow[path: ["spec", "addresses"]] = ["198.51.100.0/29"]
-      let shrunk = try await Self.advice(.addressPoolPlan, "old", to: narrow, in: harness)
+      let shrunk = try await Self.advisoryResponse(.addressPoolPlan, "old", to: narrow, in: harness)
       #expect(shrunk.warnings.contains { $0.contains("198.51.100.9") }, "\(shrunk.warnings)")
     }
   }
@@ -426,7 +437,7 @@ import WebhookTesting
     for webhook in WebhookServerNames.controller.webhooks {
       // Namespaces that contain these objects can be deleted after the webhook server is gone.
       #expect(webhook.operations.contains("DELETE") == (webhook.failurePolicy == .ignore))
-      #expect(!webhook.isAdvice || webhook.failurePolicy == .ignore)
+      #expect(!webhook.isAdvisory || webhook.failurePolicy == .ignore)
     }
   }
 
@@ -487,11 +498,11 @@ import WebhookTesting
     #expect(ConfigurationSources.Backend(nil, bgpType: "frr-k8s") == .frr)
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `Peers are converted between API versions without data loss`() async throws {
     try await withWebhooks(converts: true) { harness in
       let namespace = harness.cluster.namespace
-      var old = ValidatingWebhookName.bgpPeer.resource
+      var old = ValidatingWebhookDescriptor.bgpPeer.resource
       old.version = "v1beta1"
       _ = try await harness.client.create(
         [

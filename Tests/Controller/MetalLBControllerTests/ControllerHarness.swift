@@ -15,7 +15,7 @@ import Synchronization
 struct ControllerHarness: Sendable {
   let cluster: TestCluster
   let loadBalancerClass: String
-  let metrics = PrometheusRegistry.described()
+  let metrics = PrometheusRegistry.withHelpTexts()
 
   var client: APIClient { cluster.client }
 
@@ -39,7 +39,7 @@ struct ControllerHarness: Sendable {
       client: user
         ?? APIClient(configuration: cluster.configuration, userAgent: "metallb-controller"),
       metrics: metrics, timing: timing, logger: Self.logger, readiness: readiness)
-    if let endpoint { service.makeEndpoint = { endpoint } }
+    if let endpoint { service.makeFloatingIPClient = { endpoint } }
     let group = ServiceGroup(services: [service], logger: Self.logger)
     return try await withThrowingTaskGroup(of: Result?.self) { tasks in
       tasks.addTask {
@@ -54,7 +54,7 @@ struct ControllerHarness: Sendable {
       }
       await group.triggerGracefulShutdown()
       try await tasks.waitForAll()
-      guard let result else { throw HarnessError.controllerEnded }
+      guard let result else { throw HarnessError.controllerExited }
       return result
     }
   }
@@ -118,15 +118,15 @@ extension KubernetesAPI.Service {
 }
 
 enum HarnessError: Error {
-  case controllerEnded
+  case controllerExited
   case gone(String)
 }
 
 /// Runs `body` with a harness for a cluster that has our CRDs installed.
 func withHarness<Result: Sendable>(
-  isAlone: Bool = false, _ body: (ControllerHarness) async throws -> Result
+  isExclusive: Bool = false, _ body: (ControllerHarness) async throws -> Result
 ) async throws -> Result {
-  try await withTestCluster(isAlone: isAlone) { cluster in
+  try await withTestCluster(isExclusive: isExclusive) { cluster in
     try await cluster.installCRDs(
       yaml: CustomResourceDefinitions.yaml.map(\.text).joined(separator: "\n---\n"))
     return try await body(

@@ -93,7 +93,7 @@ import Timekeeping
     return try await harness.cluster.account("controller", rules)
   }
 
-  @Test(.faultsOnRequest)
+  @Test(.faultInjection)
   func `A leader that cannot renew its Lease stops, and its successor assigns no address twice`()
     async throws
   {
@@ -116,7 +116,7 @@ import Timekeeping
       try await harness.service("early", has: ["203.0.113.0"])
       let successor = harness.options { $0.podName = "second" }
       try await harness.running(successor, timing: timing) {
-        let cut = try harness.cluster.inject(
+        let partition = try harness.cluster.inject(
           .status(500), ["leases.coordination.k8s.io"],
           users: ["system:serviceaccount:\(namespace):first"])
         // Create Services both before and after the leader changes.
@@ -135,7 +135,7 @@ import Timekeeping
         }
         #expect(addresses.count == 11)
         try await harness.service("early", has: ["203.0.113.0"])
-        #expect(cut.end().hits > 0)
+        #expect(partition.remove().affected > 0)
       }
       // The successor has released its lease, so the first replica leads again.
       try await harness.createService("latest")

@@ -73,7 +73,7 @@ import Testing
 
   @Test(arguments: rows) func `Only Pods that no Service depends on are removed`(row: Row) {
     let endpoints = DeadEndpoints(row.slices, dead: ["w1"], suspected: row.suspected)
-    #expect(endpoints.leaving.map(\.pod.name) == row.leaving)
+    #expect(endpoints.removable.map(\.pod.name) == row.leaving)
     #expect(endpoints.keptCount == row.keptCount)
   }
 
@@ -81,7 +81,7 @@ import Testing
     let endpoints = DeadEndpoints(
       [Self.slice("web", "a@w1", "b@w2"), Self.slice("all", "a@w1", "b@w2")], dead: ["w1"],
       suspected: ["w1"])
-    #expect(endpoints.leaving.map { Set($0.services.compactMap(\.name)) } == [["web", "all"]])
+    #expect(endpoints.removable.map { Set($0.services.compactMap(\.name)) } == [["web", "all"]])
   }
 
   @Test func `A Pod that becomes ready again shows that its kubelet is alive`() {

@@ -21,8 +21,8 @@ import Testing
     }
 
     /// Sets the nodes that each of the given speakers reports as dead from now on.
-    mutating func report(_ seconds: Double, _ news: [String: Set<String>]) {
-      reports.merge(news) { $1 }
+    mutating func report(_ seconds: Double, _ newReports: [String: Set<String>]) {
+      reports.merge(newReports) { $1 }
       verdict.update(reports, now: at(seconds))
       _ = verdict.decide(now: at(seconds))
     }
@@ -37,7 +37,9 @@ import Testing
       verdict.recordAlive(of: node, now: at(seconds))
     }
 
-    func due(_ decision: DeadNodeVote.Decision) -> Duration? { decision.next.map { $0 - start } }
+    func due(_ decision: DeadNodeVote.Decision) -> Duration? {
+      decision.nextDeadline.map { $0 - start }
+    }
   }
 
   @Test func `A node is dead once a majority of speakers has reported it for the agreement time`() {

@@ -9,15 +9,15 @@ import Testing
 @testable import MetalLBController
 
 /// A fake endpoint that records calls and returns the scripted responses in order, then accepts all further calls.
-private final class RecordedEndpoint: FloatingIPClient {
-  private let state: Mutex<(responses: [FloatingIPResponse], calls: [FloatingIPCall])>
-  private let stream = AsyncStream<FloatingIPCall>.makeStream()
+private final class RecordingEndpoint: FloatingIPClient {
+  private let state: Mutex<(responses: [FloatingIPResponse], calls: [FloatingIPRequest])>
+  private let stream = AsyncStream<FloatingIPRequest>.makeStream()
 
   init(_ responses: [FloatingIPResponse] = []) { state = Mutex((responses, [])) }
 
-  var calls: [FloatingIPCall] { state.withLock { $0.calls } }
+  var calls: [FloatingIPRequest] { state.withLock { $0.calls } }
 
-  func call(_ call: FloatingIPCall, _ target: FloatingIPTarget) async -> FloatingIPResponse {
+  func call(_ call: FloatingIPRequest, _ target: FloatingIPTarget) async -> FloatingIPResponse {
     defer { stream.continuation.yield(call) }
     return state.withLock { state in
       state.calls.append(call)
@@ -26,7 +26,9 @@ private final class RecordedEndpoint: FloatingIPClient {
   }
 
   /// Waits for the next unconsumed call that matches `condition`. Only one caller may use this.
-  func next(where condition: (FloatingIPCall) -> Bool = { _ in true }) async -> FloatingIPCall? {
+  func next(where condition: (FloatingIPRequest) -> Bool = { _ in true }) async
+    -> FloatingIPRequest?
+  {
     for await call in stream.stream where condition(call) { return call }
     return nil
   }
@@ -78,10 +80,10 @@ private final class RecordedEndpoint: FloatingIPClient {
 
   @Test func `A call that is rejected as outdated is retried with a higher number`() {
     let entry = Self.entry("a", 5, "Calling")
-    #expect(entry.after(.outdated(last: 9)).number == 10)
-    #expect(entry.after(.outdated(last: nil)).number == 6)
-    #expect(FloatingIPEndpoint.response(409, Array(#"{"number": 9}"#.utf8)) == .outdated(last: 9))
-    #expect(FloatingIPEndpoint.response(302, []) == .failed(status: 302))
+    #expect(entry.applying(.outdated(last: 9)).number == 10)
+    #expect(entry.applying(.outdated(last: nil)).number == 6)
+    #expect(HTTPFloatingIPClient.response(409, Array(#"{"number": 9}"#.utf8)) == .outdated(last: 9))
+    #expect(HTTPFloatingIPClient.response(302, []) == .failed(status: 302))
   }
 
   // MARK: The controller
@@ -108,26 +110,26 @@ private final class RecordedEndpoint: FloatingIPClient {
       spec.extensions?.floatingIPHook = .init(url: "https://cloud.example/")
       _ = try await client.create(
         L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
-      let endpoint = RecordedEndpoint([.failed("500")])
+      let endpoint = RecordingEndpoint([.failed("500")])
       try await harness.running(endpoint: endpoint) {
         try await harness.createService("web")
         try await harness.service("web", has: [Self.address])
         // Another load balancer uses the same address on a different network.
-        var foreign = try await harness.createService("foreign") {
+        var unmanaged = try await harness.createService("foreign") {
           $0.spec?.loadBalancerClass = "example.com/other"
         }
-        foreign.status = .init(loadBalancer: .init(ingress: [.init(ip: Self.address)]))
-        _ = try await client.updateStatus(foreign)
+        unmanaged.status = .init(loadBalancer: .init(ingress: [.init(ip: Self.address)]))
+        _ = try await client.updateStatus(unmanaged)
         let first = try await announce("web", from: "node1", harness)
-        let refused = await endpoint.next()
-        #expect(refused?.node == "node1" && refused?.previousNode == nil)
+        let rejected = await endpoint.next()
+        #expect(rejected?.node == "node1" && rejected?.previousNode == nil)
         // The same call is retried.
-        #expect(await endpoint.next() == refused)
+        #expect(await endpoint.next() == rejected)
         _ = try await announce("web", from: "node2", harness)
         try await client.delete(first)
         let moved = await endpoint.next { $0.node == "node2" }
         #expect(moved?.previousNode == "node1")
-        #expect(moved?.number ?? 0 > refused?.number ?? 0)
+        #expect(moved?.number ?? 0 > rejected?.number ?? 0)
         let stored = try await harness.cluster.eventually(
           L2Advertisement.self, "gold", "the endpoint accepted", within: .seconds(20)
         ) { $0?.status?.extensions?.floatingIPs?.first?.state == "Accepted" }
@@ -143,9 +145,9 @@ private final class RecordedEndpoint: FloatingIPClient {
 
   @Test func `The sample receiver accepts calls over HTTPS and rejects outdated ones`() async throws
   {
-    let folder = FileManager.default.temporaryDirectory.appending(path: "receiver-\(UUID())")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
+    let directory = FileManager.default.temporaryDirectory.appending(path: "receiver-\(UUID())")
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
     let samples = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../samples/floating-ip").standardizedFileURL
     try run(
@@ -153,12 +155,12 @@ private final class RecordedEndpoint: FloatingIPClient {
         "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
         "-nodes", "-days", "1", "-subj", "/CN=localhost", "-addext",
         "subjectAltName=DNS:localhost,IP:127.0.0.1", "-keyout", "tls.key", "-out", "tls.crt",
-      ], in: folder)
-    try Data("secret\n".utf8).write(to: folder.appending(path: "token"))
+      ], in: directory)
+    try Data("secret\n".utf8).write(to: directory.appending(path: "token"))
     let output = Pipe()
     let receiver = Process()
     receiver.executableURL = URL(filePath: "/usr/bin/env")
-    receiver.currentDirectoryURL = folder
+    receiver.currentDirectoryURL = directory
     receiver.arguments = [
       "python3", samples.appending(path: "receiver.py").path, "--cert", "tls.crt", "--key",
       "tls.key", "--host", "127.0.0.1", "--port", "0", "--token-file", "token", "--", "sh", "-c",
@@ -176,9 +178,9 @@ private final class RecordedEndpoint: FloatingIPClient {
     let port = try #require(line.split(separator: " ").last?.trimmingCharacters(in: .newlines))
     var target = FloatingIPTarget(
       url: "https://127.0.0.1:\(port)/", headers: ["Authorization": "Bearer secret"],
-      authorities: try String(contentsOf: folder.appending(path: "tls.crt"), encoding: .utf8))
-    let endpoint = FloatingIPEndpoint()
-    var call = FloatingIPCall(
+      caBundle: try String(contentsOf: directory.appending(path: "tls.crt"), encoding: .utf8))
+    let endpoint = HTTPFloatingIPClient()
+    var call = FloatingIPRequest(
       address: Self.address, node: "a", providerID: "cloud://1", previousNode: nil, number: 5)
     #expect(await endpoint.call(call, target) == .accepted)
     // Repeating the call has no effect.
@@ -191,19 +193,19 @@ private final class RecordedEndpoint: FloatingIPClient {
     #expect(await endpoint.call(call, target) == .failed(status: 502))
     target.headers = [:]
     #expect(await endpoint.call(call, target) == .failed(status: 401))
-    target.authorities = nil
+    target.caBundle = nil
     guard case .failed = await endpoint.call(call, target) else {
       Issue.record("a certificate that nobody knows was trusted")
       return
     }
-    let moves = try String(contentsOf: folder.appending(path: "moves"), encoding: .utf8)
+    let moves = try String(contentsOf: directory.appending(path: "moves"), encoding: .utf8)
     #expect(moves == "\(Self.address) a cloud://1\n\(Self.address) b cloud://1 a\n")
   }
 
-  private func run(_ arguments: [String], in folder: URL) throws {
+  private func run(_ arguments: [String], in directory: URL) throws {
     let process = Process()
     process.executableURL = URL(filePath: "/usr/bin/env")
-    process.currentDirectoryURL = folder
+    process.currentDirectoryURL = directory
     process.arguments = arguments
     process.standardError = FileHandle.nullDevice
     try process.run()

@@ -190,7 +190,8 @@ import WebhookTesting
   {
     try await withWebhooks { harness in
       try await createConfigMap(harness)
-      func rejection(_ kind: ValidatingWebhookName, _ name: String, _ spec: JSONValue) async throws
+      func rejection(_ kind: ValidatingWebhookDescriptor, _ name: String, _ spec: JSONValue)
+        async throws
         -> String
       {
         let error = try await ConfigurationWebhooksTests.rejection(kind, name, spec, in: harness)
@@ -217,11 +218,11 @@ import WebhookTesting
   @Test func `An object that duplicates a ConfigMap entry gets a warning`() async throws {
     try await withHarness { harness in
       try await createConfigMap(harness)
-      let kind = ValidatingWebhookName.ipAddressPool
+      let kind = ValidatingWebhookDescriptor.ipAddressPool
       let namespace = harness.cluster.namespace
       let webhooks = ConfigurationWebhooks(client: harness.client, options: harness.options())
-      guard case .admission(let judge)? = webhooks.handlers[kind.path] else { return }
-      let response = await judge(
+      guard case .admission(let validate)? = webhooks.handlers[kind.path] else { return }
+      let response = await validate(
         AdmissionRequest(
           uid: "u", operation: .create, apiVersion: kind.resource.apiVersion,
           kind: kind.resource.kind, name: "silver", namespace: namespace,
@@ -230,7 +231,7 @@ import WebhookTesting
             ["addresses": ["198.51.100.1-198.51.100.6"], "autoAssign": false])))
       let entry = "ConfigMap \(namespace)/config, pool \"silver\""
       let object = "IPAddressPool \(namespace)/silver"
-      #expect(response.refusal == nil)
+      #expect(response.rejection == nil)
       #expect(response.warnings.count == 1)
       #expect(response.warnings.first?.hasPrefix("\(object): \(entry) ") == true)
     }

@@ -33,13 +33,15 @@ struct MetalLBControllerServiceTests {
   @Test func `Long third-party annotations are not cached but survive every write`()
     async throws
   {
-    let foreign = ["example.com/long": String(repeating: "x", count: 10_000), "short": "y"]
-    let poolRequest = foreign.merging(["metallb.io/address-pool": "gold"]) { $1 }
+    let otherAnnotations = [
+      "example.com/long": String(repeating: "x", count: 10_000), "short": "y",
+    ]
+    let poolRequest = otherAnnotations.merging(["metallb.io/address-pool": "gold"]) { $1 }
     try await withHarness { harness in
       let pool = try await harness.createPool("gold", ["203.0.113.1"])
       var kept = try await harness.createService("web") { $0.metadata.annotations = poolRequest }
-      kept.dropUnread()
-      #expect(Set(kept.metadata.annotations.keys).isDisjoint(with: foreign.keys))
+      kept.dropUnusedFields()
+      #expect(Set(kept.metadata.annotations.keys).isDisjoint(with: otherAnnotations.keys))
       await #expect(throws: KubernetesError.self) { try await harness.client.updateStatus(kept) }
 
       try await harness.running {
@@ -299,8 +301,8 @@ struct MetalLBControllerServiceTests {
           ConfigurationState.self, namespace: harness.cluster.namespace)
       }
     }
-    #expect(MemberlistSecretReconciler.newKey().count == 22)
-    #expect(MemberlistSecretReconciler.newKey() != MemberlistSecretReconciler.newKey())
+    #expect(MemberlistSecretReconciler.generateKey().count == 22)
+    #expect(MemberlistSecretReconciler.generateKey() != MemberlistSecretReconciler.generateKey())
   }
 
   private static let secretName = "metallb-memberlist"
@@ -345,18 +347,18 @@ struct MetalLBControllerServiceTests {
         $0.deploymentName = "controller"
       }
       let deployment = try await createDeployment(of: owner, in: harness)
-      let made = try await harness.running(options) {
+      let created = try await harness.running(options) {
         try await secret(in: harness) { _ in true }
       }
       #expect(
-        made.metadata.ownerReferences.map(\.uid) == [
+        created.metadata.ownerReferences.map(\.uid) == [
           deployment.metadata.uid ?? "", owner.metadata.uid ?? "",
         ])
-      #expect(made.metadata.ownerReferences.allSatisfy { $0.controller != true })
+      #expect(created.metadata.ownerReferences.allSatisfy { $0.controller != true })
       // Delete the Deployment manually. The operator would recreate it.
       try await client.delete(deployment)
       let left = try await secret(in: harness) { $0.metadata.ownerReferences.count == 1 }
-      #expect(left.data == made.data)
+      #expect(left.data == created.data)
       _ = try await createDeployment(of: owner, in: harness)
       // Delete the ConfigurationState so that the one awaited below comes from the second controller.
       try await client.deleteCollection(
@@ -367,9 +369,9 @@ struct MetalLBControllerServiceTests {
         }
         return try await secret(in: harness) { _ in true }
       }
-      #expect(kept.data == made.data)
+      #expect(kept.data == created.data)
       try await client.delete(owner)
-      try await harness.cluster.eventuallyGone(Secret.self, Self.secretName)
+      try await harness.cluster.waitForDeletion(Secret.self, Self.secretName)
     }
   }
 
@@ -412,7 +414,7 @@ struct MetalLBControllerServiceTests {
         let second = try await secret(in: harness) { $0.metadata.uid != first.metadata.uid }
         #expect(second.data != first.data)
         try await client.delete(deployment)
-        try await harness.cluster.eventuallyGone(Secret.self, Self.secretName)
+        try await harness.cluster.waitForDeletion(Secret.self, Self.secretName)
         // Assigning a Service gives the controller time to see the deletion.
         try await harness.createPool("gold", ["203.0.113.1"])
         try await harness.createService("web")
@@ -440,14 +442,14 @@ struct MetalLBControllerServiceTests {
   @Test func `A second replica is ready while on standby and takes over`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
-      let (firstLeads, noteFirstLeads) = AsyncStream.makeStream(of: Void.self)
-      let (secondIsReady, noteSecondIsReady) = AsyncStream.makeStream(of: Void.self)
+      let (firstLeads, firstLeadsContinuation) = AsyncStream.makeStream(of: Void.self)
+      let (secondIsReady, secondIsReadyContinuation) = AsyncStream.makeStream(of: Void.self)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           try await harness.running {
             try await harness.createService("first")
             try await harness.service("first", has: ["203.0.113.1"])
-            noteFirstLeads.yield()
+            firstLeadsContinuation.yield()
             for await _ in secondIsReady { break }
           }
           // The first replica has released the lease.
@@ -456,7 +458,7 @@ struct MetalLBControllerServiceTests {
         group.addTask {
           for await _ in firstLeads { break }
           try await harness.running(
-            readiness: { failure in if failure == nil { noteSecondIsReady.yield() } }
+            readiness: { failure in if failure == nil { secondIsReadyContinuation.yield() } }
           ) {
             try await harness.service("second", has: ["203.0.113.2"])
             try await harness.service("first", has: ["203.0.113.1"])

@@ -72,7 +72,7 @@ import Timekeeping
               labels: [EndpointSlice.serviceNameLabel: service]),
             addressType: "IPv4", endpoints: endpoints))
       }
-      try await harness.running(harness.options { $0.marksPodsOfDeadNodes = true }) {
+      try await harness.running(harness.options { $0.marksDeadNodePods = true }) {
         // Reports made before the controller has synced are ignored, so repeat them.
         for _ in 0..<20 {
           try await report(["w1"], by: ["w2", "w3"], harness)
@@ -85,7 +85,7 @@ import Timekeeping
         #expect(condition?["message"]?.stringValue?.contains("w1") == true)
         let other = try await harness.client.get(Pod.self, "web-2", namespace: namespace)
         #expect(other.isReady)
-        let events = try await TimeSource.system.limit(.seconds(30)) {
+        let events = try await TimeSource.system.withTimeout(.seconds(30)) {
           while true {
             let events = try await harness.events(on: "web")
             if !events.isEmpty { return events }

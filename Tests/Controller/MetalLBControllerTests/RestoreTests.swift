@@ -111,7 +111,7 @@ struct RestoreTests {
         // Entries are written in order, so this one shows that the deletion has been stored too.
         try await create("third", harness)
         try await entry(of: "third", harness) { $0 != nil }
-        try await entry(of: "web", harness) { $0?.since != nil }
+        try await entry(of: "web", harness) { $0?.retainedSince != nil }
         _ = try await harness.client.patch(
           ConfigMap.self, RetainedAddresses.configMapName, namespace: namespace,
           .json([["op": "remove", "path": .string("/data/\(namespace).web")]]))

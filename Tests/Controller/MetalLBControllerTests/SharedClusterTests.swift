@@ -20,7 +20,7 @@ struct SharedClusterTests {
   }
 
   @Test func `The API server's address is assigned only on request, with a warning`() async throws {
-    try await withHarness(isAlone: true) { harness in
+    try await withHarness(isExclusive: true) { harness in
       // The test server listens on loopback and therefore publishes no endpoints itself.
       _ = try await harness.client.apply(
         EndpointSlice(

@@ -23,7 +23,7 @@ import Testing
         == .failed(.allocation(.onlyReservedLeft(ip("10.96.0.1")))))
     // The waiting Service gets an address when the network is removed.
     _ = convergence.setOccupied(OccupiedAddresses())
-    let served = convergence.serveWaiters()
+    let served = convergence.retryPending()
     #expect(served.map(\.name) == ["s4"])
   }
 

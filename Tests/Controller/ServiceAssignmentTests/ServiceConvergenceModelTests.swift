@@ -14,33 +14,33 @@ struct ServiceConvergenceModelTests {
   @Test(arguments: ModelSeeds.batches)
   func `The invariants hold after any sequence of events`(batch: Int) {
     for seed in ModelSeeds.seeds(ofBatch: batch) {
-      if let failure = Self.failure(ofLife: seed) {
+      if let failure = Self.failure(seed: seed) {
         Issue.record("METALLB_MODEL_FIRST_SEED=\(seed) METALLB_MODEL_SEEDS=1: \(failure)")
         return
       }
     }
   }
 
-  private static func failure(ofLife seed: UInt64) -> String? {
-    var world = World(seed: seed)
+  private static func failure(seed: UInt64) -> String? {
+    var model = Model(seed: seed)
     for step in 0..<25 {
-      world.act()
-      guard world.settle() else { return "step \(step): no end of changes" }
-      let faults = world.faults()
-      guard faults.isEmpty else { return "step \(step): \(faults)" }
+      model.performRandomAction()
+      guard model.settle() else { return "step \(step): no end of changes" }
+      let violations = model.violations()
+      guard violations.isEmpty else { return "step \(step): \(violations)" }
     }
     return nil
   }
 }
 
-private struct World {
+private struct Model {
   var random: SeededGenerator
   /// The Services as stored in the API server.
   var services: [String: Service] = [:]
   var pools: [IPAddressPool] = []
   var convergence = ServiceConvergence()
   var queue: Set<String> = []
-  var age: Int64 = 0
+  var lastCreationTime: Int64 = 0
   /// The addresses before the current step of the Services that the step does not affect.
   var untouched: [String: [String]] = [:]
 
@@ -67,7 +67,7 @@ private struct World {
 
   // MARK: Random events
 
-  mutating func act() {
+  mutating func performRandomAction() {
     untouched = services.mapValues(\.ingressIPs).filter { !$0.value.isEmpty }
     switch Int.random(in: 0..<100, using: &random) {
     case 0..<35: create()
@@ -82,10 +82,10 @@ private struct World {
   }
 
   mutating func create() {
-    age += 1
+    lastCreationTime += 1
     let name = "s\(Int.random(in: 0..<12, using: &random))"
     untouched[name] = nil
-    var service = ServiceAssignmentTests.service(name, created: age)
+    var service = ServiceAssignmentTests.service(name, created: lastCreationTime)
     randomize(&service)
     services[name] = service
     queue.insert(name)
@@ -159,15 +159,15 @@ private struct World {
     for _ in 0..<1000 {
       guard let name = queue.sorted().randomElement(using: &random) else { return true }
       queue.remove(name)
-      work(on: name)
-      if convergence.hasNewsForWaiters {
-        queue.formUnion(convergence.serveWaiters().map(\.name))
+      reconcile(name)
+      if convergence.shouldRetryPending {
+        queue.formUnion(convergence.retryPending().map(\.name))
       }
     }
     return false
   }
 
-  private mutating func work(on name: String) {
+  private mutating func reconcile(_ name: String) {
     let key = ServiceKey(namespace: "default", name: name)
     guard let service = services[name] else { return convergence.forget(key) }
     let decision = convergence.converge(service)
@@ -184,8 +184,8 @@ private struct World {
 
   // MARK: Invariants
 
-  mutating func faults() -> [String] {
-    var faults: [String] = []
+  mutating func violations() -> [String] {
+    var violations: [String] = []
     var holders: [String: [Service]] = [:]
     for (name, service) in services {
       let key = ServiceKey(namespace: "default", name: name)
@@ -194,36 +194,40 @@ private struct World {
       // While no pool exists, a load balancer keeps its status without a claim.
       if pools.isEmpty, service.spec?.type == "LoadBalancer", claim == nil { continue }
       if claim?.addresses.map(\.description) ?? [] != addresses {
-        faults.append("\(name) shows \(addresses) and holds \(claim?.addresses ?? [])")
+        violations.append("\(name) shows \(addresses) and holds \(claim?.addresses ?? [])")
       }
-      if service.allocatedFrom != claim?.pool { faults.append("\(name) has a wrong mark") }
+      if service.allocatedFrom != claim?.pool { violations.append("\(name) has a wrong mark") }
       if service.spec?.type != "LoadBalancer", !addresses.isEmpty {
-        faults.append("\(name) is no load balancer and has \(addresses)")
+        violations.append("\(name) is no load balancer and has \(addresses)")
       }
       for address in addresses {
         holders[address, default: []].append(service)
         if convergence.allocator.pool(of: ip(address)) == nil {
-          faults.append("\(address) of \(name) is in no pool")
+          violations.append("\(address) of \(name) is in no pool")
         }
       }
-      guard let wish = wish(of: service) else { continue }
-      if addresses.isEmpty, (try? convergence.allocator.check(wish)) != nil {
-        faults.append("\(name) could have an address")
+      guard let serviceRequest = request(of: service) else { continue }
+      if addresses.isEmpty, (try? convergence.allocator.check(serviceRequest)) != nil {
+        violations.append("\(name) could have an address")
       }
-      if addresses.count == 1, wish.families.prefersDual, wish.requestedAddresses.isEmpty {
+      if addresses.count == 1, serviceRequest.families.prefersDualStack,
+        serviceRequest.requestedAddresses.isEmpty
+      {
         var trial = convergence.allocator
-        if (try? trial.extend(wish)) != nil { faults.append("\(name) could have a second address") }
+        if (try? trial.addSecondFamily(serviceRequest)) != nil {
+          violations.append("\(name) could have a second address")
+        }
       }
     }
     for (address, services) in holders where services.count > 1 {
-      if !Self.mayShare(services) {
-        faults.append("\(address) is held by \(services.map(\.metadata.name))")
+      if !Self.canShare(services) {
+        violations.append("\(address) is held by \(services.map(\.metadata.name))")
       }
     }
     for (name, before) in untouched {
       let now = services[name]?.ingressIPs ?? []
       if Array(now.prefix(before.count)) != before {
-        faults.append("\(name) had \(before) and has \(now) without cause")
+        violations.append("\(name) had \(before) and has \(now) without cause")
       }
     }
     // Another pass changes nothing, and reports a changed failure reason at most once.
@@ -232,14 +236,14 @@ private struct World {
         let decision = convergence.converge(service)
         convergence.confirm(ServiceKey(namespace: "default", name: name))
         if decision.update != nil || isSecond && !decision.events.isEmpty {
-          faults.append("\(name) is not at rest: \(decision.outcome)")
+          violations.append("\(name) is not at rest: \(decision.outcome)")
         }
       }
     }
-    return faults
+    return violations
   }
 
-  private func wish(of service: Service) -> ServiceRequest? {
+  private func request(of service: Service) -> ServiceRequest? {
     let intent = ServiceIntent(service)
     guard service.spec?.type == "LoadBalancer", !pools.isEmpty,
       case .success(let families) = intent.families,
@@ -248,7 +252,7 @@ private struct World {
     return intent.request(families, addresses: addresses)
   }
 
-  private static func mayShare(_ services: [Service]) -> Bool {
+  private static func canShare(_ services: [Service]) -> Bool {
     let requests = services.map { ServiceIntent($0).request(.single(.ipv4)) }
     let ports = requests.flatMap(\.ports)
     return Set(requests.map(\.sharing)).count == 1 && requests.allSatisfy { $0.sharing != nil }

@@ -50,8 +50,8 @@ struct ServiceConvergenceTests {
     convergence.confirm(ServiceKey(old.namespacedName))
     #expect(convergence.converge(old).events == [])
     #expect(convergence.settle(service("new")).service.ingressIPs == ["203.0.113.2"])
-    let wish = service("wish", annotations: ["metallb.io/loadBalancerIPs": "203.0.113.1"])
-    let (decision, granted) = convergence.settle(wish)
+    let requesting = service("wish", annotations: ["metallb.io/loadBalancerIPs": "203.0.113.1"])
+    let (decision, granted) = convergence.settle(requesting)
     #expect(granted.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons.contains(.addressOfNode))
   }
@@ -133,7 +133,7 @@ struct ServiceConvergenceTests {
     var convergence = ServiceConvergence(pool4)
     let decision = convergence.converge(
       service(clusterIPs: clusterIPs, addresses: ["203.0.113.1"], pool: "gold"))
-    #expect(decision.outcome == .failed(.families(.unusableClusterIPs(clusterIPs))))
+    #expect(decision.outcome == .failed(.families(.invalidClusterIPs(clusterIPs))))
     #expect(decision.reasons == [.noClusterIPsIPFamily])
     #expect(decision.update == nil)
   }
@@ -184,21 +184,22 @@ struct ServiceConvergenceTests {
     var restarted = ServiceConvergence(pool46)
     restarted.adopt([pair])
     web.metadata.annotations["metallb.io/loadBalancerIPs"] = "nonsense"
-    let (refusal, kept) = restarted.settle(web)
+    let (rejection, kept) = restarted.settle(web)
     #expect(kept.ingressIPs == ["2001:db8::2"])
-    #expect(refusal.reasons == [.loadBalancerFailed])
+    #expect(rejection.reasons == [.loadBalancerFailed])
   }
 
   @Test(arguments: ["198.51.100.9", "198.51.100.9,2001:db8:1::9"])
   func `A request outside all pools fails and reports the address`(addresses: String) throws {
     var convergence = ServiceConvergence(pool46)
-    let wish = ["metallb.io/loadBalancerIPs": addresses]
-    let web = addresses.contains(",") ? dual(annotations: wish) : service(annotations: wish)
-    let (decision, refused) = convergence.settle(web)
+    let requesting = ["metallb.io/loadBalancerIPs": addresses]
+    let web =
+      addresses.contains(",") ? dual(annotations: requesting) : service(annotations: requesting)
+    let (decision, rejected) = convergence.settle(web)
     #expect(decision.reasons == [.allocationFailed])
     let cause = AllocationError.notInAnyPool(try #require(IPAddress("198.51.100.9")))
     #expect(decision.events.first?.message.contains("\(cause)") == true)
-    #expect(refused.ingressIPs == [])
+    #expect(rejected.ingressIPs == [])
     #expect(convergence.allocator.counters(ofPool: "gold")?.ipv4.assigned == 0)
   }
 
@@ -235,26 +236,26 @@ struct ServiceConvergenceTests {
     var convergence = ServiceConvergence(pool4)
     let key = ["metallb.io/allow-shared-ip": "k"]
     var old = convergence.settle(service("old", created: 1, annotations: key, port: 80)).service
-    let young = convergence.settle(
+    let newer = convergence.settle(
       service("young", created: 2, annotations: key, port: 81)
     ).service
-    #expect(young.ingressIPs == old.ingressIPs)
+    #expect(newer.ingressIPs == old.ingressIPs)
     old.spec?.ports = [Service.Port(port: 81)]
     let decision = convergence.converge(old)
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
     #expect(decision.update?.ingressIPs == ["203.0.113.1"])
     #expect(decision.evicted == [])
-    #expect(convergence.converge(young).update == nil)
+    #expect(convergence.converge(newer).update == nil)
   }
 
   @Test func `When two Services have the same address, the older one keeps it`() {
     var convergence = ServiceConvergence(pool4)
-    let young = convergence.settle(service("young", created: 2)).service
+    let newer = convergence.settle(service("young", created: 2)).service
     let old = convergence.converge(
-      service("old", created: 1, addresses: young.ingressIPs, pool: "gold"))
+      service("old", created: 1, addresses: newer.ingressIPs, pool: "gold"))
     #expect(old.update == nil)
     #expect(old.evicted == [ServiceKey(namespace: "default", name: "young")])
-    let (decision, healed) = convergence.settle(young)
+    let (decision, healed) = convergence.settle(newer)
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
     #expect(healed.ingressIPs == ["203.0.113.1"])
   }
@@ -263,7 +264,7 @@ struct ServiceConvergenceTests {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
     let key = ["metallb.io/allow-shared-ip": "k"]
     var old = convergence.settle(service("old", created: 1, annotations: key, port: 80)).service
-    let young = convergence.settle(
+    let newer = convergence.settle(
       service("young", created: 2, annotations: key, port: 81)
     ).service
     old.metadata.annotations["metallb.io/allow-shared-ip"] = nil
@@ -272,15 +273,15 @@ struct ServiceConvergenceTests {
     let again = convergence.converge(old)
     #expect(again.update?.ingressIPs == [])
     #expect(again.evicted == [])
-    #expect(convergence.converge(young).update == nil)
+    #expect(convergence.converge(newer).update == nil)
   }
 
   @Test func `A younger Service never takes an address from an older one`() {
     var convergence = ServiceConvergence(pool4)
     let old = convergence.settle(service("old", created: 1)).service
-    let (decision, young) = convergence.settle(
+    let (decision, newer) = convergence.settle(
       service("young", created: 2, addresses: old.ingressIPs, pool: "gold"))
-    #expect(young.ingressIPs == ["203.0.113.1"])
+    #expect(newer.ingressIPs == ["203.0.113.1"])
     #expect(decision.evicted == [])
   }
 
@@ -303,7 +304,7 @@ struct ServiceConvergenceTests {
       service(
         addresses: ["203.0.113.1"], pool: "gold",
         annotations: ["metallb.io/loadBalancerIPs": "203.0.113.x"]))
-    #expect(decision.outcome == .failed(.request(.notAnAddress("203.0.113.x"))))
+    #expect(decision.outcome == .failed(.request(.invalidAddress("203.0.113.x"))))
     #expect(decision.reasons == [.loadBalancerFailed])
     #expect(decision.update == nil)
     #expect(convergence.allocator.services(on: ip("203.0.113.1")).count == 1)
@@ -395,7 +396,7 @@ struct ServiceConvergenceTests {
         == ServiceRequest(
           service: ServiceKey(namespace: "default", name: "web"), labels: ["app": "web"],
           ports: [ServicePort(.tcp, 53), ServicePort(.udp, 53), ServicePort(.sctp, 9)],
-          sharing: SharingIdentity(key: "k", backend: "a=1,b=2"), families: .single(.ipv4)))
+          sharing: SharingIdentity(key: "k", backendKey: "a=1,b=2"), families: .single(.ipv4)))
   }
 
   // MARK: Status and annotations
@@ -508,11 +509,11 @@ struct ServiceConvergenceTests {
 
   // MARK: Several addresses
 
-  private static let several = "metallb.io/addresses"
+  private static let addressCountAnnotation = "metallb.io/addresses"
 
   @Test func `A Service gets and keeps the number of addresses that it requests`() {
     var convergence = ServiceConvergence(pool4)
-    var web = convergence.settle(service(annotations: [Self.several: "3"])).service
+    var web = convergence.settle(service(annotations: [Self.addressCountAnnotation: "3"])).service
     #expect(web.ingressIPs == ["203.0.113.0", "203.0.113.1", "203.0.113.2"])
     #expect(convergence.settle(web).decision.update == nil)
     // After a restart.
@@ -521,16 +522,18 @@ struct ServiceConvergenceTests {
     #expect(next.settle(service("other")).service.ingressIPs == ["203.0.113.3"])
     #expect(next.settle(web).decision.update == nil)
     // When the count is reduced, the first addresses are kept.
-    web.metadata.annotations[Self.several] = "2"
+    web.metadata.annotations[Self.addressCountAnnotation] = "2"
     web = next.settle(web).service
     #expect(web.ingressIPs == ["203.0.113.0", "203.0.113.1"])
-    web.metadata.annotations[Self.several] = nil
+    web.metadata.annotations[Self.addressCountAnnotation] = nil
     #expect(next.settle(web).service.ingressIPs == ["203.0.113.0"])
   }
 
   @Test func `The address count applies to each family`() {
     var convergence = ServiceConvergence(pool46)
-    let web = service(clusterIPs: ["10.96.0.1", "fd00::1"], annotations: [Self.several: "2"]) {
+    let web = service(
+      clusterIPs: ["10.96.0.1", "fd00::1"], annotations: [Self.addressCountAnnotation: "2"]
+    ) {
       $0.spec?.ipFamilyPolicy = "RequireDualStack"
     }
     #expect(
@@ -540,12 +543,13 @@ struct ServiceConvergenceTests {
 
   @Test func `A Service gets the available addresses first and the rest when they are freed`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/31"]))
-    let rival = convergence.settle(service("rival")).service
-    let (decision, web) = convergence.settle(service(annotations: [Self.several: "2"]))
+    let competitor = convergence.settle(service("rival")).service
+    let (decision, web) = convergence.settle(
+      service(annotations: [Self.addressCountAnnotation: "2"]))
     #expect(web.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons.contains(.additionalAssignFailed))
-    convergence.forget(ServiceKey(rival.namespacedName))
-    #expect(convergence.serveWaiters() == [ServiceKey(web.namespacedName)])
+    convergence.forget(ServiceKey(competitor.namespacedName))
+    #expect(convergence.retryPending() == [ServiceKey(web.namespacedName)])
     #expect(convergence.settle(web).service.ingressIPs == ["203.0.113.1", "203.0.113.0"])
   }
 
@@ -556,7 +560,7 @@ struct ServiceConvergenceTests {
   ])
   func `An invalid count is reported and releases no addresses`(annotations: [String: String]) {
     var convergence = ServiceConvergence(pool4)
-    var web = convergence.settle(service(annotations: [Self.several: "2"])).service
+    var web = convergence.settle(service(annotations: [Self.addressCountAnnotation: "2"])).service
     web.metadata.annotations.merge(annotations) { $1 }
     let (decision, after) = convergence.settle(web)
     #expect(decision.reasons == [.loadBalancerFailed])

@@ -96,7 +96,7 @@ extension ServiceConvergence {
       for index in 0..<4 { _ = convergence.settle(service("old\(index)")) }
       for service in services { _ = convergence.settle(service) }
       for index in 0..<4 { convergence.delete("old\(index)") }
-      _ = convergence.serveWaiters()
+      _ = convergence.retryPending()
     } else {
       convergence.adopt(services)
     }
@@ -166,7 +166,8 @@ extension ServiceConvergence {
     var convergence = withDeletedServices()
     #expect(convergence.addresses(restored("other", "203.0.113.1")) == ["203.0.113.3"])
     #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
-    #expect(convergence.retainedAddresses.filter { $0.since != nil }.map(\.key) == ["default.a"])
+    #expect(
+      convergence.retainedAddresses.filter { $0.retainedSince != nil }.map(\.key) == ["default.a"])
   }
 
   @Test func `Only a request from the same namespace overrides a retention`() {
@@ -238,7 +239,7 @@ extension ServiceConvergence {
 }
 
 @Suite struct ExternalAddressTests {
-  private let onRequest = extended(gold, .init(externalIPs: "Request"))
+  private let externalIPPool = extended(gold, .init(externalIPs: "Request"))
 
   private func withExternalIP(_ address: String, type: ServiceType = .loadBalancer) -> Service {
     service("gateway") {
@@ -263,7 +264,7 @@ extension ServiceConvergence {
         == .failed(
           .allocation(.usedExternally(ip("203.0.113.1"), by: ServiceKey(user.namespacedName)))))
     convergence.delete("gateway")
-    let served = convergence.serveWaiters()
+    let served = convergence.retryPending()
     #expect(served.map(\.name) == ["x"])
   }
 
@@ -299,7 +300,7 @@ extension ServiceConvergence {
   }
 
   @Test func `A long list of external IPs causes only a few events`() {
-    var convergence = ServiceConvergence(onRequest)
+    var convergence = ServiceConvergence(externalIPPool)
     let tenant = service { $0.spec?.externalIPs = (1...200).map { "192.0.2.\($0)" } }
     #expect(convergence.settle(tenant).decision.events.count < 10)
   }
@@ -309,7 +310,7 @@ extension ServiceConvergence {
     let (decision, existing) = convergence.settle(withExternalIP("203.0.113.3"))
     #expect(existing.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons == [.ipAllocated, .addressNotAnnounced])
-    convergence.configure([onRequest])
+    convergence.configure([externalIPPool])
     #expect(convergence.addresses(existing) == ["203.0.113.1"])
     convergence.delete("gateway")
     let (next, recreated) = convergence.settle(withExternalIP("203.0.113.3"))

@@ -11,7 +11,7 @@ struct ClusterTopologyTests {
     #expect(topology.machine.description == "172.29.3.1/24")
     #expect(topology.client.description == "172.29.3.2/24")
     #expect(topology.router.description == "172.29.3.3/24")
-    #expect(topology.control.description == "172.29.3.4/24")
+    #expect(topology.controlPlane.description == "172.29.3.4/24")
     #expect(topology.nodes.map(\.name) == ["node-1", "node-2", "node-3"])
     #expect(topology.nodes.map(\.address.description).last == "172.29.3.13/24")
     #expect(topology.nodes[1].pods.description == "10.183.2.0/24")

@@ -6,7 +6,7 @@ import Testing
 /// Simulates the cgroup hierarchies of machines and containers with plain directories.
 struct ControlGroupsTests {
   /// - Parameter files: The file contents, keyed by path. A nil value creates a directory.
-  private func obstacle(_ files: [String: String?]) throws -> ClusterObstacle? {
+  private func unmetRequirement(_ files: [String: String?]) throws -> ClusterRequirementError? {
     let root = FileManager.default.temporaryDirectory.appending(
       path: "metallb-groups-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: root) }
@@ -19,30 +19,31 @@ struct ControlGroupsTests {
         try FileManager.default.createDirectory(at: url, withIntermediateDirectories: true)
       }
     }
-    return ControlGroups(root: root.path).obstacle()
+    return ControlGroups(root: root.path).unmetRequirement()
   }
 
   @Test func `One hierarchy per controller is accepted`() throws {
-    #expect(try obstacle(["cpu": nil, "cpuset": nil, "memory": nil, "pids": nil]) == nil)
+    #expect(try unmetRequirement(["cpu": nil, "cpuset": nil, "memory": nil, "pids": nil]) == nil)
   }
 
   @Test func `A controller that is disabled in the kernel is reported`() throws {
     #expect(
-      try obstacle(["cpu": nil, "cpuset": nil, "pids": nil]) == .controlGroupsMissing(["memory"]))
+      try unmetRequirement(["cpu": nil, "cpuset": nil, "pids": nil])
+        == .cgroupControllersMissing(["memory"]))
     let files = ["cgroup.controllers": "cpuset cpu io pids", "cgroup.subtree_control": ""]
-    #expect(try obstacle(files) == .controlGroupsMissing(["memory"]))
+    #expect(try unmetRequirement(files) == .cgroupControllersMissing(["memory"]))
   }
 
   @Test func `A unified hierarchy that delegates its controllers is accepted`() throws {
     let files = [
       "cgroup.controllers": "cpuset cpu io memory pids", "cgroup.subtree_control": "cpu",
     ]
-    #expect(try obstacle(files) == nil)
+    #expect(try unmetRequirement(files) == nil)
   }
 
   @Test func `A hierarchy that delegates no controllers indicates a container`() throws {
     let files = ["cgroup.controllers": "cpuset cpu memory pids", "cgroup.subtree_control": nil]
-    guard case .controlGroupsLocked(let path) = try obstacle(files) else {
+    guard case .cgroupsNotWritable(let path) = try unmetRequirement(files) else {
       Issue.record("nothing was found")
       return
     }

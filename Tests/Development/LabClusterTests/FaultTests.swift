@@ -29,7 +29,7 @@ import Testing
     let request = Self.request(method, target)
     let group = request.group.isEmpty ? "" : ".\(request.group)"
     let subresource = request.subresource.isEmpty ? "" : "/\(request.subresource)"
-    let page = request.isPage ? ", a page" : ""
+    let page = request.isContinuation ? ", a page" : ""
     let text = request.verb + " " + request.namespace
     #expect(
       text + (request.resource.isEmpty ? "" : " \(request.resource)\(group)\(subresource)\(page)")
@@ -52,24 +52,25 @@ import Testing
       (.init(resources: ["deployments/status"]), false), (.init(namespaces: ["ns"]), true),
       (.init(namespaces: ["other"]), false), (.init(users: ["somebody"]), false),
     ] as [(Fault.Match, Bool)])
-  func `A fault applies to requests that match all of its lists`(match: Fault.Match, means: Bool) {
-    #expect(Fault(.reset(), match).means(Self.update) == means)
+  func `A fault applies to requests that match all of its lists`(match: Fault.Match, matches: Bool)
+  {
+    #expect(Fault(.reset(), match).applies(to: Self.update) == matches)
   }
 
   @Test func `Some effects have default verbs`() {
-    func means(_ effect: Fault.Effect, _ method: String, _ query: String = "") -> Bool {
-      Fault(effect).means(Self.request(method, "api/v1/pods\(query)"))
+    func matches(_ effect: Fault.Effect, _ method: String, _ query: String = "") -> Bool {
+      Fault(effect).applies(to: Self.request(method, "api/v1/pods\(query)"))
     }
-    #expect(means(.conflict, "PATCH") && !means(.conflict, "POST"))
-    #expect(means(.cutWatch(), "GET", "?watch=1") && !means(.cutWatch(), "GET"))
-    #expect(means(.gone, "GET", "?watch=1") && !means(.gone, "GET"))
-    #expect(means(.gone, "GET", "?continue=a"))
+    #expect(matches(.conflict, "PATCH") && !matches(.conflict, "POST"))
+    #expect(matches(.closeWatch(), "GET", "?watch=1") && !matches(.closeWatch(), "GET"))
+    #expect(matches(.gone, "GET", "?watch=1") && !matches(.gone, "GET"))
+    #expect(matches(.gone, "GET", "?continue=a"))
   }
 
   private func hits(_ schedule: Fault.Schedule, of requests: Int) -> [Int] {
     let faults = FaultInjector()
     _ = faults.inject(Fault(.reset(), .init(), schedule))
-    return (1...requests).filter { _ in faults.strike(Self.update).decision != nil }
+    return (1...requests).filter { _ in faults.outcome(for: Self.update).decision != nil }
   }
 
   @Test func `A schedule determines which requests are affected`() {
@@ -89,12 +90,12 @@ import Testing
     let conflict = faults.inject(Fault(.conflict, .init(), .init(count: 1)))
     _ = faults.inject(Fault(.status(500)))
     _ = faults.inject(Fault(.latency(.milliseconds(3))))
-    _ = faults.inject(Fault(.latency(.milliseconds(4), afterwards: true)))
-    let first = faults.strike(Self.update)
-    #expect(first.delay == .milliseconds(5) && first.answerDelay == .milliseconds(4))
-    #expect(first.decision == .refusal(code: 409, retryAfter: nil))
-    #expect(faults.strike(Self.update).decision == .refusal(code: 500, retryAfter: nil))
-    #expect(faults.end(conflict) == FaultCounts(seen: 2, hits: 1))
-    #expect(faults.end(conflict) == FaultCounts())
+    _ = faults.inject(Fault(.latency(.milliseconds(4), afterProcessing: true)))
+    let first = faults.outcome(for: Self.update)
+    #expect(first.delay == .milliseconds(5) && first.responseDelay == .milliseconds(4))
+    #expect(first.decision == .rejection(code: 409, retryAfter: nil))
+    #expect(faults.outcome(for: Self.update).decision == .rejection(code: 500, retryAfter: nil))
+    #expect(faults.remove(conflict) == FaultCounts(matched: 2, affected: 1))
+    #expect(faults.remove(conflict) == FaultCounts())
   }
 }

@@ -5,7 +5,9 @@ import Testing
 
 /// Waits for a server on a real lab network. A plain TCP listener on the node stands in for the API server.
 @Suite(
-  .enabled(if: LabRequirements.unmet() == nil, "needs root and the tools of hack/install-packages"),
+  .enabled(
+    if: LabRequirements.unmetRequirement() == nil,
+    "needs root and the tools of hack/install-packages"),
   .timeLimit(.minutes(3)))
 struct ReadinessNamespaceTests {
   private struct NotReady: Error {}
@@ -59,7 +61,7 @@ struct ReadinessNamespaceTests {
         }
 
         """)
-      await #expect(throws: ClusterObstacle.firewall("\(address)")) {
+      await #expect(throws: ClusterRequirementError.blockedByFirewall("\(address)")) {
         try await network.waitForAPIServer(
           at: address, port: 6443, diagnosisDelay: .zero, timeout: .zero
         ) { throw NotReady() }

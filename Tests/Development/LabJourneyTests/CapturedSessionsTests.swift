@@ -35,20 +35,20 @@ import Testing
         frame(.fin, port: 40_001, isFromNode: false), frame(.open, port: 40_002),
       ], with: router)
     #expect(sessions.counts == [node: 2])
-    #expect(sessions.doubled.isEmpty)
+    #expect(sessions.overlappingNodes.isEmpty)
   }
 
   @Test func `A second concurrent session is detected`() {
     let sessions = CapturedSessions(
       in: [frame(.open, port: 40_001), frame(.open, port: 40_002)], with: router)
-    #expect(sessions.doubled == [node])
+    #expect(sessions.overlappingNodes == [node])
   }
 
   @Test func `Truncated frames are skipped`() {
-    let whole = frame(.open, port: 40_001)
-    for length in 0..<whole.bytes.count {
-      let cut = CapturedFrame(time: .zero, bytes: Array(whole.bytes.prefix(length)))
-      #expect(CapturedSessions(in: [cut], with: router).counts.isEmpty)
+    let complete = frame(.open, port: 40_001)
+    for length in 0..<complete.bytes.count {
+      let truncated = CapturedFrame(time: .zero, bytes: Array(complete.bytes.prefix(length)))
+      #expect(CapturedSessions(in: [truncated], with: router).counts.isEmpty)
     }
   }
 }

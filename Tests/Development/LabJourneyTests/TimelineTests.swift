@@ -18,7 +18,7 @@ struct TimelineTests {
   @Test func `Lines are aligned, and continuation lines start in the result column`() {
     let step = Timeline.Step(
       title: "nodes", result: "one\ntwo", end: .seconds(3), duration: .milliseconds(500),
-      isSuccess: true, figures: [:])
+      isSuccess: true, measurements: [:])
     #expect(
       TimelineText.lines(step) == """
            3.00 s    0.50 s  nodes                     one
@@ -33,9 +33,9 @@ struct TimelineTests {
     }
     let value = try await timeline.step("first") { (7, .init("done", ["n": 7])) }
     #expect(value == 7)
-    await #expect(throws: JourneyError.self) {
+    await #expect(throws: ScenarioError.self) {
       try await timeline.step("second") { () -> (Int, Timeline.Outcome) in
-        throw JourneyError.failed("broken")
+        throw ScenarioError.failed("broken")
       }
     }
     let lines = output.withLock { $0 }.split(separator: "\n")
@@ -49,16 +49,16 @@ struct TimelineTests {
 
   @Test func `Colors appear only when they are enabled`() {
     let plain = TerminalStyle(isTerminal: true, hasColor: false)
-    #expect(plain.strong("x") == "x")
+    #expect(plain.bold("x") == "x")
     let colored = TerminalStyle(isTerminal: true, hasColor: true)
-    #expect(colored.strong("x") == "\u{1B}[1mx\u{1B}[0m")
+    #expect(colored.bold("x") == "\u{1B}[1mx\u{1B}[0m")
   }
 
   @Test func `The summary shows which values were not measured`() throws {
-    var summary = JourneySummary()
+    var summary = ScenarioSummary()
     summary.address = "172.29.0.200"
     summary.failoverTime = .milliseconds(3410)
-    summary.objectsLeft = 0
+    summary.remainingObjectCount = 0
     try expectGolden(summary.text + "\n", "demo-summary.txt")
     #expect(summary.json["failoverSeconds"] == 3.41)
     #expect(summary.json["addressSeconds"] == .null)

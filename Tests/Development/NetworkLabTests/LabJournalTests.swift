@@ -23,8 +23,8 @@ struct LabJournalTests {
     let journal = LabJournal(path: path)
     let startTime = try #require(LabJournal.startTime(ofProcess: getpid()))
     try journal.append(.process(id: getpid(), startTime: startTime + 1))
-    #expect(try journal.owner() == nil)
+    #expect(try journal.ownerProcessID() == nil)
     try journal.append(.process(id: getpid(), startTime: startTime))
-    #expect(try journal.owner() == getpid())
+    #expect(try journal.ownerProcessID() == getpid())
   }
 }

@@ -13,7 +13,9 @@ extension Tag {
 /// Tests with real namespaces, links and packets.
 @Suite(
   .tags(.namespaces),
-  .enabled(if: LabRequirements.unmet() == nil, "needs root and the tools of hack/install-packages"),
+  .enabled(
+    if: LabRequirements.unmetRequirement() == nil,
+    "needs root and the tools of hack/install-packages"),
   .timeLimit(.minutes(3)))
 struct LabNamespaceTests {
   static let left = LabAddress("192.0.2.1/24")
@@ -39,7 +41,7 @@ struct LabNamespaceTests {
       try await a.run(["arping", "-c", "1", "-w", "5", "-I", "eth0", "192.0.2.2"])
       return (lab.name, lab.directory)
     }
-    #expect(try await !Tool.run(["ip", "netns", "list"]).contains(name))
+    #expect(try await !CommandRunner.run(["ip", "netns", "list"]).contains(name))
     #expect(!LabFiles.exists(directory))
     #expect(LabJournal.all().allSatisfy { !$0.path.contains(name) })
   }
@@ -53,12 +55,12 @@ struct LabNamespaceTests {
         LinkEnd(net, "node", bridge: "br0"),
         LinkEnd(
           node, "eth0", addresses: [try #require(LabAddress("198.51.100.2/30"))],
-          hardwareAddress: MACAddress("02:00:00:00:00:0a")))
-      #expect(try await node.hardwareAddress(of: "eth0").description == "02:00:00:00:00:0a")
+          macAddress: MACAddress("02:00:00:00:00:0a")))
+      #expect(try await node.macAddress(of: "eth0").description == "02:00:00:00:00:0a")
       let interface = try await lab.connectHost(
         LinkEnd(net, "host", bridge: "br0"),
         address: try #require(LabAddress("198.51.100.1/30")))
-      try await Tool.run(["arping", "-c", "1", "-w", "5", "-I", interface, "198.51.100.2"])
+      try await CommandRunner.run(["arping", "-c", "1", "-w", "5", "-I", interface, "198.51.100.2"])
     }
   }
 
@@ -70,7 +72,7 @@ struct LabNamespaceTests {
           await capture.first { ObservedARP(frame: $0.bytes)?.isGratuitous == true })
         let packet = try #require(ObservedARP(frame: frame.bytes))
         #expect(packet.senderAddress == IPv4Address("192.0.2.1"))
-        #expect(packet.frameSource == (try await a.hardwareAddress(of: "eth0")))
+        #expect(packet.frameSource == (try await a.macAddress(of: "eth0")))
         var now = timespec()
         clock_gettime(CLOCK_REALTIME, &now)
         #expect(abs(Int64(now.tv_sec) - frame.time.components.seconds) < 30)
@@ -90,12 +92,12 @@ struct LabNamespaceTests {
   @Test func `Frame loss blocks a link and healing restores it`() async throws {
     try await Self.withPair { _, a, b in
       let probe = ["arping", "-c", "1", "-w", "1", "-I", "eth0", "192.0.2.2"]
-      try await b.loseFrames(percent: 100, on: "eth0")
-      #expect(try await !a.attempt(probe).status.isSuccess)
-      try await b.heal()
-      #expect(try await a.attempt(probe).status.isSuccess)
+      try await b.dropFrames(percent: 100, on: "eth0")
+      #expect(try await !a.runUnchecked(probe).status.isSuccess)
+      try await b.stopDroppingFrames()
+      #expect(try await a.runUnchecked(probe).status.isSuccess)
       try await b.setLink("eth0", up: false)
-      #expect(try await !a.attempt(probe).status.isSuccess)
+      #expect(try await !a.runUnchecked(probe).status.isSuccess)
     }
   }
 
@@ -105,7 +107,7 @@ struct LabNamespaceTests {
       let log = "\(lab.directory)/log"
       var sandbox = Sandbox(root: "\(lab.directory)/root")
       sandbox.files = ["/etc/hosts": "127.0.0.1 localhost\n"]
-      sandbox.folders = ["/var/run/own"]
+      sandbox.directories = ["/var/run/own"]
       let script = """
         cat /etc/hosts; ls /etc; touch /run/own/x && ls /run/own; ls -d /root /work /home 2>/dev/null
         ls /sys/class/net; echo $WORD
@@ -159,58 +161,58 @@ struct LabNamespaceTests {
   }
 
   @Test func `A lab that is left behind can be removed from its journal`() async throws {
-    let folder = "/run/metallb-lab-test-\(getpid())"
-    defer { rmdir(folder) }
-    let lab = try Lab(name: "mlab-left-\(getpid())", folder: folder)
+    let directory = "/run/metallb-lab-test-\(getpid())"
+    defer { rmdir(directory) }
+    let lab = try Lab(name: "mlab-left-\(getpid())", baseDirectory: directory)
     let a = try await lab.addNamespace("a")
     let b = try await lab.addNamespace("b")
     try await lab.connect(LinkEnd(a, "eth0"), LinkEnd(b, "eth0"))
     let task = Task { try await LabCommand(in: a, ["sleep", "1000"]).run() }
     // A process that is still starting could enter the namespace while it is being removed.
     while try await a.processes().isEmpty {}
-    let journal = try #require(LabJournal.all(in: folder).first)
+    let journal = try #require(LabJournal.all(in: directory).first)
     try journal.append(.cgroup("mlab-left-\(getpid())"))
     try await journal.cleanUp()
     _ = await task.result
-    #expect(LabFiles.list(folder).isEmpty)
+    #expect(LabFiles.list(directory).isEmpty)
     #expect(!LabFiles.exists(a.path))
     #expect(!LabFiles.exists(b.path))
   }
 
   @Test func `A reservation belongs to one lab until that lab is removed`() async throws {
-    let folder = "/run/metallb-lab-test-reserve-\(getpid())"
-    defer { rmdir(folder) }
-    let first = try Lab(name: "mlab-first-\(getpid())", folder: folder)
-    let second = try Lab(name: "mlab-second-\(getpid())", folder: folder)
+    let directory = "/run/metallb-lab-test-reserve-\(getpid())"
+    defer { rmdir(directory) }
+    let first = try Lab(name: "mlab-first-\(getpid())", baseDirectory: directory)
+    let second = try Lab(name: "mlab-second-\(getpid())", baseDirectory: directory)
     #expect(try await first.reserve("network-1"))
     #expect(try await !second.reserve("network-1"))
     #expect(try await second.reserve("network-2"))
     try await first.tearDown()
     #expect(try await second.reserve("network-1"))
     // A reservation left by a lab that no longer exists is taken over.
-    try LabFiles.link("\(folder)/network-3.reserved", to: "mlab-gone")
+    try LabFiles.link("\(directory)/network-3.reserved", to: "mlab-gone")
     #expect(try await second.reserve("network-3"))
     try await second.tearDown()
-    #expect(LabFiles.list(folder).isEmpty)
+    #expect(LabFiles.list(directory).isEmpty)
   }
 
   @Test func `The guardian removes the lab of a process that died`() async throws {
-    let folder = "/run/metallb-lab-test-guardian-\(getpid())"
-    defer { rmdir(folder) }
-    let lab = try Lab(name: "mlab-dead-\(getpid())", folder: folder)
+    let directory = "/run/metallb-lab-test-guardian-\(getpid())"
+    defer { rmdir(directory) }
+    let lab = try Lab(name: "mlab-dead-\(getpid())", baseDirectory: directory)
     let a = try await lab.addNamespace("a")
     let guardian = ["sh", "-c", LabJournal.guardianScript, "sh", lab.journal.path]
-    try await Tool.run(guardian, input: "done\n")
+    try await CommandRunner.run(guardian, input: "done\n")
     #expect(LabFiles.exists(a.path))
-    try await Tool.run(guardian, input: "")
+    try await CommandRunner.run(guardian, input: "")
     #expect(!LabFiles.exists(a.path))
-    #expect(LabFiles.list(folder).isEmpty)
+    #expect(LabFiles.list(directory).isEmpty)
   }
 
   @Test func `Concurrent cleanups of the same lab all succeed`() async throws {
-    let folder = "/run/metallb-lab-test-concurrent-\(getpid())"
-    defer { rmdir(folder) }
-    let lab = try Lab(name: "mlab-twice-\(getpid())", folder: folder)
+    let directory = "/run/metallb-lab-test-concurrent-\(getpid())"
+    defer { rmdir(directory) }
+    let lab = try Lab(name: "mlab-twice-\(getpid())", baseDirectory: directory)
     var namespaces: [LabNamespace] = []
     for index in 1...8 { namespaces.append(try await lab.addNamespace("n\(index)")) }
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -218,7 +220,7 @@ struct LabNamespaceTests {
       try await group.waitForAll()
     }
     #expect(namespaces.filter { LabFiles.exists($0.path) }.isEmpty)
-    #expect(LabFiles.list(folder).isEmpty)
+    #expect(LabFiles.list(directory).isEmpty)
   }
 
   @Test func `A killed process no longer owns its lab, even before it is reaped`() async throws {
@@ -241,10 +243,10 @@ struct LabNamespaceTests {
       let journal = LabJournal(path: "\(lab.directory)/killed.journal")
       try journal.append(
         .process(id: owner, startTime: #require(LabJournal.startTime(ofProcess: owner))))
-      #expect(try journal.owner() == owner)
+      #expect(try journal.ownerProcessID() == owner)
       kill(owner, SIGKILL)
       while try !LabFiles.read("/proc/\(owner)/stat").contains(") Z ") { await Task.yield() }
-      #expect(try journal.owner() == nil)
+      #expect(try journal.ownerProcessID() == nil)
     }
   }
 

@@ -55,8 +55,8 @@ struct RouterConfigurationTests {
       neighbors: try (11...13).map {
         .init(address: try #require(IPAddress("192.0.2.\($0)")), asn: 64513)
       })
-    let folder = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-    let sample = try LabFiles.read("/\(folder)/samples/routers/\(software.rawValue).conf")
+    let directory = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+    let sample = try LabFiles.read("/\(directory)/samples/routers/\(software.rawValue).conf")
     #expect(configuration.text(for: software) == sample)
   }
 
@@ -95,7 +95,8 @@ struct RouterConfigurationTests {
 @Suite(
   .tags(.namespaces),
   .enabled(
-    if: LabRequirements.unmet(further: RouterSoftware.allCases.flatMap(\.tools)) == nil,
+    if: LabRequirements.unmetRequirement(additionalTools: RouterSoftware.allCases.flatMap(\.tools))
+      == nil,
     "needs root, frr and bird2"),
   .timeLimit(.minutes(2)))
 struct LabRouterTests {
@@ -107,9 +108,9 @@ struct LabRouterTests {
   @Test func `When a node dies, BIRD sends all connections to the other one`() async throws {
     try await withRoutedService(.bird) { scene in
       // Until BFD is up, only the hold timer would detect a dead node.
-      try await scene.awaitBFD()
+      try await scene.waitForBFD()
       try await scene.nodes[0].namespace.setLink("eth0", up: false)
-      try await scene.awaitNextHops([scene.nodes[1]])
+      try await scene.waitForNextHops([scene.nodes[1]])
       #expect(try await scene.fetch(from: [scene.nodes[1]]).isEmpty)
     }
   }
@@ -123,7 +124,7 @@ struct LabRouterTests {
         for router in scene.nodes + [scene.router] { group.addTask { try await router.run() } }
         for server in scene.servers { group.addTask { _ = try await server.run() } }
         group.addTask {
-          try await scene.awaitNextHops(scene.nodes)
+          try await scene.waitForNextHops(scene.nodes)
           #expect(try await scene.fetch(from: scene.nodes).isEmpty)
           try await body(scene)
           throw CancellationError()
@@ -151,38 +152,38 @@ private struct RoutedService: Sendable {
     try await lab.addBridge("lan", in: bridge)
     func host(_ name: String, _ number: Int) async throws -> (LabNamespace, IPv4Address) {
       let namespace = try await lab.addNamespace(name)
-      let own = try #require(LabAddress("192.0.2.\(number)/24"))
+      let hostAddress = try #require(LabAddress("192.0.2.\(number)/24"))
       try await lab.connect(
-        LinkEnd(bridge, name, bridge: "lan"), LinkEnd(namespace, "eth0", addresses: [own]))
+        LinkEnd(bridge, name, bridge: "lan"), LinkEnd(namespace, "eth0", addresses: [hostAddress]))
       return (namespace, try #require(IPv4Address("192.0.2.\(number)")))
     }
     client = try await host("client", 2).0
-    let (place, gateway) = try await host("router", 1)
+    let (hostNamespace, gateway) = try await host("router", 1)
     var nodes: [LabRouter] = []
     var servers: [LabCommand] = []
     for (index, kind) in RouterSoftware.allCases.enumerated() {
-      let (namespace, own) = try await host("node-\(index)", 11 + index)
+      let (namespace, hostAddress) = try await host("node-\(index)", 11 + index)
       try await namespace.addAddress(
         try #require(LabAddress("\(address)/32")), to: "lo")
-      let folder = "\(lab.directory)/files-\(index)"
-      try LabFiles.makeDirectory(folder)
-      try LabFiles.write(namespace.label, to: "\(folder)/name")
+      let directory = "\(lab.directory)/files-\(index)"
+      try LabFiles.makeDirectory(directory)
+      try LabFiles.write(namespace.label, to: "\(directory)/name")
       servers.append(
         LabCommand(
-          in: namespace, ["python3", "-m", "http.server", "--directory", folder, "80"],
+          in: namespace, ["python3", "-m", "http.server", "--directory", directory, "80"],
           environment: ["PATH": "/usr/bin:/bin"]))
       nodes.append(
         LabRouter(
           kind, in: namespace, of: lab,
           configuration: .init(
-            address: own, asn: 64513 + UInt32(index),
+            address: hostAddress, asn: 64513 + UInt32(index),
             neighbors: [.init(address: .v4(gateway), asn: 64512)],
             networks: [CIDRBlock(address)])))
     }
     self.nodes = nodes
     self.servers = servers
     router = LabRouter(
-      software, in: place, of: lab,
+      software, in: hostNamespace, of: lab,
       configuration: .init(
         address: gateway, asn: 64512,
         neighbors: nodes.map {
@@ -192,21 +193,22 @@ private struct RoutedService: Sendable {
     try await client.addRoute(to: CIDRBlock(address), via: .v4(gateway))
   }
 
-  func awaitNextHops(_ wanted: [LabRouter]) async throws {
-    let addresses = Set(wanted.map { IPAddress.v4($0.configuration.address) })
+  func waitForNextHops(_ expected: [LabRouter]) async throws {
+    let addresses = Set(expected.map { IPAddress.v4($0.configuration.address) })
     while try await router.nextHops(of: address) != addresses {
       try await Task.sleep(for: .milliseconds(50))
     }
   }
 
   /// Waits until the router has BFD sessions with both nodes.
-  func awaitBFD() async throws {
-    let question =
+  func waitForBFD() async throws {
+    let query =
       router.software == .frr ? "vtysh -c 'show bfd peers brief'" : "birdc show bfd sessions"
-    let command = "\(try await router.enterCommand()) \(question)"
+    let command = "\(try await router.enterCommand()) \(query)"
     while true {
-      let answer = try await Tool.attempt(["sh", "-c", command]).output.lowercased()
-      if answer.split(whereSeparator: \.isWhitespace).count(where: { $0 == "up" }) == nodes.count {
+      let response = try await CommandRunner.runUnchecked(["sh", "-c", command]).output.lowercased()
+      if response.split(whereSeparator: \.isWhitespace).count(where: { $0 == "up" }) == nodes.count
+      {
         return
       }
       try await Task.sleep(for: .milliseconds(50))
@@ -214,11 +216,11 @@ private struct RoutedService: Sendable {
   }
 
   /// Sends requests until all of these nodes have responded, and returns any other nodes that responded.
-  func fetch(from wanted: [LabRouter]) async throws -> Set<String> {
-    let labels = Set(wanted.map(\.namespace.label))
+  func fetch(from expected: [LabRouter]) async throws -> Set<String> {
+    let labels = Set(expected.map(\.namespace.label))
     var seen: Set<String> = []
     while !labels.isSubset(of: seen) {
-      let result = try await client.attempt([
+      let result = try await client.runUnchecked([
         "curl", "--silent", "--fail", "--max-time", "1", "http://\(address)/name",
       ])
       if result.status.isSuccess { seen.insert(result.output) }

@@ -47,13 +47,13 @@ import Testing
       return [flags, value].filter { !$0.isEmpty }.joined(separator: " ")
     }
 
-    var facts: [String] {
-      var facts = isOptional ? [] : ["required"]
-      if isRepeating, abstract?.contains("repeated") != true { facts.append("repeatable") }
+    var attributes: [String] {
+      var attributes = isOptional ? [] : ["required"]
+      if isRepeating, abstract?.contains("repeated") != true { attributes.append("repeatable") }
       if let defaultValue, !defaultValue.isEmpty, kind != "flag" {
-        facts.append("default: `\(defaultValue)`")
+        attributes.append("default: `\(defaultValue)`")
       }
-      return facts
+      return attributes
     }
   }
 
@@ -117,7 +117,7 @@ import Testing
       if let values = argument.allValues, !values.allSatisfy({ text.contains($0) }) {
         text += " Allowed values: \(values.map { "`\($0)`" }.joined(separator: ", "))."
       }
-      page.entry(argument.synopsis, argument.facts, text)
+      page.entry(argument.synopsis, argument.attributes, text)
     }
     for subcommand in command.visibleSubcommands { add(subcommand, parents: path, to: &page) }
   }

@@ -78,7 +78,7 @@ import Testing
       let additional = others.filter { !paths.contains($0.path) }
       if !additional.isEmpty { page.add("That version also accepts:") }
       for field in additional {
-        page.entry(field.path, field.facts, try description(of: field.schema))
+        page.entry(field.path, field.attributes, try description(of: field.schema))
       }
     }
 
@@ -89,7 +89,7 @@ import Testing
       page.add(try description(of: schema[path: ["properties", part]] ?? [:]))
       for field in members {
         page.entry(
-          String(field.path.dropFirst(part.count + 1)), field.facts,
+          String(field.path.dropFirst(part.count + 1)), field.attributes,
           try description(of: field.schema))
       }
     }
@@ -98,7 +98,7 @@ import Testing
   private struct Field {
     var path: String
     var schema: JSONValue
-    var facts: [String]
+    var attributes: [String]
   }
 
   /// Returns the fields of an object schema, each followed by its own members.
@@ -107,7 +107,7 @@ import Testing
       let isRequired = schema["required"]?.arrayValue?.contains(.string(name)) ?? false
       let field = Field(
         path: prefix + name, schema: member,
-        facts: [typeName(of: member)] + (isRequired ? ["required"] : []))
+        attributes: [typeName(of: member)] + (isRequired ? ["required"] : []))
       let element = member["items"] ?? member
       guard kubernetesType(of: element) == nil else { return [field] }
       return [field]

@@ -13,7 +13,7 @@ import Testing
       "SPEAKER_IMAGE": "metallb:1",
     ])
     let (images, ports) = (defaults.images, defaults.ports)
-    func standard(_ value: some CustomStringConvertible) -> String { "default: `\(value)`" }
+    func defaultText(_ value: some CustomStringConvertible) -> String { "default: `\(value)`" }
     let curves = TLSNames.curves.sorted().map(String.init).joined(separator: ", ")
     return [
       (
@@ -22,11 +22,11 @@ import Testing
           ("CONTROLLER_IMAGE", "required", "Image of the controller."),
           ("SPEAKER_IMAGE", "required", "Image of the speakers."),
           (
-            "FRR_IMAGE", standard(images.effectiveFRR),
+            "FRR_IMAGE", defaultText(images.effectiveFRR),
             "FRR image for the `frr` and `frr-k8s` backends."
           ),
           (
-            "FRRK8S_IMAGE", standard(images.effectiveFRRK8s),
+            "FRRK8S_IMAGE", defaultText(images.effectiveFRRK8s),
             "Image of the frr-k8s daemon for the `frr-k8s` backend."
           ),
           (
@@ -40,27 +40,27 @@ import Testing
         "Speakers and frr-k8s use the host network, so each of their ports must be different and must be free on every node.",
         [
           (
-            "MEMBER_LIST_BIND_PORT", standard(ports.memberlist),
+            "MEMBER_LIST_BIND_PORT", defaultText(ports.memberlist),
             "TCP and UDP port for gossip between speakers."
           ),
           (
-            "METRICS_PORT", standard(ports.metrics),
+            "METRICS_PORT", defaultText(ports.metrics),
             "Metrics port of the controller and the speakers."
           ),
           (
-            "OPERAND_LIVENESS_PORT", standard(ports.liveness),
+            "OPERAND_LIVENESS_PORT", defaultText(ports.liveness),
             "Port for the health probes of the controller and the speakers."
           ),
           (
-            "FRR_METRICS_PORT", standard(ports.frrMetrics),
+            "FRR_METRICS_PORT", defaultText(ports.frrMetrics),
             "Port for the BGP and BFD metrics of the `frr` backend."
           ),
           (
-            "FRRK8S_HTTPS_METRICS_PORT", standard(ports.frrK8sMetrics),
+            "FRRK8S_HTTPS_METRICS_PORT", defaultText(ports.frrK8sMetrics),
             "Metrics port of the frr-k8s daemon."
           ),
           (
-            "FRRK8S_FRR_HTTPS_METRICS_PORT", standard(ports.frrK8sFRRMetrics),
+            "FRRK8S_FRR_HTTPS_METRICS_PORT", defaultText(ports.frrK8sFRRMetrics),
             "Port for the BGP and BFD metrics of the `frr-k8s` backend."
           ),
         ]
@@ -70,15 +70,15 @@ import Testing
         "These options require the CRDs of the Prometheus Operator. See [Monitoring](../operations/monitoring.md).",
         [
           (
-            "DEPLOY_SERVICEMONITORS", standard(defaults.monitors == .services),
+            "DEPLOY_SERVICEMONITORS", defaultText(defaults.monitors == .services),
             "Set to `true` to create ServiceMonitors. This value cannot be combined with `DEPLOY_PODMONITORS`. With `auto`, which the OpenShift manifest sets, the operator creates ServiceMonitors only if their CRD exists and PodMonitors are off."
           ),
           (
-            "DEPLOY_PODMONITORS", standard(defaults.monitors == .pods),
+            "DEPLOY_PODMONITORS", defaultText(defaults.monitors == .pods),
             "Set to `true` to create PodMonitors. Cannot be combined with `DEPLOY_SERVICEMONITORS`."
           ),
           (
-            "DEPLOY_PROMETHEUSRULES", standard(defaults.hasPrometheusRules),
+            "DEPLOY_PROMETHEUSRULES", defaultText(defaults.hasPrometheusRules),
             "Set to `true` to create a PrometheusRule with the MetalLB alerts."
           ),
           (
@@ -100,7 +100,7 @@ import Testing
         "These variables control network policies and the nodes that announce addresses.",
         [
           (
-            "DISABLE_NETWORK_POLICIES", standard(!defaults.hasNetworkPolicies),
+            "DISABLE_NETWORK_POLICIES", defaultText(!defaults.hasNetworkPolicies),
             "Set to `true` to stop the operator from creating NetworkPolicies. This does not remove the policies that are part of the installation manifest."
           ),
           (
@@ -108,7 +108,7 @@ import Testing
             "Additional API server port to allow in NetworkPolicies. The operator discovers the usual ports from the `default/kubernetes` EndpointSlice."
           ),
           (
-            "IGNORE_EXCLUDE_LB", standard(defaults.ignoresExclusionLabel),
+            "IGNORE_EXCLUDE_LB", defaultText(defaults.ignoresExclusionLabel),
             "Set to `true` to also announce from nodes that have the `node.kubernetes.io/exclude-from-external-load-balancers` label. kubeadm sets this label on control plane nodes. `spec.extensions.exclusionLabelPolicy` of the MetalLB resource takes precedence."
           ),
         ]
@@ -140,7 +140,7 @@ import Testing
             "Namespace that frr-k8s runs in. `spec.frrk8sConfig.namespace` of the MetalLB resource takes precedence."
           ),
           (
-            "DEPLOY_FRRK8S_FROM_CNO", standard(defaults.usesFRRK8sOfNetworkOperator),
+            "DEPLOY_FRRK8S_FROM_CNO", defaultText(defaults.usesNetworkOperatorFRRK8s),
             "Set to `true` on OpenShift to have the Cluster Network Operator deploy frr-k8s. New installations then use the `frr-k8s-external` backend by default."
           ),
           (

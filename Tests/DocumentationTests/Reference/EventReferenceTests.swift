@@ -25,10 +25,10 @@ import Testing
     let object = ConfigurationObject(
       reference: ObjectReference(Community(metadata: ObjectMeta(name: "a"))))
     let worst = ConfigurationAssessment(
-      problems: ConfigurationFault.Reason.allCases.map {
+      problems: FieldError.Reason.allCases.map {
         ConfigurationProblem(
-          object: object, fault: ConfigurationFault($0, field: "", ""), consequence: .excluded,
-          concernsPools: false)
+          object: object, error: FieldError($0, field: "", ""), consequence: .excluded,
+          affectsPools: false)
       },
       warnings: ConfigurationWarning.Reason.allCases.map {
         ConfigurationWarning(object: object, reason: $0, "")
@@ -105,7 +105,7 @@ import Testing
       The admission webhooks reject most invalid resources. If an invalid resource is stored anyway, MetalLB keeps using its \
       last valid version or ignores the resource. The rest of the configuration stays in effect.
       """)
-    for reason in ConfigurationFault.Reason.allCases.sorted(by: { $0.rawValue < $1.rawValue }) {
+    for reason in FieldError.Reason.allCases.sorted(by: { $0.rawValue < $1.rawValue }) {
       page.entry(reason.rawValue, [], ReasonDescriptions.of(reason))
     }
     page.add("### Configuration warnings")

@@ -16,7 +16,7 @@ import Testing
     page.add("## Chart values")
     func add(_ setting: ChartSetting, prefix: String) {
       page.entry(
-        prefix + setting.name, setting.standard.map { ["default: `\($0.jsonText)`"] } ?? [],
+        prefix + setting.name, setting.defaultValue.map { ["default: `\($0.jsonText)`"] } ?? [],
         ReferencePage.markdown(setting.description))
       for member in setting.members { add(member, prefix: "\(prefix)\(setting.name).") }
     }

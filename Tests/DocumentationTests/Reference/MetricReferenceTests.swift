@@ -154,7 +154,7 @@ import Testing
 
   /// Descriptions that replace help texts which must stay identical to upstream's. All other metrics
   /// are described by their help text.
-  private static let clearerTexts = [
+  private static let descriptionOverrides = [
     "metallb_k8s_client_config_stale_bool":
       "1 while at least one configuration resource that affects this component is invalid, and 0 otherwise.",
     "metallb_k8s_client_updates_total":
@@ -211,7 +211,7 @@ import Testing
       page.add(section.introduction)
       for metric in section.metrics {
         let help = ReferencePage.markdown(
-          try #require(Self.clearerTexts[metric.name] ?? MetricHelp.texts[metric.name]))
+          try #require(Self.descriptionOverrides[metric.name] ?? MetricHelp.texts[metric.name]))
         let labels = metric.labels.map { "`\($0)`" }.joined(separator: ", ")
         let facts =
           labels.isEmpty

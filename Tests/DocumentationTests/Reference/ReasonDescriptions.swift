@@ -165,7 +165,7 @@ enum ReasonDescriptions {
     }
   }
 
-  static func of(_ reason: ConfigurationFault.Reason) -> String {
+  static func of(_ reason: FieldError.Reason) -> String {
     switch reason {
     case .missingName:
       "A pool has no name."
@@ -260,7 +260,7 @@ enum ReasonDescriptions {
       "No L2Advertisement or BGPAdvertisement selects the pool. Unless an AddressPool or the ConfigMap also defines the pool, its addresses are assigned but not announced."
     case .saidTwice:
       "The ConfigMap or an AddressPool repeats the definition of another resource. MetalLB treats the two as one."
-    case .doubtfulAddresses:
+    case .suspiciousAddresses:
       "A pool contains addresses that clients are unlikely to reach, or a CIDR block that is written with a host address."
     case .poolReplaced:
       "Another pool names this pool in `spec.extensions.replaces`, so this pool has no effect. Delete it."

@@ -23,10 +23,10 @@ struct ReferencePage {
   ///
   /// - Parameters:
   ///   - name: The name of the item, which is shown in code font.
-  ///   - facts: Short Markdown phrases, such as a type, that follow the name in parentheses.
+  ///   - attributes: Short Markdown phrases, such as a type, that follow the name in parentheses.
   ///   - description: One paragraph of Markdown.
-  mutating func entry(_ name: String, _ facts: [String] = [], _ description: String) {
-    let suffix = facts.isEmpty ? "" : " (\(facts.joined(separator: ", ")))"
+  mutating func entry(_ name: String, _ attributes: [String] = [], _ description: String) {
+    let suffix = attributes.isEmpty ? "" : " (\(attributes.joined(separator: ", ")))"
     add("- **`\(name)`**\(suffix)")
     add("    \(description)")
   }

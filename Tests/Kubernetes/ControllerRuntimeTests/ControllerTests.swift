@@ -8,7 +8,7 @@ import Timekeeping
 
 @testable import ControllerRuntime
 
-private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct ControllerTests {
   private struct Failure: Error {}
@@ -30,7 +30,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let attempts = Mutex(0)
     let queue = WorkQueue<String>(
       baseDelay: .seconds(1), maximumDelay: .seconds(60), time: TimeSource(clock: clock))
-    let controller = Controller(name: "test", queue: queue, logger: silent) { key in
+    let controller = Controller(name: "test", queue: queue, logger: noOpLogger) { key in
       let attempt = attempts.withLock { attempts in
         attempts += 1
         return attempts
@@ -58,7 +58,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let clock = ManualClock()
     let (runs, run) = AsyncStream.makeStream(of: Void.self)
     let queue = WorkQueue<String>(time: TimeSource(clock: clock))
-    let controller = Controller(name: "test", queue: queue, logger: silent) { _ in
+    let controller = Controller(name: "test", queue: queue, logger: noOpLogger) { _ in
       run.yield()
       return .requeue(after: .seconds(30))
     }
@@ -76,10 +76,10 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `different keys are reconciled concurrently, but the same key is not`() async throws {
     let running = Mutex<[String: Int]>([:])
-    let gate = Gate()
+    let gate = Latch()
     let (starts, started) = AsyncStream.makeStream(of: String.self)
     let controller = Controller<String>(
-      name: "test", queue: WorkQueue(), concurrency: .init(workers: 4), logger: silent
+      name: "test", queue: WorkQueue(), concurrency: .init(workers: 4), logger: noOpLogger
     ) { key in
       running.withLock { $0[key, default: 0] += 1 }
       #expect(running.withLock { $0[key] } == 1)
@@ -101,10 +101,10 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test func `no key is reconciled before the controller is ready`() async throws {
-    let gate = Gate()
+    let gate = Latch()
     let (runs, run) = AsyncStream.makeStream(of: Bool.self)
     let controller = Controller<String>(
-      name: "test", queue: WorkQueue(), logger: silent, ready: { try await gate.wait() }
+      name: "test", queue: WorkQueue(), logger: noOpLogger, ready: { try await gate.wait() }
     ) { _ in
       run.yield(gate.isOpen)
       return .done
@@ -118,16 +118,17 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test func `graceful shutdown lets in-flight reconciles finish`() async throws {
-    let gate = Gate()
+    let gate = Latch()
     let (starts, started) = AsyncStream.makeStream(of: Void.self)
     let finished = Mutex<[String]>([])
-    let controller = Controller<String>(name: "test", queue: WorkQueue(), logger: silent) { key in
+    let controller = Controller<String>(name: "test", queue: WorkQueue(), logger: noOpLogger) {
+      key in
       started.yield()
       try await gate.wait()
       finished.withLock { $0.append(key) }
       return .done
     }
-    let group = ServiceGroup(services: [controller], logger: silent)
+    let group = ServiceGroup(services: [controller], logger: noOpLogger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       controller.queue.add("a")
@@ -144,15 +145,15 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `graceful shutdown stops a controller that is not ready yet`() async throws {
     let (waits, waiting) = AsyncStream.makeStream(of: Void.self)
-    let never = Gate()
+    let never = Latch()
     let controller = Controller<String>(
-      name: "test", queue: WorkQueue(), logger: silent,
+      name: "test", queue: WorkQueue(), logger: noOpLogger,
       ready: {
         waiting.yield()
         try await never.wait()
       }
     ) { _ in .done }
-    let group = ServiceGroup(services: [controller], logger: silent)
+    let group = ServiceGroup(services: [controller], logger: noOpLogger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       for await _ in waits { break }

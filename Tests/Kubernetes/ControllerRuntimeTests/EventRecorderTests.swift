@@ -9,7 +9,7 @@ import Timekeeping
 
 @testable import ControllerRuntime
 
-private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct EventRecorderTests {
   private func service(_ namespace: String) -> KubernetesAPI.Service {
@@ -21,8 +21,8 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       // With a manual clock, the two-second flush deadline at shutdown never expires.
       let recorder = EventRecorder(
         client: cluster.client, component: "metallb-controller",
-        time: TimeSource(clock: ManualClock()), logger: silent)
-      let group = ServiceGroup(services: [recorder], logger: silent)
+        time: TimeSource(clock: ManualClock()), logger: noOpLogger)
+      let group = ServiceGroup(services: [recorder], logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask { try await group.run() }
         for _ in 0..<3 {
@@ -49,7 +49,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   @Test func `recording never blocks, and overflowing events are dropped and counted`() {
     let recorder = EventRecorder(
       client: APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1")),
-      component: "c", capacity: 3, logger: silent)
+      component: "c", capacity: 3, logger: noOpLogger)
     for index in 0..<5 {
       recorder.record(.normal, reason: "R", "\(index)", on: service("ns"))
     }
@@ -60,14 +60,14 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       let recorder = EventRecorder(
         client: cluster.client, component: "c", capacity: 2,
-        time: TimeSource(clock: ManualClock()), logger: silent)
+        time: TimeSource(clock: ManualClock()), logger: noOpLogger)
       for reason in ["First", "Second"] {
         recorder.record(.normal, reason: reason, "m", on: service(cluster.namespace))
       }
       recorder.record(.warning, reason: "Failed", "m", on: service(cluster.namespace))
       recorder.record(.normal, reason: "Third", "m", on: service(cluster.namespace))
       #expect(recorder.droppedCount == 2)
-      let group = ServiceGroup(services: [recorder], logger: silent)
+      let group = ServiceGroup(services: [recorder], logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask { try await group.run() }
         await group.triggerGracefulShutdown()
@@ -82,7 +82,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       let clock = ManualClock()
       let recorder = EventRecorder(
-        client: cluster.client, component: "c", time: TimeSource(clock: clock), logger: silent)
+        client: cluster.client, component: "c", time: TimeSource(clock: clock), logger: noOpLogger)
       recorder.deferEvents { _ in true }
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await recorder.run() }
@@ -99,7 +99,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `an event that the server has deleted is recreated`() async throws {
     try await withTestCluster { cluster in
-      let recorder = EventRecorder(client: cluster.client, component: "c", logger: silent)
+      let recorder = EventRecorder(client: cluster.client, component: "c", logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await recorder.run() }
         let object = service(cluster.namespace)
@@ -131,7 +131,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     } _: { server in
       let recorder = EventRecorder(
         client: APIClient(configuration: server.configuration), component: "c",
-        time: TimeSource(clock: clock), logger: silent)
+        time: TimeSource(clock: clock), logger: noOpLogger)
       await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await recorder.run() }
         for (index, requests) in [(0, 1), (1, 1), (2, 1)] {
@@ -159,8 +159,8 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     } _: { server in
       let recorder = EventRecorder(
         client: APIClient(configuration: server.configuration), component: "c",
-        time: TimeSource(clock: clock), logger: silent)
-      let group = ServiceGroup(services: [recorder], logger: silent)
+        time: TimeSource(clock: clock), logger: noOpLogger)
+      let group = ServiceGroup(services: [recorder], logger: noOpLogger)
       async let running: Void = group.run()
       recorder.record(.normal, reason: "R", "m", on: service("ns"))
       await clock.waitForSleepers()

@@ -74,7 +74,7 @@ import Testing
       let isOutage = !isReachable && resets.load(ordering: .relaxed) < 8
       if isOutage || isReachable && request.target.count > 200 {
         resets.add(1, ordering: .relaxed)
-        return try await response.cut()
+        return try await response.disconnect()
       }
       try await Self.serveList(request, response)
     } _: { server in

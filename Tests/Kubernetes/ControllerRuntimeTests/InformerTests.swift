@@ -10,7 +10,7 @@ import Timekeeping
 
 @testable import ControllerRuntime
 
-private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct InformerTests {
   /// Runs the informer while `body` runs.
@@ -35,7 +35,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       metadata: ObjectMeta(name: name, namespace: cluster.namespace, labels: labels), data: data)
   }
 
-  @Test(.faultsOnRequest, arguments: [false, true])
+  @Test(.faultInjection, arguments: [false, true])
   func `our own write is not decoded, and an overwritten version is skipped`(hasBacklog: Bool)
     async throws
   {
@@ -44,7 +44,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       // Let the informer list, but block its watch until both writes have completed.
       let rejection = try cluster.inject(.status(500), ["configmaps"], verbs: ["watch"])
       let informer = Informer<ConfigMap>(
-        client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: silent)
+        client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: noOpLogger)
       let written = Mutex<ConfigMap?>(nil)
       informer.skipOwnWrites(
         lastWrite: { _ in written.withLock { $0 } }, hasBacklog: { hasBacklog })
@@ -55,7 +55,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         object = try await client.update(object)
         object.data = ["k": "as the writer has it"]
         written.withLock { [object] in $0 = object }
-        _ = rejection.end()
+        _ = rejection.remove()
         var changes = changes.makeAsyncIterator()
         #expect(await changes.next()?.new == object)
         // A later version is decoded normally.
@@ -72,7 +72,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         _ = try await cluster.client.create(map(name, cluster, labels: ["app": name]))
       }
       let informer = Informer<ConfigMap>(
-        client: cluster.client, namespace: cluster.namespace, logger: silent)
+        client: cluster.client, namespace: cluster.namespace, logger: noOpLogger)
       informer.setFilter(.labels("app in (a)"))
       try await running(informer) { changes in
         var changes = changes.makeAsyncIterator()
@@ -90,7 +90,8 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
       let informer = Informer<ConfigMap>(
-        client: cluster.client, namespace: cluster.namespace, labelSelector: "app=x", logger: silent
+        client: cluster.client, namespace: cluster.namespace, labelSelector: "app=x",
+        logger: noOpLogger
       )
       informer.setFilter(.fields("spec.type=LoadBalancer"))
       try await running(informer) { _ in
@@ -100,20 +101,20 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test(.faultsOnRequest) func `a relist waits for the jitter, and the store keeps its objects`()
+  @Test(.faultInjection) func `a relist waits for the jitter, and the store keeps its objects`()
     async throws
   {
     try await withTestCluster { cluster in
       _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
       try cluster.inject(.gone, ["configmaps"], verbs: ["watch"], .init(count: 1))
-      let isWaiting = Gate()
+      let isWaiting = Latch()
       let policy = ListPolicy(isCompressed: true) {
         isWaiting.open()
         return .seconds(1_000_000)
       }
       let informer = Informer<ConfigMap>(
         client: cluster.client, namespace: cluster.namespace, labelSelector: "app=x",
-        listPolicy: policy, logger: silent)
+        listPolicy: policy, logger: noOpLogger)
       try await running(informer) { _ in
         try await isWaiting.wait()
         #expect(informer.hasSynced && informer.store.count == 1)
@@ -127,7 +128,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       _ = try await client.create(map("old", cluster, labels: ["app": "x"]))
       _ = try await client.create(map("other", cluster, labels: ["app": "y"]))
       let informer = Informer<ConfigMap>(
-        client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: silent
+        client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: noOpLogger
       ) { $0.data?["secret"] = nil }
       #expect(!informer.hasSynced)
       try await running(informer) { changes in
@@ -168,7 +169,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
       let informer = Informer<PartialObject>(
         client: cluster.client, kind: ConfigMap.resource, namespace: cluster.namespace,
-        labelSelector: "app", logger: silent)
+        labelSelector: "app", logger: noOpLogger)
       try await running(informer) { _ in
         try await informer.waitForSync()
         #expect(informer.store.values.map(\.metadata.labels) == [["app": "x"]])
@@ -180,10 +181,10 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       let kind = ResourceKind(group: "nosuch.example", version: "v1", kind: "X", plural: "xs")
       let informer = Informer<PartialObject>(
-        client: cluster.client, kind: kind, isOptional: true, logger: silent)
+        client: cluster.client, kind: kind, isOptional: true, logger: noOpLogger)
       try await running(informer) { _ in
         try await informer.waitForSync()
-        #expect(informer.unavailable?.isNotFound == true)
+        #expect(informer.unavailableError?.isNotFound == true)
         #expect(informer.store.count == 0)
       }
     }
@@ -248,7 +249,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       case 2:
         try await response.head(200)
         try await response.write(event("ADDED", "b", "6") + #"{"type":"ADD"#)
-        try await response.cut()
+        try await response.disconnect()
       case 3:
         try await response.head(200)
         try await response.write(event("ADDED", "c", "7") + event("DELETED", "a", "8"))
@@ -277,7 +278,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let clock = ManualClock()
       let informer = Informer<ConfigMap>(
         client: APIClient(configuration: server.configuration),
-        time: TimeSource(clock: clock), logger: silent)
+        time: TimeSource(clock: clock), logger: noOpLogger)
       try await running(informer) { changes in
         var changes = changes.makeAsyncIterator()
         var seen: [String] = []
@@ -313,7 +314,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await response.hang()
     } _: { server in
       let informer = Informer<ConfigMap>(
-        client: APIClient(configuration: server.configuration), logger: silent)
+        client: APIClient(configuration: server.configuration), logger: noOpLogger)
       try await running(informer) { changes in
         for await change in changes where change.key.name == "z" { break }
         #expect(Set(informer.store.keys.map(\.name)) == ["a", "bad", "z"])
@@ -336,7 +337,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     } _: { server in
       let informer = Informer<ConfigMap>(
         client: APIClient(configuration: server.configuration),
-        time: TimeSource(clock: clock), logger: silent)
+        time: TimeSource(clock: clock), logger: noOpLogger)
       try await running(informer) { _ in
         try await informer.waitForSync()
         await clock.waitForSleepers()
@@ -353,7 +354,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
       let informer = Informer<ConfigMap>(
         client: cluster.client, namespace: cluster.namespace, labelSelector: "app",
-        resync: .seconds(60), time: TimeSource(clock: clock), logger: silent)
+        resyncPeriod: .seconds(60), time: TimeSource(clock: clock), logger: noOpLogger)
       try await running(informer) { changes in
         var changes = changes.makeAsyncIterator()
         #expect(await changes.next()?.old == nil)
@@ -366,18 +367,19 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test(.faultsOnRequest) func `the store relists after its resource version expires`() async throws
+  @Test(.faultInjection) func `the store relists after its resource version expires`() async throws
   {
     try await withTestCluster { cluster in
       let informer = Informer<ConfigMap>(
-        client: cluster.client, namespace: cluster.namespace, labelSelector: "app", logger: silent)
+        client: cluster.client, namespace: cluster.namespace, labelSelector: "app",
+        logger: noOpLogger)
       try await running(informer) { changes in
         var changes = changes.makeAsyncIterator()
         try await informer.waitForSync()
         _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
         #expect(await changes.next()?.key.name == "a")
         try cluster.inject(.gone, ["configmaps"], .init(count: 1))
-        try cluster.cutWatches()
+        try cluster.closeWatches()
         _ = try await cluster.client.create(map("b", cluster, labels: ["app": "x"]))
         #expect(await changes.next()?.key.name == "b")
       }

@@ -10,7 +10,7 @@ import Timekeeping
 
 @testable import ControllerRuntime
 
-private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct LeaderElectorTests {
   private func elector(
@@ -19,7 +19,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   ) -> LeaderElector {
     LeaderElector(
       client: cluster.client, lease: NamespacedName(namespace: cluster.namespace, name: "lease"),
-      identity: identity, timing: timing, time: time, logger: silent)
+      identity: identity, timing: timing, time: time, logger: noOpLogger)
   }
 
   @Test func `one of two candidates leads, and the other takes over when it stops`() async throws {
@@ -27,13 +27,13 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let timing = LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(20))
       let (a, b) = (elector("a", cluster, timing: timing), elector("b", cluster, timing: timing))
-      #expect(throws: LeaderElectionError.notLeading(lease: a.lease)) { try a.checkDeadline() }
-      let first = ServiceGroup(services: [a], logger: silent)
+      #expect(throws: LeaderElectionError.notLeading(lease: a.lease)) { try a.checkLeadership() }
+      let first = ServiceGroup(services: [a], logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await first.run() }
         try await a.waitForLeadership()
         #expect(a.isLeader)
-        try a.checkDeadline()
+        try a.checkLeadership()
         group.addTask { try await b.run() }
         while b.holder == nil { await Task.yield() }
         #expect(b.holder == "a" && !b.isLeader)
@@ -67,7 +67,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         client: APIClient(
           configuration: server.configuration, time: TimeSource(clock: clock)),
         lease: NamespacedName(namespace: "ns", name: "lease"), identity: "a",
-        time: TimeSource(clock: clock), logger: silent)
+        time: TimeSource(clock: clock), logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           await #expect(throws: LeaderElectionError.lost(lease: elector.lease)) {
@@ -77,7 +77,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         try await elector.waitForLeadership()
         let sentAt = clock.now
         let guarded = APIClient(configuration: server.configuration).guardingWrites {
-          try elector.checkDeadline()
+          try elector.checkLeadership()
         }
         // Advance to each deadline in turn: a retry delay, a request timeout, another retry delay, and so on.
         while clock.now < sentAt.advanced(by: .seconds(10)) {
@@ -121,8 +121,8 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     } _: { server in
       let elector = LeaderElector(
         client: APIClient(configuration: server.configuration),
-        lease: NamespacedName(namespace: "ns", name: "lease"), identity: "a", logger: silent)
-      let group = ServiceGroup(services: [elector], logger: silent)
+        lease: NamespacedName(namespace: "ns", name: "lease"), identity: "a", logger: noOpLogger)
+      let group = ServiceGroup(services: [elector], logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask {
           try await group.run()
@@ -146,7 +146,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     } _: { server in
       let client = APIClient(configuration: server.configuration)
       let name = NamespacedName(namespace: "ns", name: "lease")
-      let strict = LeaderElector(client: client, lease: name, identity: "a", logger: silent)
+      let strict = LeaderElector(client: client, lease: name, identity: "a", logger: noOpLogger)
       let error = await #expect(throws: LeaderElectionError.self) { try await strict.run() }
       guard case .forbidden(name, let cause) = error else {
         Issue.record("\(String(describing: error))")
@@ -155,7 +155,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       #expect(cause.message == "leases are forbidden")
 
       let lenient = LeaderElector(
-        client: client, lease: name, identity: "a", logger: silent, mayRunUnelected: { true })
+        client: client, lease: name, identity: "a", logger: noOpLogger, mayRunUnelected: { true })
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await lenient.run() }
         try await lenient.waitForLeadership()

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct LeaseElectionTests {
   private let start = ContinuousClock.now
-  private let wall = Timestamp(seconds: 1_800_000_000)
+  private let wallClockTime = Timestamp(seconds: 1_800_000_000)
   private let name = NamespacedName(namespace: "ns", name: "lease")
 
   private func election(_ identity: String) -> LeaseElection {
@@ -31,7 +31,8 @@ import Testing
 
   @Test func `a missing lease is created`() {
     var election = election("a")
-    guard case .create(let lease) = election.next(nil, now: start, wall: wall) else {
+    guard case .create(let lease) = election.nextStep(for: nil, now: start, wallTime: wallClockTime)
+    else {
       Issue.record("no creation")
       return
     }
@@ -39,20 +40,20 @@ import Testing
     #expect(lease.spec?.holderIdentity == "a")
     #expect(lease.spec?.leaseDurationSeconds == 15)
     #expect(lease.spec?.leaseTransitions == 0)
-    #expect(lease.spec?.acquireTime == MicroTime(wall))
-    #expect(lease.spec?.renewTime == MicroTime(wall))
+    #expect(lease.spec?.acquireTime == MicroTime(wallClockTime))
+    #expect(lease.spec?.renewTime == MicroTime(wallClockTime))
     #expect(!election.isLeader(at: start))
-    election.written(lease, sentAt: start)
+    election.recordWrite(lease, sentAt: start)
     #expect(election.isLeader(at: start))
     #expect(election.holder == "a")
   }
 
   @Test func `leadership ends ten seconds after the renewal was sent`() {
     var election = election("a")
-    election.written(lease(holder: "a"), sentAt: start)
+    election.recordWrite(lease(holder: "a"), sentAt: start)
     #expect(election.isLeader(at: after(9)))
     #expect(!election.isLeader(at: after(10)))
-    election.written(lease(holder: "a", renewed: 8), sentAt: after(8))
+    election.recordWrite(lease(holder: "a", renewed: 8), sentAt: after(8))
     #expect(election.isLeader(at: after(17)))
     #expect(!election.isLeader(at: after(18)))
     // No other candidate takes over before 15 seconds have passed.
@@ -62,13 +63,15 @@ import Testing
   @Test func `a renewal preserves the other fields of the lease`() {
     var election = election("a")
     let held = lease(holder: "a")
-    guard case .update(let renewed) = election.next(held, now: start, wall: wall) else {
+    guard
+      case .update(let renewed) = election.nextStep(for: held, now: start, wallTime: wallClockTime)
+    else {
       Issue.record("no renewal")
       return
     }
     #expect(renewed.spec?.acquireTime == held.spec?.acquireTime)
     #expect(renewed.spec?.leaseTransitions == 3)
-    #expect(renewed.spec?.renewTime == MicroTime(wall))
+    #expect(renewed.spec?.renewTime == MicroTime(wallClockTime))
     #expect(renewed.metadata.resourceVersion == "1")
   }
 
@@ -76,7 +79,8 @@ import Testing
     var election = election("b")
     for round in 0..<10 {
       let held = lease(holder: "a", renewed: Int64(round))
-      #expect(election.next(held, now: after(round * 10), wall: wall) == .wait)
+      #expect(
+        election.nextStep(for: held, now: after(round * 10), wallTime: wallClockTime) == .wait)
     }
     #expect(election.holder == "a")
   }
@@ -85,21 +89,26 @@ import Testing
     var election = election("b")
     let held = lease(holder: "a", seconds: 20)
     // The holder's clock may be off by years, so only the local clock is used.
-    #expect(election.next(held, now: start, wall: wall) == .wait)
-    #expect(election.next(held, now: after(19), wall: wall) == .wait)
-    guard case .update(let taken) = election.next(held, now: after(20), wall: wall) else {
+    #expect(election.nextStep(for: held, now: start, wallTime: wallClockTime) == .wait)
+    #expect(election.nextStep(for: held, now: after(19), wallTime: wallClockTime) == .wait)
+    guard
+      case .update(let taken) = election.nextStep(
+        for: held, now: after(20), wallTime: wallClockTime)
+    else {
       Issue.record("not taken over")
       return
     }
     #expect(taken.spec?.holderIdentity == "b")
     #expect(taken.spec?.leaseTransitions == 4)
     #expect(taken.spec?.leaseDurationSeconds == 15)
-    #expect(taken.spec?.acquireTime == MicroTime(wall))
+    #expect(taken.spec?.acquireTime == MicroTime(wallClockTime))
   }
 
   @Test func `a lease without a holder is acquired immediately`() {
     var election = election("b")
-    guard case .update(let taken) = election.next(lease(holder: ""), now: start, wall: wall)
+    guard
+      case .update(let taken) = election.nextStep(
+        for: lease(holder: ""), now: start, wallTime: wallClockTime)
     else {
       Issue.record("not taken")
       return
@@ -107,7 +116,7 @@ import Testing
     #expect(taken.spec?.holderIdentity == "b")
     var empty = lease(holder: "")
     empty.spec = nil
-    guard case .update = election.next(empty, now: start, wall: wall) else {
+    guard case .update = election.nextStep(for: empty, now: start, wallTime: wallClockTime) else {
       Issue.record("not taken")
       return
     }
@@ -116,15 +125,17 @@ import Testing
   @Test func `releasing a lease lets another candidate acquire it`() {
     var election = election("a")
     let held = lease(holder: "a")
-    election.written(held, sentAt: start)
-    let released = election.release(held, wall: wall)
+    election.recordWrite(held, sentAt: start)
+    let released = election.release(held, wallTime: wallClockTime)
     #expect(released?.spec?.holderIdentity == "")
     #expect(released?.spec?.leaseDurationSeconds == 1)
     #expect(released?.spec?.leaseTransitions == 3)
     #expect(!election.isLeader(at: start))
-    #expect(election.release(lease(holder: "b"), wall: wall) == nil)
+    #expect(election.release(lease(holder: "b"), wallTime: wallClockTime) == nil)
     var next = self.election("b")
-    if let released, case .update = next.next(released, now: start, wall: wall) {
+    if let released,
+      case .update = next.nextStep(for: released, now: start, wallTime: wallClockTime)
+    {
     } else {
       Issue.record("not taken over")
     }

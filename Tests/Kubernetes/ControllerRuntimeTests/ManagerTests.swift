@@ -10,7 +10,7 @@ import Timekeeping
 
 @testable import ControllerRuntime
 
-private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct ManagerTests {
   private struct Failure: Error {}
@@ -71,7 +71,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   /// Runs the manager while `body` runs, then shuts it down gracefully.
   private func running(_ manager: Manager, _ body: () async throws -> Void) async throws {
-    let group = ServiceGroup(services: [manager], logger: silent)
+    let group = ServiceGroup(services: [manager], logger: noOpLogger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       try await body()
@@ -81,11 +81,11 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   /// A watch that queues a key immediately, and that has synced once the gate opens.
-  private func watch(_ key: String, syncedBy gate: Gate, _ log: Log) -> Watch<String> {
+  private func watch(_ key: String, syncedBy latch: Latch, _ log: Log) -> Watch<String> {
     Watch(
       waitForSync: {
         log.append("sync \(key)")
-        try await gate.wait()
+        try await latch.wait()
       }, subscribe: { $0(key) })
   }
 
@@ -95,11 +95,11 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       identity: identity,
       timing: LeaseTiming(
         duration: .seconds(120), renewDeadline: .seconds(90), retryPeriod: .milliseconds(20)),
-      logger: silent, onRoleChange: { log.append("\($0)") })
+      logger: noOpLogger, onRoleChange: { log.append("\($0)") })
   }
 
   @Test func `a reconciler waits for its own caches, but not for those of others`() async throws {
-    let (manager, log, synced) = (Manager(logger: silent), Log(), Gate())
+    let (manager, log, synced) = (Manager(logger: noOpLogger), Log(), Latch())
     manager.add(
       KeyedReconciler(
         queue: manager.makeQueue(), watches: [watch("slow", syncedBy: synced, log)],
@@ -123,10 +123,10 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `a serial manager waits for all caches and runs one reconcile at a time`() async throws
   {
-    let (log, release) = (Log(), Gate())
-    let manager = Manager(isSerial: true, logger: silent)
+    let (log, release) = (Log(), Latch())
+    let manager = Manager(isSerial: true, logger: noOpLogger)
     let (queues, gates): ([WorkQueue<String>], _) = (
-      [manager.makeQueue(), manager.makeQueue()], [Gate(), Gate()]
+      [manager.makeQueue(), manager.makeQueue()], [Latch(), Latch()]
     )
     for (index, key) in ["a", "b"].enumerated() {
       manager.add(
@@ -154,7 +154,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   @Test func `a failed reconcile is reported, and retried on the manager's clock`() async throws {
     let (clock, log) = (ManualClock(), Log())
     let manager = Manager(
-      isSerial: true, time: TimeSource(clock: clock), logger: silent,
+      isSerial: true, time: TimeSource(clock: clock), logger: noOpLogger,
       onReconcile: { log.append("\($0) \($1)") })
     let reconciler = KeyedReconciler(queue: manager.makeQueue()) { _ in
       if log.all.isEmpty { throw Failure() }
@@ -171,7 +171,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `a debounced trigger coalesces requests, and can be scheduled again`() async throws {
     let (clock, log, source) = (ManualClock(), Log(), EventSource<Void>())
-    let manager = Manager(time: TimeSource(clock: clock), logger: silent)
+    let manager = Manager(time: TimeSource(clock: clock), logger: noOpLogger)
     let trigger = manager.makeTrigger(debounce: .seconds(2))
     manager.add(
       KeylessReconciler(trigger: trigger, watches: [source.watch]) { log.append("run") },
@@ -198,7 +198,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       let log = Log()
       let (other, elector) = (elector("other", cluster, Log()), elector("own", cluster, log))
-      let manager = Manager(elector: elector, logger: silent)
+      let manager = Manager(elector: elector, logger: noOpLogger)
       manager.add(
         services: [LoggingService(name: "always", log: log) { #expect(elector.isLeader) }])
       manager.add(leaderServices: [LoggingService(name: "leader", log: log)])
@@ -234,7 +234,7 @@ private let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask {
           try await Manager.runRejoiningElection {
-            Manager(elector: elector("own", cluster, log), logger: silent)
+            Manager(elector: elector("own", cluster, log), logger: noOpLogger)
           }
         }
         try await log.wait(for: "leader")

@@ -13,7 +13,7 @@ import Testing
   }
 
   private func current(_ writes: Writes, shown: ConfigMap?) -> String? {
-    writes.current(key, shown: shown)?.metadata.resourceVersion
+    writes.current(key, cached: shown)?.metadata.resourceVersion
   }
 
   @Test func `The write response is used until the informer delivers it`() {
@@ -107,7 +107,7 @@ import Testing
     writes.begin(key)
     writes.finish(key, written: object("3"))
     #expect(current(writes, shown: object("5")) == "5")
-    #expect(writes.written(key, after: object("2").metadata) != nil)
-    #expect(writes.written(key, after: object("3").metadata) == nil)
+    #expect(writes.lastWrite(of: key, newerThan: object("2").metadata) != nil)
+    #expect(writes.lastWrite(of: key, newerThan: object("3").metadata) == nil)
   }
 }

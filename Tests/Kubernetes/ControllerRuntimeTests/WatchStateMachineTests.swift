@@ -67,7 +67,7 @@ private struct Script {
     let list = snapshot("10", map("a", version: "7"))
     let actions = script.step(.listed(list))
     #expect(actions.first == .replace(list))
-    guard case .watch(let options, let silence) = actions.last else {
+    guard case .watch(let options, let idleTimeout) = actions.last else {
       Issue.record("\(actions)")
       return
     }
@@ -75,7 +75,7 @@ private struct Script {
     #expect(!options.sendsInitialEvents)
     let seconds = options.timeoutSeconds ?? 0
     #expect(240...360 ~= seconds)
-    #expect(silence == .seconds(seconds + 15))
+    #expect(idleTimeout == .seconds(seconds + 15))
   }
 
   @Test func `events update the copy, and bookmarks update only the version`() {
@@ -86,7 +86,7 @@ private struct Script {
     #expect(script.step(.received(.unreadable(key("b"), version: "13"))) == [])
     #expect(watched(script.step(.watchEnded)) == "13")
     _ = script.step(.watchOpened)
-    let bookmark = WatchDelivery<ConfigMap>.bookmark(version: "20", isEndOfInitialEvents: false)
+    let bookmark = DecodedWatchEvent<ConfigMap>.bookmark(version: "20", isEndOfInitialEvents: false)
     #expect(script.step(.received(bookmark)) == [])
     #expect(watched(script.step(.watchEnded)) == "20")
   }
@@ -108,7 +108,7 @@ private struct Script {
     #expect(script.step(.received(.unreadable(key("c"), version: "5"))) == [])
     var expected = snapshot("9", b2)
     expected.unreadable = [key("c")]
-    let end = WatchDelivery<ConfigMap>.bookmark(version: "9", isEndOfInitialEvents: true)
+    let end = DecodedWatchEvent<ConfigMap>.bookmark(version: "9", isEndOfInitialEvents: true)
     #expect(script.step(.received(end)) == [.replace(expected)])
     #expect(script.step(.received(.upsert(a, version: "10"))) == [.upsert(a)])
     #expect(watched(script.step(.watchEnded)) == "10")
@@ -127,13 +127,13 @@ private struct Script {
   }
 
   @Test func `an interrupted streaming list is followed by a regular list`() {
-    for event in [WatchStateMachine<ConfigMap>.Event.watchEnded, .watchSilent] {
+    for event in [WatchStateMachine<ConfigMap>.Event.watchEnded, .watchTimedOut] {
       var script = Script(streamsLists: true)
       _ = script.step(.start)
       _ = script.step(.watchOpened)
       _ = script.step(.received(.upsert(map("a", version: "1"), version: "1")))
       #expect(script.step(event).last == .wait(.seconds(1)))
-      #expect(script.step(.waited) == [.list])
+      #expect(script.step(.waitFinished) == [.list])
       #expect(script.step(.listed(snapshot("9"))).first == .replace(snapshot("9")))
     }
   }
@@ -152,7 +152,7 @@ private struct Script {
     #expect(watched(script.step(.received(.error(APIStatus(code: 410))))) == "")
     // A repeated failure backs off, so as not to add load to a struggling server.
     #expect(script.step(.failed(error(503))).last == .wait(.seconds(2)))
-    #expect(script.step(.waited) == [.list])
+    #expect(script.step(.waitFinished) == [.list])
   }
 
   // MARK: Watch failures
@@ -168,7 +168,7 @@ private struct Script {
       ])
     #expect(
       script.step(.failed(gone)) == [.report(gone, retry: .seconds(2)), .wait(.seconds(2))])
-    #expect(script.step(.waited) == [.list])
+    #expect(script.step(.waitFinished) == [.list])
     #expect(script.step(.listed(snapshot("30"))).first == .replace(snapshot("30")))
   }
 
@@ -186,7 +186,7 @@ private struct Script {
         code: 504), request: "watch")
     #expect(
       script.step(.failed(ahead)) == [.report(ahead, retry: .seconds(1)), .wait(.seconds(1))])
-    #expect(script.step(.waited) == [.list])
+    #expect(script.step(.waitFinished) == [.list])
   }
 
   @Test func `401 renews the credentials and is retried immediately the first time`() {
@@ -198,7 +198,7 @@ private struct Script {
       script.step(.failed(error(401))) == [
         .report(error(401), retry: .seconds(2)), .renewCredentials, .wait(.seconds(2)),
       ])
-    #expect(watched(script.step(.waited)) == "10")
+    #expect(watched(script.step(.waitFinished)) == "10")
     _ = script.step(.watchOpened)
     // The server accepted the credentials, so the next 401 is again retried immediately.
     let again = script.step(.failed(error(401)))
@@ -215,7 +215,7 @@ private struct Script {
       #expect(
         script.step(.failed(filling))
           == [.report(filling, retry: nil), .wait(.milliseconds(milliseconds))])
-      #expect(watched(script.step(.waited)) == "")
+      #expect(watched(script.step(.waitFinished)) == "")
     }
     guard case .report(_, let retry?) = script.step(.failed(filling)).first else {
       Issue.record("a cache that never fills is worth a warning")
@@ -228,7 +228,7 @@ private struct Script {
     var script = Script.watching()
     let busy = error(code, retryAfter: .seconds(7))
     #expect(script.step(.failed(busy)) == [.report(busy, retry: .seconds(7)), .wait(.seconds(7))])
-    #expect(watched(script.step(.waited)) == "10")
+    #expect(watched(script.step(.waitFinished)) == "10")
     let excessive = error(code, retryAfter: .seconds(86_400))
     #expect(script.step(.failed(excessive)).last == .wait(.seconds(300)))
   }
@@ -248,7 +248,7 @@ private struct Script {
         script.step(.failed(error)) == [
           .report(error, retry: .seconds(seconds)), .wait(.seconds(seconds)),
         ])
-      #expect(watched(script.step(.waited)) == "11")
+      #expect(watched(script.step(.waitFinished)) == "11")
     }
     // Receiving an event resets the backoff.
     _ = script.step(.watchOpened)
@@ -261,7 +261,7 @@ private struct Script {
     _ = script.step(.start)
     for seconds in [1, 2, 4] {
       #expect(script.step(.failed(error(500))).last == .wait(.seconds(seconds)))
-      #expect(script.step(.waited) == [.list])
+      #expect(script.step(.waitFinished) == [.list])
     }
     _ = script.step(.listed(snapshot("10")))
     #expect(script.step(.failed(error(500))).last == .wait(.seconds(1)))
@@ -285,10 +285,10 @@ private struct Script {
   @Test func `watches that the server closes immediately are retried with backoff`() {
     var script = Script.watching()
     #expect(script.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(1)))
-    _ = script.step(.waited)
+    _ = script.step(.waitFinished)
     _ = script.step(.watchOpened)
     #expect(script.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(2)))
-    _ = script.step(.waited)
+    _ = script.step(.waitFinished)
     _ = script.step(.watchOpened)
     _ = script.step(.received(.upsert(map("a", version: "11"), version: "11")))
     #expect(watched(script.step(.watchEnded)) == "11")
@@ -297,6 +297,6 @@ private struct Script {
   @Test func `a silent watch reconnects from the last version`() {
     var script = Script.watching()
     _ = script.step(.received(.upsert(map("a", version: "11"), version: "11")))
-    #expect(watched(script.step(.watchSilent, after: .seconds(400))) == "11")
+    #expect(watched(script.step(.watchTimedOut, after: .seconds(400))) == "11")
   }
 }

@@ -30,7 +30,7 @@ import Testing
       var endpoint = HealthEndpoint(
         address: .loopback(port: 0), readiness: readiness, logger: Logger(label: "test"),
         onListening: onListening)
-      endpoint.limits = ConnectionLimits(total: 16, perClient: 8, idleTime: .seconds(60))
+      endpoint.limits = ConnectionLimits(total: 16, perClient: 8, idleTimeout: .seconds(60))
       return endpoint
     }) { server in
       let idle = try await connect(100, to: try port(of: server))
@@ -49,21 +49,21 @@ import Testing
         address: .loopback(port: 0), security: .plain, authorizer: nil,
         logger: Logger(label: "test"), onListening: onListening
       ) { page }
-      endpoint.limits = ConnectionLimits(total: 16, perClient: 8, idleTime: idleTime)
+      endpoint.limits = ConnectionLimits(total: 16, perClient: 8, idleTimeout: idleTime)
       return endpoint
     }) { server in
       let port = try port(of: server)
-      let silent = try await connect(1, to: port)
-      try await silent[0].closeFuture.get()
-      let deaf = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+      let noOpLogger = try await connect(1, to: port)
+      try await noOpLogger[0].closeFuture.get()
+      let nonReadingClient = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .channelOption(.autoRead, value: false).connect(host: "127.0.0.1", port: port).get()
       // On a busy machine, the server may close the connection before the request or its response.
-      deaf.writeAndFlush(
+      nonReadingClient.writeAndFlush(
         ByteBuffer(string: "GET /metrics HTTP/1.1\r\nhost: x\r\n\r\n"), promise: nil)
       // The FIN is queued behind the unread response, but a closed socket responds to further data with a reset.
-      while deaf.isActive {
+      while nonReadingClient.isActive {
         try await Task.sleep(for: idleTime * 2)
-        deaf.writeAndFlush(ByteBuffer(string: "\r\n"), promise: nil)
+        nonReadingClient.writeAndFlush(ByteBuffer(string: "\r\n"), promise: nil)
       }
     }
   }

@@ -3,7 +3,7 @@ import Testing
 @testable import HTTPServing
 
 @Suite struct ConnectionTableTests {
-  private let limits = ConnectionLimits(total: 6, perClient: 3, idleTime: .seconds(1))
+  private let limits = ConnectionLimits(total: 6, perClient: 3, idleTimeout: .seconds(1))
 
   @Test func `A client that exceeds its limit loses its oldest connections`() {
     var table = ConnectionTable(limits)
@@ -31,9 +31,9 @@ import Testing
   }
 
   @Test func `A server leaves most file descriptors to the rest of the process`() {
-    let limits = ConnectionLimits(total: 1000, perClient: 500, idleTime: .seconds(1))
-    #expect(limits.fitting(descriptors: 65_536) == limits)
-    let few = limits.fitting(descriptors: 1024)
+    let limits = ConnectionLimits(total: 1000, perClient: 500, idleTimeout: .seconds(1))
+    #expect(limits.scaled(toDescriptorLimit: 65_536) == limits)
+    let few = limits.scaled(toDescriptorLimit: 1024)
     #expect(few.total == 256 && few.perClient == 128)
   }
 }

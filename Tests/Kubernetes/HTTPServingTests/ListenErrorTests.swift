@@ -14,7 +14,7 @@ import Testing
       let second = HealthEndpoint(
         address: .loopback(port: port), readiness: Readiness([]), logger: logger)
       let error = await #expect(throws: ListenError.self) { try await second.run() }
-      #expect(error?.isTaken == true)
+      #expect(error?.isAddressInUse == true)
       #expect(error?.description.contains("port \(port)") == true)
     }
   }

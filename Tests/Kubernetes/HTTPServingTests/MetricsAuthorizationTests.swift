@@ -9,7 +9,7 @@ import Testing
   @Test func `Allows only clients that the API server authorizes`() async throws {
     try await withTestCluster { cluster in
       let reader = try await token(of: "reader", in: cluster)
-      let stranger = try await token(of: "stranger", in: cluster)
+      let unauthorized = try await token(of: "stranger", in: cluster)
       let role = cluster.uniqueName("metrics-reader")
       _ = try await cluster.client.create(
         ClusterRole(
@@ -23,7 +23,7 @@ import Testing
           ]))
       let authorizer = MetricsAuthorizer(client: cluster.client)
       #expect(await decision(of: authorizer, on: reader) == "allowed")
-      #expect(await decision(of: authorizer, on: stranger) == "denied")
+      #expect(await decision(of: authorizer, on: unauthorized) == "denied")
       #expect(await decision(of: authorizer, on: "nonsense") == "unauthenticated")
       try await cluster.client.delete(ClusterRoleBinding.self, role)
       try await cluster.client.delete(ClusterRole.self, role)
@@ -38,14 +38,14 @@ import Testing
         json: [
           "apiVersion": "v1", "kind": "ServiceAccount", "metadata": ["name": .string(account)],
         ]))
-    let answer = try await cluster.client.send(
+    let response = try await cluster.client.send(
       APIRequest(
         .post, "\(path)/\(account)/token",
         json: [
           "apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest",
           "spec": ["expirationSeconds": 600],
         ]))
-    return try #require(answer[path: ["status", "token"]]?.stringValue)
+    return try #require(response[path: ["status", "token"]]?.stringValue)
   }
 
   private func decision(of authorizer: MetricsAuthorizer, on token: String) async -> String {

@@ -11,7 +11,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct MetricsEndpointTests {
   let registry = PrometheusRegistry()
-  let page = Answer(
+  let page = Response(
     status: 200, body: "# TYPE x counter\nx 1\n", type: "text/plain; version=0.0.4; charset=utf-8")
 
   init() {
@@ -56,15 +56,15 @@ import Testing
       #expect(try await server.get("/metrics").status == 404)
       #expect(try await server.get("/livez").status == 200)
       failure.withLock { $0 = "not running: bgpd" }
-      let answer = try await server.get("/livez")
-      #expect(answer.status == 404 && answer.body.contains("bgpd"), "\(answer)")
+      let response = try await server.get("/livez")
+      #expect(response.status == 404 && response.body.contains("bgpd"), "\(response)")
     }
   }
 
   @Test func `Serves the registry over HTTPS with a self-signed certificate`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
     try await withService(
-      { endpoint(.tls(.fixed(certificate), TLSLimits()), nil, $0) },
+      { endpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
       tls: Self.trusting(certificate)
     ) { (server: ServedEndpoint) async throws in
       #expect(try await server.get("/metrics") == page)
@@ -75,7 +75,7 @@ import Testing
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
     var client = Self.trusting(certificate)
     client.maximumTLSVersion = .tlsv12
-    let limits = try TLSLimits(
+    let limits = try ServerTLSOptions(
       minimumVersion: "VersionTLS12", cipherSuites: "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
       curvePreferences: "29")
     try await withService({ endpoint(.tls(.fixed(certificate), limits), nil, $0) }, tls: client) {
@@ -83,7 +83,7 @@ import Testing
       #expect(try await server.get("/metrics") == page)
     }
     try await withService(
-      { endpoint(.tls(.fixed(certificate), TLSLimits()), nil, $0) }, tls: client
+      { endpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) }, tls: client
     ) { (server: ServedEndpoint) async throws in
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
     }
@@ -100,7 +100,7 @@ import Testing
     let renewed = try source.load()
     both.trustRoots = .certificates(renewed.chain)
     try first.write(to: directory.path)
-    try await withService({ endpoint(.tls(source, TLSLimits()), nil, $0) }, tls: both) {
+    try await withService({ endpoint(.tls(source, ServerTLSOptions()), nil, $0) }, tls: both) {
       (server: ServedEndpoint) async throws in
       // The client trusts only the second certificate.
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
@@ -117,10 +117,10 @@ import Testing
   @Test func `Shutdown does not wait for idle connections to close TLS`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
     let configuration = try tlsConfiguration(
-      source: .fixed(certificate), limits: TLSLimits(), logger: Logger(label: "test"))
+      source: .fixed(certificate), options: ServerTLSOptions(), logger: Logger(label: "test"))
     #expect(configuration.shutdownTimeout <= .milliseconds(100))
     try await withService(
-      { endpoint(.tls(.fixed(certificate), TLSLimits()), nil, $0) },
+      { endpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
       tls: Self.trusting(certificate)
     ) { (server: ServedEndpoint) async throws in
       // Leave a connection open in the client's pool. The service must stop anyway.
@@ -129,7 +129,7 @@ import Testing
   }
 
   @Test func `Startup fails if the directory has no certificate`() async throws {
-    let missing = endpoint(.tls(.directory("/nonexistent"), TLSLimits())) { _ in }
+    let missing = endpoint(.tls(.directory("/nonexistent"), ServerTLSOptions())) { _ in }
     await #expect(throws: CertificateError.self) { try await missing.run() }
   }
 

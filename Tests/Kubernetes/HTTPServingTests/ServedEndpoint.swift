@@ -7,7 +7,7 @@ import NIOSSL
 import ServiceLifecycle
 
 /// The parts of an HTTP response that tests check.
-struct Answer: Equatable {
+struct Response: Equatable {
   var status: Int
   var body: String
   var type: String?
@@ -22,13 +22,13 @@ struct ServedEndpoint {
   /// unless `keepsConnection` is set.
   func get(
     _ path: String, authorization: String? = nil, keepsConnection: Bool = false
-  ) async throws -> Answer {
+  ) async throws -> Response {
     var request = HTTPClientRequest(url: base + path)
     if !keepsConnection { request.headers.add(name: "connection", value: "close") }
     if let authorization { request.headers.add(name: "authorization", value: authorization) }
     let response = try await client.execute(request, timeout: .seconds(10))
     let bytes = try await response.body.collect(upTo: 1 << 20)
-    return Answer(
+    return Response(
       status: Int(response.status.code), body: String(buffer: bytes),
       type: response.headers.first(name: "content-type"))
   }

@@ -8,7 +8,7 @@ final class TemporaryDirectory {
 
   init() throws {
     var template = Array("/tmp/metallb-test-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else { throw FileFailure(number: errno) }
+    guard mkdtemp(&template) != nil else { throw FileError(number: errno) }
     path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
@@ -18,15 +18,15 @@ final class TemporaryDirectory {
   }
 }
 
-struct FileFailure: Error {
+struct FileError: Error {
   var number: Int32
 }
 
 extension String {
   func write(toPath path: String) throws {
-    guard let file = fopen(path, "w") else { throw FileFailure(number: errno) }
+    guard let file = fopen(path, "w") else { throw FileError(number: errno) }
     defer { fclose(file) }
-    guard fputs(self, file) >= 0 else { throw FileFailure(number: errno) }
+    guard fputs(self, file) >= 0 else { throw FileError(number: errno) }
   }
 }
 

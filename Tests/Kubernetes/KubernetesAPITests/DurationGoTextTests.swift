@@ -16,13 +16,13 @@ struct DurationGoTextTests {
   func `A duration is parsed and formatted as in Go`(
     text: String, value: Duration, printed: String
   ) {
-    #expect(Duration(goText: text) == value)
-    #expect(value.goText == printed)
-    #expect(Duration(goText: printed) == value)
+    #expect(Duration(goDuration: text) == value)
+    #expect(value.goDurationString == printed)
+    #expect(Duration(goDuration: printed) == value)
   }
 
   @Test(arguments: ["", "s", "90", "1m30", "-", "1 m", "1x", "1..5s", ".s", "99999999999h", "٣s"])
   func `Text that Go rejects is rejected`(text: String) {
-    #expect(Duration(goText: text) == nil)
+    #expect(Duration(goDuration: text) == nil)
   }
 }

@@ -16,6 +16,6 @@ import Testing
     ("ab", []), ("dna", ["dnb", "dns"]), ("", []),
   ])
   func `Suggests the nearest names for a typo`(name: String, near: [String]) {
-    #expect(name.nearestNames(among: ["http", "metrics", "dns", "dnb", "ip"]) == near)
+    #expect(name.closestMatches(among: ["http", "metrics", "dns", "dnb", "ip"]) == near)
   }
 }

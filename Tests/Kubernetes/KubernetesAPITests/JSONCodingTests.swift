@@ -39,7 +39,7 @@ import Testing
           numberReady: 0))
   }
 
-  static let mistakes: [(String, String)] = [
+  static let errorCases: [(String, String)] = [
     (#"{"metadata":{"name":1}}"#, "metadata.name: must be a string, not a number"),
     (
       #"{"metadata":{},"spec":{"ports":[{"port":"x"}]}}"#,
@@ -55,7 +55,7 @@ import Testing
     (#"{"metadata":{"generation":1.5}}"#, "metadata.generation: must be an integer, not a number"),
   ]
 
-  @Test(arguments: mistakes)
+  @Test(arguments: errorCases)
   func `A decoding error names the field`(text: String, message: String) throws {
     let json = try JSONValue(parsing: text)
     let error = #expect(throws: DecodingError.self) { try json.decode(Service.self) }

@@ -40,7 +40,7 @@ import Testing
     #expect(value == row.value)
     #expect(value.jsonText == row.canonical ?? row.text)
     #expect(try JSONValue(parsing: value.jsonText) == value)
-    #expect(try JSONValue(parsing: value.prettyText()) == value)
+    #expect(try JSONValue(parsing: value.prettyPrinted()) == value)
   }
 
   static let rejected: [(String, JSONParsingError.Reason)] = [

@@ -30,7 +30,7 @@ import Testing
         == ObjectMeta(name: "web", creationTimestamp: Timestamp(seconds: 1), labels: ["a": "b"]))
     #expect(service.spec?.ports == [Service.Port(port: 80, targetPort: "http")])
     #expect(service.ingressIPs == ["192.0.2.1"])
-    #expect(throws: EncodedObject.Fault.unexpectedProtobuf) {
+    #expect(throws: EncodedObject.ParsingError.unexpectedProtobuf) {
       try EncodedObject(parsing: Self.envelope).decode(ConfigMap.self)
     }
   }
@@ -42,7 +42,7 @@ import Testing
   }
 
   private static let highest = [UInt8](repeating: 0xFF, count: 8) + [0x7F]
-  private static let faults: [([UInt8], ProtobufError)] = [
+  private static let errorCases: [([UInt8], ProtobufError)] = [
     ([0x80], .truncated),
     ([0x0A, 2, 0], .truncated),
     ([0x0A] + highest, .truncated),
@@ -54,7 +54,7 @@ import Testing
     (field(1, field(8, [8], highest)), .outOfRange(field: 8)),
   ]
 
-  @Test(arguments: faults)
+  @Test(arguments: errorCases)
   func `A malformed message is rejected`(bytes: [UInt8], error: ProtobufError) {
     #expect(throws: error) { try Self.service(bytes) }
   }

@@ -22,7 +22,7 @@ struct ReviewTests {
           isDryRun: true))
   }
 
-  struct Damage: CustomTestStringConvertible {
+  struct InvalidField: CustomTestStringConvertible {
     var path: [String]
     var value: JSONValue?
     var error: ReviewError
@@ -31,33 +31,38 @@ struct ReviewTests {
     }
   }
 
-  static let damages = [
-    Damage(
+  static let invalidFields = [
+    InvalidField(
       path: ["apiVersion"], value: "admission.k8s.io/v1beta1",
       error: .wrongKind(
         expected: "admission.k8s.io/v1 AdmissionReview",
         actual: "admission.k8s.io/v1beta1 AdmissionReview")),
-    Damage(
+    InvalidField(
       path: ["kind"], value: nil,
       error: .wrongKind(
         expected: "admission.k8s.io/v1 AdmissionReview", actual: "admission.k8s.io/v1 ")),
-    Damage(path: ["request"], value: nil, error: .malformed(field: "request")),
-    Damage(path: ["request"], value: [1], error: .malformed(field: "request")),
-    Damage(path: ["request", "uid"], value: nil, error: .malformed(field: "request.uid")),
-    Damage(path: ["request", "uid"], value: "", error: .malformed(field: "request.uid")),
-    Damage(
+    InvalidField(path: ["request"], value: nil, error: .malformed(field: "request")),
+    InvalidField(path: ["request"], value: [1], error: .malformed(field: "request")),
+    InvalidField(path: ["request", "uid"], value: nil, error: .malformed(field: "request.uid")),
+    InvalidField(path: ["request", "uid"], value: "", error: .malformed(field: "request.uid")),
+    InvalidField(
       path: ["request", "operation"], value: "PATCH", error: .malformed(field: "request.operation")),
-    Damage(path: ["request", "kind"], value: "Pool", error: .malformed(field: "request.kind")),
-    Damage(path: ["request", "object"], value: nil, error: .malformed(field: "request.object")),
-    Damage(path: ["request", "object"], value: "x", error: .malformed(field: "request.object")),
-    Damage(
+    InvalidField(
+      path: ["request", "kind"], value: "Pool", error: .malformed(field: "request.kind")),
+    InvalidField(
+      path: ["request", "object"], value: nil, error: .malformed(field: "request.object")),
+    InvalidField(
+      path: ["request", "object"], value: "x", error: .malformed(field: "request.object")),
+    InvalidField(
       path: ["request", "oldObject"], value: .null, error: .malformed(field: "request.oldObject")),
   ]
 
-  @Test(arguments: damages) func `A malformed review is rejected`(_ damage: Damage) throws {
+  @Test(arguments: invalidFields) func `A malformed review is rejected`(
+    _ invalidField: InvalidField
+  ) throws {
     var review = Self.admission
-    review[path: damage.path] = damage.value
-    #expect(throws: damage.error) { try AdmissionRequest(review: review.jsonBytes) }
+    review[path: invalidField.path] = invalidField.value
+    #expect(throws: invalidField.error) { try AdmissionRequest(review: review.jsonBytes) }
   }
 
   @Test func `A body that is not JSON is rejected`() {

@@ -195,7 +195,7 @@ import Testing
     }
   }
 
-  @Test(.faultsOnRequest) func `a watch from an expired version reports 410`() async throws {
+  @Test(.faultInjection) func `a watch from an expired version reports 410`() async throws {
     try await withTestCluster { cluster in
       try cluster.inject(.gone, ["configmaps"])
       let events = try await cluster.client.watch(
@@ -213,12 +213,12 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `a client certificate authenticates as its subject`() async throws {
     try await withTestCluster { cluster in
       let text = try cluster.kubeconfig(ofUser: "jane", group: "system:masters")
       let client = APIClient(configuration: try .kubeconfig(text: text))
-      #expect(try await client.text("/readyz") == "ok")
+      #expect(try await client.getText("/readyz") == "ok")
       let review = try await client.send(
         APIRequest(
           .post, "/apis/authentication.k8s.io/v1/selfsubjectreviews",
@@ -227,26 +227,28 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `a server certificate from an untrusted CA is rejected`() async throws {
     try await withTestCluster { cluster in
       var configuration = cluster.configuration
-      let key = try PrivateKey.p256()
+      let key = try PrivateKey.generateP256()
       let other = try CertificateTemplate(
         .authority, CertificateSubject(commonName: "lab"), validity: 0..<4_000_000_000
       ).selfSigned(with: key)
       configuration.tls.certificateAuthority = .data(SecretBytes(other.pem))
       let client = APIClient(configuration: configuration)
-      let error = await #expect(throws: KubernetesError.self) { try await client.json("/version") }
+      let error = await #expect(throws: KubernetesError.self) {
+        try await client.getJSON("/version")
+      }
       #expect(error?.failure == .connection)
 
-      configuration.tls.isVerificationSkipped = true
-      let careless = APIClient(configuration: configuration)
-      _ = try await careless.json("/version")
+      configuration.tls.insecureSkipVerify = true
+      let insecureClient = APIClient(configuration: configuration)
+      _ = try await insecureClient.getJSON("/version")
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `a configured server name is used for TLS instead of the host`() async throws {
     try await withTestCluster { cluster in
       var configuration = cluster.configuration
@@ -258,10 +260,10 @@ import Testing
         configuration.tls.serverName = name
         let client = APIClient(configuration: configuration)
         if isAccepted {
-          _ = try await client.json("/version")
+          _ = try await client.getJSON("/version")
         } else {
           let error = await #expect(throws: KubernetesError.self) {
-            try await client.json("/version")
+            try await client.getJSON("/version")
           }
           #expect(error?.failure == .connection)
         }
@@ -270,14 +272,14 @@ import Testing
   }
 
   @Test func `a write guard blocks writes and allows reads`() async throws {
-    struct NotNow: Error {}
+    struct TransientError: Error {}
     try await withTestCluster { cluster in
-      let guarded = cluster.client.guardingWrites { throw NotNow() }
+      let guarded = cluster.client.guardingWrites { throw TransientError() }
       let error = await #expect(throws: KubernetesError.self) {
         try await guarded.create(configMap("a", cluster))
       }
       #expect(error?.failure == .writeRefused)
-      #expect(error?.cause is NotNow)
+      #expect(error?.cause is TransientError)
       _ = try await guarded.list(ConfigMap.self, namespace: cluster.namespace)
     }
   }

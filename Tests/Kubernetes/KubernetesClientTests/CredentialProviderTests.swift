@@ -24,15 +24,15 @@ import Timekeeping
     ClientConfiguration(server: "http://127.0.0.1", credentials: credentials)
   }
 
-  @Test(.timeLimit(.minutes(3)), .needsClusterOfItsOwn)
+  @Test(.timeLimit(.minutes(3)), .needsExclusiveCluster)
   func `new certificates apply to the next request, and open watches continue`() async throws {
     try await withTestCluster { cluster in
-      let folder = try TemporaryFolder()
-      defer { folder.remove() }
+      let directory = try TemporaryDirectory()
+      defer { directory.remove() }
       var configuration = cluster.configuration
       let trusted = try #require(configuration.tls.certificateAuthority).read()
       configuration.tls.certificateAuthority = .file(
-        try folder.write("ca.crt", String(decoding: trusted, as: UTF8.self)))
+        try directory.write("ca.crt", String(decoding: trusted, as: UTF8.self)))
       let client = APIClient(configuration: configuration)
       var events = try await client.watch(
         ConfigMap.resource, namespace: cluster.namespace,
@@ -41,10 +41,12 @@ import Timekeeping
 
       let other = try CertificateTemplate(
         .authority, CertificateSubject(commonName: "other"), validity: 0..<4_000_000_000
-      ).selfSigned(with: PrivateKey.p256())
-      try folder.write("ca.crt", other.pem)
+      ).selfSigned(with: PrivateKey.generateP256())
+      try directory.write("ca.crt", other.pem)
       client.renewCredentials()
-      let error = await #expect(throws: KubernetesError.self) { try await client.json("/version") }
+      let error = await #expect(throws: KubernetesError.self) {
+        try await client.getJSON("/version")
+      }
       #expect(error?.failure == .connection)
 
       _ = try await cluster.client.create(
@@ -54,17 +56,17 @@ import Timekeeping
   }
 
   @Test func `a token file is read again after a minute`() async throws {
-    let folder = try TemporaryFolder()
-    defer { folder.remove() }
-    let path = try folder.write("token", "one\n")
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
+    let path = try directory.write("token", "one\n")
     let provider = CredentialProvider(configuration: configuration(.tokenFile(path)), time: time)
     #expect(try await provider.credentials().token?.text == "one")
-    try folder.write("token", "two\n")
+    try directory.write("token", "two\n")
     clock.advance(by: .seconds(59))
     #expect(try await provider.credentials().token?.text == "one")
     clock.advance(by: .seconds(1))
     #expect(try await provider.credentials().token?.text == "two")
-    try folder.write("token", "three\n")
+    try directory.write("token", "three\n")
     provider.invalidate()
     #expect(try await provider.credentials().token?.text == "three")
   }
@@ -120,12 +122,12 @@ import Timekeeping
   }
 
   @Test func `the output of a plugin is parsed as a credential`() async throws {
-    let folder = try TemporaryFolder()
-    defer { folder.remove() }
-    let script = try folder.write(
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
+    let script = try directory.write(
       "plugin",
       """
-      echo "$KUBERNETES_EXEC_INFO" > '\(folder.path)/info'
+      echo "$KUBERNETES_EXEC_INFO" > '\(directory.path)/info'
       echo '{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential",
         "status": {"token": "'$TOKEN-$1'", "expirationTimestamp": "2027-01-01T00:00:00Z"}}'
       """)
@@ -137,7 +139,7 @@ import Timekeeping
     let credential = try await ExecPlugin.run(plugin, for: configuration)
     #expect(credential.token?.text == "abc-arg")
     #expect(credential.expiration == Timestamp("2027-01-01T00:00:00Z"))
-    let info = try JSONValue(parsing: readFile("\(folder.path)/info"))
+    let info = try JSONValue(parsing: readFile("\(directory.path)/info"))
     #expect(
       info == [
         "apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential",

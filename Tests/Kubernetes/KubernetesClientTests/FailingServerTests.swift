@@ -8,7 +8,7 @@ import Timekeeping
 
 /// Tests the client against an overloaded, broken or hostile server.
 @Suite(.timeLimit(.minutes(3))) struct FailingServerTests {
-  private struct NothingFailed: Error {}
+  private struct MissingFailureError: Error {}
   private let kind = ConfigMap.resource
 
   private func client(
@@ -28,7 +28,7 @@ import Timekeeping
     } catch let error as KubernetesError {
       return error
     }
-    throw NothingFailed()
+    throw MissingFailureError()
   }
 
   @Test(arguments: [false, true])
@@ -67,13 +67,13 @@ import Timekeeping
       }
     } _: { server in
       let client = client(server, time: TimeSource(clock: clock))
-      async let answer = client.get(kind, "a", namespace: "ns")
+      async let response = client.get(kind, "a", namespace: "ns")
       for _ in 0..<2 {
         // The two sleepers are the request timeout and the retry delay.
         await clock.waitForSleepers(2)
         clock.advance(by: .seconds(3))
       }
-      let kind = try await answer["kind"]
+      let kind = try await response["kind"]
       #expect(kind == "ConfigMap")
       #expect(server.requests.count == 3)
     }
@@ -98,7 +98,7 @@ import Timekeeping
     } _: { server in
       let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
       #expect(error.failure == .serverError)
-      #expect(server.requests.count == APIClient.attemptLimit)
+      #expect(server.requests.count == APIClient.maximumAttempts)
     }
   }
 
@@ -117,7 +117,7 @@ import Timekeeping
       _ = try await failure {
         try await client.apply(object, kind, fieldManager: "test")
       }
-      #expect(server.requests.count == 2 + 2 * APIClient.attemptLimit)
+      #expect(server.requests.count == 2 + 2 * APIClient.maximumAttempts)
     }
   }
 
@@ -139,15 +139,16 @@ import Timekeeping
         429, reason: "TooManyRequests", message: "storage is (re)initializing",
         headers: ["Retry-After": "300"])
     } _: { server in
-      _ = try await APIClient(configuration: server.configuration).timeout(.seconds(600)).json("/")
+      _ = try await APIClient(configuration: server.configuration).withTimeout(.seconds(600))
+        .getJSON("/")
       #expect(server.requests.count == 2)
     }
   }
 
   @Test func `401 renews the credentials and retries once`() async throws {
-    let folder = try TemporaryFolder()
-    defer { folder.remove() }
-    let path = try folder.write("token", "old\n")
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
+    let path = try directory.write("token", "old\n")
     try await ScriptedServer.run { request, response in
       if request.headers["Authorization"] == "Bearer new" {
         try await response.send(200, ["kind": "ConfigMap"])
@@ -159,7 +160,7 @@ import Timekeeping
       let error = try await failure { try await client.get(kind, "a", namespace: "ns") }
       #expect(error.isUnauthorized)
       #expect(server.requests.count == 2)
-      try folder.write("token", "new\n")
+      try directory.write("token", "new\n")
       _ = try await client.get(kind, "a", namespace: "ns")
       #expect(
         server.requests.map { $0.headers["Authorization"] } == [
@@ -173,7 +174,7 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.hang()
     } _: { server in
-      let client = client(server, time: TimeSource(clock: clock)).timeout(.seconds(4))
+      let client = client(server, time: TimeSource(clock: clock)).withTimeout(.seconds(4))
       async let error = failure { try await client.get(kind, "a", namespace: "ns") }
       await clock.waitForSleepers()
       #expect(clock.deadlines == [clock.start.advanced(by: .seconds(4))])
@@ -205,21 +206,26 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.head(200, headers: ["Content-Length": "100"])
       try await response.write("{\"kind\":")
-      try await response.cut()
+      try await response.disconnect()
     } _: { server in
       let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
       #expect(error.failure == .connection)
       #expect(error.isTransient)
     }
     // Nothing listens on this port.
-    let lonely = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
-    let refused = try await failure { try await lonely.get(kind, "a", namespace: "ns") }
+    let unreachableClient = APIClient(
+      configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
+    let refused = try await failure { try await unreachableClient.get(kind, "a", namespace: "ns") }
     #expect(refused.failure == .connection)
   }
 
   @Test func `only reads are retried when the server closes the connection`() async throws {
     try await ScriptedServer.run { request, response in
-      if request.number == 1 { try await response.send(200) } else { try await response.cut() }
+      if request.number == 1 {
+        try await response.send(200)
+      } else {
+        try await response.disconnect()
+      }
     } _: { server in
       let client = client(server)
       _ = try await client.get(kind, "a", namespace: "ns")
@@ -229,7 +235,7 @@ import Timekeeping
       #expect(server.requests.map(\.method) == ["GET", "GET", "POST", "PUT"])
       let error = try await failure { try await client.get(kind, "a", namespace: "ns") }
       #expect(error.failure == .connection)
-      #expect(server.requests.count == 4 + APIClient.attemptLimit)
+      #expect(server.requests.count == 4 + APIClient.maximumAttempts)
     }
   }
 
@@ -356,7 +362,7 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.head(200)
       try await response.write("{\"type\":\"ADDED\",")
-      try await response.cut()
+      try await response.disconnect()
     } _: { server in
       let error = try await failure { try await watch(client(server)) }
       #expect(error.failure == .connection)

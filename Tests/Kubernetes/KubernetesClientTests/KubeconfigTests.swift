@@ -41,9 +41,10 @@ import Testing
     #expect(configuration.namespace == "team")
     #expect(configuration.credentials == .token(SecretBytes("abc")))
     #expect(configuration.tls == ClientConfiguration.TLS())
-    let bare = try ClientConfiguration.kubeconfig(text: text(user: "token: abc"), context: "bare")
-    #expect(bare.namespace == "default")
-    #expect(bare.credentials == .none)
+    let minimal = try ClientConfiguration.kubeconfig(
+      text: text(user: "token: abc"), context: "bare")
+    #expect(minimal.namespace == "default")
+    #expect(minimal.credentials == .none)
   }
 
   @Test func `TLS settings`() throws {
@@ -56,7 +57,7 @@ import Testing
     #expect(
       configuration.tls
         == ClientConfiguration.TLS(
-          certificateAuthority: .data(SecretBytes("PEM")), isVerificationSkipped: true,
+          certificateAuthority: .data(SecretBytes("PEM")), insecureSkipVerify: true,
           serverName: "api.example"))
   }
 
@@ -88,41 +89,41 @@ import Testing
   }
 
   @Test func `relative paths are resolved against the directory of the kubeconfig`() throws {
-    let folder = try TemporaryFolder()
-    defer { folder.remove() }
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
     let user = "client-certificate: pki/c.pem\nclient-key: /abs/k.pem"
-    let path = try folder.write(
+    let path = try directory.write(
       "config", text(cluster: "certificate-authority: ca.crt", user: user))
     let configuration = try ClientConfiguration.kubeconfig(path: path, environment: [:])
-    #expect(configuration.tls.certificateAuthority == .file("\(folder.path)/ca.crt"))
+    #expect(configuration.tls.certificateAuthority == .file("\(directory.path)/ca.crt"))
     #expect(
       configuration.credentials
         == .clientCertificate(
-          certificate: .file("\(folder.path)/pki/c.pem"), key: .file("/abs/k.pem")))
+          certificate: .file("\(directory.path)/pki/c.pem"), key: .file("/abs/k.pem")))
 
     let exec = """
       exec:
         apiVersion: client.authentication.k8s.io/v1
         command: bin/login
       """
-    let other = try folder.write("other", text(user: exec))
-    let plugin = ExecPlugin(command: "\(folder.path)/bin/login")
+    let other = try directory.write("other", text(user: exec))
+    let plugin = ExecPlugin(command: "\(directory.path)/bin/login")
     #expect(
       try ClientConfiguration.kubeconfig(path: other, environment: [:]).credentials
         == .exec(plugin))
   }
 
   @Test func `the first definition wins when several files are merged`() throws {
-    let folder = try TemporaryFolder()
-    defer { folder.remove() }
-    let first = try folder.write(
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
+    let first = try directory.write(
       "first",
       """
       contexts: [{name: x, context: {cluster: c, user: u}}]
       users: [{name: u, user: {token: first}}]
       """)
-    let second = try folder.write("second", text(user: "token: second"))
-    let third = try folder.write("third", "current-context: x")
+    let second = try directory.write("second", text(user: "token: second"))
+    let third = try directory.write("third", "current-context: x")
     let environment = ["KUBECONFIG": "\(first):/nosuch:\(second):\(third)"]
     let main = try ClientConfiguration.kubeconfig(environment: environment)
     #expect(main.namespace == "team")
@@ -133,25 +134,25 @@ import Testing
   }
 
   @Test func `errors identify the missing entry or file`() {
-    #expect(throws: ConfigurationError.missingContext(name: "nosuch")) {
+    #expect(throws: ClientConfigurationError.missingContext(name: "nosuch")) {
       try ClientConfiguration.kubeconfig(text: text(), context: "nosuch")
     }
-    #expect(throws: ConfigurationError.missingContext(name: "")) {
+    #expect(throws: ClientConfigurationError.missingContext(name: "")) {
       try ClientConfiguration.kubeconfig(text: "kind: Config")
     }
     let dangling = "current-context: a\ncontexts: [{name: a, context: {cluster: c, user: u}}]\n"
-    #expect(throws: ConfigurationError.missingCluster(name: "c")) {
+    #expect(throws: ClientConfigurationError.missingCluster(name: "c")) {
       try ClientConfiguration.kubeconfig(text: dangling)
     }
-    #expect(throws: ConfigurationError.missingUser(name: "u")) {
+    #expect(throws: ClientConfigurationError.missingUser(name: "u")) {
       try ClientConfiguration.kubeconfig(
         text: dangling + "clusters: [{name: c, cluster: {server: https://x}}]")
     }
-    #expect(throws: ConfigurationError.notFound(searched: ["/nosuch/a", "/nosuch/b"])) {
+    #expect(throws: ClientConfigurationError.notFound(searched: ["/nosuch/a", "/nosuch/b"])) {
       try ClientConfiguration.kubeconfig(environment: ["KUBECONFIG": "/nosuch/a:/nosuch/b"])
     }
     #expect(
-      throws: ConfigurationError.unreadable(
+      throws: ClientConfigurationError.unreadable(
         path: "/nosuch", reason: "No such file or directory")
     ) {
       try ClientConfiguration.kubeconfig(path: "/nosuch", environment: [:])
@@ -195,7 +196,9 @@ import Testing
   }
 
   @Test func `a certificate without its key is rejected`() {
-    #expect(throws: ConfigurationError.self) { try credentials("client-certificate-data: Yw==") }
+    #expect(throws: ClientConfigurationError.self) {
+      try credentials("client-certificate-data: Yw==")
+    }
   }
 }
 
@@ -205,13 +208,13 @@ import Testing
   ]
 
   @Test func `a Pod is configured from its environment and service account volume`() throws {
-    let folder = try TemporaryFolder()
-    defer { folder.remove() }
-    let token = try folder.write("token", "abc")
-    let authority = try folder.write("ca.crt", "PEM")
-    try folder.write("namespace", "metallb-system\n")
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
+    let token = try directory.write("token", "abc")
+    let authority = try directory.write("ca.crt", "PEM")
+    try directory.write("namespace", "metallb-system\n")
     let configuration = try ClientConfiguration.inCluster(
-      environment: environment, root: folder.path)
+      environment: environment, root: directory.path)
     #expect(configuration.server == "https://10.96.0.1:443")
     #expect(configuration.namespace == "metallb-system")
     #expect(configuration.credentials == .tokenFile(token))
@@ -219,22 +222,22 @@ import Testing
 
     let six = try ClientConfiguration.inCluster(
       environment: ["KUBERNETES_SERVICE_HOST": "fd00::1", "KUBERNETES_SERVICE_PORT": "443"],
-      root: folder.path)
+      root: directory.path)
     #expect(six.server == "https://[fd00::1]:443")
   }
 
   @Test func `outside a Pod, the error identifies what is missing`() {
-    #expect(throws: ConfigurationError.notInCluster(missing: "KUBERNETES_SERVICE_HOST")) {
+    #expect(throws: ClientConfigurationError.notInCluster(missing: "KUBERNETES_SERVICE_HOST")) {
       try ClientConfiguration.inCluster(environment: [:], root: "/nosuch")
     }
-    #expect(throws: ConfigurationError.notInCluster(missing: "/nosuch/token")) {
+    #expect(throws: ClientConfigurationError.notInCluster(missing: "/nosuch/token")) {
       try ClientConfiguration.inCluster(environment: environment, root: "/nosuch")
     }
   }
 
   @Test func `automatic prefers an explicit path to KUBECONFIG and needs some source`() throws {
-    let folder = try TemporaryFolder()
-    defer { folder.remove() }
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
     func config(_ server: String) -> String {
       """
       current-context: a
@@ -242,16 +245,16 @@ import Testing
       clusters: [{name: c, cluster: {server: "https://\(server)"}}]
       """
     }
-    let named = try folder.write("named", config("named"))
-    let listed = try folder.write("listed", config("listed"))
-    var environment = ["KUBECONFIG": listed, "HOME": folder.path]
+    let named = try directory.write("named", config("named"))
+    let listed = try directory.write("listed", config("listed"))
+    var environment = ["KUBECONFIG": listed, "HOME": directory.path]
     #expect(
       try ClientConfiguration.automatic(kubeconfig: named, environment: environment).server
         == "https://named")
     #expect(
       try ClientConfiguration.automatic(environment: environment).server == "https://listed")
     environment["KUBECONFIG"] = nil
-    #expect(throws: ConfigurationError.self) {
+    #expect(throws: ClientConfigurationError.self) {
       try ClientConfiguration.automatic(environment: environment)
     }
   }

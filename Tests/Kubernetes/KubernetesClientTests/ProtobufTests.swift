@@ -64,7 +64,7 @@ import Testing
   private func compare<R: KubernetesResource>(
     _ type: R.Type, _ samples: [String], except unset: Set<String> = []
   ) async throws {
-    try await withTestCluster(isAlone: !R.resource.isNamespaced) { cluster in
+    try await withTestCluster(isExclusive: !R.resource.isNamespaced) { cluster in
       let (client, namespace) = (cluster.client, R.resource.isNamespaced ? cluster.namespace : nil)
       var properties: [String: Bool] = [:]
       for text in samples {
@@ -82,7 +82,7 @@ import Testing
         let json = try await client.get(R.resource, name, namespace: namespace).decode(R.self)
         #expect(try await client.get(R.self, name, namespace: namespace) == json)
         // Include the sample itself, because an older server drops newer fields.
-        Self.noteProperties(of: [json, try sample.decode(R.self)], in: &properties)
+        Self.recordProperties(of: [json, try sample.decode(R.self)], in: &properties)
       }
       #expect(Set(properties.filter { !$1 }.keys.map(Self.lastName)).isSubset(of: unset))
 
@@ -90,7 +90,7 @@ import Testing
       let options = ListOptions(limit: 1, representation: .protobuf)
       let paged = try await client.list(R.resource, namespace: namespace, options: options) {
         item in
-        #expect(throws: EncodedObject.Fault.unexpectedProtobuf) { try item.value() }
+        #expect(throws: EncodedObject.ParsingError.unexpectedProtobuf) { try item.value() }
         return try item.decode(R.self)
       }
       #expect(paged.items == (try json.map { try $0.decode(R.self) }))
@@ -108,17 +108,17 @@ import Testing
   }
 
   /// Records, for the path of each stored property, whether any value has set it.
-  private static func noteProperties(
+  private static func recordProperties(
     of value: Any, at path: String = "", in found: inout [String: Bool]
   ) {
     let mirror = Mirror(reflecting: value)
     switch mirror.displayStyle {
     case .optional, .collection:
       found[path] = found[path] == true || !mirror.children.isEmpty
-      for child in mirror.children { noteProperties(of: child.value, at: path, in: &found) }
+      for child in mirror.children { recordProperties(of: child.value, at: path, in: &found) }
     case .struct:
       for child in mirror.children {
-        noteProperties(of: child.value, at: "\(path).\(child.label ?? "")", in: &found)
+        recordProperties(of: child.value, at: "\(path).\(child.label ?? "")", in: &found)
       }
     default: break
     }
@@ -155,18 +155,20 @@ import Testing
       var events = try await client.watch(Service.resource, namespace: namespace, options: options)
         .encoded.makeAsyncIterator()
       guard case .added(let added)? = try await events.next(), case .protobuf = added else {
-        throw Unexpected()
+        throw UnexpectedChangeError()
       }
       #expect(try added.decode() == created)
       let changed = try await client.patch(
         Service.self, "a", namespace: namespace, .merge(["metadata": ["labels": ["a": "b"]]]))
       guard case .modified(let modified)? = try await events.nextChange() else {
-        throw Unexpected()
+        throw UnexpectedChangeError()
       }
       #expect(try modified.decode() == changed)
       #expect(modified.identity.version == changed.metadata.resourceVersion)
       try await client.delete(changed)
-      guard case .deleted(let deleted)? = try await events.nextChange() else { throw Unexpected() }
+      guard case .deleted(let deleted)? = try await events.nextChange() else {
+        throw UnexpectedChangeError()
+      }
       #expect(deleted.identity.key == created.namespacedName)
     }
   }
@@ -179,7 +181,9 @@ import Testing
       do {
         var events = try await cluster.client.watch(Service.resource, options: options).encoded
           .makeAsyncIterator()
-        guard case .error(let status)? = try await events.next() else { throw Unexpected() }
+        guard case .error(let status)? = try await events.next() else {
+          throw UnexpectedChangeError()
+        }
         #expect(status.code == 504 && status.details?.retryAfterSeconds == 1)
       } catch let error as KubernetesError where error.code == 422 {
         try Test.cancel("the server has no streaming lists")
@@ -197,7 +201,7 @@ import Testing
     }
   }
 
-  private struct Unexpected: Error {}
+  private struct UnexpectedChangeError: Error {}
 }
 
 extension EncodedWatchEvents.Iterator {

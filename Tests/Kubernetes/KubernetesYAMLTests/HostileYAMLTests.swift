@@ -5,7 +5,7 @@ import Testing
 /// Tests small inputs that would exhaust the stack or memory without limits.
 @Suite(.timeLimit(.minutes(3))) struct HostileYAMLTests {
   /// Builds a "billion laughs" document in which each level is a list of `width` aliases of the previous level.
-  private static func laughs(levels: Int, width: Int) -> String {
+  private static func billionLaughs(levels: Int, width: Int) -> String {
     var text = "a0: &a0 x\n"
     for level in 1...levels {
       let aliases = Array(repeating: "*a\(level - 1)", count: width).joined(separator: ", ")
@@ -16,14 +16,14 @@ import Testing
 
   @Test(arguments: [(12, 10), (100, 2), (2, 1000)])
   func `Aliases that expand excessively are rejected`(levels: Int, width: Int) {
-    let error = #expect(throws: YAMLReadingError.self) {
-      try JSONValue(yaml: Self.laughs(levels: levels, width: width))
+    let error = #expect(throws: YAMLError.self) {
+      try JSONValue(yaml: Self.billionLaughs(levels: levels, width: width))
     }
     #expect(error?.message.contains("aliases") == true)
   }
 
   @Test func `Moderate use of aliases is accepted`() throws {
-    let text = Self.laughs(levels: 2, width: 2)
+    let text = Self.billionLaughs(levels: 2, width: 2)
     #expect(try JSONValue(yaml: text)["a2"] == [["x", "x"], ["x", "x"]])
     let prose = "text: |\n" + String(repeating: "  *very* &much\n", count: 4)
     #expect(try JSONValue(yaml: prose)["text"]?.stringValue?.count == 4 * 13)
@@ -31,7 +31,7 @@ import Testing
 
   @Test(arguments: ["[", "{a: ", "- ", "? ", "a:\n  "])
   func `Deep nesting is rejected`(_ opening: String) {
-    #expect(throws: YAMLReadingError.self) {
+    #expect(throws: YAMLError.self) {
       try JSONValue(yaml: String(repeating: opening, count: 100_000))
     }
   }

@@ -44,10 +44,10 @@ import Testing
         ["a": 1], ["b": 2],
       ])
     #expect(try JSONValue(yaml: "") == .null)
-    #expect(throws: YAMLReadingError.self) { try JSONValue(yaml: "a: 1\n---\nb: 2") }
+    #expect(throws: YAMLError.self) { try JSONValue(yaml: "a: 1\n---\nb: 2") }
   }
 
-  static let mistakes: [(String, String)] = [
+  static let errorCases: [(String, String)] = [
     ("a: 1\na: 2\n", "key \"a\""),
     ("a: [1\n", "line 2"),
     ("a: b: c\n", "line 1"),
@@ -55,9 +55,9 @@ import Testing
     ("? [a]\n: 1\n", "a key must be a string"),
   ]
 
-  @Test(arguments: mistakes)
+  @Test(arguments: errorCases)
   func `An error identifies its line or cause`(text: String, part: String) {
-    let error = #expect(throws: YAMLReadingError.self) { try JSONValue(yaml: text) }
+    let error = #expect(throws: YAMLError.self) { try JSONValue(yaml: text) }
     #expect(error?.description.contains(part) == true, "\(error?.description ?? "")")
   }
 

@@ -13,7 +13,7 @@ struct CertificatePlannerTests {
 
   func days(_ count: Int) -> Timestamp { start.advanced(by: .seconds(count * 86_400)) }
 
-  func written(
+  func plannedCertificates(
     _ data: [String: String]?, served: WebhookCertificates? = nil, at now: Timestamp,
     sourceLocation: SourceLocation = #_sourceLocation
   ) throws -> WebhookCertificates {
@@ -34,29 +34,29 @@ struct CertificatePlannerTests {
   }
 
   @Test func `Without a Secret, a CA and a certificate are generated and then kept`() throws {
-    let made = try written(nil, at: start)
-    let leaf = try #require(made.chain.first)
-    let authority = try #require(made.authorities.first)
+    let created = try plannedCertificates(nil, at: start)
+    let leaf = try #require(created.chain.first)
+    let authority = try #require(created.authorities.first)
     #expect(leaf.dnsNames == [Self.name])
     #expect(leaf.isSigned(by: authority))
     #expect(authority.subject == CertificateSubject(commonName: "cert", organizations: ["metallb"]))
     #expect(leaf.validity.upperBound == days(365).seconds)
     #expect(authority.validity.upperBound == days(3650).seconds)
-    #expect(made.authorityKey?.text.hasPrefix("-----BEGIN RSA PRIVATE KEY-----") == true)
-    #expect(Set(made.secretData.keys) == ["ca.crt", "ca.key", "tls.crt", "tls.key"])
-    #expect(try isKept(made, until: start.advanced(by: .seconds(12 * 3600)), at: start))
+    #expect(created.authorityKey?.text.hasPrefix("-----BEGIN RSA PRIVATE KEY-----") == true)
+    #expect(Set(created.secretData.keys) == ["ca.crt", "ca.key", "tls.crt", "tls.key"])
+    #expect(try isKept(created, until: start.advanced(by: .seconds(12 * 3600)), at: start))
   }
 
   @Test func `The empty Secret from the manifests is populated`() throws {
-    #expect(try isKept(try written([:], at: start), at: start))
+    #expect(try isKept(try plannedCertificates([:], at: start), at: start))
   }
 
   @Test func `The server certificate is renewed by the same CA 90 days before it expires`()
     throws
   {
-    let first = try written(nil, at: start)
+    let first = try plannedCertificates(nil, at: start)
     #expect(try isKept(first, at: days(274)))
-    let second = try written(first.secretData, served: first, at: days(275))
+    let second = try plannedCertificates(first.secretData, served: first, at: days(275))
     #expect(second.authorities == first.authorities)
     #expect(second.chain != first.chain)
     #expect(second.chain.first?.validity.upperBound == days(275 + 365).seconds)
@@ -65,16 +65,16 @@ struct CertificatePlannerTests {
   @Test func `An expiring CA is trusted alongside its successor and removed a day later`() throws {
     var policy = CertificatePolicy()
     policy.serverLifetime = policy.authorityLifetime
-    let first = try written(nil, at: start)
+    let first = try plannedCertificates(nil, at: start)
     // Renew the server certificate so that it is not due before the CA.
-    let last = try written(first.secretData, at: days(3500))
+    let last = try plannedCertificates(first.secretData, at: days(3500))
     let late = days(3570)
-    let second = try written(last.secretData, served: last, at: late)
+    let second = try plannedCertificates(last.secretData, served: last, at: late)
     #expect(second.authorities.count == 2)
     #expect(second.authorities.last == first.authorities.first)
     #expect(second.chain.first?.isSigned(by: try #require(second.authorities.first)) == true)
     #expect(try isKept(second, at: late.advanced(by: .seconds(3600))))
-    let third = try written(
+    let third = try plannedCertificates(
       second.secretData, served: second, at: late.advanced(by: .seconds(86_400)))
     #expect(third.authorities == Array(second.authorities.prefix(1)))
     #expect(third.chain == second.chain)
@@ -82,23 +82,23 @@ struct CertificatePlannerTests {
   }
 
   @Test func `No certificate outlives its CA`() throws {
-    let first = try written(nil, at: start)
-    let late = try written(first.secretData, at: days(3500))
+    let first = try plannedCertificates(nil, at: start)
+    let late = try plannedCertificates(first.secretData, at: days(3500))
     #expect(late.chain.first?.validity.upperBound == first.authorities.first?.validity.upperBound)
   }
 
   @Test func `The CA of the served certificate stays trusted after the Secret is deleted`() throws {
-    let first = try written(nil, at: start)
-    let second = try written(nil, served: first, at: days(1))
+    let first = try plannedCertificates(nil, at: start)
+    let second = try plannedCertificates(nil, served: first, at: days(1))
     #expect(second.authorities.first != first.authorities.first)
     #expect(second.authorities.contains(try #require(first.authorities.first)))
-    #expect(try written(nil, at: days(1)).authorities.count == 1)
+    #expect(try plannedCertificates(nil, at: days(1)).authorities.count == 1)
   }
 
   @Test func `Only the last three previous CAs stay trusted`() throws {
     var served: WebhookCertificates?
     for hour in 0..<6 {
-      served = try written(
+      served = try plannedCertificates(
         nil, served: served, at: start.advanced(by: .seconds(hour * 3600)))
     }
     #expect(served?.authorities.count == 4)
@@ -114,7 +114,7 @@ struct CertificatePlannerTests {
   func `Corrupting any one entry of the Secret still results in usable certificates`(
     _ key: String, _ value: String?
   ) throws {
-    let first = try written(nil, at: start)
+    let first = try plannedCertificates(nil, at: start)
     var data = first.secretData
     data[key] = value
     if key == "ca.key" {
@@ -123,11 +123,11 @@ struct CertificatePlannerTests {
         Issue.record("not kept")
         return
       }
-      let renewed = try written(data, at: days(300))
+      let renewed = try plannedCertificates(data, at: days(300))
       #expect(renewed.authorities.first != first.authorities.first)
       return
     }
-    let repaired = try written(data, served: first, at: start)
+    let repaired = try plannedCertificates(data, served: first, at: start)
     #expect(try isKept(repaired, at: start))
     let keepsAuthority = key.hasPrefix("tls")
     #expect((repaired.authorities.first == first.authorities.first) == keepsAuthority)
@@ -136,18 +136,20 @@ struct CertificatePlannerTests {
   }
 
   @Test func `A key that belongs to another certificate is not served`() throws {
-    let first = try written(nil, at: start)
+    let first = try plannedCertificates(nil, at: start)
     var data = first.secretData
-    data["tls.key"] = try written(nil, at: start).secretData["tls.key"]
-    #expect(try isKept(try written(data, at: start), at: start))
+    data["tls.key"] = try plannedCertificates(nil, at: start).secretData["tls.key"]
+    #expect(try isKept(try plannedCertificates(data, at: start), at: start))
   }
 
   @Test func `A certificate from another CA is not served`() throws {
-    let (first, second) = (try written(nil, at: start), try written(nil, at: start))
+    let (first, second) = (
+      try plannedCertificates(nil, at: start), try plannedCertificates(nil, at: start)
+    )
     var data = first.secretData
     data["tls.crt"] = second.secretData["tls.crt"]
     data["tls.key"] = second.secretData["tls.key"]
-    let repaired = try written(data, at: start)
+    let repaired = try plannedCertificates(data, at: start)
     #expect(repaired.authorities.first == first.authorities.first)
     #expect(repaired.chain != second.chain)
   }
@@ -156,13 +158,13 @@ struct CertificatePlannerTests {
     let other = CertificatePlanner(names: ["other.default.svc"])
     guard case .write(let certificates, _) = try other.plan(for: nil, served: nil, now: start)
     else { throw UnusableCertificateError("nothing written") }
-    let repaired = try written(certificates.secretData, at: start)
+    let repaired = try plannedCertificates(certificates.secretData, at: start)
     #expect(repaired.authorities == certificates.authorities)
     #expect(repaired.chain.first?.dnsNames == [Self.name])
   }
 
   /// One P-256 CA and one Ed25519 CA, both without a subjectKeyIdentifier and valid for ten years from 2026-12-24.
-  static let foreignAuthorities = [
+  static let unrelatedAuthorities = [
     """
     -----BEGIN PRIVATE KEY-----
     MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgrls5vdhyeilwv5Vu
@@ -194,7 +196,7 @@ struct CertificatePlannerTests {
     """,
   ]
 
-  @Test(arguments: foreignAuthorities)
+  @Test(arguments: unrelatedAuthorities)
   func `An external CA is either used or succeeded by a new CA`(
     pem: String
   ) throws {
@@ -204,23 +206,23 @@ struct CertificatePlannerTests {
       "ca.crt": encodeBase64(Array("-----BEGIN CERTIFICATE\(parts[1])\n".utf8)),
     ]
     let theirs = try #require(StoredCertificates(data).authorities.first)
-    let made = try written(data, at: days(400))
-    #expect(made.authorities.contains(theirs))
-    #expect(try isKept(made, at: days(400)))
+    let created = try plannedCertificates(data, at: days(400))
+    #expect(created.authorities.contains(theirs))
+    #expect(try isKept(created, at: days(400)))
   }
 
   @Test func `A bundle with too many CAs is discarded`() throws {
-    let first = try written(nil, at: start)
+    let first = try plannedCertificates(nil, at: start)
     var many = first
     many.authorities = Array(repeating: try #require(first.authorities.first), count: 100)
-    #expect(try written(many.secretData, at: start).authorities.count == 1)
+    #expect(try plannedCertificates(many.secretData, at: start).authorities.count == 1)
   }
 
   @Test func `Keys are not printed`() throws {
-    let made = try written(nil, at: start)
+    let created = try plannedCertificates(nil, at: start)
     var text = ""
-    dump(made, to: &text)
+    dump(created, to: &text)
     #expect(!text.contains("PRIVATE KEY"))
-    #expect(!"\(made)".contains("PRIVATE KEY"))
+    #expect(!"\(created)".contains("PRIVATE KEY"))
   }
 }

@@ -27,7 +27,7 @@ import Timekeeping
     ) -> CertificateReconciler {
       CertificateReconciler(
         secret: secret, planner: planner, targets: targets ?? [registration],
-        client: cluster.client, time: time, logger: quiet, readiness: readiness)
+        client: cluster.client, time: time, logger: noOpLogger, readiness: readiness)
     }
 
     /// Registers the server at `port`, which denies ConfigMaps whose names start with `bad`.
@@ -109,17 +109,18 @@ import Timekeeping
     let (ports, continuation) = AsyncStream<Int>.makeStream()
     let endpoints = reconcilers.map { reconciler in
       WebhookEndpoint(
-        address: .loopback(port: 0), certificate: reconciler.served.source, limits: TLSLimits(),
+        address: .loopback(port: 0), certificate: reconciler.servedCertificate.source,
+        limits: ServerTLSOptions(),
         handlers: [
           "/validate": .admission {
             $0.name.hasPrefix("bad") ? .denied("no \($0.name)") : .allowed()
           }
         ],
-        logger: quiet, ready: { try await reconciler.served.waitForFirst() },
+        logger: noOpLogger, ready: { try await reconciler.servedCertificate.waitUntilAvailable() },
         onListening: { continuation.yield($0) })
     }
     let services: [any ServiceLifecycle.Service] = reconcilers + endpoints
-    let group = ServiceGroup(services: services, logger: quiet)
+    let group = ServiceGroup(services: services, logger: noOpLogger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       var open: [Int] = []
@@ -134,11 +135,11 @@ import Timekeeping
   }
 
   /// A gate that opens when a reconciler reports that it is ready.
-  final class ReadyGate: Sendable {
-    let gate = Gate()
+  final class ReadyLatch: Sendable {
+    let latch = Latch()
     let failures = Mutex<[String]>([])
     func record(_ failure: String?) {
-      if let failure { failures.withLock { $0.append(failure) } } else { gate.open() }
+      if let failure { failures.withLock { $0.append(failure) } } else { latch.open() }
     }
   }
 
@@ -146,14 +147,14 @@ import Timekeeping
     async throws
   {
     try await withFixture { fixture in
-      let ready = ReadyGate()
+      let ready = ReadyLatch()
       let reconciler = fixture.reconciler { ready.record($0) }
       try await running([reconciler]) { ports in
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
-        try await ready.gate.wait()
+        try await ready.latch.wait()
         try await fixture.createOnceAdmitted("good")
         let rejection = await #expect(throws: KubernetesError.self) {
           try await fixture.create("bad")
@@ -184,9 +185,9 @@ import Timekeeping
     try await withFixture { fixture in
       // Nothing listens on this port. Only the registration matters here.
       try await fixture.register(port: 1)
-      let ready = ReadyGate()
+      let ready = ReadyLatch()
       try await running([fixture.reconciler { ready.record($0) }]) { _ in
-        try await ready.gate.wait()
+        try await ready.latch.wait()
         let stored = try await fixture.stored()
         let authority = try #require(stored.authorities.first).pem
         #expect(try await fixture.bundle().contains(authority))
@@ -209,7 +210,7 @@ import Timekeeping
       let (states, continuation) = AsyncStream<Bool>.makeStream()
       let reconciler = CertificateReconciler(
         secret: fixture.secret, names: ["localhost"], targets: [target], client: client,
-        logger: quiet, readiness: { continuation.yield($0 == nil) })
+        logger: noOpLogger, readiness: { continuation.yield($0 == nil) })
       try await running([reconciler]) { _ in
         for await isReady in states where isReady { break }
         try await fixture.register(port: 1)
@@ -238,24 +239,24 @@ import Timekeeping
       var configuration = cluster.configuration
       configuration.credentials = .token(
         .init(try #require(response[path: ["status", "token"]]?.stringValue)))
-      let off = Gate()
+      let off = Latch()
       let reconciler = CertificateReconciler(
         secret: NamespacedName(namespace: cluster.namespace, name: "webhook-cert"),
         names: ["localhost"], targets: [.validatingWebhooks("webhooks")],
-        client: APIClient(configuration: configuration), logger: quiet,
+        client: APIClient(configuration: configuration), logger: noOpLogger,
         onDisabled: { off.open() })
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask { try await reconciler.run() }
         defer { tasks.cancelAll() }
         try await off.wait()
       }
-      #expect(reconciler.served.certificates == nil)
+      #expect(reconciler.servedCertificate.certificates == nil)
     }
   }
 
   @Test func `The failure policy applies when the server is down`() async throws {
     try await withFixture { fixture in
-      let ready = ReadyGate()
+      let ready = ReadyLatch()
       let reconciler = fixture.reconciler { ready.record($0) }
       try await running([reconciler]) { ports in
         try await fixture.register(port: ports[0])
@@ -279,7 +280,7 @@ import Timekeeping
 
   @Test func `An edited or removed CA bundle is restored`() async throws {
     try await withFixture { fixture in
-      let ready = ReadyGate()
+      let ready = ReadyLatch()
       try await running([fixture.reconciler { ready.record($0) }]) { ports in
         try await fixture.register(port: ports[0])
         let injected = try await fixture.cluster.eventually(
@@ -321,7 +322,7 @@ import Timekeeping
           ],
         ]
       }
-      let target = InjectionTarget.conversion(ofDefinition: name)
+      let target = InjectionTarget.conversion(ofCRD: name)
       let definition: JSONValue = [
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
         "metadata": ["name": .string(name)],
@@ -339,9 +340,9 @@ import Timekeeping
         ],
       ]
       _ = try await fixture.cluster.client.create(definition, target.resource)
-      let ready = ReadyGate()
+      let ready = ReadyLatch()
       try await running([fixture.reconciler(targets: [target]) { ready.record($0) }]) { _ in
-        try await ready.gate.wait()
+        try await ready.latch.wait()
         let object = try await fixture.cluster.client.get(target.resource, name)
         let bundle = object[path: ["spec", "conversion", "webhook", "clientConfig", "caBundle"]]?
           .stringValue.flatMap { decodeBase64($0) }
@@ -356,16 +357,16 @@ import Timekeeping
 
   @Test func `Multiple replicas converge on one shared Secret`() async throws {
     try await withFixture { fixture in
-      let gates = (0..<3).map { _ in ReadyGate() }
-      let reconcilers = gates.map { gate in fixture.reconciler { gate.record($0) } }
+      let latches = (0..<3).map { _ in ReadyLatch() }
+      let reconcilers = latches.map { latch in fixture.reconciler { latch.record($0) } }
       try await running(reconcilers) { ports in
         try await fixture.register(port: ports[2])
-        for gate in gates { try await gate.gate.wait() }
+        for latch in latches { try await latch.latch.wait() }
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         try await fixture.createOnceAdmitted("good")
-        let chains = Set(reconcilers.map { $0.served.certificates?.chain })
+        let chains = Set(reconcilers.map { $0.servedCertificate.certificates?.chain })
         #expect(chains == [try await fixture.stored().chain])
         let secret = try await fixture.cluster.client.get(
           Secret.self, fixture.secret.name, namespace: fixture.secret.namespace)
@@ -383,7 +384,7 @@ import Timekeeping
   /// Creates ConfigMaps continuously until `body` returns, and throws if any is rejected. Returns the number created.
   func underLoad(_ fixture: Fixture, _ body: @Sendable () async throws -> Void) async throws -> Int
   {
-    let done = Gate()
+    let done = Latch()
     return try await withThrowingTaskGroup(of: Int.self) { tasks in
       for worker in 0..<2 {
         tasks.addTask {
@@ -404,7 +405,7 @@ import Timekeeping
 
   func isServing(_ reconciler: CertificateReconciler, _ fixture: Fixture) async throws {
     let chain = try await fixture.stored().chain
-    while reconciler.served.certificates?.chain != chain {
+    while reconciler.servedCertificate.certificates?.chain != chain {
       try await TimeSource.system.sleep(for: .milliseconds(50))
     }
   }
@@ -412,7 +413,7 @@ import Timekeeping
   @Test func `A deleted or corrupted Secret is regenerated without failing any call`() async throws
   {
     try await withFixture { fixture in
-      let ready = ReadyGate()
+      let ready = ReadyLatch()
       let reconciler = fixture.reconciler { ready.record($0) }
       try await running([reconciler]) { ports in
         try await fixture.register(port: ports[0])
@@ -458,7 +459,7 @@ import Timekeeping
       policy.serverLifetime = policy.authorityLifetime
       policy.renewBefore = 1
       let early = try CertificatePlanner(names: ["localhost"], policy: policy).plan(
-        for: nil, served: nil, now: time.wall)
+        for: nil, served: nil, now: time.wallClock)
       guard case .write(let first, _) = early else {
         throw UnusableCertificateError("nothing to write")
       }
@@ -468,7 +469,7 @@ import Timekeeping
           data: first.secretData))
       let reconciler = fixture.reconciler(time: time)
       try await running([reconciler]) { ports in
-        #expect(reconciler.served.certificates == first)
+        #expect(reconciler.servedCertificate.certificates == first)
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
@@ -485,8 +486,10 @@ import Timekeeping
           try await isServing(reconciler, fixture)
         }
         #expect(calls > 0)
-        #expect(reconciler.served.certificates?.authorities.first != first.authorities.first)
-        #expect(try await fixture.bundle() == reconciler.served.certificates?.trustBundle)
+        #expect(
+          reconciler.servedCertificate.certificates?.authorities.first != first.authorities.first)
+        #expect(
+          try await fixture.bundle() == reconciler.servedCertificate.certificates?.trustBundle)
       }
     }
   }

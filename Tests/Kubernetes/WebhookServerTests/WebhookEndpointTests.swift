@@ -50,7 +50,7 @@ import Timekeeping
 
   @Test func `Admission reviews are allowed or denied by the handler`() async throws {
     try await withServer { server in
-      let good = try await server.post("/judge?timeout=10s", json: Self.review("good"))
+      let good = try await server.post("/validate?timeout=10s", json: Self.review("good"))
       #expect(good.status == 200)
       #expect(good.json?[path: ["response", "uid"]] == "u-1")
       #expect(good.json?[path: ["response", "allowed"]] == true)
@@ -144,9 +144,9 @@ import Timekeeping
   @Test func `A released body returns its bytes to the budget`() async throws {
     let budget = BodyBudget(bytes: 100)
     do {
-      let share = BodyBudget.Share(budget)
-      #expect(share.take(60))
-      #expect(!share.take(60))
+      let share = BodyBudget.Reservation(budget)
+      #expect(share.reserve(60))
+      #expect(!share.reserve(60))
       #expect(budget.available == 40)
     }
     #expect(budget.available == 100)
@@ -174,10 +174,10 @@ import Timekeeping
   }
 
   @Test func `Shutdown completes in-flight requests`() async throws {
-    let (begun, release) = (Gate(), Gate())
+    let (started, release) = (Latch(), Latch())
     let handlers: [String: WebhookHandler] = [
       "/validate": .admission { _ in
-        begun.open()
+        started.open()
         try? await release.wait()
         return .allowed()
       }
@@ -186,7 +186,7 @@ import Timekeeping
       handlers, served: served, trusting: certificates.trustBundle
     ) { server in
       async let response = server.post("/validate", json: Self.review("good"))
-      try await begun.wait()
+      try await started.wait()
       await server.group.triggerGracefulShutdown()
       release.open()
       #expect(try await response.status == 200)

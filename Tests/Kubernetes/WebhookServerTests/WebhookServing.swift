@@ -10,7 +10,7 @@ import ServiceLifecycle
 
 @testable import WebhookServer
 
-let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 /// A client that calls a webhook server on loopback as an API server would.
 struct ServedWebhooks: Sendable {
@@ -18,7 +18,7 @@ struct ServedWebhooks: Sendable {
   let port: Int
   let group: ServiceGroup
 
-  struct Answer: Sendable, Equatable {
+  struct Response: Sendable, Equatable {
     var status: Int
     var body: String
     var version = HTTPVersion.http1_1
@@ -28,19 +28,19 @@ struct ServedWebhooks: Sendable {
   func post(
     _ path: String, _ body: HTTPClientRequest.Body?, type: String = "application/json",
     method: HTTPMethod = .POST
-  ) async throws -> Answer {
+  ) async throws -> Response {
     var request = HTTPClientRequest(url: "https://localhost:\(port)\(path)")
     request.method = method
     request.headers.add(name: "content-type", value: type)
     request.body = body
     let response = try await client.execute(request, timeout: .seconds(30))
     let bytes = try await response.body.collect(upTo: 1 << 20)
-    return Answer(
+    return Response(
       status: Int(response.status.code), body: String(buffer: bytes),
       version: response.version)
   }
 
-  func post(_ path: String, json: JSONValue) async throws -> Answer {
+  func post(_ path: String, json: JSONValue) async throws -> Response {
     try await post(path, .bytes(json.jsonBytes))
   }
 }
@@ -67,11 +67,11 @@ func withWebhooks(
 ) async throws {
   let (ports, continuation) = AsyncStream<Int>.makeStream()
   let endpoint = WebhookEndpoint(
-    address: .loopback(port: 0), certificate: served.source, limits: TLSLimits(),
-    usesHTTP2: usesHTTP2, handlers: handlers, linger: linger, logger: quiet,
-    ready: { try await served.waitForFirst() },
+    address: .loopback(port: 0), certificate: served.source, limits: ServerTLSOptions(),
+    usesHTTP2: usesHTTP2, handlers: handlers, shutdownDelay: linger, logger: noOpLogger,
+    ready: { try await served.waitUntilAvailable() },
     onListening: { continuation.yield($0) })
-  let group = ServiceGroup(services: [endpoint], logger: quiet)
+  let group = ServiceGroup(services: [endpoint], logger: noOpLogger)
   var configuration = HTTPClient.Configuration(tlsConfiguration: try .trusting(bundle))
   configuration.connectionPool.retryConnectionEstablishment = false
   configuration.dnsOverride = ["localhost": "127.0.0.1"]

@@ -223,8 +223,8 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `The IPAddressPool CRD is optional`() async throws {
-    try await withOperatorFixture(without: "ipaddresspools", isAlone: true) { fixture in
+  @Test(.needsExclusiveCluster) func `The IPAddressPool CRD is optional`() async throws {
+    try await withOperatorFixture(without: "ipaddresspools", isExclusive: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
         try await fixture.createPool("gold", ["192.0.2.0/28"])
@@ -456,7 +456,7 @@ import Testing
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
       }
       try await fixture.eventuallyConfig("{}")
     }

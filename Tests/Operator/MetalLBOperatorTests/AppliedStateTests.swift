@@ -223,7 +223,7 @@ import Testing
 
   @Test func `Transfers the predecessor's fields once`() throws {
     let fields = ManagedFields(Self.object(Self.predecessor, Self.ours, Self.status))
-    #expect(fields.hasPredecessor)
+    #expect(fields.hasLegacyManager)
     let entries = try #require(fields.takingOver(by: "metallb-operator", isFirst: false))
     #expect(
       entries == [
@@ -241,12 +241,12 @@ import Testing
     #expect(
       ManagedFields(Self.object(Self.predecessor)).takingOver(
         by: "metallb-operator", isFirst: false) == nil)
-    #expect(!ManagedFields(Self.object(Self.ours, Self.status)).hasPredecessor)
+    #expect(!ManagedFields(Self.object(Self.ours, Self.status)).hasLegacyManager)
   }
 
   @Test func `Recognizes objects that only upstream's operator wrote`() {
-    #expect(ManagedFields(Self.object(Self.predecessor)).isPredecessorOnly)
-    #expect(!ManagedFields(Self.object(Self.predecessor, Self.ours)).isPredecessorOnly)
-    #expect(!ManagedFields([:]).isPredecessorOnly)
+    #expect(ManagedFields(Self.object(Self.predecessor)).hasOnlyLegacyManager)
+    #expect(!ManagedFields(Self.object(Self.predecessor, Self.ours)).hasOnlyLegacyManager)
+    #expect(!ManagedFields([:]).hasOnlyLegacyManager)
   }
 }

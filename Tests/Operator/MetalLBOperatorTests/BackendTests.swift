@@ -14,9 +14,9 @@ import Testing
     "SPEAKER_IMAGE": "example.org/speaker:v0.16.1",
   ]
 
-  @Test(.needsClusterOfItsOwn, arguments: BGPBackend.allCases)
+  @Test(.needsExclusiveCluster, arguments: BGPBackend.allCases)
   func `An installation converges`(backend: BGPBackend) async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.createPool("gold", ["192.0.2.0/28"])
       try await fixture.createMetalLB { spec in
         spec.bgpBackend = backend.rawValue
@@ -73,7 +73,8 @@ import Testing
         let conditions = rejection.map {
           [
             Condition(
-              type: ConfigurationState.refusedByFRR, status: "True", lastTransitionTime: .now,
+              type: ConfigurationState.rejectedByFRRCondition, status: "True",
+              lastTransitionTime: .now,
               reason: "RefusedByFRR", message: $0)
           ]
         }
@@ -111,8 +112,8 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `Switching from frr-k8s removes its objects`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+  @Test(.needsExclusiveCluster) func `Switching from frr-k8s removes its objects`() async throws {
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let webhook = FRRK8sWebhook.resource
       try await fixture.withOperator(Self.upstream) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
@@ -131,16 +132,16 @@ import Testing
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["bgpBackend": "native"]]))
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "frr-k8s")
-        try await fixture.cluster.eventuallyGone(Deployment.self, "statuscleaner")
-        try await fixture.cluster.eventuallyGone(ConfigMap.self, "frr-startup")
-        try await fixture.cluster.eventuallyGone(Service.self, "frr-k8s-webhook-service")
-        try await fixture.cluster.eventuallyGone(Secret.self, "frr-k8s-webhook-server-cert")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
+        try await fixture.cluster.waitForDeletion(Deployment.self, "statuscleaner")
+        try await fixture.cluster.waitForDeletion(ConfigMap.self, "frr-startup")
+        try await fixture.cluster.waitForDeletion(Service.self, "frr-k8s-webhook-service")
+        try await fixture.cluster.waitForDeletion(Secret.self, "frr-k8s-webhook-server-cert")
         try await fixture.cluster.eventually(
           webhook, ObjectName.frrK8sWebhookConfiguration
         ) { $0 == nil }
-        try await fixture.cluster.eventuallyGone(FRRConfiguration.self, "metallb-a")
-        try await fixture.cluster.eventuallyGone(FRRConfiguration.self, "metallb-b")
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-b")
         // An old speaker writes once more before it exits.
         _ = try await fixture.client.create(
           FRRConfiguration(
@@ -148,16 +149,16 @@ import Testing
             spec: .init(nodeSelector: LabelSelector(matchLabels: ["kubernetes.io/hostname": "a"]))))
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
-        try await fixture.cluster.eventuallyGone(FRRConfiguration.self, "metallb-a")
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
       }
       let left = try await fixture.client.list(FRRConfiguration.self, namespace: fixture.namespace)
       #expect(left.items.map(\.metadata.name) == ["metallb-mine"])
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `Speakers keep running until frr-k8s can announce in their place`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
         try await fixture.eventuallyExists(Deployment.self, "controller")
@@ -182,9 +183,9 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `frr-k8s stays until every node has a speaker of the new backend`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let selector = LabelSelector(matchLabels: ["kubernetes.io/hostname": "a"])
       _ = try await fixture.client.create(
         FRRConfiguration(
@@ -209,16 +210,16 @@ import Testing
         _ = try await fixture.client.get(
           FRRConfiguration.self, "metallb-a", namespace: fixture.namespace)
         try await fixture.reportWorkloadsReady()
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "frr-k8s")
-        try await fixture.cluster.eventuallyGone(FRRConfiguration.self, "metallb-a")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
       }
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `Removal leaves no webhook that rejects every change`()
+  @Test(.needsExclusiveCluster) func `Removal leaves no webhook that rejects every change`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let webhook = FRRK8sWebhook.resource
       try await fixture.withOperator(Self.upstream) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
@@ -229,7 +230,7 @@ import Testing
         try await fixture.cluster.eventually(
           webhook, ObjectName.frrK8sWebhookConfiguration
         ) { $0 == nil }
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "frr-k8s")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
       }
     }
   }
@@ -245,9 +246,9 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn, arguments: [true, false])
+  @Test(.needsExclusiveCluster, arguments: [true, false])
   func `Uninstalling deletes the speakers' FRRConfigurations`(isWatched: Bool) async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let client = fixture.client
       let external = fixture.cluster.uniqueName("frr-k8s")
       _ = try await client.create(Namespace(metadata: ObjectMeta(name: external)))
@@ -265,7 +266,7 @@ import Testing
         try await createConfigurations(external, fixture)
         guard isWatched else { return }
         try await client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
         try await fixture.cluster.eventually(
           FRRConfiguration.self, "metallb-b", namespace: external, "it is gone"
         ) { $0 == nil }
@@ -284,9 +285,9 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `FRRConfigurations of another installation's speakers are not deleted`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let labels = ["app": "metallb", "component": "speaker"]
       var pod = PodSpec()
       pod.containers = [Container(name: "speaker", image: "example.org/speaker:v0.16.1")]
@@ -326,7 +327,7 @@ import Testing
     }
   }
 
-  struct Speakers: CustomTestStringConvertible {
+  struct OwnershipCase: CustomTestStringConvertible {
     var testDescription: String
     var name: String
     var node: String?
@@ -334,18 +335,19 @@ import Testing
   }
 
   @Test(arguments: [
-    Speakers(
+    OwnershipCase(
       testDescription: "a speaker's", name: "metallb-n1", node: "n1", isWrittenBySpeaker: true),
-    Speakers(
+    OwnershipCase(
       testDescription: "of another node", name: "metallb-n1", node: "n2", isWrittenBySpeaker: false),
-    Speakers(
+    OwnershipCase(
       testDescription: "of all nodes", name: "metallb-n1", node: nil, isWrittenBySpeaker: false),
-    Speakers(testDescription: "of another name", name: "n1", node: "n1", isWrittenBySpeaker: false),
+    OwnershipCase(
+      testDescription: "of another name", name: "n1", node: "n1", isWrittenBySpeaker: false),
   ])
-  func `Recognizes FRRConfigurations that a speaker wrote`(row: Speakers) {
+  func `Recognizes FRRConfigurations that a speaker wrote`(row: OwnershipCase) {
     let selector = row.node.map { LabelSelector(matchLabels: ["kubernetes.io/hostname": $0]) }
     let object = FRRConfiguration(
       metadata: ObjectMeta(name: row.name), spec: .init(nodeSelector: selector))
-    #expect(FRRConfigurationSweep.isWrittenBySpeaker(object) == row.isWrittenBySpeaker)
+    #expect(FRRConfigurationCleaner.isWrittenBySpeaker(object) == row.isWrittenBySpeaker)
   }
 }

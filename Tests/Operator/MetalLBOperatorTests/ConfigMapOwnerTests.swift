@@ -34,10 +34,10 @@ import Testing
   private static let adopt: JSONValue = ["metallb.io/adopt": "true"]
 
   @Test func `The operator owns a ConfigMap that is missing or that it rendered`() throws {
-    #expect(ConfigMapOwner(nil, sources: Self.sources()) == .operators)
+    #expect(ConfigMapOwner(nil, sources: Self.sources()) == .ownedByOperator)
     let rendered = try Self.configMap(
       labels: ["metallb.io/rendered-by": "metallb-operator"], text: Self.text)
-    #expect(ConfigMapOwner(rendered, sources: Self.sources()) == .operators)
+    #expect(ConfigMapOwner(rendered, sources: Self.sources()) == .ownedByOperator)
   }
 
   @Test func `A ConfigMap of upstream's operator is adopted if nothing would be lost`() throws {
@@ -57,11 +57,11 @@ import Testing
   }
 
   @Test func `A ConfigMap that a user wrote belongs to the user`() throws {
-    #expect(ConfigMapOwner(try Self.configMap(), sources: Self.sources()) == .users)
+    #expect(ConfigMapOwner(try Self.configMap(), sources: Self.sources()) == .ownedByUser)
     #expect(
       ConfigMapOwner(
         try Self.configMap(annotations: ["metallb.io/adopt": "false"]),
-        sources: Self.sources()) == .users)
+        sources: Self.sources()) == .ownedByUser)
   }
 
   private static let text = """

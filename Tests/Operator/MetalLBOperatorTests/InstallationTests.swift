@@ -55,7 +55,7 @@ import Testing
     }
   }
 
-  private static let refused: JSONValue = [
+  private static let imagePullFailure: JSONValue = [
     "waiting": ["reason": "ImagePullBackOff", "message": "not found"]
   ]
 
@@ -68,22 +68,28 @@ import Testing
       ([], .running), ([creating, creating, creating], .running),
       ([running, failing, creating], .running), ([running, failing, running], .finished),
       // One of three nodes with speakers is down.
-      ([Self.refused, Self.refused, creating], .running),
-      ([Self.refused, Self.refused, Self.refused], .failed("not found")),
-      ([Self.refused, Self.refused, running], .running),
-    ] as [([JSONValue], ImagePull.Progress)] {
-      #expect(ImagePull.progress(states: states, speakers: 3, elapsed: .zero) == expected)
+      ([Self.imagePullFailure, Self.imagePullFailure, creating], .running),
+      (
+        [Self.imagePullFailure, Self.imagePullFailure, Self.imagePullFailure], .failed("not found")
+      ),
+      ([Self.imagePullFailure, Self.imagePullFailure, running], .running),
+    ] as [([JSONValue], ImagePullTracker.Progress)] {
+      #expect(ImagePullTracker.progress(states: states, speakers: 3, elapsed: .zero) == expected)
     }
     #expect(
-      ImagePull.progress(states: [running, creating], speakers: 2, elapsed: ImagePull.limit)
+      ImagePullTracker.progress(
+        states: [running, creating], speakers: 2, elapsed: ImagePullTracker.timeout)
         == .finished)
     // The timeout does not roll out an image that no node has.
     let initializing: JSONValue = ["waiting": ["reason": "PodInitializing"]]
     #expect(
-      ImagePull.progress(
-        states: [Self.refused, initializing], speakers: 2, elapsed: ImagePull.limit)
+      ImagePullTracker.progress(
+        states: [Self.imagePullFailure, initializing], speakers: 2,
+        elapsed: ImagePullTracker.timeout)
         == .failed("not found"))
-    #expect(ImagePull.progress(states: [], speakers: 2, elapsed: ImagePull.limit) == .finished)
+    #expect(
+      ImagePullTracker.progress(states: [], speakers: 2, elapsed: ImagePullTracker.timeout)
+        == .finished)
   }
 
   @Test func `Speakers restart with a new image once their nodes have it`() async throws {
@@ -98,7 +104,7 @@ import Testing
         let progressing = try await fixture.eventuallyCondition("Progressing", "True")
         #expect(progressing.message.hasPrefix("DaemonSet speaker-image"))
         for node in ["a", "b"] {
-          try await fixture.createPod("pull-\(node)", of: pull, state: Self.refused)
+          try await fixture.createPod("pull-\(node)", of: pull, state: Self.imagePullFailure)
         }
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "ImageUnavailable")
@@ -115,14 +121,14 @@ import Testing
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "it has the new image") {
           $0?.spec?.template.spec.containers?.first?.image == newer
         }
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker-image")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker-image")
       }
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `The image is pulled only once while the speakers wait for frr-k8s`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let (client, namespace) = (fixture.client, fixture.namespace)
       func update(_ spec: JSONValue) async throws {
         let generation = try await client.patch(
@@ -179,11 +185,11 @@ import Testing
           try await fixture.eventuallyCondition("Progressing", "True")
           try await fixture.eventuallyExists(ConfigMap.self, "config")
           try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-          try await fixture.cluster.eventuallyGone(Deployment.self, "controller")
-          try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker")
-          try await fixture.cluster.eventuallyGone(ConfigMap.self, "metallb-excludel2")
-          try await fixture.cluster.eventuallyGone(ConfigMap.self, "config")
-          try await fixture.cluster.eventuallyGone(NetworkPolicy.self, "controller")
+          try await fixture.cluster.waitForDeletion(Deployment.self, "controller")
+          try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
+          try await fixture.cluster.waitForDeletion(ConfigMap.self, "metallb-excludel2")
+          try await fixture.cluster.waitForDeletion(ConfigMap.self, "config")
+          try await fixture.cluster.waitForDeletion(NetworkPolicy.self, "controller")
         }
         let pools = try await fixture.client.list(AddressPool.self, namespace: fixture.namespace)
         #expect(pools.items.count == 1)
@@ -201,7 +207,7 @@ import Testing
       _ = try await fixture.client.create(
         ConfigMap(metadata: ObjectMeta(name: "somebody-elses", namespace: fixture.namespace)))
       try await fixture.withOperator {
-        try await fixture.cluster.eventuallyGone(ConfigMap.self, "metallb-excludel2")
+        try await fixture.cluster.waitForDeletion(ConfigMap.self, "metallb-excludel2")
       }
       _ = try await fixture.client.get(
         ConfigMap.self, "somebody-elses", namespace: fixture.namespace)

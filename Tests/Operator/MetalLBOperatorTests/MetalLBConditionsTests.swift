@@ -88,7 +88,7 @@ import MetalLBAPI
   @Test func `An outdated Kubernetes version is reported but does not block anything`() throws {
     let version = try #require(KubernetesVersion(["major": "1", "minor": "25+"]))
     let conditions = MetalLBConditions(
-      workloads: .running(.ready), platform: PlatformVerdict(PlatformFacts(version: version))
+      workloads: .running(.ready), platform: PlatformSupport(PlatformInfo(version: version))
     ).conditions(generation: 1, previous: [], now: Self.start)
     #expect(conditions[0].status == "True")
     let platform = try #require(conditions.last)

@@ -7,10 +7,11 @@ import Testing
 
 /// The objects that the operator creates for the Prometheus Operator.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct MonitorTests {
-  @Test(.needsClusterOfItsOwn) func `Monitors are created and deleted according to their settings`()
+  @Test(.needsExclusiveCluster)
+  func `Monitors are created and deleted according to their settings`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       for kind in Monitors.kinds {
         try await fixture.cluster.installCRDs(yaml: OperatorFixture.openKind(kind))
       }
@@ -36,7 +37,7 @@ import Testing
       try await fixture.withOperator(["DEPLOY_PODMONITORS": "true"]) {
         try await eventually(Monitors.podMonitor, "speaker", exists: true, fixture)
         try await eventually(Monitors.serviceMonitor, "speaker-monitor", exists: false, fixture)
-        try await fixture.cluster.eventuallyGone(Service.self, "speaker-monitor-service")
+        try await fixture.cluster.waitForDeletion(Service.self, "speaker-monitor-service")
       }
       try await fixture.withOperator {
         try await eventually(Monitors.podMonitor, "speaker", exists: false, fixture)
@@ -59,9 +60,9 @@ import Testing
   }
 
   /// MicroShift has no Prometheus Operator.
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `The OpenShift manifest's monitors are created only if their CRD exists`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let installation = Installation(
         platform: .openshift, image: try ImageReference(OperatorFixture.image))
       let variables = installation.operatorVariables.filter { $0.key.hasPrefix("DEPLOY_") }

@@ -8,7 +8,7 @@ import Subprocess
 import Testing
 
 /// Runs the operator under a mutating webhook, as policy engines install them.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn) struct MutatingAdmissionTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct MutatingAdmissionTests {
   private static let newer = "example.org/metallb:v2"
 
   /// Rewrites images, injects a container, removes a field, and stamps every request with a new number.
@@ -179,7 +179,7 @@ import Testing
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "it has the new image") {
           Self.container(of: $0)?.image?.hasSuffix(Self.newer) == true
         }
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker-image")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker-image")
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
       }

@@ -8,10 +8,10 @@ import Testing
 import Timekeeping
 
 /// The permission to remove the Pods of dead nodes from their Services, which exists only while the option is enabled.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn) struct NodeFailureTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct NodeFailureTests {
   private static let name = "metallb-node-failure"
 
-  private func eventuallyRights(_ exist: Bool, _ fixture: OperatorFixture) async throws {
+  private func eventuallyPermissions(_ exist: Bool, _ fixture: OperatorFixture) async throws {
     for kind in [ClusterRoleBinding.resource, NodeFailure.policyBinding, NodeFailure.policy] {
       try await fixture.cluster.eventually(kind, Self.name) { ($0 != nil) == exist }
     }
@@ -65,7 +65,7 @@ import Timekeeping
   @Test func `The controller may set Pods to not ready, and nothing else, while the option is on`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await ShippedInstallationTests().install(.kubernetes, fixture)
       let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
       let controller = try await ShippedInstallationTests().client(of: "controller", fixture)
@@ -74,12 +74,12 @@ import Timekeeping
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.eventuallyExists(Deployment.self, "controller")
-        #expect(try await rejection(pod, mark, controller)?.isMissingRight == true)
+        #expect(try await rejection(pod, mark, controller)?.isRBACDenied == true)
 
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["extensions": ["nodeFailure": "Fast"]]]))
-        try await eventuallyRights(true, fixture)
+        try await eventuallyPermissions(true, fixture)
         let deployment = try await fixture.cluster.eventually(
           Deployment.self, "controller", "there are two"
         ) { $0?.spec?.replicas == 2 }
@@ -116,38 +116,38 @@ import Timekeeping
 
         // Like any other object, the policy is restored after a manual deletion.
         try await fixture.client.delete(NodeFailure.policy, Self.name)
-        try await eventuallyRights(true, fixture)
+        try await eventuallyPermissions(true, fixture)
 
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["extensions": .null]]))
-        try await eventuallyRights(false, fixture)
+        try await eventuallyPermissions(false, fixture)
         try await fixture.cluster.eventually(Deployment.self, "controller", "there is one") {
           $0?.spec?.replicas == 1
         }
         try await eventually {
-          try await rejection(pod, mark, controller)?.isMissingRight == true
+          try await rejection(pod, mark, controller)?.isRBACDenied == true
         }
       }
     }
   }
 
   @Test func `The permission is removed with the MetalLB object`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await ShippedInstallationTests().install(.kubernetes, fixture)
       let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
-        try await eventuallyRights(true, fixture)
+        try await eventuallyPermissions(true, fixture)
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-        try await eventuallyRights(false, fixture)
+        try await eventuallyPermissions(false, fixture)
       }
     }
   }
 
-  @Test(.faultsOnRequest)
+  @Test(.faultInjection)
   func `Missing admission policies are reported, and the permission is not granted`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       for kind in [NodeFailure.policy, NodeFailure.policyBinding] {
         try fixture.cluster.inject(.status(404), ["\(kind.plural).\(kind.group)"])
       }

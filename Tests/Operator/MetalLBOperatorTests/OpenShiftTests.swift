@@ -6,9 +6,9 @@ import OperatorRendering
 import Testing
 
 /// How OpenShift's cluster-wide settings affect an installation. The settings objects have fixed names.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn) struct OpenShiftTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct OpenShiftTests {
   @Test func `A change of the TLS profile is applied to the Pods immediately`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.becomeOpenShift()
       try await create(TLSProfile.resource, "cluster", [:], fixture)
       try await fixture.createMetalLB()
@@ -31,14 +31,14 @@ import Testing
         }
         // The ConfigMap remains, because the webhook server also uses it.
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-        try await fixture.cluster.eventuallyGone(Deployment.self, "controller")
+        try await fixture.cluster.waitForDeletion(Deployment.self, "controller")
         try await fixture.eventuallyExists(ConfigMap.self, "metallb-tls-config")
       }
     }
   }
 
   @Test func `The operator's own servers follow the TLS profile`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.becomeOpenShift()
       try await create(TLSProfile.resource, "cluster", [:], fixture)
       let (updates, continuation) = AsyncStream.makeStream(of: OperatorEnvironment.TLSOptions.self)
@@ -68,7 +68,7 @@ import Testing
   @Test func `frr-k8s is enabled in the network operator once its version supports that`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.becomeOpenShift()
       let network = NetworkOperator.networkResource
       try await create(NetworkOperator.resource, "network", version("4.16.9"), fixture)

@@ -9,7 +9,7 @@ extension OperatorFixture {
   /// Returns a client with the permissions that the manifest for the cluster's platform grants the operator. Unlike an
   /// administrator, this client is subject to Pod Security and OwnerReferencesPermissionEnforcement.
   func operatorClient() async throws -> APIClient {
-    let groups = try await client.json("/apis")["groups"]?.arrayValue ?? []
+    let groups = try await client.getJSON("/apis")["groups"]?.arrayValue ?? []
     let objects = try Installation(
       platform: Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue }),
       namespace: namespace, image: ImageReference(Self.image)
@@ -18,7 +18,7 @@ extension OperatorFixture {
       let names = objects.filter { binding in
         let subjects = binding.value["subjects"]?.arrayValue ?? []
         return binding.resource == bindings
-          && subjects.contains { $0["name"]?.stringValue == AccountName.operator }
+          && subjects.contains { $0["name"]?.stringValue == ServiceAccountName.operator }
       }.compactMap { $0.value[path: ["roleRef", "name"]]?.stringValue }
       return try objects.filter { $0.resource == roles && names.contains($0.name.name) }
         .flatMap { try $0.value["rules"]?.decode([PolicyRule].self) ?? [] }
@@ -33,7 +33,7 @@ extension OperatorFixture {
         subjects: [Subject(kind: "ServiceAccount", name: name, namespace: namespace)]))
     let account = try await cluster.account(
       name, rules(ClusterRole.resource, ClusterRoleBinding.resource))
-    try await untilCachesAreUpdated("the operator has its permissions") { [namespace] in
+    try await waitForCaches("the operator has its permissions") { [namespace] in
       do {
         _ = try await account.get(Namespace.self, namespace)
         _ = try await account.list(Node.self)
@@ -53,7 +53,7 @@ extension OperatorFixture {
       .merge(["metadata": ["labels": ["pod-security.kubernetes.io/enforce": value]]]))
     var pod = Self.minimalPod
     pod.hostNetwork = true
-    try await untilAdmission(admits: level == "privileged", pod)
+    try await waitForAdmission(admits: level == "privileged", pod)
   }
 
   /// Creates a LimitRange for containers that rejects a CPU request of 100m.
@@ -68,7 +68,7 @@ extension OperatorFixture {
       ], ResourceKind(version: "v1", kind: "LimitRange", plural: "limitranges"))
     var pod = Self.minimalPod
     pod.containers?[0].resources = ["requests": ["cpu": "100m"]]
-    try await untilAdmission(admits: false, pod)
+    try await waitForAdmission(admits: false, pod)
   }
 
   /// Returns the API server's error for a Pod that a client with the operator's permissions creates as a dry run.
@@ -102,22 +102,22 @@ extension OperatorFixture {
     return pod
   }
 
-  private func untilAdmission(admits: Bool, _ pod: PodSpec) async throws {
+  private func waitForAdmission(admits: Bool, _ pod: PodSpec) async throws {
     let account = try await operatorClient()
-    try await untilCachesAreUpdated("admission has the new settings") {
+    try await waitForCaches("admission has the new settings") {
       try await (admissionError(pod, as: account) == nil) == admits
     }
   }
 
   /// Polls until a condition holds, because there is no event when the API server updates its authorization and
   /// admission caches.
-  private func untilCachesAreUpdated(
-    _ what: Comment, _ condition: @escaping @Sendable () async throws -> Bool
+  private func waitForCaches(
+    _ description: Comment, _ condition: @escaping @Sendable () async throws -> Bool
   ) async throws {
-    let holds = try await TimeSource.system.limit(.seconds(60)) {
+    let isSatisfied = try await TimeSource.system.withTimeout(.seconds(60)) {
       while try await !condition() { try await Task.sleep(for: .milliseconds(20)) }
       return true
     }
-    try #require(holds == true, what)
+    try #require(isSatisfied == true, description)
   }
 }

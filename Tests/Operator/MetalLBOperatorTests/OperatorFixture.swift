@@ -17,7 +17,7 @@ struct OperatorFixture {
   let cluster: TestCluster
   let writes = WriteCounter()
   /// The operators' metrics.
-  let metrics = PrometheusRegistry.described()
+  let metrics = PrometheusRegistry.withHelpTexts()
   /// How long Pods must be missing before the operators report why.
   var podDiagnosisInterval = Duration.seconds(10)
   var progressDeadline = Duration.seconds(600)
@@ -47,7 +47,7 @@ struct OperatorFixture {
         "SPEAKER_IMAGE": Self.image,
       ].merging(variables) { $1 })
     var options = OperatorOptions(
-      environment: environment, isLeaderElected: isElected,
+      environment: environment, usesLeaderElection: isElected,
       leaseTiming: LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(200)),
       identity: identity)
@@ -218,8 +218,8 @@ struct OperatorFixture {
   }
 
   /// Waits until the ConfigMap contains the given text or, for `nil`, does not exist.
-  func eventuallyConfig(_ text: String?, _ what: String = "") async throws {
-    try await cluster.eventually(ConfigMap.self, "config", what) { configMap in
+  func eventuallyConfig(_ text: String?, _ description: String = "") async throws {
+    try await cluster.eventually(ConfigMap.self, "config", description) { configMap in
       configMap?.data?["config"] == text
     }
   }
@@ -254,7 +254,7 @@ struct OperatorFixture {
 
   /// Waits for an event about an object.
   func eventuallyEvent(_ reason: String, about name: String) async throws {
-    let exists = try await TimeSource.system.limit(.seconds(30)) { [client, namespace] in
+    let exists = try await TimeSource.system.withTimeout(.seconds(30)) { [client, namespace] in
       while true {
         let list = try await client.list(Event.self, namespace: namespace)
         if list.items.contains(where: { $0.reason == reason && $0.involvedObject.name == name }) {
@@ -272,10 +272,10 @@ struct OperatorFixture {
 
 /// Runs `body` with a cluster that has MetalLB's CRDs and the service accounts of its Pods.
 func withOperatorFixture(
-  without plural: String? = nil, isAlone: Bool = false,
+  without plural: String? = nil, isExclusive: Bool = false,
   _ body: (OperatorFixture) async throws -> Void
 ) async throws {
-  try await withTestCluster(isAlone: isAlone) { cluster in
+  try await withTestCluster(isExclusive: isExclusive) { cluster in
     for crd in CustomResourceDefinitions.yaml where crd.plural != plural {
       try await cluster.installCRDs(yaml: crd.text)
     }

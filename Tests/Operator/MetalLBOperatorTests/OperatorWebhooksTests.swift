@@ -37,7 +37,7 @@ import WebhookTesting
 
   // MARK: MetalLB
 
-  struct BadSpec: CustomTestStringConvertible, Sendable {
+  struct InvalidSpec: CustomTestStringConvertible, Sendable {
     var spec: JSONValue
     var fragment: String
     var testDescription: String { spec.jsonText }
@@ -63,26 +63,26 @@ import WebhookTesting
     ]
   }
 
-  static let badSpecs: [BadSpec] = [
-    BadSpec(
+  static let invalidSpecs: [InvalidSpec] = [
+    InvalidSpec(
       spec: [
         "speakerTolerations": [
           ["key": "a", "operator": "Exists", "effect": "NoSchedule", "tolerationSeconds": 5]
         ]
       ], fragment: "spec.speakerTolerations[0].tolerationSeconds"),
-    BadSpec(
+    InvalidSpec(
       spec: [
         "controllerTolerations": [["key": "a", "operator": "Exists", "tolerationSeconds": 5]]
       ], fragment: "spec.controllerTolerations[0].tolerationSeconds"),
-    BadSpec(spec: weight(0), fragment: "[0].weight"),
-    BadSpec(spec: weight(101), fragment: "[0].weight"),
-    BadSpec(spec: weight(101, "podAffinity"), fragment: "[0].weight"),
-    BadSpec(
+    InvalidSpec(spec: weight(0), fragment: "[0].weight"),
+    InvalidSpec(spec: weight(101), fragment: "[0].weight"),
+    InvalidSpec(spec: weight(101, "podAffinity"), fragment: "[0].weight"),
+    InvalidSpec(
       spec: ["bgpBackend": "quagga"], fragment: "spec.bgpBackend"),
-    BadSpec(
+    InvalidSpec(
       spec: ["bgpBackend": "frr-k8s-external"],
       fragment: "spec.frrk8sConfig.namespace"),
-    BadSpec(
+    InvalidSpec(
       spec: ["frrk8sConfig": ["alwaysBlock": ["10.0.0.0/8", "ten"]]],
       fragment: "spec.frrk8sConfig.alwaysBlock[1]"),
   ]
@@ -98,7 +98,7 @@ import WebhookTesting
         ]
       }
       let client = cluster.client
-      for bad in Self.badSpecs {
+      for bad in Self.invalidSpecs {
         let rejection = await #expect(throws: KubernetesError.self) {
           try await client.create(object(bad.spec), MetalLB.resource)
         }
@@ -109,7 +109,7 @@ import WebhookTesting
         #expect(rejection?.message.contains(bad.fragment) == true, "\(rejection?.message ?? "")")
       }
       _ = try await client.create(object(Self.weight(10)), MetalLB.resource)
-      for bad in Self.badSpecs {
+      for bad in Self.invalidSpecs {
         let rejection = await #expect(throws: KubernetesError.self) {
           try await client.patch(
             MetalLB.resource, "metallb", namespace: cluster.namespace,
@@ -159,18 +159,18 @@ import WebhookTesting
 
   @Test func `An object that the operator will ignore is stored with a warning`() async throws {
     try await withTestCluster { cluster in
-      let judge = try Self.webhooks(cluster).handlers[ValidatingWebhookName.metalLB.path]
+      let handler = try Self.webhooks(cluster).handlers[ValidatingWebhookDescriptor.metalLB.path]
       func warnings(_ name: String, _ namespace: String, _ spec: JSONValue) async throws -> [String]
       {
-        guard case .admission(let judge) = judge else { return [] }
-        let response = await judge(
+        guard case .admission(let handler) = handler else { return [] }
+        let response = await handler(
           AdmissionRequest(
             uid: "u", operation: .create, apiVersion: "metallb.io/v1beta1", kind: "MetalLB",
             name: name, namespace: namespace,
             object: [
               "metadata": ["name": .string(name), "namespace": .string(namespace)], "spec": spec,
             ]))
-        #expect(response.refusal == nil)
+        #expect(response.rejection == nil)
         return response.warnings
       }
       #expect(try await warnings("metallb", cluster.namespace, .object([:])) == [])
@@ -191,14 +191,14 @@ import WebhookTesting
           AdmissionRequest(
             uid: "u", operation: .create, apiVersion: "metallb.io/v1beta1", kind: "Thing",
             name: "x", namespace: cluster.namespace, object: ["metadata": [], "spec": 7]))
-        #expect(response.refusal?.code == 400, "\(path)")
+        #expect(response.rejection?.code == 400, "\(path)")
       }
     }
   }
 
   // MARK: AddressPool
 
-  struct BadPool: Sendable {
+  struct InvalidPool: Sendable {
     var spec: JSONValue
     var fragment: String
 
@@ -214,34 +214,36 @@ import WebhookTesting
     }
   }
 
-  static let badPools: [BadPool] = [
+  static let invalidPools: [InvalidPool] = [
     // Malformed addresses.
-    BadPool(["protocol": "layer2", "addresses": ["ten"]], "spec.addresses[0]"),
-    BadPool(["protocol": "layer2", "addresses": ["10.0.0.0/33"]], "spec.addresses[0]"),
-    BadPool(["protocol": "layer2", "addresses": ["10.0.0.9-10.0.0.1"]], "spec.addresses[0]"),
-    BadPool(["protocol": "layer2", "addresses": ["10.0.0.1-x"]], "spec.addresses[0]"),
+    InvalidPool(["protocol": "layer2", "addresses": ["ten"]], "spec.addresses[0]"),
+    InvalidPool(["protocol": "layer2", "addresses": ["10.0.0.0/33"]], "spec.addresses[0]"),
+    InvalidPool(["protocol": "layer2", "addresses": ["10.0.0.9-10.0.0.1"]], "spec.addresses[0]"),
+    InvalidPool(["protocol": "layer2", "addresses": ["10.0.0.1-x"]], "spec.addresses[0]"),
     // BGP advertisements in a layer 2 pool.
-    BadPool(
+    InvalidPool(
       [
         "protocol": "layer2", "addresses": ["10.0.0.0/24"],
         "bgpAdvertisements": [["localPref": 7]],
       ], "bgp"),
     // Duplicate advertisements.
-    BadPool(BadPool.bgp("10.0.0.0/24", [.object([:]), .object([:])]), "spec.bgpAdvertisements[1]"),
+    InvalidPool(
+      InvalidPool.bgp("10.0.0.0/24", [.object([:]), .object([:])]), "spec.bgpAdvertisements[1]"),
     // Duplicate communities.
-    BadPool(
-      BadPool.bgp("10.0.0.0/24", [["communities": ["1:2", "1:2"]]]),
+    InvalidPool(
+      InvalidPool.bgp("10.0.0.0/24", [["communities": ["1:2", "1:2"]]]),
       "spec.bgpAdvertisements[0].communities"),
     // Aggregation lengths that are out of range.
-    BadPool(BadPool.bgp("10.0.0.0/24", [["aggregationLength": 33]]), "aggregationLength"),
-    BadPool(BadPool.bgp("2001:db8::/64", [["aggregationLengthV6": 129]]), "aggregationLengthV6"),
+    InvalidPool(InvalidPool.bgp("10.0.0.0/24", [["aggregationLength": 33]]), "aggregationLength"),
+    InvalidPool(
+      InvalidPool.bgp("2001:db8::/64", [["aggregationLengthV6": 129]]), "aggregationLengthV6"),
     // An aggregate that is larger than the pool.
-    BadPool(BadPool.bgp("10.0.0.0/28", [["aggregationLength": 26]]), "aggregationLength"),
+    InvalidPool(InvalidPool.bgp("10.0.0.0/28", [["aggregationLength": 26]]), "aggregationLength"),
     // An invalid community.
-    BadPool(BadPool.bgp("10.0.0.0/24", [["communities": ["1:65536"]]]), "1:65536"),
+    InvalidPool(InvalidPool.bgp("10.0.0.0/24", [["communities": ["1:65536"]]]), "1:65536"),
     // Overlaps with existing pools.
-    BadPool(["protocol": "layer2", "addresses": ["192.0.2.128/25"]], "/first"),
-    BadPool(["protocol": "layer2", "addresses": ["198.51.100.1"]], "/modern"),
+    InvalidPool(["protocol": "layer2", "addresses": ["192.0.2.128/25"]], "/first"),
+    InvalidPool(["protocol": "layer2", "addresses": ["198.51.100.1"]], "/modern"),
   ]
 
   @Test func `Invalid AddressPools are rejected, including overlaps with pools of both kinds`()
@@ -265,7 +267,7 @@ import WebhookTesting
         IPAddressPool(
           metadata: ObjectMeta(name: "modern", namespace: cluster.namespace),
           spec: .init(addresses: ["198.51.100.0/24"])))
-      for bad in Self.badPools {
+      for bad in Self.invalidPools {
         let rejection = await #expect(throws: KubernetesError.self, "\(bad.spec.jsonText)") {
           try await client.create(object(badName, bad.spec), AddressPool.resource)
         }
@@ -317,7 +319,7 @@ import WebhookTesting
         _ = try await client.patch(
           AddressPool.resource, "bad", namespace: cluster.namespace,
           .merge(["metadata": ["finalizers": .null]]))
-        try await cluster.eventuallyGone(AddressPool.self, "bad")
+        try await cluster.waitForDeletion(AddressPool.self, "bad")
       }
     }
   }

@@ -7,7 +7,7 @@ import OperatorRendering
 import Testing
 
 /// Tests the installation and removal of the manifest and the OLM bundle on an API server.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct PackagingTests {
   private func installation(_ fixture: OperatorFixture) throws -> Installation {
     Installation(
@@ -26,7 +26,7 @@ struct PackagingTests {
   @Test func `A namespace with a BFDProfile can be deleted while the webhook server is down`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       func profile(_ name: String) -> BFDProfile {
         BFDProfile(metadata: ObjectMeta(name: name, namespace: fixture.namespace))
       }
@@ -43,7 +43,7 @@ struct PackagingTests {
         try await Task.sleep(for: .milliseconds(20))
       }
       try await fixture.client.delete(Namespace.self, fixture.namespace)
-      try await fixture.cluster.eventuallyGone(
+      try await fixture.cluster.waitForDeletion(
         Namespace.self, fixture.namespace, within: .seconds(120))
       // The fixture's cleanup expects the namespace to exist.
       _ = try await fixture.client.create(Namespace(metadata: ObjectMeta(name: fixture.namespace)))
@@ -53,7 +53,7 @@ struct PackagingTests {
   @Test func `The operator installs the CRDs of frr-k8s but leaves another installation's alone`()
     async throws
   {
-    try await withOperatorFixture(without: "frrconfigurations", isAlone: true) { fixture in
+    try await withOperatorFixture(without: "frrconfigurations", isExclusive: true) { fixture in
       let resource = CustomResourceDefinitions.resource
       let (foreign, written) = ("frrnodestates.\(frrK8sGroup)", "bgpsessionstates.\(frrK8sGroup)")
       for name in [foreign, written] {
@@ -86,7 +86,7 @@ struct PackagingTests {
   @Test func `Cluster-scoped objects are restored after their owner has been recreated`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       var installation = try installation(fixture)
       installation.createsNamespace = false
       try await apply(installation, fixture)
@@ -112,7 +112,7 @@ struct PackagingTests {
   @Test func `A policy that rejects the CRDs of frr-k8s does not block the installation`()
     async throws
   {
-    try await withOperatorFixture(without: "frrnodestates", isAlone: true) { fixture in
+    try await withOperatorFixture(without: "frrnodestates", isExclusive: true) { fixture in
       let resource = CustomResourceDefinitions.resource
       let rule: JSONValue = [
         "apiGroups": [.string(resource.group)], "apiVersions": ["*"], "operations": ["CREATE"],
@@ -151,7 +151,7 @@ struct PackagingTests {
   @Test func `The bundle's files work in any namespace and before OLM has configured conversion`()
     async throws
   {
-    try await withOperatorFixture(without: "bgppeers", isAlone: true) { fixture in
+    try await withOperatorFixture(without: "bgppeers", isExclusive: true) { fixture in
       let (client, namespace) = (fixture.client, fixture.namespace)
       let files = try OperatorBundle.files(
         Installation(platform: .kubernetes, image: try ImageReference(OperatorFixture.image)))

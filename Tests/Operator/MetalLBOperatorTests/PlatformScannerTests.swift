@@ -5,7 +5,7 @@ import MetalLBAPI
 import Testing
 
 /// The platform check against an API server. It inspects the whole cluster, so it needs a dedicated cluster.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct PlatformScannerTests {
   private func createNode(_ name: String, _ identifier: String?, _ client: APIClient) async throws {
     var spec = Node.Spec()
@@ -16,7 +16,7 @@ struct PlatformScannerTests {
   @Test func `A cloud without layer 2 support is reported but does not block the installation`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       for number in 0..<150 {
         try await createNode("node-\(number)", "aws:///a/i-\(number)", fixture.client)
       }
@@ -33,7 +33,7 @@ struct PlatformScannerTests {
   }
 
   @Test func `The condition follows changes in the cluster`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await createNode("node-1", nil, fixture.client)
       try await fixture.withOperator {
         try await fixture.createMetalLB()

@@ -31,7 +31,7 @@ import Timekeeping
       await withTaskGroup(of: Void.self) { group in
         group.addTask { try? await scanner.run() }
         for await _ in changes { break }
-        #expect(scanner.facts.version == KubernetesVersion(major: 1, minor: 26))
+        #expect(scanner.platformInfo.version == KubernetesVersion(major: 1, minor: 26))
         group.cancelAll()
       }
     }

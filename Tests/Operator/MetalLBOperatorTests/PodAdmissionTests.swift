@@ -10,9 +10,9 @@ import Testing
 /// Installations in namespaces whose admission rules reject MetalLB's Pods.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct PodAdmissionTests {
   private func withFixture(
-    isAlone: Bool = false, _ body: (OperatorFixture) async throws -> Void
+    isExclusive: Bool = false, _ body: (OperatorFixture) async throws -> Void
   ) async throws {
-    try await withOperatorFixture(isAlone: isAlone) { fixture in
+    try await withOperatorFixture(isExclusive: isExclusive) { fixture in
       // These tests depend on the admission settings of the test API server and write the workloads' status.
       if fixture.cluster.kind == .external { try Test.cancel("needs the test API server") }
       var fixture = fixture
@@ -80,7 +80,7 @@ import Testing
         try await fixture.eventuallyCondition("Degraded", "False")
         try await fixture.eventuallyCondition("Reconciling", "True")
         let retried = try await fixture.cluster.eventually(DaemonSet.self, "speaker") {
-          $0?.metadata.annotations[PodDiagnosis.retryAnnotation] != nil
+          $0?.metadata.annotations[PodDiagnoser.retryAnnotation] != nil
         }
         #expect(retried?.metadata.generation == original.metadata.generation)
       }
@@ -134,7 +134,8 @@ import Testing
     try await withFixture { fixture in
       try await fixture.limitCPU(limits)
       _ = try await fixture.client.create(
-        ServiceAccount(metadata: ObjectMeta(name: AccountName.frrK8s, namespace: fixture.namespace))
+        ServiceAccount(
+          metadata: ObjectMeta(name: ServiceAccountName.frrK8s, namespace: fixture.namespace))
       )
       try await fixture.createMetalLB {
         $0.bgpBackend = "frr-k8s"
@@ -156,10 +157,10 @@ import Testing
           let error = try await fixture.admissionError(pod, as: account)
           #expect(error == nil, "\(workload.key)")
           #expect(pod.priorityClassName != nil, "\(workload.key)")
-          #expect(workload.metadata.annotations[PriorityVerdict.requestAnnotation] != nil)
+          #expect(workload.metadata.annotations[PriorityAdmission.requestAnnotation] != nil)
         }
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "frr-k8s")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
       }
     }
   }
@@ -223,9 +224,9 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `The permissions of the Kubernetes manifest are reported on OpenShift`() async throws {
-    try await withFixture(isAlone: true) { fixture in
+    try await withFixture(isExclusive: true) { fixture in
       let account = try await fixture.operatorClient()
       try await fixture.becomeOpenShift()
       try await fixture.createMetalLB()

@@ -6,7 +6,7 @@ import OperatorRendering
 import Testing
 
 /// Tests that the objects that running speakers depend on are kept until no Pod uses them.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn) struct PrerequisiteTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct PrerequisiteTests {
   private static let scc = SecurityContextConstraints.resource
   private static let newImage = ["SPEAKER_IMAGE": "example.org/metallb:v2"]
 
@@ -28,7 +28,7 @@ import Testing
 
   @Test func `The SCC is narrowed only after the last old speaker has been replaced`() async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       func allowed() async throws -> JSONValue? {
         try await fixture.client.get(Self.scc, "metallb-speaker")["allowedCapabilities"]
       }
@@ -59,7 +59,7 @@ import Testing
   func `The objects of the old backend stay while the speakers wait for a new image`(
     backend: BGPBackend
   ) async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.createMetalLB { $0.bgpBackend = backend.rawValue }
       try await fixture.withOperator {
         try await fixture.eventuallyCondition("Progressing", "True")
@@ -93,7 +93,7 @@ import Testing
         _ = try await fixture.client.get(
           ConfigMap.self, "frr-startup", namespace: fixture.namespace)
         try await fixture.reportPods(of: "speaker", created: 2, updated: 2)
-        try await fixture.cluster.eventuallyGone(ConfigMap.self, "frr-startup")
+        try await fixture.cluster.waitForDeletion(ConfigMap.self, "frr-startup")
       }
     }
   }

@@ -101,8 +101,8 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `Nothing is written when nothing changed`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+  @Test(.needsExclusiveCluster) func `Nothing is written when nothing changed`() async throws {
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let variables = ["DEPLOY_SERVICEMONITORS": "true"]
       try await fixture.createPool("gold", ["192.0.2.0/28"])
       try await fixture.withOperator(variables) {
@@ -140,7 +140,7 @@ import Testing
         try await fixture.eventuallyExists(NetworkPolicy.self, "controller")
       }
       try await fixture.withOperator(["DISABLE_NETWORK_POLICIES": "true"]) {
-        try await fixture.cluster.eventuallyGone(NetworkPolicy.self, "controller")
+        try await fixture.cluster.waitForDeletion(NetworkPolicy.self, "controller")
       }
     }
   }
@@ -243,7 +243,7 @@ import Testing
             return spec
           }()))
       try await fixture.withOperator {
-        try await fixture.cluster.eventuallyGone(ConfigMap.self, "frr-startup")
+        try await fixture.cluster.waitForDeletion(ConfigMap.self, "frr-startup")
       }
       _ = try await fixture.client.get(
         Service.self, "speaker-monitor-service", namespace: fixture.namespace)

@@ -34,7 +34,7 @@ import Testing
     (.running(.ready), nil, .current),
     (.running(.waiting("x")), nil, .inProgress),
     (.running(.waiting("x")), .podsRejected, .failed),
-    (.running(.withoutNodes), .noNodeSelected, .failed),
+    (.running(.noMatchingNodes), .noNodeSelected, .failed),
     (.running(.ready), .invalidSpec, .failed),
     (.unknown, .incorrectName, .failed),
     (.unknown, .failedToSync, .inProgress),
@@ -94,10 +94,10 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `Conditions are written if the CRD lacks observedGeneration`()
+  @Test(.needsExclusiveCluster) func `Conditions are written if the CRD lacks observedGeneration`()
     async throws
   {
-    try await withOperatorFixture(without: "metallbs", isAlone: true) { fixture in
+    try await withOperatorFixture(without: "metallbs", isExclusive: true) { fixture in
       var definition = try JSONValue(
         yaml: try #require(CustomResourceDefinitions.yaml.first { $0.plural == "metallbs" }).text)
       var version = try #require(definition[path: ["spec", "versions"]]?[0])
@@ -114,10 +114,10 @@ import Testing
   private func health(_ metalLB: MetalLB) async throws -> Rollout? {
     let script = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../samples/argocd/health.lua").standardized.path
-    let program =
+    let luaSource =
       "obj = \(Self.lua(try metalLB.jsonValue())) io.write(dofile([[\(script)]]).status)"
     let result = try await Subprocess.run(
-      .name("lua5.1"), arguments: ["-e", program], output: .string(limit: 4096))
+      .name("lua5.1"), arguments: ["-e", luaSource], output: .string(limit: 4096))
     return Rollout(rawValue: result.standardOutput)
   }
 

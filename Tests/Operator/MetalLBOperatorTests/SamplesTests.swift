@@ -10,18 +10,18 @@ import Testing
 /// Checks that the samples are valid, both in the combinations that users may apply and individually for each legacy
 /// format.
 @Suite struct SamplesTests {
-  private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../samples").standardized
 
   private static func documents(_ path: String) throws -> [JSONValue] {
-    try FileManager.default.contentsOfDirectory(atPath: folder.appending(path: path).path)
+    try FileManager.default.contentsOfDirectory(atPath: directory.appending(path: path).path)
       .filter { $0.hasSuffix(".yaml") }.sorted()
       .flatMap { try documents(file: path + $0) }
   }
 
   private static func documents(file: String) throws -> [JSONValue] {
     try JSONValue.documents(
-      yaml: String(contentsOf: folder.appending(path: file), encoding: .utf8))
+      yaml: String(contentsOf: directory.appending(path: file), encoding: .utf8))
   }
 
   private static func objects<R: KubernetesResource>(_ documents: [JSONValue]) throws -> [R] {
@@ -49,7 +49,7 @@ import Testing
     let admission = AddressPoolAdmission(
       pools: try Self.objects(documents), ipAddressPools: try Self.objects(documents),
       rendered: [])
-    #expect(admission.verdicts.allSatisfy { $0.fault == nil && $0.entry != nil })
+    #expect(admission.decisions.allSatisfy { $0.error == nil && $0.entry != nil })
   }
 
   @Test func `The basic sample assigns any Service an address that any node can announce`() throws {

@@ -25,10 +25,10 @@ import Testing
       .merge(["spec": ["bgpBackend": backend]]))
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `Switching backends removes the objects that only the previous backend needs`() async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.withOperator(Self.upstream) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
         try await fixture.eventuallyExists(DaemonSet.self, "frr-k8s")
@@ -36,14 +36,14 @@ import Testing
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "frr") {
           containers($0) == ["speaker", "frr", "reloader", "frr-metrics"]
         }
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "frr-k8s")
-        try await fixture.cluster.eventuallyGone(Deployment.self, "statuscleaner")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
+        try await fixture.cluster.waitForDeletion(Deployment.self, "statuscleaner")
         try await fixture.eventuallyExists(ConfigMap.self, "frr-startup")
         try await setBackend("native", fixture)
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "native") {
           containers($0) == ["speaker"]
         }
-        try await fixture.cluster.eventuallyGone(ConfigMap.self, "frr-startup")
+        try await fixture.cluster.waitForDeletion(ConfigMap.self, "frr-startup")
         // If the resource specifies no backend, the running backend is kept.
         try await setBackend(nil, fixture)
         try await fixture.cluster.eventually(MetalLB.self, "metallb", "the new spec is observed") {
@@ -56,10 +56,10 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `In frr mode, FRR's startup files are not recreated`()
+  @Test(.needsExclusiveCluster) func `In frr mode, FRR's startup files are not recreated`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       var startup: ConfigMap?
       for label in ["first", "second"] {
         try await fixture.withOperator(Self.upstream) {
@@ -141,10 +141,10 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `The network policy allows the API server's actual ports`()
+  @Test(.needsExclusiveCluster) func `The network policy allows the API server's actual ports`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let slice: JSONValue = [
         "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
         "metadata": [

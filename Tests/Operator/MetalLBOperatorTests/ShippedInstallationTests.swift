@@ -10,7 +10,7 @@ import Testing
 import WebhookServer
 
 /// The shipped manifest and the permissions that it grants.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsClusterOfItsOwn)
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct ShippedInstallationTests {
   /// Applies a manifest like `kubectl apply --server-side`, rejecting unknown fields.
   ///
@@ -56,24 +56,24 @@ struct ShippedInstallationTests {
 
   @Test(arguments: Platform.allCases)
   func `Every object that upstream's validation expects exists`(platform: Platform) async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       if platform == .openshift { try await fixture.becomeOpenShift() }
       try await install(platform, fixture)
       let namespace = try await fixture.client.get(Namespace.self, fixture.namespace)
       #expect(namespace.metadata.labels["pod-security.kubernetes.io/enforce"] == "privileged")
-      let groups = try await fixture.client.json("/apis")["groups"]?.arrayValue ?? []
+      let groups = try await fixture.client.getJSON("/apis")["groups"]?.arrayValue ?? []
       #expect(Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue }) == platform)
       for name in ["metallb-operator-controller-manager", "metallb-operator-webhook-server"] {
         _ = try await fixture.client.get(Deployment.self, name, namespace: fixture.namespace)
       }
-      let kinds = try await fixture.client.json("/apis/metallb.io/v1beta1")["resources"]
+      let kinds = try await fixture.client.getJSON("/apis/metallb.io/v1beta1")["resources"]
       let names = Set((kinds?.arrayValue ?? []).compactMap { $0["name"]?.stringValue })
       #expect(names.isSuperset(of: ["metallbs", "addresspools", "ipaddresspools", "bgppeers"]))
     }
   }
 
   @Test func `The operator's permissions cover a MetalLB object's whole lifecycle`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       let account = try await client(of: "manager-account", fixture)
       try await fixture.withOperator(isElected: true, as: account) {
@@ -90,11 +90,11 @@ struct ShippedInstallationTests {
         try await fixture.eventuallyCondition("Degraded", "True", of: "wrong")
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
         for name in ["config", "metallb-excludel2"] {
-          try await fixture.cluster.eventuallyGone(ConfigMap.self, name)
+          try await fixture.cluster.waitForDeletion(ConfigMap.self, name)
         }
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker")
-        try await fixture.cluster.eventuallyGone(Deployment.self, "controller")
-        try await fixture.cluster.eventuallyGone(NetworkPolicy.self, "controller")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
+        try await fixture.cluster.waitForDeletion(Deployment.self, "controller")
+        try await fixture.cluster.waitForDeletion(NetworkPolicy.self, "controller")
       }
     }
   }
@@ -102,7 +102,7 @@ struct ShippedInstallationTests {
   @Test func `The operator's permissions allow comparing objects with a legacy ConfigMap`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       let account = try await client(of: "manager-account", fixture)
       let namespace = fixture.namespace
@@ -151,7 +151,7 @@ struct ShippedInstallationTests {
   }
 
   @Test func `The permissions do not extend beyond the namespace`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       for name in ["manager-account", "controller", "speaker"] {
         let account = try await client(of: name, fixture)
@@ -167,7 +167,7 @@ struct ShippedInstallationTests {
   }
 
   @Test func `The operator's permissions allow validating pools in every namespace`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       let webhooks = OperatorWebhooks(
         client: try await client(of: "manager-account", fixture),
@@ -177,11 +177,12 @@ struct ShippedInstallationTests {
             "SPEAKER_IMAGE": OperatorFixture.image,
           ]))
       let elsewhere = fixture.cluster.uniqueName("elsewhere")
-      func judge(_ namespace: String, _ address: String) async -> AdmissionResponse {
+      func review(_ namespace: String, _ address: String) async -> AdmissionResponse {
         guard
-          case .admission(let judge)? = webhooks.handlers[ValidatingWebhookName.addressPool.path]
+          case .admission(let validate)? = webhooks.handlers[
+            ValidatingWebhookDescriptor.addressPool.path]
         else { return .failed("no such webhook") }
-        return await judge(
+        return await validate(
           AdmissionRequest(
             uid: "u", operation: .create, apiVersion: "metallb.io/v1beta1", kind: "AddressPool",
             name: "gold", namespace: namespace,
@@ -190,17 +191,17 @@ struct ShippedInstallationTests {
               "spec": ["protocol": "layer2", "addresses": [.string(address)]],
             ]))
       }
-      #expect(await judge(fixture.namespace, "192.0.2.1") == .allowed())
-      let warned = await judge(elsewhere, "192.0.2.1")
-      #expect(warned.refusal == nil)
+      #expect(await review(fixture.namespace, "192.0.2.1") == .allowed())
+      let warned = await review(elsewhere, "192.0.2.1")
+      #expect(warned.rejection == nil)
       #expect(warned.warnings.map { $0.contains("metadata.namespace") } == [true])
       #expect(warned.warnings.first?.contains(fixture.namespace) == true)
-      let invalid = await judge(elsewhere, "nonsense")
-      #expect(invalid.refusal?.message.contains("spec.addresses[0]") == true)
+      let invalid = await review(elsewhere, "nonsense")
+      #expect(invalid.rejection?.message.contains("spec.addresses[0]") == true)
       try await fixture.createPool("gold", ["192.0.2.1"])
-      let taken = await judge(elsewhere, "192.0.2.1")
+      let taken = await review(elsewhere, "192.0.2.1")
       #expect(
-        taken.refusal?.message.contains("namespace \(fixture.namespace)") == true)
+        taken.rejection?.message.contains("namespace \(fixture.namespace)") == true)
     }
   }
 
@@ -210,11 +211,11 @@ struct ShippedInstallationTests {
   func `A webhook server's permissions allow injecting its CA certificate`(
     account: String, names: WebhookServerNames
   ) async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture, registersWebhooks: true)
       let registration = InjectionTarget.validatingWebhooks(names.configuration)
-      let conversions = names.convertedDefinitions.map {
-        InjectionTarget.conversion(ofDefinition: $0)
+      let conversions = names.convertedCRDs.map {
+        InjectionTarget.conversion(ofCRD: $0)
       }
       let reconciler = CertificateReconciler(
         secret: NamespacedName(namespace: fixture.namespace, name: names.secret),
@@ -243,7 +244,7 @@ struct ShippedInstallationTests {
 
   /// kustomize renames webhook configurations, but updates the RBAC rules that name them only if configured to.
   @Test func `Missing permission for a webhook configuration is reported`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       let (responses, continuation) = AsyncStream<String>.makeStream()
       let names = WebhookServerNames.controller
@@ -268,7 +269,7 @@ struct ShippedInstallationTests {
   /// The manifest, the chart, GitOps tools and the operator all apply the same objects. To avoid conflicts, values that
   /// the API server defaults inside atomic fields must be set explicitly.
   @Test func `Two field managers that apply the same objects do not conflict`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let image = try ImageReference(OperatorFixture.image)
       var spec = MetalLB.Spec()
       spec.extensions = .init(nodeFailure: "Fast")
@@ -312,7 +313,7 @@ struct ShippedInstallationTests {
     let annotations = try JSONValue(yaml: version.text)[path: ["metadata", "annotations"]]
     let examples = try #require(
       try JSONValue(parsing: annotations?["alm-examples"]?.stringValue ?? "").arrayValue)
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       for var example in examples {
         let kind = example["kind"]?.stringValue ?? ""
         let versions = (example["apiVersion"]?.stringValue ?? "").split(separator: "/")
@@ -332,7 +333,7 @@ struct ShippedInstallationTests {
   }
 
   @Test func `On OpenShift, the SCC is created and deleted with the MetalLB object`() async throws {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.becomeOpenShift()
       try await install(.openshift, fixture)
       let account = try await client(of: "manager-account", fixture)

@@ -43,12 +43,12 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `An object in another namespace gets a status and deploys nothing`()
     async throws
   {
     // In a shared cluster, the operators of all other tests would also update the object.
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let other = fixture.cluster.uniqueName("elsewhere")
       _ = try await fixture.client.create(Namespace(metadata: ObjectMeta(name: other)))
       try await fixture.withOperator {
@@ -64,10 +64,10 @@ import Testing
     }
   }
 
-  @Test(.needsClusterOfItsOwn) func `An object that another operator manages is not modified`()
+  @Test(.needsExclusiveCluster) func `An object that another operator manages is not modified`()
     async throws
   {
-    try await withOperatorFixture(isAlone: true) { fixture in
+    try await withOperatorFixture(isExclusive: true) { fixture in
       let other = fixture.cluster.uniqueName("elsewhere")
       _ = try await fixture.client.create(Namespace(metadata: ObjectMeta(name: other)))
       try await fixture.createMetalLB(namespace: other)

@@ -47,8 +47,8 @@ import Testing
     for (index, item) in cases.enumerated() {
       let stale = StalePods(
         item.pods, account: Self.account, expected: 2, now: Timestamp(seconds: item.now))
-      #expect(stale.next.map(\.metadata.name) == item.next, "case \(index)")
-      #expect(stale.isAdvancing == item.isAdvancing, "case \(index)")
+      #expect(stale.podsToDelete.map(\.metadata.name) == item.next, "case \(index)")
+      #expect(stale.isProgressing == item.isAdvancing, "case \(index)")
     }
   }
 
@@ -111,7 +111,7 @@ import Testing
         #expect(held.metadata.generation == speaker.metadata.generation)
 
         try await createPod("speaker-c", of: speaker, speaker.spec?.template, fixture)
-        try await fixture.cluster.eventuallyGone(Pod.self, "speaker-b")
+        try await fixture.cluster.waitForDeletion(Pod.self, "speaker-b")
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "the template changes") {
           $0?.metadata.generation != speaker.metadata.generation
         }

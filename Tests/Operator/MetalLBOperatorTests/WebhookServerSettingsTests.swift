@@ -31,7 +31,7 @@ import Testing
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-        try await fixture.cluster.eventuallyGone(DaemonSet.self, "speaker")
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
       }
       let map = try await fixture.eventuallyExists(ConfigMap.self, Self.name)
       #expect(map.metadata.deletionTimestamp == nil)
@@ -66,7 +66,7 @@ import Testing
         try await fixture.cluster.eventually(ConfigMap.self, Self.name) {
           $0?.data?["TLS_MIN_VERSION"] == "VersionTLS12"
         }
-        try await fixture.cluster.eventuallyGone(Pod.self, "first")
+        try await fixture.cluster.waitForDeletion(Pod.self, "first")
       }
       _ = try await fixture.client.get(Pod.self, "other", namespace: fixture.namespace)
     }

@@ -15,7 +15,7 @@ import Testing
     var environment = try WorkloadsTests.environment()
     let metalLB = WorkloadsTests.metalLB { $0.bgpBackend = "" }
     #expect(BGPBackend.effective(for: metalLB, environment: environment, speaker: nil) == .native)
-    environment.usesFRRK8sOfNetworkOperator = true
+    environment.usesNetworkOperatorFRRK8s = true
     #expect(
       BGPBackend.effective(for: metalLB, environment: environment, speaker: nil) == .frrK8sExternal)
   }
@@ -27,7 +27,7 @@ import Testing
     input.backend = backend
     let speaker = try WorkloadsTests.object(input, "DaemonSet", "speaker").decode(DaemonSet.self)
     var environment = input.environment
-    environment.usesFRRK8sOfNetworkOperator = true
+    environment.usesNetworkOperatorFRRK8s = true
     #expect(
       BGPBackend.effective(for: input.metalLB, environment: environment, speaker: speaker)
         == backend)
@@ -36,42 +36,46 @@ import Testing
   struct Images: CustomTestStringConvertible {
     var controller: String
     var speaker: String
-    var said: String? = nil
-    var areUpstreams: Bool
-    var testDescription: String { "\(controller), \(speaker), \(said ?? "nothing said")" }
+    var upstreamOverride: String? = nil
+    var areUpstreamImages: Bool
+    var testDescription: String {
+      "\(controller), \(speaker), \(upstreamOverride ?? "nothing said")"
+    }
   }
 
   @Test(arguments: [
     Images(
       controller: "quay.io/metallb/controller:v0.16.1", speaker: "quay.io/metallb/speaker:v0.16.1",
-      areUpstreams: true),
+      areUpstreamImages: true),
     Images(
-      controller: "example.org/metallb:1", speaker: "example.org/metallb:1", areUpstreams: false),
+      controller: "example.org/metallb:1", speaker: "example.org/metallb:1",
+      areUpstreamImages: false),
     // Our image under two different names.
     Images(
       controller: "example.org/a/metallb:1", speaker: "mirror.example.org/metallb:1",
-      areUpstreams: false),
+      areUpstreamImages: false),
     Images(
       controller: "example.org/metallb-controller:1", speaker: "example.org/metallb-speaker:1",
-      areUpstreams: false),
+      areUpstreamImages: false),
     Images(
-      controller: "example.org/controller:1", speaker: "example.org/speaker:1", said: "false",
-      areUpstreams: false),
+      controller: "example.org/controller:1", speaker: "example.org/speaker:1",
+      upstreamOverride: "false",
+      areUpstreamImages: false),
     Images(
       controller: "example.org/metallb-controller:1", speaker: "example.org/metallb-speaker:1",
-      said: "true", areUpstreams: true),
+      upstreamOverride: "true", areUpstreamImages: true),
   ])
   func `Upstream's images are recognized`(row: Images) throws {
     var variables = [
       "OPERATOR_NAMESPACE": "a", "CONTROLLER_IMAGE": row.controller, "SPEAKER_IMAGE": row.speaker,
     ]
-    variables["UPSTREAM_IMAGES"] = row.said
+    variables["UPSTREAM_IMAGES"] = row.upstreamOverride
     let images = try OperatorEnvironment(variables: variables).images
-    #expect(images.areUpstreams == row.areUpstreams)
+    #expect(images.areUpstreamImages == row.areUpstreamImages)
   }
 
   @Test func `An unrelated DaemonSet does not determine the backend`() throws {
-    let stranger = DaemonSet(
+    let unrelated = DaemonSet(
       metadata: ObjectMeta(name: "speaker"),
       spec: .init(
         selector: LabelSelector(),
@@ -79,6 +83,6 @@ import Testing
     #expect(
       BGPBackend.effective(
         for: WorkloadsTests.metalLB(), environment: try WorkloadsTests.environment(),
-        speaker: stranger) == .native)
+        speaker: unrelated) == .native)
   }
 }

@@ -94,10 +94,10 @@ import Testing
       for volume in pod.volumes ?? [] {
         if let secret = volume.secret, let secretName = secret.secretName {
           // The controller creates the gossip Secret at startup.
-          let isThere =
+          let exists =
             rendered.contains("Secret \(secretName)") || issued.contains(secretName)
             || secretName == "metallb-memberlist"
-          #expect(isThere || secret.optional == true, "\(name) \(secretName)")
+          #expect(exists || secret.optional == true, "\(name) \(secretName)")
         }
         if let map = volume.configMap, map.optional != true {
           #expect(rendered.contains("ConfigMap \(map.name ?? "")"), "\(name)")

@@ -89,7 +89,7 @@ import Testing
           .value.decode(Service.self))
       for (webhook, expected) in zip(registration, names.webhooks) {
         // The operator validates MetalLB resources again before acting on them.
-        let isFree = expected.isAdvice || [.metalLB, .bfdProfileDeletion].contains(expected)
+        let isFree = expected.isAdvisory || [.metalLB, .bfdProfileDeletion].contains(expected)
         #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"))
         #expect(webhook["sideEffects"] == "None")
         let client = webhook[path: ["clientConfig", "service"]]

@@ -7,7 +7,7 @@ import Testing
 /// Checks the manifest against kustomize's built-in transformation rules. `KustomizeTests` runs kustomize itself.
 @Suite struct KustomizationTests {
   /// The paths at which kustomize's `namespace` field replaces the old namespace.
-  private static let known: Set = [
+  private static let namespacePaths: Set = [
     "metadata.name", "metadata.namespace", "subjects.namespace",
     "webhooks.clientConfig.service.namespace",
     "spec.conversion.webhook.clientConfig.service.namespace",
@@ -31,7 +31,7 @@ import Testing
       platform: platform, image: try ImageReference(Installation.defaultImage))
     for object in try JSONValue.documents(yaml: installation.manifest()) {
       for path in Self.paths(of: "metallb-system", in: object) {
-        #expect(Self.known.contains(path), "\(object["kind"]?.stringValue ?? "") \(path)")
+        #expect(Self.namespacePaths.contains(path), "\(object["kind"]?.stringValue ?? "") \(path)")
       }
       // kustomize moves every namespaced object to the new namespace.
       let namespace = object[path: ["metadata", "namespace"]]
@@ -48,7 +48,7 @@ import Testing
     #expect(renamed("speaker") == "acme-speaker-blue")
     let names = WebhookServerNames.controller.renamed(renamed)
     #expect(names.service == "acme-metallb-webhook-service-blue")
-    #expect(names.convertedDefinitions == ["bgppeers.metallb.io"])
+    #expect(names.convertedCRDs == ["bgppeers.metallb.io"])
     // An unrelated account name yields no affixes.
     #expect(NameAffixes(account: "default", original: "manager-account") == NameAffixes())
   }

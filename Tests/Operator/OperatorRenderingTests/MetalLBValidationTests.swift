@@ -45,7 +45,7 @@ import Testing
   @Test func `Accepts an empty object`() throws { #expect(try problems { _ in }.isEmpty) }
 
   @Test func `tolerationSeconds requires the NoExecute effect`() throws {
-    let found = try problems { spec in
+    let addressProblems = try problems { spec in
       spec.controllerTolerations = [
         Toleration(key: "a", effect: "NoExecute", tolerationSeconds: 5),
         Toleration(key: "a", effect: "NoSchedule", tolerationSeconds: 0),
@@ -54,7 +54,7 @@ import Testing
       spec.speakerTolerations = [Toleration(key: "b", tolerationSeconds: 1)]
     }
     #expect(
-      found == [
+      addressProblems == [
         "spec.controllerTolerations[2].tolerationSeconds",
         "spec.speakerTolerations[0].tolerationSeconds",
       ])
@@ -63,7 +63,7 @@ import Testing
   @Test(arguments: [0, 1, 100, 101, -1]) func `Weights are 1 to 100`(weight: Int) throws {
     let term: JSONValue = ["weight": .integer(Int64(weight))]
     for kind in ["nodeAffinity", "podAffinity", "podAntiAffinity"] {
-      let found = try problems { spec in
+      let addressProblems = try problems { spec in
         spec.speakerConfig = .init()
         spec.speakerConfig?.affinity = .object([
           kind: ["preferredDuringSchedulingIgnoredDuringExecution": [term]]
@@ -71,7 +71,7 @@ import Testing
       }
       let field =
         "spec.speakerConfig.affinity.\(kind).preferredDuringSchedulingIgnoredDuringExecution[0].weight"
-      #expect(found == (1...100 ~= weight ? [] : [field]))
+      #expect(addressProblems == (1...100 ~= weight ? [] : [field]))
     }
   }
 
@@ -80,7 +80,7 @@ import Testing
       ["matchExpressions": [["key": "a", "operator": .string(text)]]]
     }
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
-    let found = try problems { spec in
+    let addressProblems = try problems { spec in
       spec.controllerConfig = .init()
       spec.controllerConfig?.affinity = .object([
         "nodeAffinity": .object([
@@ -97,7 +97,7 @@ import Testing
     let field = "spec.controllerConfig.affinity"
     let second = "\(field).podAntiAffinity.\(required)[1]"
     #expect(
-      found == [
+      addressProblems == [
         "\(field).nodeAffinity.\(required).nodeSelectorTerms[1].matchExpressions[0].operator",
         "\(second).topologyKey",
         "\(second).namespaceSelector.matchExpressions[0].operator",
@@ -127,23 +127,24 @@ import Testing
   }
 
   @Test func `A BMP collector requires an IP address and a port`() throws {
-    func found(_ address: String, _ port: UInt16) throws -> [String] {
+    func addressProblems(_ address: String, _ port: UInt16) throws -> [String] {
       try problems {
         $0.extensions = .init(bmpCollector: .init(address: address, port: port))
       }
     }
-    #expect(try found("2001:db8::1", 11_019).isEmpty)
+    #expect(try addressProblems("2001:db8::1", 11_019).isEmpty)
     #expect(
-      try found("bmp.example.org", 0) == [
+      try addressProblems("bmp.example.org", 0) == [
         "spec.extensions.bmpCollector.address", "spec.extensions.bmpCollector.port",
       ])
   }
 
   @Test func `alwaysBlock entries must be CIDRs`() throws {
-    let found = try problems { spec in
+    let addressProblems = try problems { spec in
       spec.frrk8sConfig = .init()
       spec.frrk8sConfig?.alwaysBlock = [" 192.0.2.0/24 ", "2001:db8::/32", "192.0.2.1", "x"]
     }
-    #expect(found == ["spec.frrk8sConfig.alwaysBlock[2]", "spec.frrk8sConfig.alwaysBlock[3]"])
+    #expect(
+      addressProblems == ["spec.frrk8sConfig.alwaysBlock[2]", "spec.frrk8sConfig.alwaysBlock[3]"])
   }
 }

@@ -10,7 +10,7 @@ import Testing
 
 /// Checks the alerts and the dashboard with the tools that consume them.
 @Suite struct MonitoringTests {
-  private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "Monitoring")
   private static let environment = ProcessInfo.processInfo.environment
   private static let python = environment["METALLB_TEST_PYTHON"]
@@ -42,24 +42,24 @@ import Testing
     try rules(variables: variables)["groups"]?[0]?["rules"]?.arrayValue ?? []
   }
 
-  private func run(_ words: [String]) async throws -> (isSuccess: Bool, output: String) {
+  private func run(_ arguments: [String]) async throws -> (isSuccess: Bool, output: String) {
     let result = try await Subprocess.run(
-      .name("env"), arguments: Arguments(words), output: .string(limit: 1 << 20),
+      .name("env"), arguments: Arguments(arguments), output: .string(limit: 1 << 20),
       error: .string(limit: 1 << 20))
     return (result.terminationStatus.isSuccess, result.standardOutput + result.standardError)
   }
 
-  private func withFolder(_ body: (URL) async throws -> Void) async throws {
-    let folder = FileManager.default.temporaryDirectory
+  private func withTemporaryDirectory(_ body: (URL) async throws -> Void) async throws {
+    let directory = FileManager.default.temporaryDirectory
       .appending(path: "metallb-monitoring-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    try await body(folder)
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
+    try await body(directory)
   }
 
   @Test(.enabled(if: hasPromtool, "needs promtool, of the Debian package prometheus"))
   func `Alerts fire when they should and not otherwise`() async throws {
-    try await withFolder { folder in
+    try await withTemporaryDirectory { directory in
       // promtool compares all annotations. The golden file covers their wording, so this test keeps only the summaries,
       // which show that labels and values are expanded.
       let alerts = try Self.alerts().map { alert in
@@ -68,12 +68,12 @@ import Testing
         return alert
       }
       let groups: JSONValue = ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]]
-      try Data(try groups.yamlText().utf8).write(to: folder.appending(path: "rules.yaml"))
+      try Data(try groups.yamlText().utf8).write(to: directory.appending(path: "rules.yaml"))
       try FileManager.default.copyItem(
-        at: Self.folder.appending(path: "alerts.test.yaml"),
-        to: folder.appending(path: "alerts.test.yaml"))
+        at: Self.directory.appending(path: "alerts.test.yaml"),
+        to: directory.appending(path: "alerts.test.yaml"))
       let result = try await run([
-        "promtool", "test", "rules", folder.appending(path: "alerts.test.yaml").path,
+        "promtool", "test", "rules", directory.appending(path: "alerts.test.yaml").path,
       ])
       #expect(result.isSuccess, "\(result.output)")
     }
@@ -85,8 +85,8 @@ import Testing
       ["record": .string("panel:\(index)"), "expr": .string(expression)]
     }
     let groups: JSONValue = ["groups": [["name": "panels", "rules": .array(rules)]]]
-    try await withFolder { folder in
-      let file = folder.appending(path: "panels.yaml")
+    try await withTemporaryDirectory { directory in
+      let file = directory.appending(path: "panels.yaml")
       try Data(try groups.yamlText().utf8).write(to: file)
       let result = try await run(["promtool", "check", "rules", file.path])
       #expect(result.isSuccess, "\(result.output)")
@@ -108,7 +108,8 @@ import Testing
   @Test func `Every alert links to its own section of the runbooks`() throws {
     let page = "docs/operations/runbooks.md"
     let lines = try String(
-      contentsOf: Self.folder.appending(path: "../../../../\(page)").standardized, encoding: .utf8
+      contentsOf: Self.directory.appending(path: "../../../../\(page)").standardized,
+      encoding: .utf8
     ).split(separator: "\n")
     #expect(OperatorEnvironment.defaultRunbooksURL.hasSuffix("/\(page)"))
     let url = "https://docs.example.org/runbooks/"
@@ -130,15 +131,15 @@ import Testing
   @Test(.enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"))
   func `The dashboard matches Grafana's schema, and a misspelled field does not`() async throws {
     let python = try #require(Self.python)
-    let misspelt = Dashboard.text.replacing("\"targets\"", with: "\"target\"", maxReplacements: 1)
-    try await withFolder { folder in
-      for (text, fits) in [(Dashboard.text, true), (misspelt, false)] {
-        let file = folder.appending(path: "dashboard.json")
+    let misspelled = Dashboard.text.replacing("\"targets\"", with: "\"target\"", maxReplacements: 1)
+    try await withTemporaryDirectory { directory in
+      for (text, isValid) in [(Dashboard.text, true), (misspelled, false)] {
+        let file = directory.appending(path: "dashboard.json")
         try Data(text.utf8).write(to: file)
         let result = try await run([
-          python, Self.folder.appending(path: "check-dashboard.py").path, file.path,
+          python, Self.directory.appending(path: "check-dashboard.py").path, file.path,
         ])
-        #expect(result.isSuccess == fits, "\(result.output)")
+        #expect(result.isSuccess == isValid, "\(result.output)")
       }
     }
   }

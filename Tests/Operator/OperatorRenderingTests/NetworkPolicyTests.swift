@@ -59,7 +59,7 @@ import Testing
   ) throws -> (policies: [NetworkPolicy], pods: [PodTemplateSpec]) {
     let image = try ImageReference(Installation.defaultImage)
     var input = try WorkloadsTests.input(platform)
-    input.apiServerPorts = input.environment.apiServerPorts(found: [6443])
+    input.apiServerPorts = input.environment.apiServerPorts(discovered: [6443])
     input.floatingIPPorts =
       [
         "https://one.example", "https://two.example:8443/path", "https://[2001:db8::1]/",
@@ -147,13 +147,14 @@ import Testing
     let sources = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../Sources").standardized
     var found: Set<String> = []
-    for wing in ["Base", "Kubernetes", "Configuration", "Controller", "Operator"] {
-      let folder = sources.appending(path: wing)
-      for case let name as String in FileManager.default.enumerator(atPath: folder.path) ?? .init()
+    for moduleGroup in ["Base", "Kubernetes", "Configuration", "Controller", "Operator"] {
+      let directory = sources.appending(path: moduleGroup)
+      for case let name as String in FileManager.default.enumerator(atPath: directory.path)
+        ?? .init()
       where name.hasSuffix(".swift") && !name.hasPrefix("LinuxNetwork") {
-        let text = try String(contentsOf: folder.appending(path: name), encoding: .utf8)
+        let text = try String(contentsOf: directory.appending(path: name), encoding: .utf8)
         let opens = ["HTTPClient(", "ClientBootstrap(", "DatagramBootstrap("]
-        if opens.contains(where: text.contains) { found.insert("\(wing)/\(name)") }
+        if opens.contains(where: text.contains) { found.insert("\(moduleGroup)/\(name)") }
       }
     }
     #expect(found == Set(Self.clients.keys))

@@ -122,7 +122,7 @@ import Testing
   func `The network operator is asked from a version on`(version: String, isCapable: Bool?) throws {
     let minimum = try #require(SemanticVersion("4.17.0-0"))
     switch NetworkOperator.capability(Self.clusterOperator(version), minimum: minimum) {
-    case .capable: #expect(isCapable == true)
+    case .supported: #expect(isCapable == true)
     case .tooOld(let text):
       #expect(isCapable == false)
       #expect(text.contains("4.17.0-0"))
@@ -139,21 +139,21 @@ import Testing
       }
       #expect(message.contains("ClusterOperator network"))
     }
-    #expect(NetworkOperator.capability(nil, minimum: nil) == .capable)
+    #expect(NetworkOperator.capability(nil, minimum: nil) == .supported)
   }
 
   @Test func `FRR is added to the network operator's existing providers`() {
     let path = ["spec", "additionalRoutingCapabilities", "providers"]
     var network: JSONValue = ["metadata": ["resourceVersion": "7"], "spec": [:]]
     #expect(
-      NetworkOperator.request(network) == [
+      NetworkOperator.enableFRRPatch(for: network) == [
         "metadata": ["resourceVersion": "7"],
         "spec": ["additionalRoutingCapabilities": ["providers": ["FRR"]]],
       ])
     network[path: path] = ["Other"]
-    #expect(NetworkOperator.request(network)?[path: path] == ["Other", "FRR"])
+    #expect(NetworkOperator.enableFRRPatch(for: network)?[path: path] == ["Other", "FRR"])
     network[path: path] = ["FRR"]
-    #expect(NetworkOperator.request(network) == nil)
+    #expect(NetworkOperator.enableFRRPatch(for: network) == nil)
   }
 
   /// semver.org 2.0.0 §11, from low to high.

@@ -22,7 +22,7 @@ import Testing
     #expect(environment.apiServerPort == nil)
     #expect(!environment.ignoresExclusionLabel)
     #expect(environment.tls == .init())
-    #expect(!environment.usesFRRK8sOfNetworkOperator)
+    #expect(!environment.usesNetworkOperatorFRRK8s)
   }
 
   @Test func `Reads every setting`() throws {
@@ -54,17 +54,17 @@ import Testing
     #expect(environment.tls.minVersion == "VersionTLS12")
     #expect(environment.tls.curvePreferences == "29,23")
     #expect(environment.externalFRRK8sNamespace == "frr-k8s-system")
-    #expect(environment.usesFRRK8sOfNetworkOperator)
+    #expect(environment.usesNetworkOperatorFRRK8s)
     #expect(environment.minimumNetworkOperatorVersion?.description == "4.17.0-0")
   }
 
   @Test func `A configured API server port is added to the discovered ports`() throws {
     var environment = try OperatorEnvironment(variables: Self.minimal)
-    #expect(environment.apiServerPorts(found: []) == [443, 6443])
-    #expect(environment.apiServerPorts(found: [8443]) == [443, 8443])
+    #expect(environment.apiServerPorts(discovered: []) == [443, 6443])
+    #expect(environment.apiServerPorts(discovered: [8443]) == [443, 8443])
     environment.apiServerPort = 16443
-    #expect(environment.apiServerPorts(found: []) == [443, 6443, 16443])
-    #expect(environment.apiServerPorts(found: [8443]) == [443, 8443, 16443])
+    #expect(environment.apiServerPorts(discovered: []) == [443, 6443, 16443])
+    #expect(environment.apiServerPorts(discovered: [8443]) == [443, 8443, 16443])
   }
 
   @Test func `Takes the namespace from the variable of older manifests`() throws {
@@ -91,52 +91,55 @@ import Testing
     }
   }
 
-  struct Refused: CustomTestStringConvertible {
+  struct InvalidCase: CustomTestStringConvertible {
     var variables: [String: String]
     var problem: OperatorEnvironmentError.Problem
     var testDescription: String { "\(problem)" }
   }
 
   @Test(arguments: [
-    Refused(variables: ["OPERATOR_NAMESPACE": ""], problem: .missing("OPERATOR_NAMESPACE")),
-    Refused(variables: ["CONTROLLER_IMAGE": ""], problem: .missing("CONTROLLER_IMAGE")),
-    Refused(
+    InvalidCase(variables: ["OPERATOR_NAMESPACE": ""], problem: .missing("OPERATOR_NAMESPACE")),
+    InvalidCase(variables: ["CONTROLLER_IMAGE": ""], problem: .missing("CONTROLLER_IMAGE")),
+    InvalidCase(
       variables: ["UPSTREAM_IMAGES": "yes"],
-      problem: .notASwitch(name: "UPSTREAM_IMAGES", value: "yes")),
-    Refused(variables: ["SPEAKER_IMAGE": ""], problem: .missing("SPEAKER_IMAGE")),
-    Refused(
+      problem: .invalidBoolean(name: "UPSTREAM_IMAGES", value: "yes")),
+    InvalidCase(variables: ["SPEAKER_IMAGE": ""], problem: .missing("SPEAKER_IMAGE")),
+    InvalidCase(
       variables: ["SPEAKER_IMAGE": "a:b:c d"],
-      problem: .notAnImage(name: "SPEAKER_IMAGE", value: "a:b:c d", .malformedTag("c d"))),
-    Refused(
-      variables: ["METRICS_PORT": "0"], problem: .notAPort(name: "METRICS_PORT", value: "0")),
-    Refused(
-      variables: ["METRICS_PORT": "65536"], problem: .notAPort(name: "METRICS_PORT", value: "65536")
+      problem: .invalidImage(name: "SPEAKER_IMAGE", value: "a:b:c d", .malformedTag("c d"))),
+    InvalidCase(
+      variables: ["METRICS_PORT": "0"], problem: .invalidPort(name: "METRICS_PORT", value: "0")),
+    InvalidCase(
+      variables: ["METRICS_PORT": "65536"],
+      problem: .invalidPort(name: "METRICS_PORT", value: "65536")
     ),
-    Refused(
+    InvalidCase(
       variables: ["KUBERNETES_API_PORT": "https"],
-      problem: .notAPort(name: "KUBERNETES_API_PORT", value: "https")),
-    Refused(
+      problem: .invalidPort(name: "KUBERNETES_API_PORT", value: "https")),
+    InvalidCase(
       variables: ["METRICS_PORT": "7946"],
-      problem: .samePort("MEMBER_LIST_BIND_PORT", "METRICS_PORT", 7946)),
-    Refused(
+      problem: .portConflict("MEMBER_LIST_BIND_PORT", "METRICS_PORT", 7946)),
+    InvalidCase(
       variables: ["DEPLOY_SERVICEMONITORS": "true", "DEPLOY_PODMONITORS": "true"],
-      problem: .contradiction("DEPLOY_SERVICEMONITORS=true", "DEPLOY_PODMONITORS=true")),
-    Refused(variables: ["TLS_MIN_VERSION": "1.2"], problem: .notATLSVersion("1.2")),
-    Refused(variables: ["TLS_CURVE_PREFERENCES": "29,,23"], problem: .notACurveList("29,,23")),
-    Refused(variables: ["TLS_CURVE_PREFERENCES": "29,29"], problem: .notACurveList("29,29")),
-    Refused(variables: ["TLS_CURVE_PREFERENCES": "1"], problem: .notACurveList("1")),
-    Refused(variables: ["TLS_CURVE_PREFERENCES": "x"], problem: .notACurveList("x")),
-    Refused(
+      problem: .mutuallyExclusive("DEPLOY_SERVICEMONITORS=true", "DEPLOY_PODMONITORS=true")),
+    InvalidCase(variables: ["TLS_MIN_VERSION": "1.2"], problem: .invalidTLSVersion("1.2")),
+    InvalidCase(
+      variables: ["TLS_CURVE_PREFERENCES": "29,,23"], problem: .invalidCurveList("29,,23")),
+    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "29,29"], problem: .invalidCurveList("29,29")),
+    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "1"], problem: .invalidCurveList("1")),
+    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "x"], problem: .invalidCurveList("x")),
+    InvalidCase(
       variables: ["TLS_CIPHER_SUITES": "TLS_AES_128_GCM_SHA256,AES128-SHA"],
-      problem: .notACipherSuite("AES128-SHA")),
-    Refused(
+      problem: .unknownCipherSuite("AES128-SHA")),
+    InvalidCase(
       variables: ["FRR_IMAGE": "frr@sha256:x"],
-      problem: .notAnImage(name: "FRR_IMAGE", value: "frr@sha256:x", .malformedDigest("sha256:x"))),
-    Refused(
+      problem: .invalidImage(name: "FRR_IMAGE", value: "frr@sha256:x", .malformedDigest("sha256:x"))
+    ),
+    InvalidCase(
       variables: ["CNO_MIN_FRRK8S_VERSION": "4.17"],
-      problem: .notAVersion(name: "CNO_MIN_FRRK8S_VERSION", value: "4.17")),
+      problem: .invalidVersion(name: "CNO_MIN_FRRK8S_VERSION", value: "4.17")),
   ])
-  func `Names the variable and the fix`(fixture: Refused) {
+  func `Names the variable and the fix`(fixture: InvalidCase) {
     #expect(throws: OperatorEnvironmentError(problems: [fixture.problem])) {
       try OperatorEnvironment(variables: Self.minimal.merging(fixture.variables) { $1 })
     }
@@ -149,7 +152,7 @@ import Testing
     #expect(
       error.problems == [
         .missing("OPERATOR_NAMESPACE"), .missing("CONTROLLER_IMAGE"), .missing("SPEAKER_IMAGE"),
-        .notAPort(name: "METRICS_PORT", value: "x"),
+        .invalidPort(name: "METRICS_PORT", value: "x"),
       ])
     for name in ["OPERATOR_NAMESPACE", "CONTROLLER_IMAGE", "SPEAKER_IMAGE", "METRICS_PORT"] {
       #expect(error.description.contains(name))
@@ -179,7 +182,7 @@ import Testing
   }
 
   @Test func `The network operator's frr-k8s requires a namespace`() throws {
-    let problems = try Self.problems(.frrK8sExternal) { $0.usesFRRK8sOfNetworkOperator = true }
+    let problems = try Self.problems(.frrK8sExternal) { $0.usesNetworkOperatorFRRK8s = true }
     #expect(problems.count == 1)
     #expect(problems[0].contains("FRRK8S_EXTERNAL_NAMESPACE"))
     #expect(

@@ -49,7 +49,7 @@ import Testing
     #expect(cleaner == .init("system-cluster-critical", ["frr-k8s-statuscleaner": "100m"]))
   }
 
-  struct Wish: Sendable, CustomTestStringConvertible {
+  struct OverrideCase: Sendable, CustomTestStringConvertible {
     var testDescription: String
     var priorityClass: String?
     var resources: JSONValue?
@@ -58,46 +58,48 @@ import Testing
 
   /// A CPU request without a built-in priority class could leave a speaker pending on a full node.
   @Test(arguments: [
-    Wish(testDescription: "another class", priorityClass: "edge", expected: .init("edge", [:])),
-    Wish(testDescription: "no class", priorityClass: "", expected: .init(nil, [:])),
-    Wish(
+    OverrideCase(
+      testDescription: "another class", priorityClass: "edge", expected: .init("edge", [:])),
+    OverrideCase(testDescription: "no class", priorityClass: "", expected: .init(nil, [:])),
+    OverrideCase(
       testDescription: "the default class", priorityClass: "system-node-critical",
       expected: .init("system-node-critical", ["speaker": "100m"])),
-    Wish(
+    OverrideCase(
       testDescription: "resources", resources: ["requests": ["cpu": "1"]],
       expected: .init("system-node-critical", ["speaker": "1"])),
-    Wish(
+    OverrideCase(
       testDescription: "no resources", resources: [:], expected: .init("system-node-critical", [:])),
   ])
-  func `Settings in the MetalLB object override the defaults`(wish: Wish) throws {
+  func `Settings in the MetalLB object override the defaults`(testCase: OverrideCase) throws {
     let input = try WorkloadsTests.input { spec in
       var configuration = MetalLB.ComponentConfig()
-      configuration.priorityClassName = wish.priorityClass
-      configuration.resources = wish.resources
+      configuration.priorityClassName = testCase.priorityClass
+      configuration.resources = testCase.resources
       spec.speakerConfig = configuration
     }
-    #expect(try Self.precedence(input, "DaemonSet", "speaker") == wish.expected)
+    #expect(try Self.precedence(input, "DaemonSet", "speaker") == testCase.expected)
   }
 
   @Test func `A rejected class is omitted with its request, and the reason is recorded`() throws {
     var input = try WorkloadsTests.input()
-    for verdict in [PriorityVerdict.refused("insufficient quota"), .unknown] {
+    for verdict in [PriorityAdmission.classRejected("insufficient quota"), .unknown] {
       input.priorities = ["speaker": verdict, "controller": verdict]
       for (kind, name) in [("DaemonSet", "speaker"), ("Deployment", "controller")] {
         #expect(try Self.precedence(input, kind, name) == .init(nil, [:]))
         let annotations = try WorkloadsTests.object(input, kind, name)[
           path: ["metadata", "annotations"]]
         #expect(
-          annotations?[PriorityVerdict.annotation]
+          annotations?[PriorityAdmission.classAnnotation]
             == (verdict == .unknown ? nil : "insufficient quota"))
       }
     }
   }
 
   @Test(arguments: [
-    PriorityVerdict.admitted, .requestRejected("minimum cpu"), .refused("exceeded quota"), .unknown,
+    PriorityAdmission.admitted, .requestRejected("minimum cpu"), .classRejected("exceeded quota"),
+    .unknown,
   ])
-  func `A verdict can be read back from the workload`(verdict: PriorityVerdict) throws {
+  func `A verdict can be read back from the workload`(verdict: PriorityAdmission) throws {
     var input = try WorkloadsTests.input()
     input.backend = .frrK8s
     let workloads = [
@@ -107,7 +109,7 @@ import Testing
     input.priorities = workloads.mapValues { _ in verdict }
     for (name, kind) in workloads {
       let object = try WorkloadsTests.object(input, kind, name)
-      let stored = PriorityVerdict(
+      let stored = PriorityAdmission(
         annotations: try object["metadata"]?.decode(ObjectMeta.self).annotations ?? [:],
         template: try object[path: ["spec", "template"]]?.decode(PodTemplateSpec.self))
       #expect(stored == verdict, "\(name)")

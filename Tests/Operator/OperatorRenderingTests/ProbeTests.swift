@@ -30,11 +30,11 @@ import Testing
       let probes = [
         (container.livenessProbe, 60), (container.readinessProbe, 30), (container.startupProbe, 60),
       ]
-      for case (let probe?, let patience) in probes {
+      for case (let probe?, let timeout) in probes {
         count += 1
         #expect((probe.timeoutSeconds ?? 1) >= 10, "\(name)")
         #expect(
-          (probe.failureThreshold ?? 3) * (probe.periodSeconds ?? 10) >= patience, "\(name)")
+          (probe.failureThreshold ?? 3) * (probe.periodSeconds ?? 10) >= timeout, "\(name)")
       }
     }
     #expect(count > 20)

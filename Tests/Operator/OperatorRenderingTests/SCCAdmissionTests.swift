@@ -155,7 +155,7 @@ import Testing
     var cluster = cluster
     cluster.grants = [:]
     for component in ["speaker", "controller", "frr-k8s", "statuscleaner"] {
-      let pod = Workloads.samplePod(of: component, try Self.input(backend, [.hostRules]))
+      let pod = Workloads.dryRunPod(of: component, try Self.input(backend, [.hostRules]))
       _ = try cluster.admit(PodTemplateSpec(metadata: pod.metadata, spec: try #require(pod.spec)))
     }
   }

@@ -6,7 +6,7 @@ import Testing
 
 /// `bundle/` is the output of `metallb render`.
 @Suite struct ShippedFilesTests {
-  private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../bundle").standardized
 
   /// Returns the expected contents of the directory, keyed by path.
@@ -16,8 +16,8 @@ import Testing
     for platform in Platform.allCases {
       for file in try OperatorBundle.files(Installation(platform: platform, image: image)) {
         // The bundle for plain Kubernetes, which fits most clusters, is at the same path as upstream's bundle.
-        let folder = platform == .kubernetes ? "" : "\(platform.rawValue)/"
-        files[folder + file.path] = file.text
+        let directory = platform == .kubernetes ? "" : "\(platform.rawValue)/"
+        files[directory + file.path] = file.text
       }
     }
     for file in try HelmChart.files() { files["chart/\(file.path)"] = file.text }
@@ -31,7 +31,7 @@ import Testing
 
   @Test func `Every shipped file matches the rendered output`() throws {
     for (path, text) in try Self.files() {
-      let url = Self.folder.appending(path: path)
+      let url = Self.directory.appending(path: path)
       try FileManager.default.createDirectory(
         at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
       try expectFile(text, at: url, sourceLocation: #_sourceLocation)
@@ -40,19 +40,19 @@ import Testing
 
   @Test func `The latest changelog entry is for the current version`() throws {
     let text = try String(
-      contentsOf: Self.folder.appending(path: "../CHANGELOG.md"), encoding: .utf8)
+      contentsOf: Self.directory.appending(path: "../CHANGELOG.md"), encoding: .utf8)
     let heading = text.split(separator: "\n").first { $0.hasPrefix("## ") }
     #expect(heading?.hasPrefix("## \(ProductVersion.current) - ") == true)
   }
 
   @Test func `No other file is shipped`() throws {
     let names = try #require(
-      FileManager.default.enumerator(atPath: Self.folder.path)?.allObjects as? [String])
+      FileManager.default.enumerator(atPath: Self.directory.path)?.allObjects as? [String])
     let present = names.filter { name in
-      var isFolder: ObjCBool = false
+      var isDirectory: ObjCBool = false
       _ = FileManager.default.fileExists(
-        atPath: Self.folder.appending(path: name).path, isDirectory: &isFolder)
-      return !isFolder.boolValue
+        atPath: Self.directory.appending(path: name).path, isDirectory: &isDirectory)
+      return !isDirectory.boolValue
     }
     #expect(Set(present) == Set(try Self.files().keys))
   }

@@ -113,8 +113,8 @@ import Testing
   @Test func `nodeFailure stays disabled if Pod updates cannot be restricted`() throws {
     let plain = try Self.input()
     var input = try Self.input { $0.extensions = .init(nodeFailure: "Fast") }
-    #expect(NodeFailure.obstacle(plain) == nil)
-    #expect(NodeFailure.obstacle(input) == nil)
+    #expect(NodeFailure.unsupportedReason(plain) == nil)
+    #expect(NodeFailure.unsupportedReason(input) == nil)
     let kinds = try Workloads.render(input).map(\.resource.kind)
     #expect(
       kinds.filter { $0.contains("Policy") || $0.contains("Role") } == [
@@ -122,11 +122,11 @@ import Testing
         "ClusterRoleBinding",
       ])
     input.hasAdmissionPolicies = false
-    #expect(NodeFailure.obstacle(input)?.contains("Kubernetes 1.30") == true)
+    #expect(NodeFailure.unsupportedReason(input)?.contains("Kubernetes 1.30") == true)
     #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
     input.hasAdmissionPolicies = true
-    input.environment.images.saidToBeUpstreams = true
-    #expect(NodeFailure.obstacle(input)?.contains("upstream") == true)
+    input.environment.images.upstreamOverride = true
+    #expect(NodeFailure.unsupportedReason(input)?.contains("upstream") == true)
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
   }
 

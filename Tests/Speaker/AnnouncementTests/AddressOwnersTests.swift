@@ -15,7 +15,7 @@ import Testing
     .compactMap { IPAddress($0) }
 
   private struct Cluster {
-    var ownership = Layer2Ownership(rules: Layer2Rules(node: "node1"))
+    var ownership = Layer2Ownership(policy: Layer2Policy(node: "node1"))
     var advertisement: ConfiguredL2Advertisement = {
       var advertisement = ConfiguredL2Advertisement.everywhere
       advertisement.isBalanced = true
@@ -23,8 +23,8 @@ import Testing
     }()
     var others: [ConfiguredL2Advertisement] = []
     var view = ClusterView(
-      nodes: ["node1": NodeFacts(), "node2": NodeFacts(), "node3": NodeFacts()],
-      members: ["node1", "node2", "node3"], extensions: .known)
+      nodes: ["node1": NodeInfo(), "node2": NodeInfo(), "node3": NodeInfo()],
+      members: ["node1", "node2", "node3"], extensions: .supported)
     var endpoints = UsableEndpoints(exist: true, nodes: [])
 
     init() {
@@ -33,24 +33,24 @@ import Testing
       _ = ownership.assignOwners(view)
     }
 
-    mutating func look(
+    mutating func reconcile(
       at key: NamespacedName, _ addresses: [IPAddress], several: Bool = false,
       records: [AddressOwners.Record] = [], now: ContinuousClock.Instant
     ) throws -> Layer2Ownership.Change {
-      var facts = ServiceFacts(key: key, addresses: addresses)
-      facts.hasSeveralAddresses = several
-      let situation = ServiceSituation(
-        key, facts, endpoints: endpoints,
+      var info = ServiceInfo(key: key, addresses: addresses)
+      info.hasMultipleAddresses = several
+      let situation = ServiceSnapshot(
+        key, info, endpoints: endpoints,
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
             name: "gold", source: .object,
             ranges: ["192.168.1.0/24", "fd98::/64"].compactMap { AddressRange($0) },
             l2Advertisements: [advertisement] + others)
         ]))
-      let interfaces = LocalInterfaces(["eth0": .answers([.ipv4, .ipv6])])
+      let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
       _ = ownership.setRecords(records, for: key)
       var change = ownership.reconcile(situation, cluster: view, interfaces: interfaces, now: now)
-      if ownership.owners.isStale, !ownership.assignOwners(view).isEmpty {
+      if ownership.owners.needsAssignment, !ownership.assignOwners(view).isEmpty {
         change = ownership.reconcile(situation, cluster: view, interfaces: interfaces, now: now)
       }
       return try #require(change)
@@ -66,12 +66,12 @@ import Testing
     var cluster = Cluster()
     let one = [addresses[0]]
     let records = [record("node1", [3]), record("node2", [2])]
-    let own = try cluster.look(at: key, one, records: records, now: now)
+    let own = try cluster.reconcile(at: key, one, records: records, now: now)
     #expect(own.outcome.announcement?.addresses == one)
     #expect(cluster.ownership.owners.terms(of: key) == [addresses[0]: 3])
-    let outbid = [record("node1", [3]), record("node2", [4])]
-    let other = try cluster.look(at: key, one, records: outbid, now: now)
-    #expect(other.outcome == .withheld(.otherNodeLeads("node2")))
+    let superseded = [record("node1", [3]), record("node2", [4])]
+    let other = try cluster.reconcile(at: key, one, records: superseded, now: now)
+    #expect(other.outcome == .withheld(.ownedByOtherNode("node2")))
     #expect(other.commands == [.handOver(addresses[0], within: Layer2Ownership.handoverTimeout)])
     // This node's record is outdated, so the node removes it.
     #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
@@ -82,17 +82,17 @@ import Testing
     cluster.view.extensions.remove(.balancedOwnership)
     _ = cluster.ownership.assignOwners(cluster.view)
     let records = [record("node1", [3])]
-    let change = try cluster.look(at: key, [addresses[0]], records: records, now: now)
-    #expect(change.outcome == .withheld(.otherNodeLeads("node3")))
+    let change = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
+    #expect(change.outcome == .withheld(.ownedByOtherNode("node3")))
     #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
   }
 
   @Test func `Upstream's order applies when two advertisements disagree on ownership`() throws {
     var cluster = Cluster()
     cluster.others = [.everywhere]
-    let change = try cluster.look(
+    let change = try cluster.reconcile(
       at: key, [addresses[0]], records: [record("node1", [3])], now: now)
-    #expect(change.outcome == .withheld(.otherNodeLeads("node3")))
+    #expect(change.outcome == .withheld(.ownedByOtherNode("node3")))
   }
 
   @Test(arguments: [true, false])
@@ -103,19 +103,19 @@ import Testing
     cluster.advertisement.needsCamelCaseSupport = isCamelCase
     let (one, records) = ([addresses[0]], [record("node1", [3])])
     cluster.view.extensions.remove(.camelCaseValues)
-    let mixed = try cluster.look(at: key, one, records: records, now: now)
-    #expect((mixed.outcome == .withheld(.otherNodeLeads("node3"))) == isCamelCase)
+    let mixed = try cluster.reconcile(at: key, one, records: records, now: now)
+    #expect((mixed.outcome == .withheld(.ownedByOtherNode("node3"))) == isCamelCase)
     cluster.view.extensions.insert(.camelCaseValues)
-    let upgraded = try cluster.look(at: key, one, records: records, now: now)
+    let upgraded = try cluster.reconcile(at: key, one, records: records, now: now)
     #expect(upgraded.outcome.announcement?.addresses == one)
   }
 
   @Test func `An address stays with its owner while no endpoint is ready`() throws {
     var cluster = Cluster()
     let records = [record("node1", [3])]
-    _ = try cluster.look(at: key, [addresses[0]], records: records, now: now)
+    _ = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
     cluster.endpoints = .none
-    let change = try cluster.look(at: key, [addresses[0]], records: records, now: now)
+    let change = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
     #expect(change.outcome == .withheld(.noUsableEndpoint))
     #expect(
       cluster.ownership.desiredStatus(of: key, exists: true, now: now)
@@ -124,7 +124,7 @@ import Testing
 
   @Test func `Recorded owners outlive the process`() throws {
     var cluster = Cluster()
-    _ = try cluster.look(at: key, [addresses[0]], records: [record("node1", [3])], now: now)
+    _ = try cluster.reconcile(at: key, [addresses[0]], records: [record("node1", [3])], now: now)
     _ = cluster.ownership.beginShutdown(within: .zero)
     _ = cluster.ownership.stop()
     #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .unchanged)
@@ -134,34 +134,34 @@ import Testing
   @Test func `The addresses of one Service are placed on different nodes`() throws {
     var cluster = Cluster()
     cluster.advertisement.isBalanced = false
-    let change = try cluster.look(at: key, addresses, several: true, now: now)
+    let change = try cluster.reconcile(at: key, addresses, several: true, now: now)
     let announcement = try #require(change.outcome.announcement)
     #expect(announcement.addresses.count == 1)
-    #expect(Set(announcement.elsewhere.values) == ["node2", "node3"])
+    #expect(Set(announcement.otherOwners.values) == ["node2", "node3"])
     // When node 3 is lost, its address moves to another node and nothing else moves.
-    let lost = try #require(announcement.elsewhere.first { $0.value == "node3" }?.key)
+    let lost = try #require(announcement.otherOwners.first { $0.value == "node3" }?.key)
     let records = [
       AddressOwners.Record(node: "node1", terms: [announcement.addresses[0]: 1]),
       AddressOwners.Record(
         node: "node2",
-        terms: announcement.elsewhere.filter { $0.value == "node2" }.mapValues { _ in 1 }),
+        terms: announcement.otherOwners.filter { $0.value == "node2" }.mapValues { _ in 1 }),
       AddressOwners.Record(node: "node3", terms: [lost: 1]),
     ]
     cluster.view.members = ["node1", "node2"]
     _ = cluster.ownership.assignOwners(cluster.view)
-    let after = try cluster.look(at: key, addresses, several: true, records: records, now: now)
+    let after = try cluster.reconcile(at: key, addresses, several: true, records: records, now: now)
     let own = try #require(after.outcome.announcement)
     #expect(own.addresses.contains(announcement.addresses[0]))
-    for (address, node) in announcement.elsewhere where node == "node2" {
-      #expect(own.elsewhere[address] == "node2")
+    for (address, node) in announcement.otherOwners where node == "node2" {
+      #expect(own.otherOwners[address] == "node2")
     }
-    #expect(own.addresses.contains(lost) || own.elsewhere[lost] == "node2")
+    #expect(own.addresses.contains(lost) || own.otherOwners[lost] == "node2")
   }
 
   @Test func `The IPv4 and IPv6 addresses of a group have the same owner`() throws {
     var cluster = Cluster()
     let sixes = ["fd98::1", "fd98::2", "fd98::3"].compactMap { IPAddress($0) }
-    let change = try cluster.look(at: key, addresses + sixes, several: true, now: now)
+    let change = try cluster.reconcile(at: key, addresses + sixes, several: true, now: now)
     let announcement = try #require(change.outcome.announcement)
     #expect(announcement.addresses.count == 2)
     let index = try #require(addresses.firstIndex(of: announcement.addresses[0]))
@@ -176,7 +176,7 @@ import Testing
       AddressOwners.Record(
         node: "node2", terms: [addresses[0]: 5], successors: [addresses[0]: "node1"])
     ]
-    let change = try cluster.look(at: key, [addresses[0]], records: records, now: now)
+    let change = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
     #expect(change.outcome.announcement?.addresses == [addresses[0]])
     #expect(cluster.ownership.owners.terms(of: key) == [addresses[0]: 6])
   }
@@ -185,21 +185,24 @@ import Testing
     var cluster = Cluster()
     for (index, address) in addresses.enumerated() {
       let records = [AddressOwners.Record(node: "node1", terms: [address: 1])]
-      _ = try cluster.look(
+      _ = try cluster.reconcile(
         at: NamespacedName(namespace: "ns", name: "web\(index)"), [address], records: records,
         now: now)
     }
-    let moves = cluster.ownership.owners.evening(cluster.view, rules: cluster.ownership.rules)
+    let moves = cluster.ownership.owners.rebalancingMoves(
+      cluster.view, policy: cluster.ownership.policy)
     #expect(moves.count == 2)
     #expect(moves.allSatisfy { $0.from == "node1" })
     #expect(Set(moves.map(\.to)) == ["node2", "node3"])
     // A recently joined node also gets its share, because the user requested the rebalance.
     cluster.view.tenures = ["node3": .new]
     #expect(
-      cluster.ownership.owners.evening(cluster.view, rules: cluster.ownership.rules) == moves)
+      cluster.ownership.owners.rebalancingMoves(cluster.view, policy: cluster.ownership.policy)
+        == moves)
     cluster.view.members = ["node1"]
     #expect(
-      cluster.ownership.owners.evening(cluster.view, rules: cluster.ownership.rules).isEmpty)
+      cluster.ownership.owners.rebalancingMoves(cluster.view, policy: cluster.ownership.policy)
+        .isEmpty)
   }
 
   // MARK: Status objects
@@ -208,7 +211,7 @@ import Testing
     func status(_ node: String, _ term: Int64?, announced: Bool? = nil) -> ServiceL2Status {
       ServiceL2Status(
         metadata: ObjectMeta(
-          name: "l2-\(node)", labels: ServiceL2Status.labels(about: key, node: node)),
+          name: "l2-\(node)", labels: ServiceL2Status.labels(for: key, node: node)),
         status: .init(
           node: node, serviceName: key.name, serviceNamespace: key.namespace,
           extensions: term.map {
@@ -216,9 +219,9 @@ import Testing
               addresses: [.init(address: "192.168.1.240", term: $0)], announced: announced)
           }))
     }
-    #expect([status("node1", 1), status("node2", 2)].inForce.compactMap(\.node) == ["node2"])
-    #expect([status("node1", 1, announced: false)].inForce.isEmpty)
+    #expect([status("node1", 1), status("node2", 2)].effective.compactMap(\.node) == ["node2"])
+    #expect([status("node1", 1, announced: false)].effective.isEmpty)
     // Upstream's speakers write no terms.
-    #expect([status("node1", nil), status("node2", nil)].inForce.count == 2)
+    #expect([status("node1", nil), status("node2", nil)].effective.count == 2)
   }
 }

@@ -8,8 +8,8 @@ import Testing
   private func addresses(_ texts: String...) -> [IPAddress] { texts.compactMap { IPAddress($0) } }
 
   private func links(_ pools: [(range: String, interfaces: [String])]) throws -> AnnouncedLinks {
-    let own = ["management": "10.0.0.1", "public": "192.0.2.1", "storage": "10.9.0.1"]
-    var interfaces = own.mapValues { text in
+    let localAddresses = ["management": "10.0.0.1", "public": "192.0.2.1", "storage": "10.9.0.1"]
+    var interfaces = localAddresses.mapValues { text in
       addresses(text).compactMap { AnnouncedLinks.Address($0, prefixLength: 24) }
     }
     interfaces["vlan"] = []
@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test func `The addresses round-trip through the gossip metadata`() {
-    var metadata = SpeakerMetadata(version: "1", capabilities: .known)
+    var metadata = SpeakerMetadata(version: "1", capabilities: .supported)
     metadata.linkAddresses = addresses("192.0.2.1", "2001:db8::1")
     #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
     #expect(SpeakerMetadata(decoding: metadata.encoded.dropLast()) == nil)

@@ -37,7 +37,7 @@ import Testing
     var detector = DuplicateAddressDetector()
     let reported = (0..<120 as Range<UInt64>).map { second in
       let claim = AddressClaim(
-        address: address, hardwareAddress: MACAddress(number: 0x0200_0000_0000 + second) ?? .zero,
+        address: address, macAddress: MACAddress(number: 0x0200_0000_0000 + second) ?? .zero,
         interface: "eth0", stage: .announcing)
       return detector.recordConflict(claim, now: start + .seconds(Int64(second)))
     }
@@ -47,7 +47,7 @@ import Testing
   @Test func `A conflict is reported again only after it has expired or changed`() {
     var detector = DuplicateAddressDetector()
     var claim = AddressClaim(
-      address: address, hardwareAddress: .broadcast, interface: "eth0", stage: .announcing)
+      address: address, macAddress: .broadcast, interface: "eth0", stage: .announcing)
     let reported = [0, 599, 1199].map { detector.recordConflict(claim, now: start + .seconds($0)) }
     #expect(reported == [true, false, true])
     claim.stage = .probing

@@ -10,21 +10,21 @@ import Testing
   private let start = ContinuousClock.now
   private let key = NamespacedName(namespace: "default", name: "web")
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
-  private let links = LinkAddresses(["eth0": MACAddress("02:00:00:00:00:03") ?? .zero])
+  private let macAddresses = NodeMACAddresses(["eth0": MACAddress("02:00:00:00:00:03") ?? .zero])
 
   private func reconcile(
-    _ ownership: inout Layer2Ownership, away: [String: LinkAddresses] = [:],
+    _ ownership: inout Layer2Ownership, away: [String: NodeMACAddresses] = [:],
     members: Set<String> = ["node1", "node2", "node3"],
     advertisement: ConfiguredL2Advertisement = .everywhere,
     interfaces: [String] = ["eth0"], after time: Duration = .zero
   ) throws -> Layer2Ownership.Change {
     let names = ["node1", "node2", "node3"]
     var cluster = ClusterView(
-      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeFacts()) }), members: members)
-    cluster.away = away
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }), members: members)
+    cluster.restartingMembers = away
     let change = ownership.reconcile(
-      ServiceSituation(
-        key, ServiceFacts(key: key, addresses: [address]),
+      ServiceSnapshot(
+        key, ServiceInfo(key: key, addresses: [address]),
         endpoints: UsableEndpoints(exist: true, nodes: []),
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
@@ -33,50 +33,51 @@ import Testing
             l2Advertisements: [advertisement])
         ])), cluster: cluster,
       interfaces: LocalInterfaces(
-        Dictionary(uniqueKeysWithValues: interfaces.map { ($0, .answers([.ipv4])) })),
+        Dictionary(uniqueKeysWithValues: interfaces.map { ($0, .usable([.ipv4])) })),
       now: start + time)
     return try #require(change)
   }
 
   private func ownership(_ node: String = "node1") -> Layer2Ownership {
-    Layer2Ownership(rules: Layer2Rules(node: node))
+    Layer2Ownership(policy: Layer2Policy(node: node))
   }
 
   @Test func `The next node in the order answers for the owner until its speaker is back`() throws {
     var (first, second) = (ownership("node1"), ownership("node2"))
     _ = try reconcile(&first)
     _ = try reconcile(&second)
-    let begin = try reconcile(&first, away: ["node3": links])
-    #expect(begin.commands == [.assist(address, .all, as: links)])
-    #expect(begin.outcome == .withheld(.otherNodeLeads("node3")))
-    #expect(try reconcile(&first, away: ["node3": links]).commands == [])
+    let begin = try reconcile(&first, away: ["node3": macAddresses])
+    #expect(begin.commands == [.assist(address, .all, as: macAddresses)])
+    #expect(begin.outcome == .withheld(.ownedByOtherNode("node3")))
+    #expect(try reconcile(&first, away: ["node3": macAddresses]).commands == [])
     #expect(
       try reconcile(&first).commands
-        == [.endAssistance(address, within: GracefulRestartHelper.overlap)])
+        == [.endAssistance(address, within: GracefulRestartHelper.maximumOverlap)])
   }
 
   @Test func `A third node verifies that the assisting node's replies arrive`() throws {
     // The next node replies with its own MAC address if its speaker started after the owner's speaker went down.
     for peer in ["node3", "node1", nil] {
-      let isAnswered = peer != nil
+      let hasReply = peer != nil
       var ownership = ownership("node2")
       _ = try reconcile(&ownership)
-      let begin = try reconcile(&ownership, away: ["node3": links])
+      let begin = try reconcile(&ownership, away: ["node3": macAddresses])
       #expect(begin.commands == [.watch(address, .all)])
       #expect(begin.isVerifyingReplies)
-      if isAnswered {
+      if hasReply {
         let claim = AddressClaim(
-          address: address, hardwareAddress: .zero, interface: "eth0", peer: peer,
+          address: address, macAddress: .zero, interface: "eth0", peer: peer,
           stage: .watching)
         let reaction = ownership.handle(.claimed(claim), now: start)
         #expect(reaction.commands == [.withdraw(address)])
       }
       let end = try reconcile(
-        &ownership, away: ["node3": links], after: GracefulRestartHelper.replyTimeout)
-      #expect(end.repliesWereLost == !isAnswered)
-      #expect(end.commands == (isAnswered ? [] : [.withdraw(address)]))
+        &ownership, away: ["node3": macAddresses], after: GracefulRestartHelper.replyTimeout)
+      #expect(end.repliesWereLost == !hasReply)
+      #expect(end.commands == (hasReply ? [] : [.withdraw(address)]))
       #expect(
-        try !reconcile(&ownership, away: ["node3": links], after: .seconds(9)).repliesWereLost)
+        try !reconcile(&ownership, away: ["node3": macAddresses], after: .seconds(9))
+          .repliesWereLost)
       #expect(try reconcile(&ownership).commands == [])
     }
   }
@@ -84,20 +85,22 @@ import Testing
   @Test func `A delayed report of a split brain also ends the verification`() throws {
     var ownership = ownership("node2")
     let claim = AddressClaim(
-      address: address, hardwareAddress: .zero, interface: "eth0", peer: "node1", stage: .announcing
+      address: address, macAddress: .zero, interface: "eth0", peer: "node1", stage: .announcing
     )
     _ = try reconcile(&ownership)
     _ = ownership.handle(.claimed(claim), now: start)
-    #expect(try reconcile(&ownership, away: ["node3": links]).commands == [.watch(address, .all)])
+    #expect(
+      try reconcile(&ownership, away: ["node3": macAddresses]).commands == [.watch(address, .all)])
     let reaction = ownership.handle(.claimed(claim), now: start + .seconds(2))
     #expect(reaction.commands.contains(.withdraw(address)))
   }
 
   @Test func `A third node that starts assisting stops probing and keeps answering`() throws {
     var ownership = ownership("node2")
-    _ = try reconcile(&ownership, away: ["node3": links])
-    let away = ["node3": links, "node1": links]
-    #expect(try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: links)])
+    _ = try reconcile(&ownership, away: ["node3": macAddresses])
+    let away = ["node3": macAddresses, "node1": macAddresses]
+    #expect(
+      try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: macAddresses)])
     let end = try reconcile(&ownership, away: away, after: GracefulRestartHelper.replyTimeout)
     #expect(end.commands == [])
     #expect(!end.repliesWereLost)
@@ -105,7 +108,7 @@ import Testing
 
   @Test func `The assisting node takes over when the owner fails`() throws {
     var ownership = ownership()
-    _ = try reconcile(&ownership, away: ["node3": links])
+    _ = try reconcile(&ownership, away: ["node3": macAddresses])
     #expect(
       try reconcile(&ownership, members: ["node1", "node2"]).commands == [
         .announce(address, .all, .init())
@@ -114,21 +117,23 @@ import Testing
 
   @Test func `The third node answers when two speakers are down at the same time`() throws {
     var ownership = ownership("node2")
-    let away = ["node3": links, "node1": LinkAddresses(["eth0": .broadcast])]
-    #expect(try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: links)])
+    let away = ["node3": macAddresses, "node1": NodeMACAddresses(["eth0": .broadcast])]
+    #expect(
+      try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: macAddresses)])
   }
 
   @Test func `The address moves on restart if the advertisement requests it`() throws {
     var ownership = ownership()
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.staysOnRestart = false
-    let change = try reconcile(&ownership, away: ["node3": links], advertisement: advertisement)
+    let change = try reconcile(
+      &ownership, away: ["node3": macAddresses], advertisement: advertisement)
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
   @Test func `The node takes over if the owner's MAC address on its link is unknown`() throws {
     var ownership = ownership()
-    let unknown = LinkAddresses(["eth1": .broadcast, "eth2": .zero])
+    let unknown = NodeMACAddresses(["eth1": .broadcast, "eth2": .zero])
     let change = try reconcile(&ownership, away: ["node3": unknown])
     #expect(change.commands == [.announce(address, .all, .init())])
   }
@@ -137,7 +142,7 @@ import Testing
   @Test func `A node keeps an address that would move to an absent node`() throws {
     var ownership = ownership()
     _ = try reconcile(&ownership, members: ["node1", "node2"])
-    let change = try reconcile(&ownership, away: ["node3": links])
+    let change = try reconcile(&ownership, away: ["node3": macAddresses])
     #expect(change.commands == [])
     #expect(change.outcome.announcement != nil)
     #expect(
@@ -163,33 +168,33 @@ import Testing
 
   @Test func `Assistance is withdrawn when the process stops`() throws {
     var ownership = ownership()
-    _ = try reconcile(&ownership, away: ["node3": links])
+    _ = try reconcile(&ownership, away: ["node3": macAddresses])
     #expect(ownership.stop().commands == [.withdraw(address)])
   }
 
   @Test func `Absent members without MAC addresses or shutting down are removed`() {
     var metadata = SpeakerMetadata(
-      version: "1", capabilities: .known, interfaces: ["eth0": [.ipv4]])
+      version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
     let silent = metadata.encoded
-    metadata.links = links
-    var leaving = NodeFacts()
+    metadata.interfaceMACAddresses = macAddresses
+    var leaving = NodeInfo()
     leaving.isShuttingDown = true
     let view = ClusterView(
-      nodes: ["a": NodeFacts(), "b": NodeFacts(), "c": leaving],
+      nodes: ["a": NodeInfo(), "b": NodeInfo(), "c": leaving],
       metadata: ["a": metadata.encoded, "b": silent, "c": metadata.encoded],
       absentees: ["a", "b", "c"])
     #expect(view.members == ["a"])
-    #expect(view.away == ["a": links])
+    #expect(view.restartingMembers == ["a": macAddresses])
   }
 
   @Test func `Absent members are removed if any speaker lacks graceful restart`() {
     var metadata = SpeakerMetadata(
-      version: "1", capabilities: .known, interfaces: ["eth0": [.ipv4]])
-    metadata.links = links
+      version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
+    metadata.interfaceMACAddresses = macAddresses
     let view = ClusterView(
-      nodes: ["a": NodeFacts(), "b": NodeFacts()], metadata: ["a": metadata.encoded, "b": []],
+      nodes: ["a": NodeInfo(), "b": NodeInfo()], metadata: ["a": metadata.encoded, "b": []],
       absentees: ["a"])
     #expect(view.members == ["b"])
-    #expect(view.away == [:])
+    #expect(view.restartingMembers == [:])
   }
 }

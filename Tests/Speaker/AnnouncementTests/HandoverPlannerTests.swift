@@ -9,7 +9,7 @@ import Testing
   private let start = ContinuousClock.now
   private let address: IPAddress
 
-  init() throws { address = try #require(ServiceFacts.web.addresses.first) }
+  init() throws { address = try #require(ServiceInfo.web.addresses.first) }
 
   private func links(_ texts: String...) -> [HandoverLink] {
     texts.compactMap { IPAddress($0) }.compactMap {
@@ -17,26 +17,28 @@ import Testing
     }
   }
 
-  private func status(_ link: String, holds: Bool = true) -> HandoverStatus {
-    HandoverStatus(links: links(link), addresses: AddressBitmap(holds ? [address] : []))
+  private func status(_ link: String, holdsAddress: Bool = true) -> HandoverStatus {
+    HandoverStatus(links: links(link), addresses: AddressBitmap(holdsAddress ? [address] : []))
   }
 
-  private func planner(holds: Bool, peers members: [String: HandoverStatus]) -> HandoverPlanner {
+  private func planner(holdsAddress: Bool, peers members: [String: HandoverStatus])
+    -> HandoverPlanner
+  {
     var peers = HandoverPeers()
     peers.update(members: members, now: start)
     return HandoverPlanner(
-      node: "node1", links: links("10.0.0.1"), held: AddressBitmap(holds ? [address] : []),
+      node: "node1", links: links("10.0.0.1"), held: AddressBitmap(holdsAddress ? [address] : []),
       peers: peers)
   }
 
   /// Returns a cluster of `node1`, `node2` and so on, with the handover status of each node.
   private func cluster(_ statuses: HandoverStatus?...) -> ClusterView {
-    var (nodes, metadata) = ([String: NodeFacts](), [String: [UInt8]]())
+    var (nodes, metadata) = ([String: NodeInfo](), [String: [UInt8]]())
     for (index, status) in statuses.enumerated() {
-      var speaker = SpeakerMetadata(version: "1", capabilities: .known)
+      var speaker = SpeakerMetadata(version: "1", capabilities: .supported)
       speaker.handover = status
       let name = "node\(index + 1)"
-      (nodes[name], metadata[name]) = (NodeFacts(labels: ["name": name]), speaker.encoded)
+      (nodes[name], metadata[name]) = (NodeInfo(labels: ["name": name]), speaker.encoded)
     }
     return ClusterView(nodes: nodes, metadata: metadata)
   }
@@ -47,15 +49,15 @@ import Testing
   ///   - terminating: The nodes with an endpoint that is terminating and still serving.
   private func situation(
     only: String? = nil, ready: [String] = [], terminating: [String] = [],
-    _ change: (inout ServiceFacts) -> Void = { _ in }
-  ) throws -> ServiceSituation {
+    _ change: (inout ServiceInfo) -> Void = { _ in }
+  ) throws -> ServiceSnapshot {
     var advertisement = ConfiguredL2Advertisement(source: .object)
     if let only { advertisement.nodeSelectors = [LabelSelector(matchLabels: ["name": only])] }
     let pool = ConfiguredPool(
-      name: "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
+      name: only ?? "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
       l2Advertisements: [advertisement])
-    var facts = ServiceFacts.web
-    change(&facts)
+    var info = ServiceInfo.web
+    change(&info)
     let endpoints = (ready.map { ($0, true) } + terminating.map { ($0, false) }).map {
       #"{"addresses":[],"nodeName":"\#($0)","conditions":{"ready":\#($1),"serving":true}}"#
     }
@@ -65,15 +67,15 @@ import Testing
          "addressType":"IPv4","endpoints":[\#(endpoints.joined(separator: ","))]}
         """#
     ).decode(EndpointSlice.self)
-    return ServiceSituation(
-      facts.key, facts, endpoints: UsableEndpoints([slice]),
+    return ServiceSnapshot(
+      info.key, info, endpoints: UsableEndpoints([slice]),
       configuration: ValidatedConfiguration(pools: [pool]))
   }
 
   // MARK: Gossip
 
   @Test func `The status survives encoding, even next to many interfaces`() throws {
-    var metadata = SpeakerMetadata(version: "1.1.0", capabilities: .known)
+    var metadata = SpeakerMetadata(version: "1.1.0", capabilities: .supported)
     let status = HandoverStatus(
       links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
     metadata.handover = status
@@ -82,7 +84,7 @@ import Testing
     metadata.linkAddresses = status.links.map(\.address)
     for count in 1...80 {
       metadata.interfaces["eth\(count)"] = [.ipv4]
-      #expect(metadata.encoded.count <= SpeakerMetadata.limit)
+      #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
       #expect(SpeakerMetadata(decoding: metadata.encoded)?.handover == status)
     }
   }
@@ -141,12 +143,15 @@ import Testing
   // MARK: Policies
 
   @Test(arguments: [false, true])
-  func `A node forwards exactly while another node on its subnet holds the address`(holds: Bool) {
+  func `A node forwards exactly while another node on its subnet holds the address`(
+    holdsAddress: Bool
+  ) {
     func action(_ peer: HandoverStatus) -> HandoverPolicy.Action? {
-      planner(holds: holds, peers: ["node2": peer]).policies(for: [address])[address]?.fromClient
+      planner(holdsAddress: holdsAddress, peers: ["node2": peer]).policies(for: [address])[address]?
+        .fromClient
     }
     #expect(action(status("10.0.0.2")) == IPAddress("10.0.0.2").map { .forward(to: $0) })
-    #expect(action(status("10.0.0.2", holds: false)) == nil)
+    #expect(action(status("10.0.0.2", holdsAddress: false)) == nil)
     #expect(action(status("10.0.1.2")) == nil)
   }
 
@@ -154,7 +159,7 @@ import Testing
     var peers = HandoverPeers()
     func chain(hasSuspects: Bool, after delay: Duration) -> [String] {
       peers.update(
-        members: ["node2": status("10.0.0.2", holds: false)], hasSuspects: hasSuspects,
+        members: ["node2": status("10.0.0.2", holdsAddress: false)], hasSuspects: hasSuspects,
         now: start + delay)
       return HandoverPlanner(
         node: "node1", links: links("10.0.0.1"), held: AddressBitmap([address]), peers: peers
@@ -176,7 +181,7 @@ import Testing
 
   @Test func `Coverage names the chain or the limitation`() throws {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
-    let planner = planner(holds: true, peers: ["node2": other])
+    let planner = planner(holdsAddress: true, peers: ["node2": other])
     let web = try situation().eligibility.get()
     let dns = try situation { $0.hasOnlyTCPPorts = false }.eligibility.get()
     let pinned = try situation(only: "node1").eligibility.get()
@@ -202,14 +207,14 @@ import Testing
       _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"], isLocal: Bool = true
     ) throws -> Set<String> {
       var situation = try situation(only: only, ready: ready, terminating: ["node1"]) {
-        $0.isLocal = isLocal
+        $0.hasLocalTrafficPolicy = isLocal
       }
       situation.drainTerminatingEndpoints(cluster: cluster)
       return situation.endpoints.nodes
     }
     let (flat, both) = (cluster(own, other), Set(["node1", "node2"]))
     var excluded = flat
-    excluded.nodes["node2"]?.labels[NodeFacts.exclusionLabel] = ""
+    excluded.nodes["node2"]?.labels[NodeInfo.exclusionLabel] = ""
     #expect(try remaining(flat) == ["node2"])
     #expect(try remaining(flat, ready: []) == ["node1"])
     #expect(try remaining(flat, ready: ["node1", "node2"]) == both)

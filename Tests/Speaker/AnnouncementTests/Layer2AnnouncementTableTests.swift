@@ -17,7 +17,7 @@ import Testing
   ) -> Layer2Announcement {
     Layer2Announcement(
       pool: "gold", addresses: addresses,
-      terms: AnnouncementTerms(
+      settings: AnnouncementSettings(
         interfaces: interfaces, refreshInterval: interval, detectsDuplicates: detectsDuplicates))
   }
 
@@ -27,7 +27,7 @@ import Testing
   ) -> Layer2AnnouncementTable.Change {
     .announce(
       address,
-      AnnouncementTerms(
+      AnnouncementSettings(
         interfaces: interfaces, refreshInterval: interval, detectsDuplicates: detectsDuplicates))
   }
 

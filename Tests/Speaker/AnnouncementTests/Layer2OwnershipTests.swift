@@ -11,28 +11,28 @@ import Testing
   private let key = NamespacedName(namespace: "default", name: "web")
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
   private let other = IPAddress("192.168.1.241") ?? .v4(.unspecified)
-  private let six = IPAddress("fd98::1") ?? .v4(.unspecified)
+  private let ipv6Address = IPAddress("fd98::1") ?? .v4(.unspecified)
   private let macAddress = MACAddress("02:00:00:00:00:03") ?? .zero
 
   private func ownership() -> Layer2Ownership {
-    Layer2Ownership(rules: Layer2Rules(node: "node1"))
+    Layer2Ownership(policy: Layer2Policy(node: "node1"))
   }
 
   /// Reconciles the Service with the given members and returns the change.
   private func reconcile(
     _ ownership: inout Layer2Ownership, members: Set<String>, after time: Duration,
-    service: ServiceFacts? = nil, advertisement: ConfiguredL2Advertisement = .everywhere,
-    interfaces: LocalInterfaces = LocalInterfaces(["eth0": .answers([.ipv4])]),
+    service: ServiceInfo? = nil, advertisement: ConfiguredL2Advertisement = .everywhere,
+    interfaces: LocalInterfaces = LocalInterfaces(["eth0": .usable([.ipv4])]),
     cutOff: Set<String> = ["node3"]
   ) -> Layer2Ownership.Change? {
     let nodes = ["node1", "node2", "node3"].map {
-      ($0, NodeFacts(labels: ["zone": $0 == "node1" ? "a" : "b"]))
+      ($0, NodeInfo(labels: ["zone": $0 == "node1" ? "a" : "b"]))
     }
     var cluster = ClusterView(nodes: Dictionary(uniqueKeysWithValues: nodes), members: members)
-    cluster.cutOff = cutOff.subtracting(members)
+    cluster.aliveNonMembers = cutOff.subtracting(members)
     return ownership.reconcile(
-      ServiceSituation(
-        service?.key ?? key, service ?? ServiceFacts(key: key, addresses: [address]),
+      ServiceSnapshot(
+        service?.key ?? key, service ?? ServiceInfo(key: key, addresses: [address]),
         endpoints: UsableEndpoints(exist: true, nodes: []),
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
@@ -49,7 +49,7 @@ import Testing
     ownership.handle(
       .claimed(
         AddressClaim(
-          address: address, hardwareAddress: macAddress, interface: "eth0", peer: "node3",
+          address: address, macAddress: macAddress, interface: "eth0", peer: "node3",
           stage: .announcing)), now: start + time)
   }
 
@@ -60,8 +60,8 @@ import Testing
     receiveClaim(&ownership, after: .seconds(1))
     let yielded = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(1)))
     #expect(yielded.commands == [.watch(address, .all)])
-    let silence = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(5)))
-    #expect(silence.commands == [.announce(address, .all, .init())])
+    let afterTimeout = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(5)))
+    #expect(afterTimeout.commands == [.announce(address, .all, .init())])
   }
 
   @Test func `Does not yield to a node that is seen on the link but not proven alive`() throws {
@@ -84,7 +84,7 @@ import Testing
     receiveClaim(&ownership, after: .seconds(1))
     let joined = try #require(
       reconcile(&ownership, members: ["node1", "node3"], after: .seconds(1)))
-    #expect(joined.outcome == .withheld(.otherNodeLeads("node3")))
+    #expect(joined.outcome == .withheld(.ownedByOtherNode("node3")))
     receiveClaim(&ownership, after: .seconds(2))
     let left = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(2)))
     #expect(left.commands == [.announce(address, .all, .init())])
@@ -98,8 +98,8 @@ import Testing
   @Test func `Lets the responder decide whether the next owner has announced the address`() throws {
     var ownership = ownership()
     let members: Set = ["node1", "node3"]
-    for turn in 0..<2 {
-      let time = Duration.milliseconds(turn * 500)
+    for round in 0..<2 {
+      let time = Duration.milliseconds(round * 500)
       _ = reconcile(&ownership, members: members, after: time, advertisement: .on(zone: "a"))
       receiveClaim(&ownership, after: time)
       let moved = try #require(
@@ -135,10 +135,10 @@ import Testing
     #expect(moved.outcome == .withheld(.noMatchingAdvertisement(leader: "node2")))
     #expect(moved.commands == [.handOver(address, within: Layer2Ownership.handoverTimeout)])
     _ = reconcile(&ownership, members: ["node1", "node2"], after: .seconds(2))
-    let silenced = try #require(
+    let withdrawn = try #require(
       reconcile(
         &ownership, members: ["node1", "node2"], after: .seconds(3), advertisement: .on(zone: "c")))
-    #expect(silenced.commands == [.withdraw(address)])
+    #expect(withdrawn.commands == [.withdraw(address)])
   }
 
   // MARK: Changes to existing announcements
@@ -157,7 +157,7 @@ import Testing
     #expect(edited.addresses == [address])
     // A second Service shares the address, and the first is then reconciled with the new interval.
     advertisement.refreshInterval = .seconds(30)
-    let second = ServiceFacts(
+    let second = ServiceInfo(
       key: NamespacedName(namespace: "default", name: "zweb"), addresses: [address])
     let joined = try #require(
       reconcile(
@@ -224,24 +224,24 @@ import Testing
         ["eth0": .unusable(.hasMaster, master: "bond0"), "eth1": .unusable(.isDown, master: nil)],
         [.unusable("eth0", .hasMaster, master: "bond0"), .unusable("eth1", .isDown, master: nil)]
       ),
-      (["tun0": .answers([.ipv6])], [.lacksFamily("tun0", .ipv4)]),
-    ] as [([String: LocalInterfaces.Ability], [InterfaceObstacle])])
+      (["tun0": .usable([.ipv6])], [.lacksFamily("tun0", .ipv4)]),
+    ] as [([String: LocalInterfaces.FamilySupport], [InterfaceProblem])])
   func `Does not report an announcement when no interface is usable`(
-    abilities: [String: LocalInterfaces.Ability], obstacles: [InterfaceObstacle]
+    abilities: [String: LocalInterfaces.FamilySupport], problems: [InterfaceProblem]
   ) throws {
     var ownership = ownership()
     let change = try #require(
       reconcile(
         &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(abilities)))
-    guard case .interfacesMissing(let shortage) = change.outcome else {
+    guard case .interfacesMissing(let missingInterfaces) = change.outcome else {
       Issue.record("\(change.outcome)")
       return
     }
-    #expect(shortage.obstacles == obstacles)
-    #expect(shortage.addresses == [address])
+    #expect(missingInterfaces.problems == problems)
+    #expect(missingInterfaces.addresses == [address])
     #expect(change.commands.isEmpty && change.addresses.isEmpty)
-    let able = try #require(reconcile(&ownership, members: ["node1"], after: .zero))
-    #expect(able.commands == [.announce(address, .all, .init())])
+    let eligible = try #require(reconcile(&ownership, members: ["node1"], after: .zero))
+    #expect(eligible.commands == [.announce(address, .all, .init())])
     let lost = try #require(
       reconcile(
         &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(abilities)))
@@ -252,21 +252,21 @@ import Testing
     throws
   {
     var ownership = ownership()
-    let service = ServiceFacts(key: key, addresses: [address, six])
+    let service = ServiceInfo(key: key, addresses: [address, ipv6Address])
     let change = try #require(
       reconcile(&ownership, members: ["node1"], after: .zero, service: service))
     #expect(change.commands == [.announce(address, .all, .init())])
     #expect(change.addresses == [address])
-    let shortage = try #require(change.outcome.announcement?.shortage)
-    #expect(shortage.addresses == [six])
-    #expect(shortage.obstacles == [.lacksFamily("eth0", .ipv6)])
+    let missingInterfaces = try #require(change.outcome.announcement?.missingInterfaces)
+    #expect(missingInterfaces.addresses == [ipv6Address])
+    #expect(missingInterfaces.problems == [.lacksFamily("eth0", .ipv6)])
     // The interface gains IPv6 support.
     let both = try #require(
       reconcile(
         &ownership, members: ["node1"], after: .zero, service: service,
-        interfaces: LocalInterfaces(["eth0": .answers([.ipv4, .ipv6])])))
-    #expect(both.commands == [.announce(six, .all, .init())])
-    #expect(both.addresses == [address, six])
+        interfaces: LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])))
+    #expect(both.commands == [.announce(ipv6Address, .all, .init())])
+    #expect(both.addresses == [address, ipv6Address])
   }
 
   @Test(
@@ -282,9 +282,9 @@ import Testing
         ]
       ),
       (["tun0"], [.lacksFamily("tun0", .ipv4)]),
-    ] as [([String], [InterfaceObstacle])])
+    ] as [([String], [InterfaceProblem])])
   func `Reports why each listed interface is not used`(
-    names: [String], obstacles: [InterfaceObstacle]
+    names: [String], problems: [InterfaceProblem]
   )
     throws
   {
@@ -293,13 +293,13 @@ import Testing
       reconcile(
         &ownership, members: ["node1"], after: .zero, advertisement: .on(interfaces: names),
         interfaces: LocalInterfaces([
-          "eth0": .answers([.ipv4, .ipv6]), "port": .unusable(.hasMaster, master: "br0"),
-          "noarp": .unusable(.hasNoAddressResolution, master: nil), "tun0": .answers([.ipv6]),
+          "eth0": .usable([.ipv4, .ipv6]), "port": .unusable(.hasMaster, master: "br0"),
+          "noarp": .unusable(.hasNoAddressResolution, master: nil), "tun0": .usable([.ipv6]),
         ])))
-    guard case .interfacesMissing(let shortage) = change.outcome else {
+    guard case .interfacesMissing(let missingInterfaces) = change.outcome else {
       Issue.record("\(change.outcome)")
       return
     }
-    #expect(shortage.obstacles == obstacles)
+    #expect(missingInterfaces.problems == problems)
   }
 }

@@ -9,9 +9,9 @@ import Testing
   let service = NamespacedName(namespace: "ns", name: "web")
 
   func contents(_ interfaces: NameSelection) -> ServiceL2Status.Status {
-    ServiceL2Status.contents(
+    ServiceL2Status.makeStatus(
       of: Layer2Announcement(
-        pool: "gold", addresses: [], terms: AnnouncementTerms(interfaces: interfaces)),
+        pool: "gold", addresses: [], settings: AnnouncementSettings(interfaces: interfaces)),
       for: service, node: "node1", usableInterfaces: ["eth0", "eth1", "eth2"])
   }
 
@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test func `Recovers the Service and node from the labels`() {
-    let labels = ServiceL2Status.labels(about: service, node: "node1")
+    let labels = ServiceL2Status.labels(for: service, node: "node1")
     #expect(
       labels == [
         "metallb.io/node": "node1", "metallb.io/service-name": "web",

@@ -7,13 +7,15 @@ import Testing
 @Suite struct ServingStatusTests {
   private func metadata(_ change: (inout SpeakerMetadata) -> Void = { _ in }) -> [UInt8] {
     var metadata = SpeakerMetadata(
-      version: "1", capabilities: .known, interfaces: ["eth0": [.ipv4]])
-    metadata.links = LinkAddresses(["eth0": MACAddress(number: 0x0200_0000_0001) ?? .zero])
+      version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
+    metadata.interfaceMACAddresses = NodeMACAddresses([
+      "eth0": MACAddress(number: 0x0200_0000_0001) ?? .zero
+    ])
     change(&metadata)
     return metadata.encoded
   }
 
-  private let nodes = ["a": NodeFacts(), "b": NodeFacts(), "c": NodeFacts()]
+  private let nodes = ["a": NodeInfo(), "b": NodeInfo(), "c": NodeInfo()]
 
   @Test(arguments: KubeProxyFailure.allCases)
   func `Round-trips through gossip metadata`(failure: KubeProxyFailure) {
@@ -28,7 +30,7 @@ import Testing
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["a", "b"])
     #expect(ClusterView(nodes: nodes, metadata: all, suspects: ["a"]).members == ["b"])
     let view = ClusterView(nodes: nodes, metadata: all, absentees: ["a"])
-    #expect(view.members == ["b"] && view.away.isEmpty)
+    #expect(view.members == ["b"] && view.restartingMembers.isEmpty)
     all["a"] = metadata { $0.serving.isStopping = true }
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["b"])
   }
@@ -41,9 +43,9 @@ import Testing
         $0.serving.setFailedOwners(["a"])
       },
     ]
-    #expect(ClusterView(nodes: nodes, metadata: all).notServing == ["a"])
+    #expect(ClusterView(nodes: nodes, metadata: all).kubeProxyFailed == ["a"])
     all["c"] = metadata { $0.capabilities.remove(.servingChecks) }
     let view = ClusterView(nodes: nodes, metadata: all, suspects: ["a"])
-    #expect(view.notServing == [] && view.members == ["a", "b", "c"])
+    #expect(view.kubeProxyFailed == [] && view.members == ["a", "b", "c"])
   }
 }

@@ -9,9 +9,9 @@ struct SpeakerMetadataTests {
 
   @Test func `Encodes to the documented format`() {
     let metadata = SpeakerMetadata(
-      version: "1.0", capabilities: .known.subtracting(NodeRefusal.capabilities),
+      version: "1.0", capabilities: .supported.subtracting(NodeRejection.capabilities),
       interfaces: ["eth1": [.ipv4], "br0": .both],
-      hardwareAddresses: [Self.second, Self.first])
+      macAddresses: [Self.second, Self.first])
     #expect(
       metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 0x13, 0xef, 3] + Array("1.0".utf8) + [2, 3]
         + Array("br0".utf8) + [4] + Array("eth1".utf8) + [3, 1] + [2] + Self.first.bytes
@@ -30,24 +30,24 @@ struct SpeakerMetadataTests {
           interfaces: ["br0": .both, "eth1": .both]))
     // New fields are only appended, so the prefix that version 0.1 reads is unchanged.
     let metadata = SpeakerMetadata(
-      version: "0.1", capabilities: .known, interfaces: ["br0": [.ipv6], "eth1": [.ipv4]],
-      hardwareAddresses: [Self.first])
+      version: "0.1", capabilities: .supported, interfaces: ["br0": [.ipv6], "eth1": [.ipv4]],
+      macAddresses: [Self.first])
     #expect(Array(metadata.encoded.prefix(bytes.count).dropFirst(8)) == Array(bytes.dropFirst(8)))
   }
 
   @Test(arguments: [[], ["eth0"], ["bond0", "bond0.100", "enp0s31f6"]])
   func `Round-trips through encoding and decoding`(interfaces: [String]) throws {
     let metadata = SpeakerMetadata(
-      version: "v0.1.2-ü", capabilities: .known,
+      version: "v0.1.2-ü", capabilities: .supported,
       interfaces: Dictionary(uniqueKeysWithValues: interfaces.map { ($0, [.ipv6]) }),
-      hardwareAddresses: [Self.first, Self.second])
+      macAddresses: [Self.first, Self.second])
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
   }
 
   @Test func `Encodes the MAC address of each interface`() throws {
     var metadata = SpeakerMetadata(
-      version: "1", capabilities: .known, interfaces: ["eth1": [.ipv4], "br0": .both])
-    metadata.links = LinkAddresses(["eth1": Self.first, "br0": Self.second])
+      version: "1", capabilities: .supported, interfaces: ["eth1": [.ipv4], "br0": .both])
+    metadata.interfaceMACAddresses = NodeMACAddresses(["eth1": Self.first, "br0": Self.second])
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
     let end: [UInt8] = [2] + Self.second.bytes + Self.first.bytes + [0, 0]
     #expect(Array(metadata.encoded.suffix(end.count)) == end)
@@ -55,15 +55,15 @@ struct SpeakerMetadataTests {
 
   @Test(arguments: [SpeakerMetadata.Tenure.starting, .new, .settled])
   func `Encodes the tenure`(tenure: SpeakerMetadata.Tenure) throws {
-    var metadata = SpeakerMetadata(version: "1", capabilities: .known)
+    var metadata = SpeakerMetadata(version: "1", capabilities: .supported)
     metadata.tenure = tenure
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)).tenure == tenure)
   }
 
   @Test func `Ignores fields appended by later versions`() {
     let metadata = SpeakerMetadata(
-      version: "", capabilities: .known, interfaces: ["eth0": [.ipv4]],
-      hardwareAddresses: [Self.first])
+      version: "", capabilities: .supported, interfaces: ["eth0": [.ipv4]],
+      macAddresses: [Self.first])
     #expect(SpeakerMetadata(decoding: metadata.encoded + [1, 2, 3]) == metadata)
   }
 
@@ -71,19 +71,19 @@ struct SpeakerMetadataTests {
     let names = (0..<40).map { ("interface-name\($0)", Set<AddressFamily>.both) }
     let metadata = SpeakerMetadata(
       version: String(repeating: "v", count: 300),
-      capabilities: .known.subtracting(NodeRefusal.capabilities),
-      interfaces: Dictionary(uniqueKeysWithValues: names), hardwareAddresses: [Self.first])
-    #expect(metadata.encoded.count <= SpeakerMetadata.limit)
+      capabilities: .supported.subtracting(NodeRejection.capabilities),
+      interfaces: Dictionary(uniqueKeysWithValues: names), macAddresses: [Self.first])
+    #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
     let read = try #require(SpeakerMetadata(decoding: metadata.encoded))
     #expect(
       read.capabilities
         == [
-          .draining, .hardwareAddresses, .drainConditions, .balancedOwnership, .nodeQuestions,
+          .draining, .macAddresses, .drainConditions, .balancedOwnership, .kernelProbes,
           .gracefulRestart, .camelCaseValues, .servingChecks,
         ])
     #expect(read.interfaces == [:])
     #expect(read.version.count == 64)
-    #expect(read.hardwareAddresses == [Self.first])
+    #expect(read.macAddresses == [Self.first])
   }
 
   /// The names have the kernel's maximum length of 15 bytes, so at some count the names just fit but the following
@@ -94,9 +94,9 @@ struct SpeakerMetadataTests {
     let addresses = Set(
       (0..<UInt64(count)).compactMap { MACAddress(number: 0x0200_0000_0000 + $0) })
     let metadata = SpeakerMetadata(
-      version: "1.2.3", capabilities: .known,
-      interfaces: Dictionary(uniqueKeysWithValues: names), hardwareAddresses: addresses)
-    #expect(metadata.encoded.count <= SpeakerMetadata.limit)
+      version: "1.2.3", capabilities: .supported,
+      interfaces: Dictionary(uniqueKeysWithValues: names), macAddresses: addresses)
+    #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
     let read = try #require(SpeakerMetadata(decoding: metadata.encoded))
     if read.capabilities.contains(.familyAvailability) {
       #expect(read.interfaces == metadata.interfaces)
@@ -105,14 +105,14 @@ struct SpeakerMetadataTests {
     } else {
       #expect(read.interfaces == [:])
     }
-    #expect(read.hardwareAddresses.isSubset(of: addresses))
+    #expect(read.macAddresses.isSubset(of: addresses))
     if count <= 20 { #expect(read == metadata) }
   }
 
   @Test func `Rejects truncated data and other formats`() {
     let metadata = SpeakerMetadata(
-      version: "1", capabilities: .known, interfaces: ["eth0": .both, "eth1": [.ipv4]],
-      hardwareAddresses: [Self.first])
+      version: "1", capabilities: .supported, interfaces: ["eth0": .both, "eth1": [.ipv4]],
+      macAddresses: [Self.first])
     for length in 0..<metadata.encoded.count {
       #expect(SpeakerMetadata(decoding: Array(metadata.encoded.prefix(length))) == nil)
     }

@@ -9,9 +9,9 @@ import Testing
   @Test func `A node counts as answering for three seconds after its last frame`() {
     var resolver = SplitBrainResolver()
     _ = resolver.recordFrame(from: "a", for: address, now: start)
-    let before = resolver.nodes(answeringFor: [address], now: start + .milliseconds(2999))
+    let before = resolver.nodes(respondingFor: [address], now: start + .milliseconds(2999))
     #expect(before == ["a"])
-    let after = resolver.nodes(answeringFor: [address], now: start + .seconds(3))
+    let after = resolver.nodes(respondingFor: [address], now: start + .seconds(3))
     #expect(after.isEmpty)
   }
 
@@ -28,10 +28,10 @@ import Testing
     resolver.updateMembers(["a", "b"])
     for node in ["a", "b"] { _ = resolver.recordFrame(from: node, for: address, now: start) }
     resolver.updateMembers(["b"])
-    let remaining = resolver.nodes(answeringFor: [address], now: start)
+    let remaining = resolver.nodes(respondingFor: [address], now: start)
     #expect(remaining == ["b"])
     _ = resolver.recordFrame(from: "a", for: address, now: start)
-    let afterNewFrame = resolver.nodes(answeringFor: [address], now: start)
+    let afterNewFrame = resolver.nodes(respondingFor: [address], now: start)
     #expect(afterNewFrame == ["a", "b"])
   }
 }

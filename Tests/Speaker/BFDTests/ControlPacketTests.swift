@@ -38,12 +38,12 @@ struct ControlPacketTests {
   /// Each breaks one rule of RFC 5880 §6.8.6.
   @Test(
     arguments: [
-      ([0: 0x00], DroppedPacket.version), ([0: 0x40], .version), ([3: 23], .length),
+      ([0: 0x00], DropReason.version), ([0: 0x40], .version), ([3: 23], .length),
       ([3: 25], .length), ([2: 0], .detectMult), ([1: 0xc1], .multipoint),
       ([1: 0xc4], .authentication), ([7: 0], .discriminator), ([11: 0], .discriminator),
-    ] as [([Int: UInt8], DroppedPacket)])
+    ] as [([Int: UInt8], DropReason)])
   func `An invalid packet is dropped with the matching reason`(
-    change: [Int: UInt8], reason: DroppedPacket
+    change: [Int: UInt8], reason: DropReason
   ) {
     var bytes: [UInt8] = [0x20, 0xc0, 3, 24, 0, 0, 0, 1, 0, 0, 0, 2]
     bytes += [UInt8](repeating: 0, count: 12)
@@ -65,8 +65,8 @@ struct ControlPacketTests {
     var bytes: [UInt8] = []
     ControlPacket(state: .up, myDiscr: 1, yourDiscr: 2).encode(into: &bytes)
     for length in 0..<bytes.count {
-      let cut = Array(bytes.prefix(length))
-      #expect(throws: DroppedPacket.truncated) { try ControlPacket(decoding: cut.span.bytes) }
+      let truncated = Array(bytes.prefix(length))
+      #expect(throws: DropReason.truncated) { try ControlPacket(decoding: truncated.span.bytes) }
     }
     var generator = SeededGenerator(seed: 1)
     for _ in 0..<100_000 {

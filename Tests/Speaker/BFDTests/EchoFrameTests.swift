@@ -10,10 +10,10 @@ struct EchoFrameTests {
   }
 
   /// A Control packet from 02:00:00:00:00:02 to 02:00:00:00:00:01.
-  private static func heard(_ source: String, _ destination: String) throws -> EchoFrame {
+  private static func controlFrame(_ source: String, _ destination: String) throws -> EchoFrame {
     var frame = try #require(decode(bytes(returned)))
-    frame.destinationHardwareAddress = try #require(MACAddress("02:00:00:00:00:01"))
-    frame.sourceHardwareAddress = try #require(MACAddress("02:00:00:00:00:02"))
+    frame.destinationMAC = try #require(MACAddress("02:00:00:00:00:01"))
+    frame.sourceMAC = try #require(MACAddress("02:00:00:00:00:02"))
     frame.source = try #require(IPAddress(source))
     frame.destination = try #require(IPAddress(destination))
     frame.content = .control
@@ -55,24 +55,24 @@ struct EchoFrameTests {
     ),
   ])
   func `An echo packet is sent to the peer's MAC address and the local IP address`(
-    peer: String, own: String, expected: String
+    peer: String, localAddress: String, expected: String
   ) throws {
-    let heard = try Self.heard(peer, own)
+    let controlFrame = try Self.controlFrame(peer, localAddress)
     var bytes: [UInt8] = []
-    let frame = EchoFrame(answering: heard, session: 0x1234_5678)
+    let frame = EchoFrame(toSenderOf: controlFrame, session: 0x1234_5678)
     frame.encode(into: &bytes)
     #expect(bytes == Self.bytes(expected))
     #expect(Self.decode(bytes) == frame)
   }
 
   @Test func `Truncated and random frames do not crash the decoder`() {
-    let whole = Self.bytes(Self.returned)
-    for length in 0..<whole.count {
-      _ = Self.decode(Array(whole.prefix(length)))
+    let complete = Self.bytes(Self.returned)
+    for length in 0..<complete.count {
+      _ = Self.decode(Array(complete.prefix(length)))
     }
     var generator = SeededGenerator(seed: 1)
     for _ in 0..<50_000 {
-      var bytes = whole
+      var bytes = complete
       for _ in 0..<3 {
         bytes[Int.random(in: 12..<bytes.count, using: &generator)] = .random(
           in: 0...255, using: &generator)

@@ -8,13 +8,13 @@ struct Simulation {
   typealias Instant = ContinuousClock.Instant
 
   /// One end: a table with one session, and the state of its process.
-  struct End {
+  struct Endpoint {
     var address: IPAddress
     var settings: SessionSettings
-    var table = SessionTable()
+    var table = BFDStateMachine()
     var isAlive = true
     /// When the last packet arrived.
-    var lastHeard: Instant?
+    var lastReceived: Instant?
     var state = BFDSessionState.down
     /// The earliest time at which the next packet can arrive.
     fileprivate var nextArrival: Instant?
@@ -25,10 +25,10 @@ struct Simulation {
     var end: Int
     var event: SessionTransition.Event
     /// The time since the last packet from the other end.
-    var silence: Duration
+    var timeSinceLastPacket: Duration
   }
 
-  private struct Flight {
+  private struct InFlightPacket {
     var arrival: Instant
     var destination: Int
     var bytes: [UInt8]
@@ -37,15 +37,15 @@ struct Simulation {
 
   let start = ContinuousClock.now
   private(set) var now: Instant
-  private(set) var ends: [End]
+  private(set) var ends: [Endpoint]
   private(set) var events: [Event] = []
   /// The number of packets lost per thousand.
   var lossPerMille = 0
-  var isCut = false
+  var isLinkDown = false
   /// The one-way delay in microseconds.
   var delay: ClosedRange<Int> = 10...1_000
   var generator: SeededGenerator
-  private var flights: [Flight] = []
+  private var inFlightPackets: [InFlightPacket] = []
 
   /// Creates both ends.
   ///
@@ -58,7 +58,7 @@ struct Simulation {
     for index in 0...1 {
       var settings = SessionSettings(SessionKey(peer: addresses[1 - index]))
       change(&settings, &generator)
-      ends.append(End(address: addresses[index], settings: settings))
+      ends.append(Endpoint(address: addresses[index], settings: settings))
     }
     for index in 0...1 { apply(index) }
   }
@@ -79,7 +79,7 @@ struct Simulation {
   /// Kills the process without sending AdminDown.
   mutating func kill(_ index: Int) {
     ends[index].isAlive = false
-    ends[index].table = SessionTable()
+    ends[index].table = BFDStateMachine()
     ends[index].state = .down
   }
 
@@ -92,15 +92,17 @@ struct Simulation {
   {
     let end = now + duration
     while !isReached(self) {
-      let flight = flights.indices.min { flights[$0].arrival < flights[$1].arrival }
-      let arrival = flight.map { flights[$0].arrival }
+      let flight = inFlightPackets.indices.min {
+        inFlightPackets[$0].arrival < inFlightPackets[$1].arrival
+      }
+      let arrival = flight.map { inFlightPackets[$0].arrival }
       let due = ends.indices.compactMap { index in
         ends[index].table.deadline.map { (time: $0, end: index) }
       }.min { $0.time < $1.time }
       guard let next = [arrival, due?.time].compactMap({ $0 }).min(), next <= end else { break }
       now = max(now, next)
       if let flight, arrival == next {
-        deliver(flights.remove(at: flight))
+        deliver(inFlightPackets.remove(at: flight))
       } else if let due {
         var actions: [Action] = []
         ends[due.end].table.advance(now: now, using: &generator, into: &actions)
@@ -110,7 +112,7 @@ struct Simulation {
     if !isReached(self) { now = end }
   }
 
-  private mutating func deliver(_ flight: Flight) {
+  private mutating func deliver(_ flight: InFlightPacket) {
     guard ends[flight.destination].isAlive else { return }
     var actions: [Action] = []
     ends[flight.destination].table.receive(
@@ -119,7 +121,7 @@ struct Simulation {
         source: ends[1 - flight.destination].address,
         destination: ends[flight.destination].address, kind: flight.kind, interface: 1,
         timeToLive: 255), now: now, using: &generator, into: &actions)
-    ends[flight.destination].lastHeard = now
+    ends[flight.destination].lastReceived = now
     perform(actions, of: flight.destination)
   }
 
@@ -127,23 +129,25 @@ struct Simulation {
     for action in actions {
       switch action {
       case .send(let packet, _, let kind):
-        guard !isCut, Int.random(in: 0..<1000, using: &generator) >= lossPerMille else { continue }
+        guard !isLinkDown, Int.random(in: 0..<1000, using: &generator) >= lossPerMille else {
+          continue
+        }
         var bytes: [UInt8] = []
         packet.encode(into: &bytes)
         let delay = Duration.microseconds(Int.random(in: delay, using: &generator))
         // Packets in one direction are not reordered.
         let arrival = max(now + delay, ends[1 - index].nextArrival ?? now)
         ends[1 - index].nextArrival = arrival + .microseconds(1)
-        flights.append(
-          Flight(arrival: arrival, destination: 1 - index, bytes: bytes, kind: kind))
+        inFlightPackets.append(
+          InFlightPacket(arrival: arrival, destination: 1 - index, bytes: bytes, kind: kind))
       case .report(let report):
         ends[index].state = report.event == .up ? .up : .down
         events.append(
           Event(
             time: now, end: index, event: report.event,
-            silence: ends[index].lastHeard.map { now - $0 } ?? .zero))
+            timeSinceLastPacket: ends[index].lastReceived.map { now - $0 } ?? .zero))
       case .sendEcho(let session):
-        ends[index].table.couldNotEcho(session: session)
+        ends[index].table.echoSendFailed(session: session)
       case .close:
         break
       }
@@ -152,7 +156,7 @@ struct Simulation {
 
   var isUp: Bool { ends.allSatisfy { $0.state == .up } }
 
-  var downs: [Event] { events.filter { $0.event != .up } }
+  var downEvents: [Event] { events.filter { $0.event != .up } }
 
   /// Returns the detection time of an end, as negotiated with the other end.
   func detectionTime(_ index: Int) -> Duration {

@@ -19,7 +19,7 @@ struct SimulationTests {
       simulation.run(for: .seconds(2)) { $0.isUp }
       #expect(simulation.isUp, "seed \(seed)")
       simulation.run(for: .seconds(60))
-      #expect(simulation.downs.isEmpty, "seed \(seed)")
+      #expect(simulation.downEvents.isEmpty, "seed \(seed)")
     }
   }
 
@@ -34,7 +34,7 @@ struct SimulationTests {
         simulation.change(end) { Self.randomize(&$0, &generator) }
         simulation.generator = generator
       }
-      #expect(simulation.downs.isEmpty, "seed \(seed)")
+      #expect(simulation.downEvents.isEmpty, "seed \(seed)")
     }
   }
 
@@ -44,9 +44,9 @@ struct SimulationTests {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.lossPerMille = 200
       simulation.run(for: .seconds(120))
-      for down in simulation.downs where down.event == .down(.detectionTimeExpired) {
+      for down in simulation.downEvents where down.event == .down(.detectionTimeExpired) {
         downs += 1
-        #expect(down.silence >= simulation.detectionTime(down.end), "seed \(seed)")
+        #expect(down.timeSinceLastPacket >= simulation.detectionTime(down.end), "seed \(seed)")
       }
     }
     // Make sure that sessions did go down, or the test would prove nothing.
@@ -57,18 +57,18 @@ struct SimulationTests {
     for seed in 0..<500 as Range<UInt64> {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(20))
-      simulation.isCut = true
-      let cut = simulation.now
+      simulation.isLinkDown = true
+      let linkDownTime = simulation.now
       simulation.run(for: .seconds(20))
       for end in 0...1 {
-        let down = simulation.downs.first { $0.end == end }
+        let down = simulation.downEvents.first { $0.end == end }
         #expect(down?.event == .down(.detectionTimeExpired), "seed \(seed)")
         let latency = Duration.milliseconds(1)
         #expect(
-          (down?.time ?? simulation.now) - cut <= simulation.detectionTime(end) + latency,
+          (down?.time ?? simulation.now) - linkDownTime <= simulation.detectionTime(end) + latency,
           "seed \(seed)")
       }
-      simulation.isCut = false
+      simulation.isLinkDown = false
       simulation.run(for: .seconds(3)) { $0.isUp }
       #expect(simulation.isUp, "seed \(seed)")
     }
@@ -82,8 +82,8 @@ struct SimulationTests {
       simulation.run(for: .milliseconds(5))
       simulation.restart(0)
       let back = simulation.now
-      simulation.run(for: .milliseconds(10)) { !$0.downs.isEmpty }
-      #expect(simulation.downs.map(\.end) == [1], "seed \(seed)")
+      simulation.run(for: .milliseconds(10)) { !$0.downEvents.isEmpty }
+      #expect(simulation.downEvents.map(\.end) == [1], "seed \(seed)")
       #expect(simulation.now - back <= .milliseconds(2), "seed \(seed)")
       simulation.run(for: .seconds(2)) { $0.isUp }
       #expect(simulation.isUp, "seed \(seed)")
@@ -98,7 +98,7 @@ struct SimulationTests {
       simulation.run(for: .seconds(10)) { $0.isUp }
       #expect(simulation.isUp, "seed \(seed)")
       simulation.run(for: .seconds(20))
-      #expect(simulation.downs.isEmpty, "seed \(seed)")
+      #expect(simulation.downEvents.isEmpty, "seed \(seed)")
     }
   }
 }
@@ -124,7 +124,7 @@ struct ReplayTests {
     var session = Session(
       settings, localDiscr: try #require(named.first { $0 != 0 }), now: start + .seconds(begin))
     var events: [(Double, SessionTransition.Event)] = []
-    func take(_ actions: [Action], _ now: ContinuousClock.Instant) {
+    func collect(_ actions: [Action], _ now: ContinuousClock.Instant) {
       for case .report(let report) in actions {
         events.append(((now - start) / .seconds(1), report.event))
       }
@@ -133,7 +133,7 @@ struct ReplayTests {
       while let deadline = session.deadline, deadline <= time {
         var actions: [Action] = []
         session.advance(now: deadline, using: &generator, into: &actions)
-        take(actions, deadline)
+        collect(actions, deadline)
       }
     }
     for packet in packets where packet.time <= .seconds(end) {
@@ -143,7 +143,7 @@ struct ReplayTests {
       session.receive(
         try ControlPacket(decoding: packet.payload.span.bytes), now: now, using: &generator,
         into: &actions)
-      take(actions, now)
+      collect(actions, now)
     }
     advance(to: start + .seconds(end))
     return events

@@ -29,21 +29,21 @@ struct BFDSpeakerNamespaceTests {
       try await withBothEnds(link, try session(far), try session(near)) { node, router in
         #expect(await node.next() == .up)
         #expect(await router.next() == .up)
-        #expect(node.speaker.states.map(\.state) == [.up])
+        #expect(node.speaker.statuses.map(\.state) == [.up])
         try await link.router.ip("link", "set", "b0", "down")
         #expect(await node.next() == .down(.detectionTimeExpired))
-        #expect(node.speaker.states.map(\.diagnostic) == [.detectionTimeExpired])
+        #expect(node.speaker.statuses.map(\.diagnostic) == [.detectionTimeExpired])
         try await link.router.ip("link", "set", "b0", "up")
         // The kernel removed the IPv6 address when the link went down.
         try await link.router.ip("addr", "replace", "fd00::2/64", "dev", "b0", "nodad")
         #expect(await node.next() == .up)
-        try await TestProcess.until("metrics") {
+        try await TestProcess.waitUntil("metrics") {
           try node.counter("session_up_events", peer: far) == 2
         }
         #expect(try node.counter("session_down_events", peer: far) == 1)
         #expect(try node.counter("zebra_notifications", peer: far) == 3)
         // A session can be up after the first packet from its peer, so wait for more.
-        try await TestProcess.until("packets") {
+        try await TestProcess.waitUntil("packets") {
           try node.counter("control_packet_input", peer: far) > 3
         }
       }
@@ -66,12 +66,12 @@ struct BFDSpeakerNamespaceTests {
       try await withBothEnds(
         link, try session(local: "192.0.2.77"), try session("192.0.2.77")
       ) { node, _ in
-        try await node.until("a problem") {
-          $0.first?.problem?.contains("Cannot assign requested address") == true
+        try await node.waitUntil("a problem") {
+          $0.first?.socketError?.contains("Cannot assign requested address") == true
         }
         try await link.node.ip("addr", "add", "192.0.2.77/24", "dev", "a0")
         #expect(await node.next() == .up)
-        #expect(node.speaker.states.map(\.problem) == [nil])
+        #expect(node.speaker.statuses.map(\.socketError) == [nil])
       }
     }
   }
@@ -102,14 +102,14 @@ struct BFDSpeakerNamespaceTests {
     return result
   }
 
-  private static let takenPort = "UDP port 3784"
+  private static let conflictingPort = "UDP port 3784"
 
   @Test func `A port in use is reported and bound once it is free`() async throws {
     try await BFDLink.with { link in
       try await RunningSpeaker.with(in: link.router, [try session("192.0.2.1")]) { _ in
-        try await withSpeakerWithoutPort(link, portDelay: .zero) { node in
+        try await withSpeakerWithoutPort(link, portReuseDelay: .zero) { node in
           #expect(await node.next() == .up)
-          #expect(node.speaker.states.map(\.problem) == [nil])
+          #expect(node.speaker.statuses.map(\.socketError) == [nil])
         }
       }
     }
@@ -117,7 +117,7 @@ struct BFDSpeakerNamespaceTests {
 
   @Test func `A process that restarts can bind its port again`() async throws {
     try await BFDLink.with { link in
-      try await withSpeakerWithoutPort(link, portDelay: .seconds(60)) { _ in
+      try await withSpeakerWithoutPort(link, portReuseDelay: .seconds(60)) { _ in
         // The daemon checks the port once per second.
         try await Task.sleep(for: .milliseconds(1500))
         try await withPort(of: link.node) {}
@@ -127,13 +127,15 @@ struct BFDSpeakerNamespaceTests {
 
   /// Starts a daemon while its port is in use, frees the port, and then runs `body`.
   private func withSpeakerWithoutPort(
-    _ link: BFDLink, portDelay: Duration, _ body: (RunningSpeaker) async throws -> Void
+    _ link: BFDLink, portReuseDelay: Duration, _ body: (RunningSpeaker) async throws -> Void
   ) async throws {
-    try await RunningSpeaker.with(in: link.node, [], portDelay: portDelay) { node in
+    try await RunningSpeaker.with(in: link.node, [], portReuseDelay: portReuseDelay) { node in
       try await withPort(of: link.node) {
         node.speaker.setSessions([try session()])
-        try await node.until("the reason") { $0.first?.problem?.contains(Self.takenPort) == true }
-        #expect(node.speaker.states.map(\.takenPort) == [3784])
+        try await node.waitUntil("the reason") {
+          $0.first?.socketError?.contains(Self.conflictingPort) == true
+        }
+        #expect(node.speaker.statuses.map(\.conflictingPort) == [3784])
       }
       try await body(node)
     }
@@ -144,9 +146,9 @@ struct BFDSpeakerNamespaceTests {
       let sockets = { try await link.node.run("ss", "-Hlun") }
       try await RunningSpeaker.with(in: link.node, []) { node in
         node.speaker.setSessions([try session()])
-        try await TestProcess.until("listeners") { try await sockets().contains(":3784 ") }
+        try await TestProcess.waitUntil("listeners") { try await sockets().contains(":3784 ") }
         node.speaker.setSessions([])
-        try await TestProcess.until("no listeners") { try await sockets().isEmpty }
+        try await TestProcess.waitUntil("no listeners") { try await sockets().isEmpty }
       }
     }
   }
@@ -156,12 +158,12 @@ struct BFDSpeakerNamespaceTests {
       try await withBothEnds(link, try session(), try session("192.0.2.1")) { node, router in
         #expect(await router.next() == .up)
         node.speaker.setSessions([try session { $0.transmitInterval = .milliseconds(200) }])
-        try await router.until("the detection time") {
+        try await router.waitUntil("the detection time") {
           $0.first?.detectionTime == .milliseconds(600)
         }
         node.speaker.setSessions([])
         #expect(await router.next() == .down(.neighborAdministrativelyDown))
-        try await node.until("no session") { $0.isEmpty }
+        try await node.waitUntil("no session") { $0.isEmpty }
       }
     }
   }
@@ -175,10 +177,10 @@ struct BFDSpeakerNamespaceTests {
         "add table ip t; add chain ip t c { type filter hook input priority 0; }; "
           + "add rule ip t c udp dport 4784 ip ttl set 250")
       try await withBothEnds(link, strict, try session("192.0.2.1", kind: .multihop)) { node, _ in
-        try await node.until("a dropped packet") {
+        try await node.waitUntil("a dropped packet") {
           $0.first?.lastDrop == .init(reason: .timeToLive, timeToLive: 250)
         }
-        try await TestProcess.until("metrics") {
+        try await TestProcess.waitUntil("metrics") {
           try node.dropped("timeToLive") > 0
         }
       }
@@ -192,9 +194,9 @@ struct BFDDaemonTests {
       logger: Logger(label: "bfd") { _ in SwiftLogNoOpLogHandler() },
       metricsFactory: NOOPMetricsHandler.instance)
     speaker.setSessions([try session()])
-    await speaker.end(.adminDown)
+    await speaker.shutDown(.adminDown)
     try await speaker.run()
-    for await report in speaker.reports { Issue.record("\(report)") }
-    await speaker.end(.silent)
+    for await report in speaker.transitions { Issue.record("\(report)") }
+    await speaker.shutDown(.silent)
   }
 }

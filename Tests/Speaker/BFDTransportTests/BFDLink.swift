@@ -41,10 +41,10 @@ struct RunningSpeaker {
 
   static func with(
     in namespace: TestNamespace, _ sessions: [SessionSettings],
-    portDelay: Duration = .zero, _ body: (RunningSpeaker) async throws -> Void
+    portReuseDelay: Duration = .zero, _ body: (RunningSpeaker) async throws -> Void
   ) async throws {
     var configuration = BFDDaemon.Configuration()
-    configuration.portDelay = portDelay
+    configuration.portReuseDelay = portReuseDelay
     configuration.namespace = namespace.networkNamespace
     let metrics = TestMetrics()
     let speaker = try BFDDaemon(
@@ -54,20 +54,20 @@ struct RunningSpeaker {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await speaker.run() }
       try await body(RunningSpeaker(speaker: speaker, metrics: metrics))
-      await speaker.end(.silent)
+      await speaker.shutDown(.silent)
       try await group.waitForAll()
     }
   }
 
   /// Waits for the next report.
   func next() async -> SessionTransition.Event? {
-    for await report in speaker.reports { return report.event }
+    for await report in speaker.transitions { return report.event }
     return nil
   }
 
   /// Polls the session states until a condition holds.
-  func until(_ what: String, _ holds: ([SessionStatus]) -> Bool) async throws {
-    try await TestProcess.until(what) { holds(speaker.states) }
+  func waitUntil(_ description: String, _ condition: ([SessionStatus]) -> Bool) async throws {
+    try await TestProcess.waitUntil(description) { condition(speaker.statuses) }
   }
 
   func counter(_ name: String, peer: String = "192.0.2.2") throws -> Int64 {
@@ -104,41 +104,41 @@ func session(
 /// The BFD implementation of a real router.
 struct Router {
   /// Runs a command in the router's CLI and returns the output.
-  let ask: @Sendable (String) async throws -> String
+  let cliCommand: @Sendable (String) async throws -> String
 
   /// FRR's `bfdd`, with the lines that follow `bfd` in its configuration.
   static func frr(
     in namespace: TestNamespace, _ configuration: String,
     _ body: @Sendable @escaping (Router) async throws -> Void
   ) async throws {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "mlb-frr-\(namespace.name)"
     ).path
     try FileManager.default.createDirectory(
-      atPath: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(atPath: folder) }
+      atPath: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(atPath: directory) }
     // The daemons drop privileges to this user.
-    try await TestProcess.run("chown", "frr:frr", folder)
-    let file = "\(folder)/frr.conf"
+    try await TestProcess.run("chown", "frr:frr", directory)
+    let file = "\(directory)/frr.conf"
     try "bfd\n\(configuration)\n".write(toFile: file, atomically: true, encoding: .utf8)
     func command(_ daemon: String, _ more: String...) -> [String] {
       [
         "ip", "netns", "exec", namespace.name, "/usr/lib/frr/\(daemon)", "-u", "frr", "-g",
-        "frr", "--vty_socket", folder, "-z", "\(folder)/zserv.api", "-i",
-        "\(folder)/\(daemon).pid", "-P", "0", "-f", daemon == "bfdd" ? file : "/dev/null",
+        "frr", "--vty_socket", directory, "-z", "\(directory)/zserv.api", "-i",
+        "\(directory)/\(daemon).pid", "-P", "0", "-f", daemon == "bfdd" ? file : "/dev/null",
       ] + more
     }
-    let (zebra, bfdd) = (command("zebra"), command("bfdd", "--bfdctl", "\(folder)/bfdd.sock"))
-    let router = Router { question in
-      try await namespace.run("vtysh", "--vty_socket", folder, "-c", question)
+    let (zebra, bfdd) = (command("zebra"), command("bfdd", "--bfdctl", "\(directory)/bfdd.sock"))
+    let router = Router { query in
+      try await namespace.run("vtysh", "--vty_socket", directory, "-c", query)
     }
     try await TestProcess.run(zebra) {
-      try await TestProcess.until("zebra") {
-        FileManager.default.fileExists(atPath: "\(folder)/zserv.api")
+      try await TestProcess.waitUntil("zebra") {
+        FileManager.default.fileExists(atPath: "\(directory)/zserv.api")
       }
       try await TestProcess.run(bfdd) {
-        try await TestProcess.until("bfdd") {
-          try await router.ask("show bfd peers json").contains("[")
+        try await TestProcess.waitUntil("bfdd") {
+          try await router.cliCommand("show bfd peers json").contains("[")
         }
         try await body(router)
       }
@@ -150,24 +150,24 @@ struct Router {
     in namespace: TestNamespace, _ configuration: String,
     _ body: @Sendable @escaping (Router) async throws -> Void
   ) async throws {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: "mlb-bird-\(namespace.name)"
     ).path
     try FileManager.default.createDirectory(
-      atPath: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(atPath: folder) }
-    let file = "\(folder)/bird.conf"
+      atPath: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(atPath: directory) }
+    let file = "\(directory)/bird.conf"
     try "router id 192.0.2.2;\nprotocol device {}\nprotocol bfd {\n\(configuration)\n}\n".write(
       toFile: file, atomically: true, encoding: .utf8)
-    let socket = "\(folder)/bird.ctl"
-    let router = Router { question in
-      try await namespace.run("birdc", "-s", socket, question)
+    let socket = "\(directory)/bird.ctl"
+    let router = Router { query in
+      try await namespace.run("birdc", "-s", socket, query)
     }
     try await TestProcess.run([
       "ip", "netns", "exec", namespace.name, "bird", "-f", "-c", file, "-s", socket,
     ]) {
-      try await TestProcess.until("BIRD") {
-        try await router.ask("show status").contains("up and running")
+      try await TestProcess.waitUntil("BIRD") {
+        try await router.cliCommand("show status").contains("up and running")
       }
       try await body(router)
     }

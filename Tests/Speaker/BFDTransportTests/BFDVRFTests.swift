@@ -19,7 +19,7 @@ struct BFDVRFTests {
       let far = [try session("192.0.2.1"), try session("198.51.100.1")]
       try await RunningSpeaker.with(in: link.node, [try session(), inside]) { node in
         try await RunningSpeaker.with(in: link.router, far) { _ in
-          try await node.until("both") { $0.map(\.state) == [.up, .up] }
+          try await node.waitUntil("both") { $0.map(\.state) == [.up, .up] }
         }
       }
     }

@@ -14,8 +14,8 @@ struct RouterNamespaceTests {
       try await RunningSpeaker.with(in: link.node, [try session()]) { node in
         try await Router.frr(in: link.router, " peer 192.0.2.1\n  \(Self.fast)") { router in
           #expect(await node.next() == .up)
-          try await TestProcess.until("FRR is up") {
-            try await router.ask("show bfd peers json").contains("\"status\":\"up\"")
+          try await TestProcess.waitUntil("FRR is up") {
+            try await router.cliCommand("show bfd peers json").contains("\"status\":\"up\"")
           }
           node.speaker.setSessions([
             try session {
@@ -23,10 +23,10 @@ struct RouterNamespaceTests {
               $0.detectMultiplier = 7
             }
           ])
-          try await TestProcess.until("FRR has the intervals") {
-            let answer = try await router.ask("show bfd peers json")
-            return answer.contains("\"remote-transmit-interval\":400")
-              && answer.contains("\"remote-detect-multiplier\":7")
+          try await TestProcess.waitUntil("FRR has the intervals") {
+            let output = try await router.cliCommand("show bfd peers json")
+            return output.contains("\"remote-transmit-interval\":400")
+              && output.contains("\"remote-detect-multiplier\":7")
           }
         }
         #expect(await node.next() == .down(.detectionTimeExpired))
@@ -53,20 +53,20 @@ struct RouterNamespaceTests {
   @Test func `FRR: both ends echo`() async throws {
     try await BFDLink.with { link in
       // Three echoes take 150 ms, and a busy machine can stall either end for that long.
-      let settings = try session { ($0.isEchoing, $0.detectMultiplier) = (true, 30) }
+      let settings = try session { ($0.isEchoEnabled, $0.detectMultiplier) = (true, 30) }
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
       try await RunningSpeaker.with(in: link.node, [settings]) { node in
         try await Router.frr(in: link.router, peer) { router in
           #expect(await node.next() == .up)
-          try await node.until("echoes return") {
+          try await node.waitUntil("echoes return") {
             ($0.first?.counters.echoPacketsReceived ?? 0) > 20
           }
-          try await TestProcess.until("FRR's echoes return") {
-            let answer = try await router.ask("show bfd peers counters json")
-            let rest = answer.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
+          try await TestProcess.waitUntil("FRR's echoes return") {
+            let output = try await router.cliCommand("show bfd peers counters json")
+            let rest = output.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
             return (Int(rest.prefix { $0.isNumber }) ?? 0) > 20
           }
-          #expect(node.speaker.states.first?.counters.downEvents == 0)
+          #expect(node.speaker.statuses.first?.counters.downEvents == 0)
           // The router's kernel stops looping back echo packets, while Control packets still arrive.
           try await link.router.run("sh", "-c", "echo 0 > /proc/sys/net/ipv4/ip_forward")
           #expect(await node.next() == .down(.echoFailed))
@@ -81,12 +81,12 @@ struct RouterNamespaceTests {
       try await RunningSpeaker.with(in: link.node, [try session()]) { node in
         try await Router.frr(in: link.router, peer) { router in
           #expect(await node.next() == .up)
-          try await TestProcess.until("FRR's echo packets return") {
-            let answer = try await router.ask("show bfd peers counters json")
-            let rest = answer.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
+          try await TestProcess.waitUntil("FRR's echo packets return") {
+            let output = try await router.cliCommand("show bfd peers counters json")
+            let rest = output.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
             return (Int(rest.prefix { $0.isNumber }) ?? 0) > 0
           }
-          #expect(node.speaker.states.first?.counters.echoPacketsSent == 0)
+          #expect(node.speaker.statuses.first?.counters.echoPacketsSent == 0)
         }
       }
     }
@@ -120,12 +120,12 @@ struct RouterNamespaceTests {
       try await Router.frr(in: link.router, " peer 192.0.2.1") { router in
         try await RunningSpeaker.with(in: link.node, [try session()]) { node in
           #expect(await node.next() == .up)
-          await node.speaker.end(.adminDown)
+          await node.speaker.shutDown(.adminDown)
         }
-        try await TestProcess.until("FRR knows") {
-          let answer = try await router.ask("show bfd peers json")
-          return answer.contains("\"status\":\"down\"")
-            && answer.contains("\"remote-diagnostic\":\"administratively down\"")
+        try await TestProcess.waitUntil("FRR knows") {
+          let output = try await router.cliCommand("show bfd peers json")
+          return output.contains("\"status\":\"down\"")
+            && output.contains("\"remote-diagnostic\":\"administratively down\"")
         }
       }
     }
@@ -147,13 +147,13 @@ struct RouterNamespaceTests {
           }
           try await RunningSpeaker.with(in: link.node, sessions) { node in
             // The bug took a session down 0.9 s, or three packets, after it came up.
-            try await node.until("all sessions are up for a while") { states in
+            try await node.waitUntil("all sessions are up for a while") { states in
               states.allSatisfy {
                 $0.counters.upEvents > 0 && $0.counters.controlPacketsReceived > 12
               }
             }
-            #expect(node.speaker.states.map(\.counters.downEvents).reduce(0, +) == 0)
-            await node.speaker.end(.adminDown)
+            #expect(node.speaker.statuses.map(\.counters.downEvents).reduce(0, +) == 0)
+            await node.speaker.shutDown(.adminDown)
           }
         }
       }
@@ -169,8 +169,8 @@ struct RouterNamespaceTests {
           in: link.router, "interface \"b0\" { interval 50 ms; };\nneighbor \(address) dev \"b0\";"
         ) { router in
           #expect(await node.next() == .up)
-          try await TestProcess.until("BIRD is up") {
-            try await router.ask("show bfd sessions").contains("Up")
+          try await TestProcess.waitUntil("BIRD is up") {
+            try await router.cliCommand("show bfd sessions").contains("Up")
           }
         }
         #expect(await node.next() == .down(.detectionTimeExpired))
@@ -186,7 +186,7 @@ struct RouterNamespaceTests {
           in: link.router, "neighbor 192.0.2.1 local 192.0.2.2 multihop yes;"
         ) { _ in
           #expect(await node.next() == .up)
-          #expect(node.speaker.states.map(\.kind) == [.multihop])
+          #expect(node.speaker.statuses.map(\.kind) == [.multihop])
         }
       }
     }

@@ -34,51 +34,51 @@ struct MessageStreamTests {
   struct BadHeader: Sendable, CustomTestStringConvertible {
     var testDescription: String
     var bytes: [UInt8]
-    var answer: NotificationMessage
+    var notification: NotificationMessage
     var format = MessageFormat()
   }
 
   @Test(arguments: [
     BadHeader(
       testDescription: "marker", bytes: Array(repeating: 0xfe, count: 16) + [0, 19, 4],
-      answer: NotificationMessage(code: 1, subcode: 1)),
+      notification: NotificationMessage(code: 1, subcode: 1)),
     BadHeader(
       testDescription: "18 bytes", bytes: Array(repeating: 0xff, count: 16) + [0, 18, 4],
-      answer: NotificationMessage(code: 1, subcode: 2, data: [0, 18])),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [0, 18])),
     BadHeader(
       testDescription: "4097 bytes", bytes: Array(repeating: 0xff, count: 16) + [16, 1, 2],
-      answer: NotificationMessage(code: 1, subcode: 2, data: [16, 1])),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [16, 1])),
     BadHeader(
       testDescription: "type 0", bytes: message(0, []),
-      answer: NotificationMessage(code: 1, subcode: 3, data: [0])),
+      notification: NotificationMessage(code: 1, subcode: 3, data: [0])),
     BadHeader(
       testDescription: "type 9", bytes: message(9, []),
-      answer: NotificationMessage(code: 1, subcode: 3, data: [9])),
+      notification: NotificationMessage(code: 1, subcode: 3, data: [9])),
     BadHeader(
       testDescription: "KEEPALIVE with a body", bytes: message(4, [0]),
-      answer: NotificationMessage(code: 1, subcode: 2, data: [0, 20])),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [0, 20])),
     BadHeader(
       testDescription: "short OPEN", bytes: message(1, Array(repeating: 0, count: 9)),
-      answer: NotificationMessage(code: 1, subcode: 2, data: [0, 28])),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [0, 28])),
     BadHeader(
       testDescription: "short UPDATE", bytes: message(2, [0, 0, 0]),
-      answer: NotificationMessage(code: 1, subcode: 2, data: [0, 22])),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [0, 22])),
     BadHeader(
       testDescription: "short NOTIFICATION", bytes: message(3, [6]),
-      answer: NotificationMessage(code: 1, subcode: 2, data: [0, 20])),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [0, 20])),
     BadHeader(
       testDescription: "long ROUTE-REFRESH", bytes: message(5, [0, 1, 0, 1, 0]),
-      answer: NotificationMessage(code: 1, subcode: 2, data: [0, 24])),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [0, 24])),
     BadHeader(
       testDescription: "OPEN above 4096 bytes",
       bytes: Array(repeating: 0xff, count: 16) + [16, 1, 1],
-      answer: NotificationMessage(code: 1, subcode: 2, data: [16, 1]),
+      notification: NotificationMessage(code: 1, subcode: 2, data: [16, 1]),
       format: MessageFormat(hasExtendedMessages: true)),
   ])
   func `An invalid header produces the matching NOTIFICATION (RFC 4271 section 6.1)`(
     header: BadHeader
   ) {
-    #expect(throws: header.answer) { try decode(header.bytes, header.format) }
+    #expect(throws: header.notification) { try decode(header.bytes, header.format) }
   }
 
   @Test func `Extended messages are accepted when negotiated (RFC 8654)`() throws {
@@ -97,8 +97,8 @@ struct MessageStreamTests {
       guard var bytes = recorded.randomElement(using: &generator)?.bytes else { return }
       // Mutating valid messages exercises more of the decoder than random bytes do.
       for _ in 0..<Int.random(in: 1...6, using: &generator) {
-        let place = Int.random(in: 18..<bytes.count, using: &generator)
-        bytes[place] = UInt8.random(in: 0...255, using: &generator)
+        let offset = Int.random(in: 18..<bytes.count, using: &generator)
+        bytes[offset] = UInt8.random(in: 0...255, using: &generator)
       }
       var format = MessageFormat()
       format.hasFourOctetASNumbers = Bool.random(using: &generator)

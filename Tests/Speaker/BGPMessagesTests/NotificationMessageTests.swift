@@ -33,13 +33,16 @@ struct NotificationMessageTests {
   }
 
   @Test func `A Cease carries a text only where RFC 9003 allows it`() {
-    #expect(NotificationMessage.cease(.administrativeShutdown, text: "bye").text == "bye")
+    #expect(
+      NotificationMessage.cease(.administrativeShutdown, text: "bye").shutdownCommunication == "bye"
+    )
     #expect(NotificationMessage.cease(.administrativeReset, text: "bye").data == [3] + "bye".utf8)
     #expect(NotificationMessage.cease(.peerDeconfigured, text: "bye").data.isEmpty)
     let long = String(repeating: "a", count: 256)
     #expect(NotificationMessage.cease(.administrativeShutdown, text: long).data.isEmpty)
     #expect(
-      NotificationMessage.cease(.administrativeShutdown, text: String(long.dropLast())).text?.count
+      NotificationMessage.cease(.administrativeShutdown, text: String(long.dropLast()))
+        .shutdownCommunication?.count
         == 255)
   }
 }

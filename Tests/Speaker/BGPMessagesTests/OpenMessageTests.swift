@@ -34,7 +34,7 @@ struct OpenMessageTests {
           .routeRefresh, .extendedMessage, .extendedNextHop,
           .gracefulRestart(
             Capability.GracefulRestart(
-              isRestarting: true, coversNotifications: true, restartTime: 5000,
+              isRestarting: true, supportsNotification: true, restartTime: 5000,
               families: [
                 .init(RouteFamily(.ipv4), preservesForwarding: true),
                 .init(RouteFamily(.ipv6), preservesForwarding: false),
@@ -110,8 +110,8 @@ struct OpenMessageTests {
       ("04 fc00 005a 0a62000e ff ff 0008 02 0006 4104 0000fc00", .malformedOpen),
     ] as [(String, NotificationMessage)])
   func `An invalid OPEN produces the matching NOTIFICATION (RFC 4271 section 6.2)`(
-    body: String, answer: NotificationMessage
+    body: String, notification: NotificationMessage
   ) {
-    #expect(throws: answer) { try decode(message(1, hex(body))) }
+    #expect(throws: notification) { try decode(message(1, hex(body))) }
   }
 }

@@ -9,7 +9,7 @@ struct RecordedMessagesTests {
   }
 
   /// Returns the expected error for a message from a scripted speaker that deliberately violated the protocol.
-  private static func fault(_ message: RecordedMessage) -> NotificationMessage? {
+  private static func expectedError(_ message: RecordedMessage) -> NotificationMessage? {
     guard message.type == 1 else { return nil }
     if message.bytes[19] != 4 { return .unsupportedVersion }
     return message.bytes[22...23].elementsEqual([0, 1]) ? .unacceptableHoldTime : nil
@@ -19,8 +19,8 @@ struct RecordedMessagesTests {
   func `Messages recorded from real speakers decode and round-trip`(
     recorded: RecordedMessage
   ) throws {
-    if let fault = Self.fault(recorded) {
-      #expect(throws: fault) { try decode(recorded.bytes, recorded.format) }
+    if let expectedError = Self.expectedError(recorded) {
+      #expect(throws: expectedError) { try decode(recorded.bytes, recorded.format) }
       return
     }
     let message = try #require(try decode(recorded.bytes, recorded.format))

@@ -157,9 +157,9 @@ struct UpdateErrorTests {
       ("0000 0005 800f02 0002", .optionalAttributeError(hex("800f02 0002"))),
     ] as [(String, NotificationMessage)])
   func `Errors that make an UPDATE unparsable reset the session`(
-    body: String, answer: NotificationMessage
+    body: String, notification: NotificationMessage
   ) {
-    #expect(throws: answer) { try decode(message(2, hex(body))) }
+    #expect(throws: notification) { try decode(message(2, hex(body))) }
   }
 
   @Test func `Routes of unsupported families are skipped`() throws {

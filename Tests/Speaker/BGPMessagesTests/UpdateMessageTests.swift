@@ -114,8 +114,8 @@ struct UpdateMessageTests {
     var expected = fixture.message
     if !fixture.format.hasFourOctetASNumbers {
       // AS4_PATH is validated but not merged.
-      expected.attributes.asPath = ASPath(sequence: [64512, .transition])
-      expected.attributes.aggregator?.asNumber = .transition
+      expected.attributes.asPath = ASPath(sequence: [64512, .asTrans])
+      expected.attributes.aggregator?.asNumber = .asTrans
     }
     #expect(update.message == expected)
   }

@@ -15,7 +15,7 @@ struct UpdatePackerTests {
     }
   }
 
-  private func told(
+  private func prefixes(
     _ updates: [(length: Int, message: UpdateMessage)],
     _ lists: (UpdateMessage) -> [PrefixList?]
   ) -> [CIDRBlock] {
@@ -41,20 +41,20 @@ struct UpdatePackerTests {
 
   struct Case: Sendable, CustomTestStringConvertible {
     var family: AddressFamily
-    var usesOwnField: Bool
+    var usesNLRIField: Bool
     var isExtended: Bool
     var messages: Int
     var testDescription: String {
-      "\(family), \(usesOwnField ? "own field" : "attribute"), \(isExtended ? 65535 : 4096) bytes"
+      "\(family), \(usesNLRIField ? "own field" : "attribute"), \(isExtended ? 65535 : 4096) bytes"
     }
   }
 
   @Test(arguments: [
-    Case(family: .ipv4, usesOwnField: true, isExtended: false, messages: 25),
-    Case(family: .ipv4, usesOwnField: false, isExtended: false, messages: 25),
-    Case(family: .ipv6, usesOwnField: false, isExtended: false, messages: 85),
-    Case(family: .ipv4, usesOwnField: true, isExtended: true, messages: 2),
-    Case(family: .ipv6, usesOwnField: false, isExtended: true, messages: 6),
+    Case(family: .ipv4, usesNLRIField: true, isExtended: false, messages: 25),
+    Case(family: .ipv4, usesNLRIField: false, isExtended: false, messages: 25),
+    Case(family: .ipv6, usesNLRIField: false, isExtended: false, messages: 85),
+    Case(family: .ipv4, usesNLRIField: true, isExtended: true, messages: 2),
+    Case(family: .ipv6, usesNLRIField: false, isExtended: true, messages: 6),
   ])
   func `Messages are filled up to the maximum length`(row: Case) throws {
     let format = MessageFormat(hasExtendedMessages: row.isExtended)
@@ -64,16 +64,16 @@ struct UpdatePackerTests {
     var packer = UpdatePacker(format)
     let isWritten = packer.announce(
       prefixes, of: row.family, attributes: attributes,
-      nextHop: row.usesOwnField ? nextHop : global)
+      nextHop: row.usesNLRIField ? nextHop : global)
     #expect(isWritten)
     let announced = try updates(packer, format)
-    #expect(told(announced) { [$0.announced, $0.reachable?.prefixes] } == prefixes)
+    #expect(self.prefixes(announced) { [$0.announced, $0.reachable?.prefixes] } == prefixes)
     #expect(announced.count == row.messages)
 
     packer = UpdatePacker(format)
-    packer.withdraw(prefixes, of: row.family, usesOwnField: row.usesOwnField)
+    packer.withdraw(prefixes, of: row.family, usesNLRIField: row.usesNLRIField)
     let withdrawn = try updates(packer, format)
-    #expect(told(withdrawn) { [$0.withdrawn, $0.unreachable] } == prefixes)
+    #expect(self.prefixes(withdrawn) { [$0.withdrawn, $0.unreachable] } == prefixes)
     for (length, _) in announced.dropLast() + withdrawn.dropLast() {
       // An attribute header may be one byte shorter than the packer assumes.
       #expect(format.maximumLength - longest...format.maximumLength ~= length)
@@ -100,7 +100,7 @@ struct UpdatePackerTests {
     let isWritten = packer.announce(
       [], of: .ipv4, attributes: PathAttributes(), nextHop: nextHop)
     #expect(isWritten)
-    packer.withdraw([], of: .ipv6, usesOwnField: false)
+    packer.withdraw([], of: .ipv6, usesNLRIField: false)
     #expect(packer.bytes.isEmpty && packer.messageCount == 0)
   }
 }

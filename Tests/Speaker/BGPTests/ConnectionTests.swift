@@ -12,7 +12,7 @@ struct ConnectionTests {
 
   @Test(arguments: [
     SessionFailure.ConnectionError.refused, .unreachable, .timedOut, .noNeighbor,
-    .noSourceAddress(.v4(TestSession.own)),
+    .noSourceAddress(.v4(TestSession.localAddress)),
   ])
   func `A failed attempt is retried within a second, regardless of the number of failures`(
     error: SessionFailure.ConnectionError
@@ -53,12 +53,12 @@ struct ConnectionTests {
     session.closed()
     #expect(session.timers[.connectRetry(peer)] == .milliseconds(500)...(.seconds(1)))
     #expect(session.status.lastFailure == .rejected)
-    #expect(session.status.explainingFailure == .notification(.badPeerAS))
+    #expect(session.status.mostRelevantFailure == .notification(.badPeerAS))
     // An established session shows that the problem was fixed.
     session.fire(.connectRetry(peer))
-    session.finishOpening()
+    session.completeHandshake()
     session.closed()
-    #expect(session.status.explainingFailure == .connectionLost)
+    #expect(session.status.mostRelevantFailure == .connectionLost)
   }
 
   @Test func `A network change or BFD coming up triggers an immediate connection attempt`() {
@@ -105,22 +105,26 @@ struct ConnectionTests {
   @Test func `Only configured peers are accepted`() {
     var session = TestSession()
     session.start()
-    let stranger = ConnectionAddresses(
-      local: .v4(TestSession.own), remote: .v4(IPv4Address(rawValue: 0x0a00_0003)))
+    let unknownPeer = ConnectionAddresses(
+      local: .v4(TestSession.localAddress), remote: .v4(IPv4Address(rawValue: 0x0a00_0003)))
     #expect(
-      session.engine.accept(stranger, interface: "eth0", device: nil, now: session.now) == nil)
+      session.stateMachine.accept(unknownPeer, interface: "eth0", device: nil, now: session.now)
+        == nil)
     let neighbor = ConnectionAddresses(
       local: .v6(IPv6Address(rawValue: 0xfe80 << 112 | 1)),
       remote: .v6(IPv6Address(rawValue: 0xfe80 << 112 | 2)))
     #expect(
-      session.engine.accept(neighbor, interface: "eth0", device: nil, now: session.now) == nil)
+      session.stateMachine.accept(neighbor, interface: "eth0", device: nil, now: session.now) == nil
+    )
     var settings = TestSession.settings
     settings.endpoint = .interface("eth0")
     session.perform { $0.setPeers([settings], now: $1) }
     #expect(
-      session.engine.accept(neighbor, interface: "eth1", device: nil, now: session.now) == nil)
+      session.stateMachine.accept(neighbor, interface: "eth1", device: nil, now: session.now) == nil
+    )
     #expect(
-      session.engine.accept(neighbor, interface: "eth0", device: nil, now: session.now) != nil)
+      session.stateMachine.accept(neighbor, interface: "eth0", device: nil, now: session.now) != nil
+    )
   }
 
   @Test func `An incoming connection is rejected unless the peer is allowed to connect`() {
@@ -128,9 +132,9 @@ struct ConnectionTests {
     var settings = TestSession.settings
     settings.acceptsConnections = false
     session.start(settings)
-    let answer = session.engine.accept(
+    let result = session.stateMachine.accept(
       TestSession.addresses, interface: "eth0", device: nil, now: session.now)
-    #expect(answer == nil)
+    #expect(result == nil)
   }
 
   @Test func `An incoming connection is accepted only in the peer's VRF`() {
@@ -139,9 +143,9 @@ struct ConnectionTests {
     settings.connection.device = "red"
     session.start(settings)
     for (device, isPeer) in [(nil, false), ("blue", false), ("red", true)] {
-      let answer = session.engine.accept(
+      let result = session.stateMachine.accept(
         TestSession.addresses, interface: "eth0", device: device, now: session.now)
-      #expect((answer != nil) == isPeer)
+      #expect((result != nil) == isPeer)
     }
   }
 
@@ -173,17 +177,18 @@ struct ConnectionTests {
     var identifier: IPv4Address
     var asNumber: ASNumber = 64513
     /// Whether the connection that we initiated is kept.
-    var staysOurs: Bool
+    var keepsOutgoingConnection: Bool
     var testDescription: String { "\(identifier) in \(asNumber)" }
   }
 
   @Test(
     arguments: [
-      Collision(identifier: IPv4Address(rawValue: 0x0a00_0002), staysOurs: false),
-      Collision(identifier: IPv4Address(rawValue: 0x0900_0002), staysOurs: true),
-      Collision(identifier: IPv4Address(rawValue: 0xff00_0000), staysOurs: false),
-      Collision(identifier: TestSession.own, staysOurs: false),
-      Collision(identifier: TestSession.own, asNumber: 64511, staysOurs: true),
+      Collision(identifier: IPv4Address(rawValue: 0x0a00_0002), keepsOutgoingConnection: false),
+      Collision(identifier: IPv4Address(rawValue: 0x0900_0002), keepsOutgoingConnection: true),
+      Collision(identifier: IPv4Address(rawValue: 0xff00_0000), keepsOutgoingConnection: false),
+      Collision(identifier: TestSession.localAddress, keepsOutgoingConnection: false),
+      Collision(
+        identifier: TestSession.localAddress, asNumber: 64511, keepsOutgoingConnection: true),
     ], [true, false])
   func `A connection collision keeps exactly one connection`(
     collision: Collision, ourOpenIsFirst: Bool
@@ -201,7 +206,7 @@ struct ConnectionTests {
     session.receive(open, on: order[0])
     #expect(!session.actions.contains { if case .close = $0 { true } else { false } })
     session.receive(open, on: order[1])
-    let (winner, loser) = collision.staysOurs ? (ours, theirs) : (theirs, ours)
+    let (winner, loser) = collision.keepsOutgoingConnection ? (ours, theirs) : (theirs, ours)
     #expect(session.actions.contains(.close(loser)))
     #expect(!session.actions.contains(.close(winner)))
     #expect(session.takeActions().contains("6/7"))
@@ -293,22 +298,23 @@ struct ConnectionTests {
     session.establish()
     session.receive(.cease(.administrativeShutdown))
     #expect(
-      session.status.explainingFailure == .notification(.cease(.administrativeShutdown)))
+      session.status.mostRelevantFailure == .notification(.cease(.administrativeShutdown)))
     session.fire(.connectRetry(peer))
     session.connected()
     session.closed()
-    #expect(session.status.explainingFailure == .rejectedSince(.cease(.administrativeShutdown)))
+    #expect(
+      session.status.mostRelevantFailure == .rejectedAfterCease(.cease(.administrativeShutdown)))
   }
 
   @Test func `A shutdown communication is reported as the reason for later rejections`() {
     var session = TestSession()
     session.establish()
-    let farewell = NotificationMessage.cease(.administrativeShutdown, text: "maintenance")
-    session.receive(farewell)
+    let cease = NotificationMessage.cease(.administrativeShutdown, text: "maintenance")
+    session.receive(cease)
     session.fire(.connectRetry(peer))
     session.connected()
     session.closed()
-    #expect(session.status.explainingFailure == .notification(farewell))
+    #expect(session.status.mostRelevantFailure == .notification(cease))
   }
 
   @Test func `The last NOTIFICATION is cleared once the peer's process has exited`() {
@@ -320,7 +326,7 @@ struct ConnectionTests {
     session.fire(.connectRetry(peer))
     session.connected()
     session.closed()
-    #expect(session.status.explainingFailure == .rejected)
+    #expect(session.status.mostRelevantFailure == .rejected)
   }
 
   /// A router with TTL security completes the handshake with a peer that lacks it, but then drops that peer's packets.
@@ -335,10 +341,10 @@ struct ConnectionTests {
     session.now += .seconds(25)
     session.fire(.keepalive(session.connection))
     #expect(session.status.state == .openConfirm)
-    #expect(session.status.explainingFailure == .noAnswer)
+    #expect(session.status.mostRelevantFailure == .noResponse)
     session.now += .seconds(63)
     session.fire(.hold(session.connection))
-    #expect(session.takeReports() == [.failed(.noAnswer)])
+    #expect(session.takeReports() == [.failed(.noResponse)])
     session.fire(.connectRetry(peer))
     session.connected()
     session.now += .seconds(30)
@@ -349,11 +355,13 @@ struct ConnectionTests {
   @Test
   func `A peer that is silent from the start is distinguished from a session that times out later`()
   {
-    for (wasHeard, failure) in [(false, SessionFailure.noAnswer), (true, .holdTimerExpired)] {
+    for (hasReceivedMessage, failure) in [
+      (false, SessionFailure.noResponse), (true, .holdTimerExpired),
+    ] {
       var session = TestSession()
       session.establish()
       session.now += .seconds(30)
-      if wasHeard { session.receiveKeepalive() }
+      if hasReceivedMessage { session.receiveKeepalive() }
       session.now += .seconds(90)
       session.fire(.hold(session.connection))
       #expect(session.status.lastFailure == failure)
@@ -361,7 +369,7 @@ struct ConnectionTests {
       session.fire(.connectRetry(peer))
       session.connected()
       session.closed()
-      #expect(session.status.explainingFailure == (wasHeard ? .rejected : .noAnswer))
+      #expect(session.status.mostRelevantFailure == (hasReceivedMessage ? .rejected : .noResponse))
     }
   }
 

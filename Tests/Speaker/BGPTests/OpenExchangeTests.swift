@@ -5,28 +5,28 @@ import Testing
 @testable import BGP
 
 struct OpenExchangeTests {
-  private func agreement(
+  private func negotiated(
     _ settings: PeerSettings = TestSession.settings, _ open: OpenMessage,
     isOverIPv6: Bool = false
-  ) throws(SessionFailure) -> SessionAgreement {
-    try settings.agreement(with: open, isOverIPv6: isOverIPv6)
+  ) throws(SessionFailure) -> NegotiatedParameters {
+    try settings.negotiate(with: open, isOverIPv6: isOverIPv6)
   }
 
   @Test func `The OPEN advertises the supported capabilities`() {
     var settings = TestSession.settings
     settings.families = [.ipv6, .ipv4]
     settings.localAS = 4_200_000_000
-    let open = settings.open(isRestarting: true, isOverIPv6: false)
+    let open = settings.openMessage(isRestarting: true, isOverIPv6: false)
     #expect(open.twoOctetASNumber == 23456)
     #expect(open.holdTime == 90)
-    #expect(open.identifier == TestSession.own)
+    #expect(open.identifier == TestSession.localAddress)
     #expect(
       open.capabilities == [
         .multiprotocol(RouteFamily(.ipv4)), .multiprotocol(RouteFamily(.ipv6)), .routeRefresh,
         .extendedMessage,
         .gracefulRestart(
           .init(
-            isRestarting: true, coversNotifications: false, restartTime: 45,
+            isRestarting: true, supportsNotification: false, restartTime: 45,
             families: [
               .init(RouteFamily(.ipv4), preservesForwarding: true),
               .init(RouteFamily(.ipv6), preservesForwarding: true),
@@ -39,7 +39,8 @@ struct OpenExchangeTests {
     var settings = TestSession.settings
     settings.restartTime = nil
     for isOverIPv6 in [false, true] {
-      let capabilities = settings.open(isRestarting: false, isOverIPv6: isOverIPv6).capabilities
+      let capabilities = settings.openMessage(isRestarting: false, isOverIPv6: isOverIPv6)
+        .capabilities
       #expect(capabilities.contains(.extendedNextHop) == isOverIPv6)
       #expect(!capabilities.contains { $0.isGracefulRestart })
       #expect(!capabilities.contains { if case .additionalPaths = $0 { true } else { false } })
@@ -53,36 +54,37 @@ struct OpenExchangeTests {
       (.external, 64512, false),
     ] as [(PeerSettings.RemoteAS, ASNumber, Bool)])
   func `The peer's AS must match the configuration`(
-    remoteAS: PeerSettings.RemoteAS, number: ASNumber, isRight: Bool
+    remoteAS: PeerSettings.RemoteAS, number: ASNumber, isAccepted: Bool
   ) throws {
     var settings = TestSession.settings
     settings.remoteAS = remoteAS
     let open = TestSession.open(asNumber: number)
-    if isRight {
-      #expect(try agreement(settings, open).isInternal == (number == 64512))
+    if isAccepted {
+      #expect(try negotiated(settings, open).isInternal == (number == 64512))
     } else {
-      #expect(throws: SessionFailure.unexpectedAS(number)) { try agreement(settings, open) }
+      #expect(throws: SessionFailure.unexpectedAS(number)) { try negotiated(settings, open) }
     }
   }
 
   @Test func `Identifiers must be unique only within an AS (RFC 6286)`() throws {
     var settings = TestSession.settings
     settings.remoteAS = .internal
-    #expect(throws: SessionFailure.sameIdentifier(TestSession.own)) {
-      try agreement(settings, TestSession.open(asNumber: 64512, identifier: TestSession.own))
+    #expect(throws: SessionFailure.duplicateRouterID(TestSession.localAddress)) {
+      try negotiated(
+        settings, TestSession.open(asNumber: 64512, identifier: TestSession.localAddress))
     }
-    #expect(try !agreement(TestSession.open(identifier: TestSession.own)).isInternal)
+    #expect(try !negotiated(TestSession.open(identifier: TestSession.localAddress)).isInternal)
   }
 
-  private func agreement(_ open: OpenMessage) throws -> SessionAgreement {
-    try agreement(TestSession.settings, open)
+  private func negotiated(_ open: OpenMessage) throws -> NegotiatedParameters {
+    try negotiated(TestSession.settings, open)
   }
 
   @Test(arguments: [(90, 30), (9, 9), (0, 0)] as [(UInt16, Int)])
   func `The lower hold time is used`(peer: UInt16, expected: Int) throws {
     var settings = TestSession.settings
     settings.holdTime = .seconds(30)
-    let hold = try agreement(settings, TestSession.open(holdTime: peer)).holdTime
+    let hold = try negotiated(settings, TestSession.open(holdTime: peer)).holdTime
     #expect(hold == .seconds(expected))
   }
 
@@ -100,7 +102,7 @@ struct OpenExchangeTests {
     var settings = TestSession.settings
     settings.families = [.ipv4, .ipv6]
     func families(_ capabilities: [Capability]) throws -> Set<AddressFamily> {
-      try agreement(settings, TestSession.open(capabilities: capabilities)).families
+      try negotiated(settings, TestSession.open(capabilities: capabilities)).families
     }
     #expect(try families([]) == [.ipv4])
     #expect(try families([.multiprotocol(RouteFamily(.ipv6))]) == [.ipv6])
@@ -117,17 +119,17 @@ struct OpenExchangeTests {
       asNumber: 64513, holdTime: 90, identifier: TestSession.router, capabilities: [])
     var old = plain
     old.capabilities = []
-    #expect(try agreement(old).format == MessageFormat(hasFourOctetASNumbers: false))
-    #expect(try agreement(plain).format == MessageFormat())
-    #expect(try !agreement(plain).keepsRoutes)
+    #expect(try negotiated(old).format == MessageFormat(hasFourOctetASNumbers: false))
+    #expect(try negotiated(plain).format == MessageFormat())
+    #expect(try !negotiated(plain).retainsRoutes)
     var rich = plain
     rich.capabilities += [.extendedMessage, .extendedNextHop, TestSession.gracefulRestart]
-    #expect(try agreement(rich).format == MessageFormat(hasExtendedMessages: true))
-    #expect(try agreement(rich).keepsRoutes)
-    #expect(try !agreement(rich).hasExtendedNextHop)
-    #expect(try agreement(TestSession.settings, rich, isOverIPv6: true).hasExtendedNextHop)
+    #expect(try negotiated(rich).format == MessageFormat(hasExtendedMessages: true))
+    #expect(try negotiated(rich).retainsRoutes)
+    #expect(try !negotiated(rich).hasExtendedNextHop)
+    #expect(try negotiated(TestSession.settings, rich, isOverIPv6: true).hasExtendedNextHop)
     var settings = TestSession.settings
     settings.restartTime = nil
-    #expect(try !agreement(settings, rich).keepsRoutes)
+    #expect(try !negotiated(settings, rich).retainsRoutes)
   }
 }

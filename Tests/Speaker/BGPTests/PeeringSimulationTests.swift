@@ -10,8 +10,8 @@ struct PeeringSimulationTests {
     _ behavior: BGPSimulation.Behavior,
     watch: @escaping (inout BGPSimulation) throws -> Void = { _ in }
   ) throws -> BGPSimulation {
-    var simulation = BGPSimulation(nodes: 1, router: behavior, seed: 1, watch: watch)
-    simulation.want(AnnouncementAttributes(), for: 1, on: 0)
+    var simulation = BGPSimulation(nodes: 1, router: behavior, seed: 1, onTick: watch)
+    simulation.setRoute(AnnouncementAttributes(), for: 1, on: 0)
     simulation.boot(0)
     try simulation.run(for: .seconds(2))
     #expect(simulation.routes(of: 0) == [1])
@@ -43,19 +43,19 @@ struct PeeringSimulationTests {
   {
     var simulation = try simulation(behavior)
     let outage = try outage(&simulation) {
-      $0.end(.restart, on: 0)
+      $0.shutDown(.restart, on: 0)
       try $0.run(for: .milliseconds(50))
       $0.kill(0)
       try $0.run(for: .seconds(5))
       $0.boot(0)
     }
-    if behavior.refusesWhileKeeping {
+    if behavior.rejectsWhileRetainingRoutes {
       // The router rejects new sessions until the restart time expires, and then relearns the route.
       #expect(outage.session < .seconds(12))
       #expect(outage.route < .seconds(1))
     } else {
       #expect(outage.session < .seconds(2))
-      #expect(behavior.keepsRoutes ? outage.route == .zero : outage.route < .seconds(7))
+      #expect(behavior.retainsRoutes ? outage.route == .zero : outage.route < .seconds(7))
     }
   }
 
@@ -86,7 +86,7 @@ struct PeeringSimulationTests {
     throws
   {
     var simulation = try simulation(behavior)
-    simulation.end(.goodbye, on: 0)
+    simulation.shutDown(.withdraw, on: 0)
     try simulation.run(for: .milliseconds(10))
     #expect(simulation.routes(of: 0).isEmpty)
   }
@@ -113,7 +113,7 @@ struct PeeringSimulationTests {
       environment["METALLB_SIMULATION_SEED"].flatMap { UInt64($0) } ?? 2_080_800_000
     for seed in first..<first + count {
       do {
-        try RandomPeering.run(seed: seed)
+        try PeeringScenario.run(seed: seed)
       } catch {
         Issue.record("\(error)")
       }

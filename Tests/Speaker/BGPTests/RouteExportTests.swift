@@ -20,8 +20,8 @@ struct RouteExportTests {
     let open = TestSession.open(
       asNumber: isInternal ? 64512 : 64513,
       capabilities: AddressFamily.allCases.map { .multiprotocol(RouteFamily($0)) } + capabilities)
-    let agreement = try settings.agreement(with: open, isOverIPv6: addresses.isOverIPv6)
-    return RouteExport(agreement, localAS: 64512, addresses: addresses)
+    let negotiated = try settings.negotiate(with: open, isOverIPv6: addresses.isOverIPv6)
+    return RouteExport(negotiated, localAS: 64512, addresses: addresses)
   }
 
   // MARK: Next hops
@@ -37,14 +37,15 @@ struct RouteExportTests {
   @Test(arguments: [
     Row(
       testDescription: "over IPv4, without IPv6", addresses: TestSession.addresses,
-      ipv4: .ipv4(TestSession.own)),
+      ipv4: .ipv4(TestSession.localAddress)),
     Row(
       testDescription: "over IPv4, on the link",
       addresses: ConnectionAddresses(
-        local: .v4(TestSession.own), remote: .v4(TestSession.router), ipv4: TestSession.own,
+        local: .v4(TestSession.localAddress), remote: .v4(TestSession.router),
+        ipv4: TestSession.localAddress,
         ipv6: global, linkLocal: linkLocal),
       // This capability has an effect only over IPv6.
-      capabilities: [.extendedNextHop], ipv4: .ipv4(TestSession.own),
+      capabilities: [.extendedNextHop], ipv4: .ipv4(TestSession.localAddress),
       ipv6: .ipv6(global, linkLocal: linkLocal)),
     Row(
       testDescription: "over IPv6, several hops away",
@@ -53,12 +54,13 @@ struct RouteExportTests {
     Row(
       testDescription: "over IPv6, on the link",
       addresses: ConnectionAddresses(
-        local: .v6(global), remote: router, ipv4: TestSession.own, ipv6: other,
+        local: .v6(global), remote: router, ipv4: TestSession.localAddress, ipv6: other,
         linkLocal: linkLocal),
-      ipv4: .ipv4(TestSession.own), ipv6: .ipv6(global, linkLocal: linkLocal)),
+      ipv4: .ipv4(TestSession.localAddress), ipv6: .ipv6(global, linkLocal: linkLocal)),
     Row(
       testDescription: "over IPv6, with next hops of IPv6 for IPv4",
-      addresses: ConnectionAddresses(local: .v6(global), remote: router, ipv4: TestSession.own),
+      addresses: ConnectionAddresses(
+        local: .v6(global), remote: router, ipv4: TestSession.localAddress),
       capabilities: [.extendedNextHop], ipv4: .ipv6(global), ipv6: .ipv6(global)),
     Row(
       testDescription: "unnumbered",
@@ -72,10 +74,10 @@ struct RouteExportTests {
     #expect(export.nextHop(for: .ipv4) == row.ipv4)
     #expect(export.nextHop(for: .ipv6) == row.ipv6)
     #expect(export.families.contains(.ipv6) == (row.ipv6 != nil))
-    #expect(!export.usesOwnField(.ipv6))
+    #expect(!export.usesNLRIField(for: .ipv6))
     // IPv4 routes without a next hop are withdrawn in the Withdrawn Routes field.
     let usesOwnField = if case .ipv6? = row.ipv4 { false } else { true }
-    #expect(export.usesOwnField(.ipv4) == usesOwnField)
+    #expect(export.usesNLRIField(for: .ipv4) == usesOwnField)
   }
 
   // MARK: Attributes

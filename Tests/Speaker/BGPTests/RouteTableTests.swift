@@ -24,22 +24,22 @@ struct RouteTableTests {
   @Test func `The slots of unused prefixes are reused`() {
     var table = RouteTable()
     var rib = AdjRIBOut()
-    func tell() {
+    func takeBatch() {
       _ = rib.takeBatch(from: &table, for: "router", families: [.ipv4], size: .max)
     }
     for round in 0..<50 {
       let routes = (0..<1000).map { route(round * 1000 + $0, .init(localPref: UInt32(round))) }
-      rib.mark(table.setRoutes(routes, of: source))
+      rib.markDirty(table.setRoutes(routes, of: source))
       // Simulate a peer that is sometimes slow.
-      if round % 3 == 0 { tell() }
-      if table.needsTidying { table.tidy([rib]) }
+      if round % 3 == 0 { takeBatch() }
+      if table.needsGarbageCollection { table.collectGarbage(ribs: [rib]) }
     }
-    tell()
+    takeBatch()
     #expect(table.slotCount < 10_000)
     #expect(rib.announcedCount == 1000)
     let last = table.setRoutes([], of: source)
     #expect(last.count == 1000)
-    rib.mark(last)
+    rib.markDirty(last)
     let batch = rib.takeBatch(from: &table, for: "router", families: [.ipv4], size: .max)
     #expect(Set(batch.withdrawn[.ipv4] ?? []) == Set((49_000..<50_000).map { route($0).prefix }))
   }
@@ -48,7 +48,7 @@ struct RouteTableTests {
     var table = RouteTable()
     _ = table.setRoutes((0..<10).map { route($0) }, of: source)
     _ = table.setRoutes([], of: source)
-    table.tidy([])
+    table.collectGarbage(ribs: [])
     #expect(table.prefix(of: 9) == nil)
     let routes = [9, 20, 3, 21, 8, 0].map { route($0) } + (30..<36).map { route($0) }
     _ = table.setRoutes(routes, of: source)
@@ -60,9 +60,9 @@ struct RouteTableTests {
     var table = RouteTable()
     for round in 0..<20_000 {
       _ = table.setRoutes([route(1, .init(localPref: UInt32(round)))], of: source)
-      if table.needsTidying { table.tidy([]) }
+      if table.needsGarbageCollection { table.collectGarbage(ribs: []) }
     }
-    let id = table.wanted(0, selects: [true])
+    let id = table.desiredAttributes(for: 0, matchingSelections: [true])
     #expect(id.map { $0 < 5000 } == true)
     #expect(id.flatMap { table.attributes($0) }?.localPref == 19_999)
   }

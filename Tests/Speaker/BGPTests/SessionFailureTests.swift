@@ -8,7 +8,7 @@ struct SessionFailureTests {
   @Test func `Descriptions match the golden file`() throws {
     let failures: [SessionFailure] = [
       .notConnected(.refused), .notConnected(.timedOut), .notConnected(.unreachable), .rejected,
-      .rejectedSince(.cease(.administrativeShutdown)), .noOpen, .noAnswer, .connectionLost,
+      .rejectedAfterCease(.cease(.administrativeShutdown)), .noOpen, .noResponse, .connectionLost,
       .notification(.badPeerAS), .unexpectedAS(64_513), .holdTimerExpired, .bfdDown,
     ]
     try expectGolden(failures.map { "\($0)\n" }.joined(), "session-failures.txt")

@@ -73,7 +73,7 @@ struct SessionStateTests {
     let connection = session.connection
     switch event {
     case .start: session.perform { $0.start(now: $1) }
-    case .stop: session.perform { $0.end(.goodbye, now: $1) }
+    case .stop: session.perform { $0.shutDown(.withdraw, now: $1) }
     case .connected: session.connected()
     case .accepted: session.accept()
     case .closed: session.closed()

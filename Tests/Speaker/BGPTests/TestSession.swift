@@ -6,25 +6,26 @@ import Testing
 
 /// A test harness with an engine, a manual clock, and the remote end of the engine's connections.
 struct TestSession {
-  var engine = BGPEngine()
+  var stateMachine = BGPStateMachine()
   var now = ContinuousClock.now
   /// The last connection that the engine initiated or accepted.
   private(set) var connection = ConnectionID(peer: PeerID(number: 1), number: 0)
   /// The actions since they were last taken.
-  private(set) var actions: [BGPEngine.Action] = []
+  private(set) var actions: [BGPStateMachine.Action] = []
   /// The delays of the pending timers.
-  private(set) var timers: [BGPEngine.Timer: ClosedRange<Duration>] = [:]
+  private(set) var timers: [BGPStateMachine.Timer: ClosedRange<Duration>] = [:]
   private(set) var reports: [PeerReport.Event] = []
 
-  static let own = IPv4Address(rawValue: 0x0a00_0001)
+  static let localAddress = IPv4Address(rawValue: 0x0a00_0001)
   static let router = IPv4Address(rawValue: 0x0a00_0002)
-  static let addresses = ConnectionAddresses(local: .v4(own), remote: .v4(router), ipv4: own)
+  static let addresses = ConnectionAddresses(
+    local: .v4(localAddress), remote: .v4(router), ipv4: localAddress)
 
   /// eBGP between 64512 and 64513; either side may connect.
   static let settings = {
     var settings = PeerSettings(
       name: "router", endpoint: .address(.v4(router)), localAS: 64512, remoteAS: .number(64513),
-      identifier: own, families: [.ipv4])
+      identifier: localAddress, families: [.ipv4])
     settings.acceptsConnections = true
     return settings
   }()
@@ -43,8 +44,10 @@ struct TestSession {
 
   // MARK: Events
 
-  mutating func perform(_ event: (inout BGPEngine, ContinuousClock.Instant) -> [BGPEngine.Action]) {
-    let new = event(&engine, now)
+  mutating func perform(
+    _ event: (inout BGPStateMachine, ContinuousClock.Instant) -> [BGPStateMachine.Action]
+  ) {
+    let new = event(&stateMachine, now)
     actions += new
     for action in new {
       switch action {
@@ -69,10 +72,10 @@ struct TestSession {
 
   mutating func accept(_ addresses: ConnectionAddresses = addresses) {
     var accepted: ConnectionID?
-    perform { engine, now in
-      let answer = engine.accept(addresses, interface: "eth0", device: nil, now: now)
-      accepted = answer?.connection
-      return answer?.actions ?? []
+    perform { stateMachine, now in
+      let result = stateMachine.accept(addresses, interface: "eth0", device: nil, now: now)
+      accepted = result?.connection
+      return result?.actions ?? []
     }
     if let accepted { connection = accepted }
   }
@@ -107,7 +110,7 @@ struct TestSession {
     receive(bytes, on: id)
   }
 
-  mutating func fire(_ timer: BGPEngine.Timer) {
+  mutating func fire(_ timer: BGPStateMachine.Timer) {
     timers[timer] = nil
     perform { $0.timerFired(timer, now: $1) }
   }
@@ -115,10 +118,10 @@ struct TestSession {
   /// Starts the engine and takes the session to Established.
   mutating func establish(_ settings: PeerSettings = settings, _ open: OpenMessage = open()) {
     start(settings)
-    finishOpening(open)
+    completeHandshake(open)
   }
 
-  mutating func finishOpening(_ open: OpenMessage = open()) {
+  mutating func completeHandshake(_ open: OpenMessage = open()) {
     connected()
     receive(open)
     receiveKeepalive()
@@ -136,8 +139,8 @@ struct TestSession {
   // MARK: Results
 
   var status: PeerStatus {
-    engine.statuses.first
-      ?? PeerStatus(name: "none", port: 0, state: .idle, since: now)
+    stateMachine.statuses.first
+      ?? PeerStatus(name: "none", port: 0, state: .idle, stateChangedAt: now)
   }
 
   /// Returns and clears the recorded actions as strings, omitting timers and reports.
@@ -147,7 +150,7 @@ struct TestSession {
       switch action {
       case .connect: ["connect"]
       case .close: ["close"]
-      case .send(let bytes, _): Self.words(bytes)
+      case .send(let bytes, _): Self.summaries(bytes)
       case .setTimer, .cancelTimer, .report: []
       }
     }
@@ -158,7 +161,7 @@ struct TestSession {
     return reports
   }
 
-  private static func words(_ bytes: [UInt8]) -> [String] {
+  private static func summaries(_ bytes: [UInt8]) -> [String] {
     messages(bytes).map { message in
       switch message {
       case .open: "OPEN"

@@ -9,7 +9,7 @@ struct BGPMetricsTests {
   private func status(
     _ name: String, _ address: String, _ state: SessionState = .established
   ) -> PeerStatus {
-    var status = PeerStatus(name: name, port: 179, state: state, since: .now)
+    var status = PeerStatus(name: name, port: 179, state: state, stateChangedAt: .now)
     status.address = IPAddress(address)
     return status
   }

@@ -53,7 +53,7 @@ struct HostileRouterTests {
 
   @Test func `A stalled router and a flooding router do not delay other routers`() async throws {
     // A debug build on a busy machine can take longer than the usual hold time to process all routes.
-    let good = Router(program: .bird, holdTime: 90)
+    let good = Router(implementation: .bird, holdTime: 90)
     try await RouterLink.with { link in
       let bad = ["ip", "netns", "exec", link.router.name, "python3", "-c", Self.script]
       try await TestProcess.run(bad) {
@@ -68,8 +68,8 @@ struct HostileRouterTests {
           let many = try (0..<20_000).map {
             try RouterLink.route("10.\($0 >> 16).\($0 >> 8 & 255).\($0 & 255)/32")
           }
-          try await link.speak(peers, routes: many) { speaker in
-            try await TestProcess.until("all sessions", within: .seconds(40)) {
+          try await link.runSpeaker(peers, routes: many) { speaker in
+            try await TestProcess.waitUntil("all sessions", within: .seconds(40)) {
               speaker.peers.count { $0.state == .established } == 3
             }
             // Changing all routes repeatedly fills the buffers toward the router that does not read.
@@ -83,7 +83,7 @@ struct HostileRouterTests {
             speaker.setRoutes(
               [try RouterLink.route("203.0.113.1/32")],
               of: RouteSource(namespace: "default", name: "new"))
-            try await good.awaitRoute("203.0.113.1/32", in: link.router)
+            try await good.waitForRoute("203.0.113.1/32", in: link.router)
             let states = Dictionary(uniqueKeysWithValues: speaker.peers.map { ($0.name, $0) })
             #expect(states["router"]?.state == .established)
             #expect(states["router"]?.sessionCount == 1, "\(speaker.peers)")

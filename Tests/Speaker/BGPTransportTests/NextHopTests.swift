@@ -22,28 +22,28 @@ struct NextHopTests {
         let routes = [
           try RouterLink.route(Self.prefix), try RouterLink.route("203.0.113.1/32"),
         ]
-        try await link.speak([settings], routes: routes) { try await body(link, $0) }
+        try await link.runSpeaker([settings], routes: routes) { try await body(link, $0) }
       }
     }
   }
 
-  @Test(arguments: [Router.Program.bird, .frr])
+  @Test(arguments: [Router.Implementation.bird, .frr])
   func `The next hop follows addresses that are added to and removed from the node`(
-    program: Router.Program
+    implementation: Router.Implementation
   ) async throws {
-    let router = Router(program: program)
+    let router = Router(implementation: implementation)
     try await session(
       router, prepare: { _ = try await $0.node.ip("addr", "del", "fd99::1/64", "dev", "eth0") }
     ) { link, speaker in
-      try await router.awaitRoute("203.0.113.1/32", in: link.router)
-      try await speaker.awaitPeer("a missing next hop") { $0.withheldFamilies == [.ipv6] }
+      try await router.waitForRoute("203.0.113.1/32", in: link.router)
+      try await speaker.waitForPeer("a missing next hop") { $0.withheldFamilies == [.ipv6] }
       // An address that may move between nodes is not used as the next hop.
       try await link.node.ip("addr", "add", "fd99::4/128", "dev", "eth0", "nodad")
       try await link.node.ip("addr", "add", "fd99::5/64", "dev", "eth0", "nodad")
-      try await router.awaitRoute(Self.prefix, ["fd99::5"], in: link.router)
+      try await router.waitForRoute(Self.prefix, ["fd99::5"], in: link.router)
       try await link.node.ip("addr", "add", "fd99::7/64", "dev", "eth0", "nodad")
       try await link.node.ip("addr", "del", "fd99::5/64", "dev", "eth0")
-      try await router.awaitRoute(Self.prefix, ["fd99::7"], in: link.router)
+      try await router.waitForRoute(Self.prefix, ["fd99::7"], in: link.router)
       #expect(speaker.peers.map(\.sessionCount) == [1])
       #expect(speaker.peers.map(\.withheldFamilies) == [[]])
     }
@@ -52,10 +52,10 @@ struct NextHopTests {
   @Test func `A session from a loopback address uses the link's address as the IPv6 next hop`()
     async throws
   {
-    let router = Router(program: .frr, peer: "10.99.1.1", isMultihop: true)
+    let router = Router(implementation: .frr, peer: "10.99.1.1", isMultihop: true)
     try await session(router, from: "10.99.1.1") { link, _ in
-      try await router.awaitRoute(Self.prefix, ["fd99::1"], in: link.router)
-      try await router.awaitRoute("203.0.113.1/32", ["10.99.1.1"], in: link.router)
+      try await router.waitForRoute(Self.prefix, ["fd99::1"], in: link.router)
+      try await router.waitForRoute("203.0.113.1/32", ["10.99.1.1"], in: link.router)
     }
   }
 }

@@ -3,7 +3,7 @@ import Foundation
 extension Router {
   /// A minimal configuration with both families, and a policy that accepts all routes.
   var configuration: String {
-    switch program {
+    switch implementation {
     case .bird: bird
     case .frr: frr
     case .gobgp: gobgp
@@ -91,7 +91,7 @@ extension Router {
     """
     AS \(asNumber)
     router-id 10.99.0.2
-    socket "\(folder.path)/socket"
+    socket "\(directory.path)/socket"
     neighbor \(neighbor) {
       remote-as \(peerAS)
       local-address \(address)
@@ -110,7 +110,7 @@ extension Router {
   private var exabgp: String {
     """
     process watch {
-      run /usr/bin/python3 \(folder.path)/watch.py \(folder.path)/updates;
+      run /usr/bin/python3 \(directory.path)/watch.py \(directory.path)/updates;
       encoder json;
     }
     neighbor \(neighbor) {

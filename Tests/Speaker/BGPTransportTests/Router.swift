@@ -4,7 +4,7 @@ import Testing
 
 /// A BGP daemon from Debian at the other end of a link, with methods to configure and query it.
 struct Router: Sendable, CustomTestStringConvertible {
-  enum Program: String, Sendable, CaseIterable {
+  enum Implementation: String, Sendable, CaseIterable {
     case bird = "BIRD"
     case frr = "FRR"
     case gobgp = "GoBGP"
@@ -12,7 +12,7 @@ struct Router: Sendable, CustomTestStringConvertible {
     case exabgp = "ExaBGP"
   }
 
-  var program: Program
+  var implementation: Implementation
   /// The router's AS.
   var asNumber: UInt32 = 64513
   var peerAS: UInt32 = 64512
@@ -25,14 +25,15 @@ struct Router: Sendable, CustomTestStringConvertible {
   /// The hold time in seconds. A session uses the shorter hold time of its two peers.
   var holdTime = 9
   /// The directory for the router's files and sockets.
-  let folder = FileManager.default.temporaryDirectory.appending(path: "router-\(UUID().uuidString)")
+  let directory = FileManager.default.temporaryDirectory.appending(
+    path: "router-\(UUID().uuidString)")
 
-  var testDescription: String { program.rawValue }
+  var testDescription: String { implementation.rawValue }
 
   /// One router for each daemon. Every access creates routers with new directories, because tests run in parallel.
-  static var all: [Router] { Program.allCases.map { Router(program: $0) } }
+  static var all: [Router] { Implementation.allCases.map { Router(implementation: $0) } }
 
-  private func path(_ file: String) -> String { folder.appending(path: file).path }
+  private func path(_ file: String) -> String { directory.appending(path: file).path }
 
   // MARK: Lifecycle
 
@@ -40,13 +41,13 @@ struct Router: Sendable, CustomTestStringConvertible {
   func run<Result: Sendable>(
     in namespace: TestNamespace, _ body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    try Data(configuration.utf8).write(to: folder.appending(path: "conf"))
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
+    try Data(configuration.utf8).write(to: directory.appending(path: "conf"))
     try FileManager.default.setAttributes(
       [.posixPermissions: 0o600], ofItemAtPath: path("conf"))
     let enter = ["ip", "netns", "exec", namespace.name]
-    switch program {
+    switch implementation {
     case .bird:
       return try await TestProcess.run(
         enter + ["bird", "-f", "-c", path("conf"), "-s", path("socket")], while: body)
@@ -61,23 +62,23 @@ struct Router: Sendable, CustomTestStringConvertible {
     case .exabgp:
       let watch =
         "import sys\nf = open(sys.argv[1], 'w', 1)\nfor line in sys.stdin: f.write(line)\n"
-      try Data(watch.utf8).write(to: folder.appending(path: "watch.py"))
+      try Data(watch.utf8).write(to: directory.appending(path: "watch.py"))
       return try await TestProcess.run(
         enter + [
           "env", "exabgp.daemon.user=root", "exabgp.api.cli=false", "exabgp.tcp.port=179",
           "exabgp.tcp.bind=\(address)", "PYTHONUNBUFFERED=1", "exabgp", path("conf"),
         ], while: body)
     case .frr:
-      try Data().write(to: folder.appending(path: "zebra.conf"))
-      try await TestProcess.run("chown", "-R", "frr:frr", folder.path)
+      try Data().write(to: directory.appending(path: "zebra.conf"))
+      try await TestProcess.run("chown", "-R", "frr:frr", directory.path)
       @Sendable func command(_ daemon: String, _ file: String) -> [String] {
         enter + [
-          "/usr/lib/frr/\(daemon)", "-f", path(file), "--vty_socket", folder.path, "-z",
+          "/usr/lib/frr/\(daemon)", "-f", path(file), "--vty_socket", directory.path, "-z",
           path("zserv"), "-i", path("\(daemon).pid"), "-A", "127.0.0.1", "-P", "0",
         ]
       }
       return try await TestProcess.run(command("zebra", "zebra.conf")) {
-        try await TestProcess.until("zebra's socket") {
+        try await TestProcess.waitUntil("zebra's socket") {
           FileManager.default.fileExists(atPath: path("zserv"))
         }
         return try await TestProcess.run(command("bgpd", "conf"), while: body)
@@ -90,16 +91,16 @@ struct Router: Sendable, CustomTestStringConvertible {
   /// Returns the router's output about the route for a prefix, or an empty string if there is no route.
   func route(_ prefix: String, in namespace: TestNamespace) async throws -> String {
     let family = prefix.contains(":") ? "ipv6" : "ipv4"
-    switch program {
+    switch implementation {
     case .bird:
-      return try await ask("birdc", "-s", path("socket"), "show route all \(prefix)")
+      return try await runCommand("birdc", "-s", path("socket"), "show route all \(prefix)")
     case .frr:
-      return try await ask(
-        "vtysh", "--vty_socket", folder.path, "-c", "show bgp \(family) unicast \(prefix)")
+      return try await runCommand(
+        "vtysh", "--vty_socket", directory.path, "-c", "show bgp \(family) unicast \(prefix)")
     case .gobgp:
       return try await namespace.run("gobgp", "global", "rib", "-a", family, prefix)
     case .openbgpd:
-      return try await ask("bgpctl", "-s", path("socket"), "show", "rib", "detail", prefix)
+      return try await runCommand("bgpctl", "-s", path("socket"), "show", "rib", "detail", prefix)
     case .exabgp:
       guard FileManager.default.fileExists(atPath: path("updates")) else { return "" }
       let text = try String(contentsOfFile: path("updates"), encoding: .utf8)
@@ -108,30 +109,30 @@ struct Router: Sendable, CustomTestStringConvertible {
     }
   }
 
-  private func ask(_ command: String, _ arguments: String...) async throws -> String {
+  private func runCommand(_ command: String, _ arguments: String...) async throws -> String {
     try await TestProcess.run(command, arguments)
   }
 
   /// Waits until the router has a route whose description contains all of the given strings.
-  func awaitRoute(
+  func waitForRoute(
     _ prefix: String, _ texts: [String] = ["64512"], in namespace: TestNamespace
   ) async throws {
-    try await TestProcess.until(
-      "\(texts) at \(program.rawValue) for \(prefix)", within: .seconds(40)
+    try await TestProcess.waitUntil(
+      "\(texts) at \(implementation.rawValue) for \(prefix)", within: .seconds(40)
     ) {
       let route = try await route(prefix, in: namespace)
       return texts.allSatisfy(route.contains)
     }
   }
 
-  func awaitNoRoute(_ prefix: String, in namespace: TestNamespace) async throws {
-    try await TestProcess.until(
-      "no route at \(program.rawValue) for \(prefix)", within: .seconds(40)
+  func waitForWithdrawal(_ prefix: String, in namespace: TestNamespace) async throws {
+    try await TestProcess.waitUntil(
+      "no route at \(implementation.rawValue) for \(prefix)", within: .seconds(40)
     ) {
       let address = prefix.split(separator: "/").first ?? ""
       do {
-        let answer = try await route(prefix, in: namespace)
-        return !answer.contains("\(address)") || answer.contains("not in table")
+        let output = try await route(prefix, in: namespace)
+        return !output.contains("\(address)") || output.contains("not in table")
       } catch let failure as TestProcess.Failure
         where failure.description.contains("Network not found")
       {

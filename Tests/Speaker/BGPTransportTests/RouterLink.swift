@@ -57,14 +57,14 @@ struct RouterLink: Sendable {
 
   /// Runs a speaker on the node until `body` returns. Any sessions that are still open are then closed as for a
   /// restart.
-  func speak<Result: Sendable>(
-    _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: MonitoringStation? = nil,
+  func runSpeaker<Result: Sendable>(
+    _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: BMPStation? = nil,
     hasAllRoutes: Bool = true, log: any LogHandler = SwiftLogNoOpLogHandler(),
     _ body: @Sendable @escaping (BGPDaemon) async throws -> Result
   ) async throws -> Result {
     var configuration = BGPDaemon.Configuration()
     configuration.namespace = node.networkNamespace
-    configuration.monitoringStation = station
+    configuration.bmpStation = station
     let logger = Logger(label: "bgp") { _ in log }
     let speaker = BGPDaemon(
       configuration, metrics: NOOPMetricsHandler.instance, logger: logger)
@@ -97,12 +97,12 @@ struct RouterLink: Sendable {
   ///
   /// Advertises one more route and waits until the router has installed it in its kernel.
   func flush(_ speaker: BGPDaemon, marker: String) async throws {
-    try await speaker.awaitPeer("all routes to be sent") {
+    try await speaker.waitForPeer("all routes to be sent") {
       $0.announcedPrefixes > 0 && $0.pendingPrefixes == 0
     }
     speaker.setRoutes(
       [try Self.route(marker)], of: RouteSource(namespace: "default", name: "marker"))
-    try await TestProcess.until("a kernel route for \(marker)") {
+    try await TestProcess.waitUntil("a kernel route for \(marker)") {
       try await !router.ip("route", "show", marker).isEmpty
     }
   }
@@ -118,13 +118,13 @@ struct RouterLink: Sendable {
 
 extension BGPDaemon {
   /// Waits until the status of the only peer satisfies a condition.
-  func awaitPeer(
-    _ what: String, within limit: Duration = .seconds(40),
-    _ holds: @Sendable (PeerStatus) -> Bool
+  func waitForPeer(
+    _ description: String, within limit: Duration = .seconds(40),
+    _ condition: @Sendable (PeerStatus) -> Bool
   ) async throws {
-    try await TestProcess.until(what, within: limit) {
+    try await TestProcess.waitUntil(description, within: limit) {
       let peers = peers
-      return peers.first.map(holds) == true
+      return peers.first.map(condition) == true
     }
   }
 }

@@ -20,7 +20,7 @@ struct RouterOptionTests {
         var settings = try RouterLink.settings(router)
         change(&settings)
         let routes = [try RouterLink.route(Self.prefix, attributes)]
-        try await link.speak([settings], routes: routes) { try await body(link, $0) }
+        try await link.runSpeaker([settings], routes: routes) { try await body(link, $0) }
       }
     }
   }
@@ -30,70 +30,73 @@ struct RouterOptionTests {
     var router = router
     router.password = "right"
     // OpenBGPD 7 on Linux does not accept signed connections, so it has to initiate the connection.
-    let isDialling = router.program == .openbgpd
+    let isInitiator = router.implementation == .openbgpd
     try await with(router) {
       $0.connection.password = BGPPassword("wrong")
-      $0.acceptsConnections = isDialling
+      $0.acceptsConnections = isInitiator
     } _: {
       [router] link, speaker in
-      try await speaker.awaitPeer("silence") {
+      try await speaker.waitForPeer("silence") {
         $0.lastFailure == .notConnected(.timedOut) && $0.state != .established
       }
       var settings = try RouterLink.settings(router)
-      settings.acceptsConnections = isDialling
+      settings.acceptsConnections = isInitiator
       speaker.setPeers([settings])
-      try await router.awaitRoute(Self.prefix, in: link.router)
+      try await router.waitForRoute(Self.prefix, in: link.router)
     }
   }
 
-  @Test(arguments: [Router.Program.bird, .frr, .gobgp, .openbgpd])
-  func `A session comes up with GTSM on both sides`(program: Router.Program) async throws {
-    let router = Router(program: program, hasTTLSecurity: true)
+  @Test(arguments: [Router.Implementation.bird, .frr, .gobgp, .openbgpd])
+  func `A session comes up with GTSM on both sides`(implementation: Router.Implementation)
+    async throws
+  {
+    let router = Router(implementation: implementation, hasTTLSecurity: true)
     try await with(router) { link, _ in
-      try await router.awaitRoute(Self.prefix, in: link.router)
+      try await router.waitForRoute(Self.prefix, in: link.router)
     }
   }
 
-  @Test(arguments: [Router.Program.bird, .frr, .gobgp, .openbgpd])
-  func `A router may be several hops away`(program: Router.Program) async throws {
-    let router = Router(program: program, address: "10.99.1.2", isMultihop: true)
+  @Test(arguments: [Router.Implementation.bird, .frr, .gobgp, .openbgpd])
+  func `A router may be several hops away`(implementation: Router.Implementation) async throws {
+    let router = Router(implementation: implementation, address: "10.99.1.2", isMultihop: true)
     try await with(router) { link, _ in
-      try await router.awaitRoute(Self.prefix, in: link.router)
+      try await router.waitForRoute(Self.prefix, in: link.router)
     }
   }
 
   /// OpenBGPD resets an iBGP session if a route has no LOCAL_PREF.
-  @Test(arguments: Router.Program.allCases)
-  func `iBGP routes have a LOCAL_PREF and an empty path`(program: Router.Program)
+  @Test(arguments: Router.Implementation.allCases)
+  func `iBGP routes have a LOCAL_PREF and an empty path`(implementation: Router.Implementation)
     async throws
   {
-    let router = Router(program: program, asNumber: 64512)
+    let router = Router(implementation: implementation, asNumber: 64512)
     try await with(router, attributes: AnnouncementAttributes(localPref: 150)) { link, _ in
       let text =
-        switch program {
+        switch implementation {
         case .bird: "local_pref: 150"
         case .frr: "localpref 150"
         case .gobgp: "{LocalPref: 150}"
         case .openbgpd: "localpref 150"
         case .exabgp: "\"local-preference\": 150"
         }
-      try await router.awaitRoute(Self.prefix, [text], in: link.router)
+      try await router.waitForRoute(Self.prefix, [text], in: link.router)
     }
   }
 
-  @Test(arguments: Router.Program.allCases)
-  func `AS numbers may have four octets`(program: Router.Program) async throws {
-    let router = Router(program: program, asNumber: 4_200_000_002, peerAS: 4_200_000_001)
+  @Test(arguments: Router.Implementation.allCases)
+  func `AS numbers may have four octets`(implementation: Router.Implementation) async throws {
+    let router = Router(
+      implementation: implementation, asNumber: 4_200_000_002, peerAS: 4_200_000_001)
     try await with(router) { link, _ in
-      try await router.awaitRoute(Self.prefix, ["4200000001"], in: link.router)
+      try await router.waitForRoute(Self.prefix, ["4200000001"], in: link.router)
     }
   }
 
   @Test func `An unnumbered link needs no address`() async throws {
-    let router = Router(program: .frr, peer: nil)
+    let router = Router(implementation: .frr, peer: nil)
     try await with(router) { link, _ in
-      try await router.awaitRoute(Self.prefix, in: link.router)
-      try await TestProcess.until("a route of the kernel over the link", within: .seconds(20)) {
+      try await router.waitForRoute(Self.prefix, in: link.router)
+      try await TestProcess.waitUntil("a route of the kernel over the link", within: .seconds(20)) {
         try await link.router.ip("route", "show", Self.prefix).contains("fe80::")
       }
     }
@@ -102,43 +105,47 @@ struct RouterOptionTests {
   // MARK: Misconfigurations
 
   @Test func `An AS mismatch is reported whichever side detects it`() async throws {
-    let router = Router(program: .frr)
+    let router = Router(implementation: .frr)
     try await with(router) {
       $0.localAS = 64999
     } _: { _, speaker in
-      try await speaker.awaitPeer("its refusal") { $0.lastNotification?.code == 2 }
+      try await speaker.waitForPeer("its refusal") { $0.lastNotification?.code == 2 }
       let text = speaker.peers.first?.lastFailure?.description ?? ""
       #expect(text.contains("Bad Peer AS (2/2)") && text.contains("spec.myASN"))
     }
     try await with(router) {
       $0.remoteAS = .number(64999)
     } _: { _, speaker in
-      try await speaker.awaitPeer("our refusal") { $0.lastFailure == .unexpectedAS(64513) }
+      try await speaker.waitForPeer("our refusal") { $0.lastFailure == .unexpectedAS(64513) }
     }
   }
 
-  @Test(arguments: [Router.Program.bird, .frr, .gobgp, .openbgpd])
-  func `The failure mentions TTL security when only the router uses it`(program: Router.Program)
+  @Test(arguments: [Router.Implementation.bird, .frr, .gobgp, .openbgpd])
+  func `The failure mentions TTL security when only the router uses it`(
+    implementation: Router.Implementation
+  )
     async throws
   {
-    try await with(Router(program: program, hasTTLSecurity: true)) {
+    try await with(Router(implementation: implementation, hasTTLSecurity: true)) {
       $0.connection.ttlSecurityHops = nil
     } _: { _, speaker in
-      try await speaker.awaitPeer("the cause") {
-        $0.explainingFailure?.description.contains("ttlSecurityHops") == true
+      try await speaker.waitForPeer("the cause") {
+        $0.mostRelevantFailure?.description.contains("ttlSecurityHops") == true
       }
     }
   }
 
-  @Test(arguments: [Router.Program.bird, .frr])
-  func `The failure mentions the password when only the router has one`(program: Router.Program)
+  @Test(arguments: [Router.Implementation.bird, .frr])
+  func `The failure mentions the password when only the router has one`(
+    implementation: Router.Implementation
+  )
     async throws
   {
-    try await with(Router(program: program, password: "secret")) {
+    try await with(Router(implementation: implementation, password: "secret")) {
       $0.connection.password = nil
     } _: { _, speaker in
-      try await speaker.awaitPeer("the cause") {
-        $0.explainingFailure?.description.contains("password") == true
+      try await speaker.waitForPeer("the cause") {
+        $0.mostRelevantFailure?.description.contains("password") == true
       }
     }
   }
@@ -146,18 +153,18 @@ struct RouterOptionTests {
   @Test func `A router without a neighbor entry for the node is not reported as shut down`()
     async throws
   {
-    let router = Router(program: .bird)
+    let router = Router(implementation: .bird)
     try await RouterLink.with { link in
-      try await link.speak([RouterLink.settings(router)]) { speaker in
+      try await link.runSpeaker([RouterLink.settings(router)]) { speaker in
         try await router.run(in: link.router) {
-          try await speaker.awaitPeer("a session") { $0.state == .established }
+          try await speaker.waitForPeer("a session") { $0.state == .established }
         }
         var other = router
         other.peer = "10.99.0.77"
         try await other.run(in: link.router) {
-          try await speaker.awaitPeer("the cause") {
-            switch $0.explainingFailure {
-            case .rejected, .rejectedSince: $0.lastFailure == .rejected
+          try await speaker.waitForPeer("the cause") {
+            switch $0.mostRelevantFailure {
+            case .rejected, .rejectedAfterCease: $0.lastFailure == .rejected
             default: false
             }
           }
@@ -168,18 +175,18 @@ struct RouterOptionTests {
 
   @Test func `A missing source address or device is reported`() async throws {
     let missing = try #require(IPAddress("10.99.0.77"))
-    try await with(Router(program: .bird)) {
+    try await with(Router(implementation: .bird)) {
       $0.connection.sourceAddress = missing
     } _: {
       _, speaker in
-      try await speaker.awaitPeer("the address") {
+      try await speaker.waitForPeer("the address") {
         $0.lastFailure == .notConnected(.noSourceAddress(missing))
       }
     }
-    try await with(Router(program: .bird)) {
+    try await with(Router(implementation: .bird)) {
       $0.connection.device = "red"
     } _: { _, speaker in
-      try await speaker.awaitPeer("the device") {
+      try await speaker.waitForPeer("the device") {
         $0.lastFailure == .notConnected(.noDevice("red"))
       }
     }

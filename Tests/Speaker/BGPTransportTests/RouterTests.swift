@@ -15,8 +15,8 @@ struct RouterTests {
     communities: [.standard(65001, 100), .large(64512, 1, 2)], linkBandwidth: 2)
 
   /// Returns the strings with which each router prints the attributes above.
-  private static func texts(_ program: Router.Program) -> [String] {
-    switch program {
+  private static func texts(_ implementation: Router.Implementation) -> [String] {
+    switch implementation {
     case .bird:
       [
         "as_path: 64512 64512", "origin: IGP", "med: 7", "(65001,100)", "(64512, 1, 2)",
@@ -48,11 +48,11 @@ struct RouterTests {
   @Test func `Routes that arrive one by one during startup are batched into few UPDATEs`()
     async throws
   {
-    let router = Router(program: .bird)
+    let router = Router(implementation: .bird)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        try await link.speak([RouterLink.settings(router)], hasAllRoutes: false) { speaker in
-          try await speaker.awaitPeer("a session") { $0.state == .established }
+        try await link.runSpeaker([RouterLink.settings(router)], hasAllRoutes: false) { speaker in
+          try await speaker.waitForPeer("a session") { $0.state == .established }
           let start = ContinuousClock.now
           for index in 1...200 {
             speaker.setRoutes(
@@ -61,7 +61,7 @@ struct RouterTests {
             try await Task.sleep(for: .milliseconds(1))
           }
           let batches = Int((.now - start) / .milliseconds(20)) + 2
-          try await speaker.awaitPeer("all routes") { $0.announcedPrefixes == 200 }
+          try await speaker.waitForPeer("all routes") { $0.announcedPrefixes == 200 }
           #expect(try #require(speaker.peers.first).counters.sent.updates <= batches)
         }
       }
@@ -77,28 +77,29 @@ struct RouterTests {
         let routes = [
           try RouterLink.route(Self.ipv4, Self.attributes), try RouterLink.route(Self.ipv6),
         ]
-        try await link.speak([RouterLink.settings(router)], routes: routes) { speaker in
-          try await router.awaitRoute(Self.ipv4, Self.texts(router.program), in: link.router)
-          try await router.awaitRoute(Self.ipv6, in: link.router)
+        try await link.runSpeaker([RouterLink.settings(router)], routes: routes) { speaker in
+          try await router.waitForRoute(
+            Self.ipv4, Self.texts(router.implementation), in: link.router)
+          try await router.waitForRoute(Self.ipv6, in: link.router)
           #expect(
             await speaker.peers(announcing: [RouterLink.service])
               == [RouterLink.service: ["router"]])
           let changed = AnnouncementAttributes(communities: [.standard(65001, 200)])
           speaker.setRoutes(
             [try RouterLink.route(Self.ipv4, changed)], of: RouterLink.service)
-          try await router.awaitRoute(
+          try await router.waitForRoute(
             Self.ipv4,
             [
-              router.program == .exabgp
-                ? "[ 65001, 200 ]" : router.program == .bird ? "(65001,200)" : "65001:200"
+              router.implementation == .exabgp
+                ? "[ 65001, 200 ]" : router.implementation == .bird ? "(65001,200)" : "65001:200"
             ],
             in: link.router)
-          try await router.awaitNoRoute(Self.ipv6, in: link.router)
+          try await router.waitForWithdrawal(Self.ipv6, in: link.router)
           var settings = try RouterLink.settings(router)
           settings.holdTime = .seconds(30)
           speaker.setPeers([settings])
           speaker.setRoutes([], of: RouterLink.service)
-          try await router.awaitNoRoute(Self.ipv4, in: link.router)
+          try await router.waitForWithdrawal(Self.ipv4, in: link.router)
           #expect(speaker.peers.map(\.sessionCount) == [1])
           #expect(speaker.peers.map(\.state) == [.established])
         }
@@ -119,9 +120,9 @@ struct RouterTests {
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
         let routes = [try RouterLink.route(Self.ipv4), try RouterLink.route(Self.ipv6)]
-        try await link.speak([RouterLink.settings(router)], routes: routes) { speaker in
-          try await router.awaitRoute(Self.ipv4, in: link.router)
-          try await router.awaitRoute(Self.ipv6, in: link.router)
+        try await link.runSpeaker([RouterLink.settings(router)], routes: routes) { speaker in
+          try await router.waitForRoute(Self.ipv4, in: link.router)
+          try await router.waitForRoute(Self.ipv6, in: link.router)
         }
       }
     }

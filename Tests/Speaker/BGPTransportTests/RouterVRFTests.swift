@@ -20,14 +20,14 @@ struct RouterVRFTests {
         "nft",
         "add table ip t; add chain ip t c { type filter hook output priority 0; }; "
           + "add rule ip t c tcp dport 179 drop")
-      var router = Router(program: .bird)
+      var router = Router(implementation: .bird)
       router.password = "secret"
       try await router.run(in: link.router) { [router] in
         var settings = try RouterLink.settings(router)
         settings.connection.device = "red"
         settings.acceptsConnections = true
-        try await link.speak([settings], routes: [try RouterLink.route(Self.prefix)]) { _ in
-          try await router.awaitRoute(Self.prefix, in: link.router)
+        try await link.runSpeaker([settings], routes: [try RouterLink.route(Self.prefix)]) { _ in
+          try await router.waitForRoute(Self.prefix, in: link.router)
         }
       }
     }

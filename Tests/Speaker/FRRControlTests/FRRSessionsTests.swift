@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test func `The metrics use upstream's names`() throws {
-    let page = FRRExporter.page(
+    let page = FRRExporter.renderMetrics(
       try FRRSessions(bgp: Self.bgp, bfd: Self.bfd, bfdCounters: Self.counters))
     for line in [
       "# TYPE metallb_bgp_session_up gauge", "# TYPE metallb_bgp_opens_sent counter",

@@ -14,7 +14,7 @@ import Testing
 @Suite(
   .serialized, .timeLimit(.minutes(3)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),
-  .enabled(if: RunningFRR.isInstalled, "needs the Debian packages frr and frr-pythontools"))
+  .enabled(if: FRRTestInstance.isInstalled, "needs the Debian packages frr and frr-pythontools"))
 struct LiveFRRTests {
   private static let marked = AnnouncementAttributes(
     communities: [.standard(64_512, 7), .large(64_512, 1, 2)])
@@ -48,33 +48,33 @@ struct LiveFRRTests {
   @Test func `A route is added, changed and withdrawn without the reload tool`()
     async throws
   {
-    try await RunningFRR.withLink(router: Self.passive) { node, router in
+    try await FRRTestInstance.withLink(router: Self.passive) { node, router in
       var reload = node.reload
       let show = "show bgp ipv4 unicast 198.51.100.9/32"
       let many = (0..<200).map { route("198.51.101.\($0)") }
-      try await take(text([peer()], many), &reload)
-      try await router.until("show bgp summary json") { $0.contains("\"pfxRcd\":200") }
+      try await apply(text([peer()], many), &reload)
+      try await router.waitForOutput("show bgp summary json") { $0.contains("\"pfxRcd\":200") }
       // Make vtysh and the reload tool fail, to prove that a route-only change needs neither.
-      reload = FRRReload(
-        directory: reload.directory, startupFile: reload.startupFile, sockets: node.folder.path,
-        shell: VTYShell(program: "false"), tool: ["false"])
-      try await take(text([peer()], many + [route("198.51.100.9")]), &reload)
-      try await router.until(show) { $0.contains("64512") && !$0.contains("ommunity") }
-      reload = FRRReload(
-        directory: reload.directory, startupFile: reload.startupFile, sockets: node.folder.path,
-        shell: node.shell, tool: ["false"])
-      try await take(text([peer()], many + [route("198.51.100.9", Self.marked)]), &reload)
-      try await router.until(show) {
+      reload = FRRReloader(
+        directory: reload.directory, startupFile: reload.startupFile, sockets: node.directory.path,
+        shell: VTYShell(baseCommand: "false"), reloadCommand: ["false"])
+      try await apply(text([peer()], many + [route("198.51.100.9")]), &reload)
+      try await router.waitForOutput(show) { $0.contains("64512") && !$0.contains("ommunity") }
+      reload = FRRReloader(
+        directory: reload.directory, startupFile: reload.startupFile, sockets: node.directory.path,
+        shell: node.shell, reloadCommand: ["false"])
+      try await apply(text([peer()], many + [route("198.51.100.9", Self.marked)]), &reload)
+      try await router.waitForOutput(show) {
         $0.contains("Community: 64512:7") && $0.contains("Large Community: 64512:1:2")
       }
-      try await take(text([peer()], many), &reload)
-      try await router.until(show) { !$0.contains("64512") }
-      try await router.until("show bgp summary json") { $0.contains("\"pfxRcd\":200") }
+      try await apply(text([peer()], many), &reload)
+      try await router.waitForOutput(show) { !$0.contains("64512") }
+      try await router.waitForOutput("show bgp summary json") { $0.contains("\"pfxRcd\":200") }
     }
   }
 
-  private func take(_ text: String, _ reload: inout FRRReload) async throws {
-    try PrivateFile.write(text, to: reload.configuration)
+  private func apply(_ text: String, _ reload: inout FRRReloader) async throws {
+    try PrivateFile.write(text, to: reload.configurationFile)
     let outcome = try await reload.run(now: 1)
     #expect(outcome == .applied)
   }
@@ -98,7 +98,7 @@ struct LiveFRRTests {
         neighbor down0 activate
 
       """
-    try await RunningFRR.withLink(router: lines) { node, router in
+    try await FRRTestInstance.withLink(router: lines) { node, router in
       var reload = node.reload
       let unnumbered = FRRTesting.peer("unnumbered") {
         $0.peerAddress = nil
@@ -111,13 +111,13 @@ struct LiveFRRTests {
         $0.bfdProfile = "fast"
       }
       let routes = [route("198.51.100.1"), route("2001:db8:1::1")]
-      try await take(
+      try await apply(
         text([numbered, unnumbered], routes, [profile("fast") { $0.receiveInterval = 100 }]),
         &reload)
       for prefix in ["ipv4 unicast 198.51.100.1/32", "ipv6 unicast 2001:db8:1::1/128"] {
-        try await router.until("show bgp \(prefix)") { $0.contains("2 available") }
+        try await router.waitForOutput("show bgp \(prefix)") { $0.contains("2 available") }
       }
-      try await node.until("show bfd peers json") { $0.contains("\"status\":\"up\"") }
+      try await node.waitForOutput("show bfd peers json") { $0.contains("\"status\":\"up\"") }
       let sessions = try await FRRSessions(
         bgp: node.shell.run(FRRSessions.bgpCommand), bfd: node.shell.run(FRRSessions.bfdCommand),
         bfdCounters: node.shell.run(FRRSessions.bfdCountersCommand))
@@ -130,10 +130,12 @@ struct LiveFRRTests {
   @Test func `A password with special characters reaches FRR unchanged`() async throws {
     let password = #"a"b'c!#$\|?;é<>"#
     let lines = Self.passive + " neighbor 192.0.2.1 password \(password)\n"
-    try await RunningFRR.withLink(router: lines) { node, router in
+    try await FRRTestInstance.withLink(router: lines) { node, router in
       var reload = node.reload
-      try await take(text([peer { $0.password = password }], [route("198.51.100.1")]), &reload)
-      try await router.until("show bgp ipv4 unicast 198.51.100.1/32") { $0.contains("64512") }
+      try await apply(text([peer { $0.password = password }], [route("198.51.100.1")]), &reload)
+      try await router.waitForOutput("show bgp ipv4 unicast 198.51.100.1/32") {
+        $0.contains("64512")
+      }
       let running = try await node.shell.run("show running-config")
       #expect(running.contains(" neighbor 192.0.2.2 password \(password)\n"))
     }
@@ -146,30 +148,32 @@ struct LiveFRRTests {
   func `A configuration that FRR rejects is reported and the last good configuration is kept`(
     extras: String
   ) async throws {
-    try await RunningFRR.withLink(router: Self.passive) { node, router in
+    try await FRRTestInstance.withLink(router: Self.passive) { node, router in
       var reload = node.reload
       let routes = [route("198.51.100.1")]
       let good = try text([peer()], routes)
-      try await take(good, &reload)
+      try await apply(good, &reload)
       let show = "show bgp ipv4 unicast 198.51.100.1/32"
-      try await router.until(show) { $0.contains("64512") }
+      try await router.waitForOutput(show) { $0.contains("64512") }
       let before = try await node.shell.run("show running-config")
 
       try PrivateFile.write(
-        text([peer()], routes, extras: extras), to: reload.configuration)
-      guard case .refused(let problem) = try await reload.run(now: 2) else {
+        text([peer()], routes, extras: extras), to: reload.configurationFile)
+      guard case .rejected(let problem) = try await reload.run(now: 2) else {
         Issue.record("FRR takes \(extras)")
         return
       }
       #expect(problem.contains(extras.split(separator: "\n").last ?? "?"), "\(problem)")
       #expect(try String(contentsOfFile: reload.statusFile, encoding: .utf8) == "2 failure")
-      #expect(try String(contentsOfFile: reload.problemFile, encoding: .utf8) == problem)
+      #expect(try String(contentsOfFile: reload.errorFile, encoding: .utf8) == problem)
       #expect(try await node.shell.run("show running-config") == before)
       #expect(try String(contentsOfFile: reload.startupFile, encoding: .utf8) == good)
 
-      try await take(text([peer()], routes + [route("198.51.100.2")]), &reload)
-      try await router.until("show bgp ipv4 unicast 198.51.100.2/32") { $0.contains("64512") }
-      try await router.until(show) { $0.contains("64512") }
+      try await apply(text([peer()], routes + [route("198.51.100.2")]), &reload)
+      try await router.waitForOutput("show bgp ipv4 unicast 198.51.100.2/32") {
+        $0.contains("64512")
+      }
+      try await router.waitForOutput(show) { $0.contains("64512") }
     }
   }
 }

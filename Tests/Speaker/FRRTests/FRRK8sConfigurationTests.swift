@@ -15,7 +15,7 @@ import Testing
   ) throws {
     let configuration = try feature.configuration(for: .frrK8s)
     #expect(configuration.problems.isEmpty)
-    let spec = configuration.frrK8sSpec(hostname: "worker-1", passwords: .written)
+    let spec = configuration.frrK8sSpec(hostname: "worker-1", passwords: .inline)
     let bgp = try #require(spec.bgp)
     #expect(bgp.routers?.count == Set(configuration.routers.map(\.vrf)).count)
     for router in bgp.routers ?? [] {
@@ -58,16 +58,16 @@ import Testing
       $0.enableGracefulRestart = true
     }
     var peers = try configured([peer], [profile("fast") { $0.receiveInterval = 50 }])
-    let spec = { (passwords: FRRK8sPasswords) in
+    let spec = { (passwords: FRRK8sPasswordSource) in
       IntegratedConfiguration(
         hostname: "worker-1", peers: peers,
         announcements: [
           route("198.51.100.1", AnnouncementAttributes(localPref: 150)),
           route("198.51.100.2", AnnouncementAttributes(communities: [.large(1, 2, 3)])),
-        ], keeper: .frrK8s
+        ], consumer: .frrK8s
       ).frrK8sSpec(hostname: "label-of-worker-1", passwords: passwords)
     }
-    let written = spec(.written)
+    let written = spec(.inline)
     #expect(written.nodeSelector?.matchLabels == ["kubernetes.io/hostname": "label-of-worker-1"])
     let neighbor = try #require(written.bgp?.routers?.first?.neighbors?.first)
     #expect(neighbor.sourceaddress == "192.0.2.9")
@@ -98,9 +98,9 @@ import Testing
   ])
   func `A peer that only frr-k8s rejects is excluded only for frr-k8s`(bad: BGPPeer) throws {
     let peers = try configured([bad, peer("good", "192.0.2.77")])
-    for (keeper, count) in [(IntegratedConfiguration.Keeper.frr, 2), (.frrK8s, 1)] {
+    for (consumer, count) in [(IntegratedConfiguration.Consumer.frr, 2), (.frrK8s, 1)] {
       let configuration = IntegratedConfiguration(
-        hostname: "worker-1", peers: peers, announcements: [], keeper: keeper)
+        hostname: "worker-1", peers: peers, announcements: [], consumer: consumer)
       #expect(configuration.routers.first?.neighbors.count == count)
       #expect(configuration.problems.count == 2 - count)
     }

@@ -19,12 +19,12 @@ struct Feature: Sendable, CustomTestStringConvertible {
   var testDescription: String { name }
 
   func configuration(
-    for keeper: IntegratedConfiguration.Keeper = .frr
+    for consumer: IntegratedConfiguration.Consumer = .frr
   ) throws -> IntegratedConfiguration {
     IntegratedConfiguration(
       hostname: "worker-1", logLevel: logLevel, peers: try configured(peers, profiles),
       identifier: identifier.flatMap { IPv4Address($0) }, announcements: routes, extras: extras,
-      keeper: keeper)
+      consumer: consumer)
   }
 
   static let all = [

@@ -44,7 +44,7 @@ import Testing
     }
   }
 
-  struct Refusal: Sendable, CustomTestStringConvertible {
+  struct Rejection: Sendable, CustomTestStringConvertible {
     var field: String
     var fragment: String
     var peer: BGPPeer
@@ -52,35 +52,35 @@ import Testing
     var testDescription: String { "\(field) \(fragment)" }
   }
 
-  static let refusals = [
-    Refusal(
+  static let rejections = [
+    Rejection(
       field: "spec.localASN", fragment: "eBGP",
       peer: peer("bad") {
         $0.peerASN = $0.myASN
         $0.localASN = 5
       }),
-    Refusal(
+    Rejection(
       field: "spec.localASN", fragment: "peer's ASN",
       peer: peer("bad") { $0.localASN = $0.peerASN }),
-    Refusal(
+    Rejection(
       field: "spec.bfdProfile", fragment: "63",
       peer: peer("bad") { $0.bfdProfile = String(repeating: "a", count: 64) },
       profiles: [profile(String(repeating: "a", count: 64))]),
   ]
 
-  @Test(arguments: refusals)
+  @Test(arguments: rejections)
   func `A peer that FRR does not support is excluded and reported, and other peers are kept`(
-    refusal: Refusal
+    rejection: Rejection
   ) throws {
     let good = peer("good", "192.0.2.77")
     let configuration = IntegratedConfiguration(
-      hostname: "worker-1", peers: try configured([refusal.peer, good], refusal.profiles),
+      hostname: "worker-1", peers: try configured([rejection.peer, good], rejection.profiles),
       announcements: [route("198.51.100.1")])
     let problem = try #require(configuration.problems.first)
     #expect(configuration.problems.count == 1)
     #expect(problem.object.reference.name == "bad")
-    #expect(problem.fault.field == refusal.field)
-    #expect(problem.fault.message.contains(refusal.fragment), "\(problem)")
+    #expect(problem.error.field == rejection.field)
+    #expect(problem.error.message.contains(rejection.fragment), "\(problem)")
     let alone = IntegratedConfiguration(
       hostname: "worker-1", peers: try configured([good]),
       announcements: [route("198.51.100.1")])
@@ -98,9 +98,9 @@ import Testing
       hostname: "worker-1", peers: try ([first] + others).flatMap { try configured([$0]) },
       announcements: [])
     #expect(configuration.problems.map(\.object.reference.name) == ["b", "c", "d"])
-    #expect(configuration.problems.allSatisfy { $0.fault.reason == .conflictingPeers })
+    #expect(configuration.problems.allSatisfy { $0.error.reason == .conflictingPeers })
     #expect(
-      configuration.problems.map(\.fault.field) == [
+      configuration.problems.map(\.error.field) == [
         "spec.myASN", "spec.peerAddress", "spec.routerID",
       ])
   }

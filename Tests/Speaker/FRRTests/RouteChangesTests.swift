@@ -38,7 +38,7 @@ import Testing
     let set = try #require(commands.firstIndex(of: " set community 64512:7 additive"))
     let gone = try #require(commands.firstIndex { $0.hasPrefix("no route-map") })
     #expect(set < network && network < gone)
-    #expect(changes.hasRouteMaps)
+    #expect(changes.changesRouteMaps)
     #expect(!commands.contains { $0.contains("no network") })
   }
 
@@ -60,7 +60,7 @@ import Testing
   }
 
   /// Applies configuration lines the way FRR does.
-  private struct Follower {
+  private struct FakeFRR {
     var lines: Set<String> = []
 
     mutating func apply(_ commands: [String]) {
@@ -94,9 +94,9 @@ import Testing
       AnnouncementAttributes(), Self.marked, AnnouncementAttributes(localPref: 5),
       AnnouncementAttributes(isDraining: true),
     ]
-    var follower = Follower()
+    var frr = FakeFRR()
     var text = try Self.text([])
-    follower.apply(text.split(separator: "\n").map(String.init))
+    frr.apply(text.split(separator: "\n").map(String.init))
     for _ in 0..<20 {
       let routes = (0..<Int.random(in: 0...30, using: &random)).map { _ in
         RouteAnnouncement(
@@ -106,10 +106,10 @@ import Testing
       }
       let next = try Self.text(routes)
       let changes = try #require(RouteChanges(from: text, to: next))
-      follower.apply(changes.commands)
-      var fresh = Follower()
+      frr.apply(changes.commands)
+      var fresh = FakeFRR()
       fresh.apply(next.split(separator: "\n").map(String.init))
-      #expect(follower.lines == fresh.lines)
+      #expect(frr.lines == fresh.lines)
       text = next
     }
   }

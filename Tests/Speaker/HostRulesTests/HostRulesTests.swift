@@ -63,7 +63,8 @@ import Testing
     var rules = rules(with: service(on: address))
     // No node announces the Service now, but clients still reach the node that did.
     var idle = HostedService(
-      addresses: [address], ports: [HostPort(.tcp, 80)], hasEndpoints: false, isServed: false)
+      addresses: [address], ports: [HostPort(.tcp, 80)], hasEndpoints: false,
+      hasUsableEndpoint: false)
     rules.update(idle, of: key, now: start)
     #expect(rules.nextChange(now: start) == HostRuleChange(removed: [.echo(address)]))
     // Changing the Service does not restart the timer.
@@ -86,7 +87,7 @@ import Testing
 
   @Test func `An idle Service that this node did not announce gets no rules`() {
     var rules = HostRules()
-    let idle = HostedService(addresses: [address], hasEndpoints: false, isServed: false)
+    let idle = HostedService(addresses: [address], hasEndpoints: false, hasUsableEndpoint: false)
     rules.update(idle, of: key, now: start)
     #expect(rules.nextChange(now: start + .seconds(3)) == HostRuleChange(replacesTable: true))
     // Here, the previous speaker process announced the address.
@@ -100,7 +101,7 @@ import Testing
     var rules = rules(with: service(on: address))
     let second = NamespacedName(namespace: "shop", name: "mail")
     var mail = service(on: address, ports: [HostPort(.tcp, 25)])
-    (mail.hasEndpoints, mail.isServed) = (false, false)
+    (mail.hasEndpoints, mail.hasUsableEndpoint) = (false, false)
     rules.update(mail, of: second, now: start)
     #expect(rules.nextChange(now: start).added == [.port(address, HostPort(.tcp, 25))])
     #expect(
@@ -118,7 +119,7 @@ import Testing
     let narrow = try #require(CIDRBlock("10.1.0.0/16"))
     let foreign = try #require(CIDRBlock("fd00::/8"))
     var restricted = service(on: address)
-    restricted.sources = [wide, narrow, foreign]
+    restricted.sourceRanges = [wide, narrow, foreign]
     var rules = HostRules()
     rules.update(restricted, of: key, now: start)
     // The kernel rejects overlapping ranges.
@@ -127,7 +128,7 @@ import Testing
     ])
     #expect(rules.nextChange(now: start).added == expected)
     // The port is never rejected, because excluded clients would also see the rejection.
-    (restricted.hasEndpoints, restricted.isServed) = (false, false)
+    (restricted.hasEndpoints, restricted.hasUsableEndpoint) = (false, false)
     rules.update(restricted, of: key, now: start)
     #expect(rules.nextChange(now: start + .seconds(5)) == HostRuleChange(removed: [.echo(address)]))
     // An unrestricted Service at the same address removes the restriction.
@@ -154,17 +155,18 @@ import Testing
     #expect(written.count == 3 * count)
     var (now, most) = (start, 0)
     while now < start + .seconds(120) {
-      now += HostRules.tick
+      now += HostRules.updateInterval
       let change = rules.nextChange(now: now)
       #expect(change.removed == change.added)
       most = max(most, change.added.count)
       for element in change.added {
-        #expect(written[element].map { now - $0 < HostRules.lifetime - .seconds(10) } == true)
+        #expect(
+          written[element].map { now - $0 < HostRules.elementLifetime - .seconds(10) } == true)
         written[element] = now
       }
     }
     let ages = written.values.map { now - $0 }
-    #expect(ages.allSatisfy { $0 < HostRules.lifetime - .seconds(10) })
+    #expect(ages.allSatisfy { $0 < HostRules.elementLifetime - .seconds(10) })
     #expect(most <= 500)
   }
 
@@ -173,11 +175,13 @@ import Testing
     #expect(rules.contains(.echo(address)))
     #expect(!rules.contains(.echo(other)))
     func searches(until end: Duration) -> [Duration] {
-      stride(from: 0, through: end / HostRules.tick, by: 1).map { HostRules.tick * $0 }
-        .filter {
-          _ = rules.nextChange(now: start + $0)
-          return rules.isSearchDue(now: start + $0)
-        }
+      stride(from: 0, through: end / HostRules.updateInterval, by: 1).map {
+        HostRules.updateInterval * $0
+      }
+      .filter {
+        _ = rules.nextChange(now: start + $0)
+        return rules.takeDueConntrackScan(now: start + $0)
+      }
     }
     // Renewals trigger no further searches.
     #expect(searches(until: .seconds(100)) == [.zero, .seconds(1), .seconds(4)])

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct AddressConflictTests {
   private let start = ContinuousClock.now
-  private static let stranger = mac(0x99)
+  private static let conflictingMAC = mac(0x99)
   private static let peer = mac(0x0c)
 
   private func responder(_ timing: GratuitousSchedule<IPAddress>.Timing = .init())
@@ -14,10 +14,10 @@ import Testing
     var responder = Layer2Responder(timing: timing)
     responder.update(
       ResponderInterface(
-        index: 1, name: "eth0", hardwareAddress: mac(0x0d),
+        index: 1, name: "eth0", macAddress: mac(0x0d),
         linkLocalAddress: try ipv6("fe80::ff:fe00:d")), now: start)
-    responder.setPeers(Peers(addresses: [try address("10.98.0.12"): "node2"]))
-    responder.learn(Self.peer, has: try address("10.98.0.12"))
+    responder.setPeers(Layer2Peers(addresses: [try address("10.98.0.12"): "node2"]))
+    responder.learn(Self.peer, for: try address("10.98.0.12"))
     return responder
   }
 
@@ -32,21 +32,21 @@ import Testing
       NeighborAdvertisement(
         source: try ipv6("fe80::99"), destination: .allNodes, isSolicited: false, isOverride: true,
         target: address, targetLinkLayerAddress: owner
-      ).encodeFrame(from: owner, to: IPv6Address.allNodes.multicastHardwareAddress, into: &frame)
+      ).encodeFrame(from: owner, to: IPv6Address.allNodes.multicastMACAddress, into: &frame)
     }
     return frame
   }
 
   /// Feeds a frame and returns what was reported.
-  private func hear(
+  private func receive(
     _ frame: [UInt8], _ responder: inout Layer2Responder, at time: Duration = .zero
-  ) -> [AddressReport] {
+  ) -> [AddressEvent] {
     var bytes: [UInt8] = []
-    _ = responder.answer(frame.span.bytes, arrivedOn: 1, now: start + time, into: &bytes)
-    return responder.takeReports()
+    _ = responder.handleFrame(frame.span.bytes, receivedOn: 1, now: start + time, into: &bytes)
+    return responder.takeEvents()
   }
 
-  private func isAnswered(_ text: String, _ responder: Layer2Responder) throws -> Bool {
+  private func respondsTo(_ text: String, _ responder: Layer2Responder) throws -> Bool {
     responder.addresses.contains(try address(text))
   }
 
@@ -57,11 +57,12 @@ import Testing
     var sent: [Double] = []
     var now = start + from
     while true {
-      for target in responder.takeProbes(now: now) where responder.entries[target.address] != nil {
+      for target in responder.takeDueProbes(now: now) where responder.entries[target.address] != nil
+      {
         sent.append((now - start) / .milliseconds(1))
       }
-      _ = responder.takeRounds(now: now)
-      guard let next = responder.nextRound(now: now), next <= start + until else { return sent }
+      _ = responder.takeDueRounds(now: now)
+      guard let next = responder.nextDeadline(now: now), next <= start + until else { return sent }
       now = max(next, now)
     }
   }
@@ -77,11 +78,11 @@ import Testing
     var interface = try #require(responder.interfaces[1])
     interface.hasCarrier = false
     responder.update(interface, now: start)
-    #expect(responder.takeProbes(now: start).isEmpty)
+    #expect(responder.takeDueProbes(now: start).isEmpty)
     interface.hasCarrier = true
     responder.update(interface, now: start)
     let peer = try address("10.98.0.12")
-    #expect(responder.takeProbes(now: start).map(\.address) == (isAnnouncing ? [peer] : []))
+    #expect(responder.takeDueProbes(now: start).map(\.address) == (isAnnouncing ? [peer] : []))
   }
 
   // MARK: Probing
@@ -91,12 +92,12 @@ import Testing
     var responder = try responder()
     responder.announce(
       try address(text), on: .all, options: .init(probesFirst: true), now: start)
-    #expect(try !isAnswered(text, responder))
+    #expect(try !respondsTo(text, responder))
     #expect(run(&responder, until: .milliseconds(299)) == [0, 100, 200])
-    #expect(responder.takeReports() == [])
+    #expect(responder.takeEvents() == [])
     #expect(run(&responder, from: .milliseconds(300), until: .seconds(10)) == [])
-    #expect(responder.takeReports() == [.announcedAfterProbing(try address(text))])
-    #expect(try isAnswered(text, responder))
+    #expect(responder.takeEvents() == [.announcedAfterProbing(try address(text))])
+    #expect(try respondsTo(text, responder))
   }
 
   @Test func `Probes have an unspecified source so that they update no cache`() throws {
@@ -105,7 +106,7 @@ import Testing
       responder.announce(
         try address(text), on: .all, options: .init(probesFirst: true), now: start)
     }
-    let frames = responder.takeProbes(now: start).compactMap { responder.probeFrame(for: $0) }
+    let frames = responder.takeDueProbes(now: start).compactMap { responder.probeFrame(for: $0) }
     let (first, last) = (try #require(frames.first), try #require(frames.last))
     let packet = try ARPPacket(decoding: first.span.bytes.extracting(14..<first.count))
     #expect(packet.senderProtocolAddress == .unspecified)
@@ -119,70 +120,70 @@ import Testing
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
   func `An address in use is not announced until the other host is gone`(text: String) throws {
     var responder = try responder()
-    let wanted = try address(text)
-    responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
+    let target = try address(text)
+    responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
-    let frame = try claim(text, by: Self.stranger)
+    let frame = try claim(text, by: Self.conflictingMAC)
     // The host may be a peer that is not known yet, so the address is probed again.
-    #expect(hear(frame, &responder, at: .milliseconds(150)) == [])
+    #expect(receive(frame, &responder, at: .milliseconds(150)) == [])
     #expect(run(&responder, from: .milliseconds(151), until: .milliseconds(1151)) == [1150])
     #expect(
-      hear(frame, &responder, at: .milliseconds(1151)) == [
+      receive(frame, &responder, at: .milliseconds(1151)) == [
         .claimed(
           AddressClaim(
-            address: wanted, hardwareAddress: Self.stranger, interface: "eth0", stage: .probing))
+            address: target, macAddress: Self.conflictingMAC, interface: "eth0", stage: .probing))
       ])
     // The host misses a few probes, which does not count as a release.
     #expect(run(&responder, from: .milliseconds(1152), until: .milliseconds(2600)).count == 10)
-    #expect(hear(frame, &responder, at: .milliseconds(2600)) == [])
-    #expect(try !isAnswered(text, responder))
+    #expect(receive(frame, &responder, at: .milliseconds(2600)) == [])
+    #expect(try !respondsTo(text, responder))
     // The host releases the address right after its last reply.
     _ = run(&responder, from: .milliseconds(2600), until: .milliseconds(4600))
-    #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
-    #expect(try isAnswered(text, responder))
+    #expect(responder.takeEvents() == [.announcedAfterProbing(target)])
+    #expect(try respondsTo(text, responder))
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
   func `A host identified as a peer within a second is not a conflict`(text: String) throws {
     var responder = try responder()
-    let (wanted, frame) = (try address(text), try claim(text, by: Self.stranger))
-    responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
+    let (target, frame) = (try address(text), try claim(text, by: Self.conflictingMAC))
+    responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
-    #expect(hear(frame, &responder, at: .milliseconds(150)) == [])
+    #expect(receive(frame, &responder, at: .milliseconds(150)) == [])
     // Gossip delivers the peer's MAC address.
-    responder.setPeers(Peers(hardwareAddresses: [Self.stranger: "node3"]))
+    responder.setPeers(Layer2Peers(macAddresses: [Self.conflictingMAC: "node3"]))
     _ = run(&responder, from: .milliseconds(150), until: .milliseconds(1200))
-    #expect(hear(frame, &responder, at: .milliseconds(1200)) == [])
+    #expect(receive(frame, &responder, at: .milliseconds(1200)) == [])
     _ = run(&responder, from: .milliseconds(1200), until: .seconds(2))
-    #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
+    #expect(responder.takeEvents() == [.announcedAfterProbing(target)])
   }
 
   /// Upstream speakers do not publish their MAC addresses.
   @Test(arguments: [nil, "10.98.0.11"])
   func `A claim triggers a peer query on the same link`(own: String?) throws {
     var responder = try responder()
-    let (wanted, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
+    let (target, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
     let ownAddress = own.flatMap { IPv4Address($0) }
     responder.update(
       ResponderInterface(
-        index: 1, name: "eth0", hardwareAddress: mac(0x0d), ipv4Address: ownAddress), now: start)
-    responder.setPeers(Peers(addresses: [node: "node3"]))
-    responder.announce(wanted, on: .all, now: start)
-    let frame = try claim("10.98.0.150", by: Self.stranger)
-    #expect(hear(frame, &responder) == [])
-    let questions = responder.takeProbes(now: start)
-    #expect(questions == [Layer2Responder.Target(address: node, interface: 1)])
-    let bytes = try #require(responder.probeFrame(for: questions[0]))
-    let question = try ARPPacket(decoding: bytes.span.bytes.extracting(14..<bytes.count))
-    #expect(question.operation == .request)
-    #expect(question.senderProtocolAddress == ownAddress ?? .unspecified)
-    #expect(question.targetProtocolAddress == IPv4Address("10.98.0.13"))
+        index: 1, name: "eth0", macAddress: mac(0x0d), ipv4Address: ownAddress), now: start)
+    responder.setPeers(Layer2Peers(addresses: [node: "node3"]))
+    responder.announce(target, on: .all, now: start)
+    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
+    #expect(receive(frame, &responder) == [])
+    let requests = responder.takeDueProbes(now: start)
+    #expect(requests == [Layer2Responder.Target(address: node, interface: 1)])
+    let bytes = try #require(responder.probeFrame(for: requests[0]))
+    let request = try ARPPacket(decoding: bytes.span.bytes.extracting(14..<bytes.count))
+    #expect(request.operation == .request)
+    #expect(request.senderProtocolAddress == ownAddress ?? .unspecified)
+    #expect(request.targetProtocolAddress == IPv4Address("10.98.0.13"))
     // A repeated claim does not trigger another query.
-    _ = hear(frame, &responder, at: .milliseconds(10))
-    #expect(responder.takeProbes(now: start + .milliseconds(10)).isEmpty)
+    _ = receive(frame, &responder, at: .milliseconds(10))
+    #expect(responder.takeDueProbes(now: start + .milliseconds(10)).isEmpty)
     // The host's kernel replies for the peer's node address, and then the host claims our address again.
-    _ = hear(try claim("10.98.0.13", by: Self.stranger), &responder, at: .milliseconds(20))
-    guard case .claimed(let claim)? = hear(frame, &responder, at: .milliseconds(30)).first else {
+    _ = receive(try claim("10.98.0.13", by: Self.conflictingMAC), &responder, at: .milliseconds(20))
+    guard case .claimed(let claim)? = receive(frame, &responder, at: .milliseconds(30)).first else {
       Issue.record("no claim")
       return
     }
@@ -194,73 +195,77 @@ import Testing
     throws
   {
     var responder = try responder()
-    let (wanted, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
-    responder.setPeers(Peers(addresses: [node: "node3"]))
-    responder.announce(wanted, on: .all, now: start)
-    _ = hear(try claim("10.98.0.150", by: mac(0x98)), &responder)
+    let (target, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
+    responder.setPeers(Layer2Peers(addresses: [node: "node3"]))
+    responder.announce(target, on: .all, now: start)
+    _ = receive(try claim("10.98.0.150", by: mac(0x98)), &responder)
     // The query is sent twice, because frames can be lost.
-    #expect(responder.takeProbes(now: start).map(\.address) == [node])
-    #expect(responder.takeProbes(now: start + .milliseconds(500)).map(\.address) == [node])
-    let frame = try claim("10.98.0.150", by: Self.stranger)
-    #expect(hear(frame, &responder, at: .milliseconds(510)) == [])
-    #expect(responder.takeProbes(now: start + .milliseconds(510)).map(\.address) == [node])
+    #expect(responder.takeDueProbes(now: start).map(\.address) == [node])
+    #expect(responder.takeDueProbes(now: start + .milliseconds(500)).map(\.address) == [node])
+    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
+    #expect(receive(frame, &responder, at: .milliseconds(510)) == [])
+    #expect(responder.takeDueProbes(now: start + .milliseconds(510)).map(\.address) == [node])
     // More than a second has passed since the first host's claim, but less since this host's.
-    #expect(hear(frame, &responder, at: .milliseconds(1509)) == [])
-    #expect(hear(frame, &responder, at: .milliseconds(1510)).count == 1)
+    #expect(receive(frame, &responder, at: .milliseconds(1509)) == [])
+    #expect(receive(frame, &responder, at: .milliseconds(1510)).count == 1)
   }
 
   /// After a stall, received frames are read before overdue frames are sent.
   @Test func `A claim is not accepted before the peer query has been sent`() throws {
     var responder = try responder()
-    let (wanted, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
-    responder.setPeers(Peers(addresses: [node: "node3"]))
-    responder.announce(wanted, on: .all, now: start)
-    _ = hear(try claim("10.98.0.150", by: mac(0x98)), &responder)
-    #expect(responder.takeProbes(now: start).map(\.address) == [node])
+    let (target, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
+    responder.setPeers(Layer2Peers(addresses: [node: "node3"]))
+    responder.announce(target, on: .all, now: start)
+    _ = receive(try claim("10.98.0.150", by: mac(0x98)), &responder)
+    #expect(responder.takeDueProbes(now: start).map(\.address) == [node])
     // The next query is due after half a second, but the process stalls before then.
-    let frame = try claim("10.98.0.150", by: Self.stranger)
-    #expect(hear(frame, &responder, at: .milliseconds(100)) == [])
-    #expect(hear(frame, &responder, at: .seconds(5)) == [])
-    #expect(responder.takeProbes(now: start + .seconds(5)).contains { $0.address == node })
-    #expect(hear(frame, &responder, at: .milliseconds(5999)) == [])
+    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
+    #expect(receive(frame, &responder, at: .milliseconds(100)) == [])
+    #expect(receive(frame, &responder, at: .seconds(5)) == [])
+    #expect(responder.takeDueProbes(now: start + .seconds(5)).contains { $0.address == node })
+    #expect(receive(frame, &responder, at: .milliseconds(5999)) == [])
     var peer = responder
-    #expect(hear(frame, &responder, at: .seconds(6)).count == 1)
-    #expect(responder.peer(Self.stranger) == nil)
+    #expect(receive(frame, &responder, at: .seconds(6)).count == 1)
+    #expect(responder.peerName(for: Self.conflictingMAC) == nil)
     // If the host had been the peer, its kernel would have replied.
-    _ = hear(try claim("10.98.0.13", by: Self.stranger), &peer, at: .milliseconds(5001))
-    #expect(peer.peer(Self.stranger) == "node3")
+    _ = receive(try claim("10.98.0.13", by: Self.conflictingMAC), &peer, at: .milliseconds(5001))
+    #expect(peer.peerName(for: Self.conflictingMAC) == "node3")
   }
 
   @Test func `While a peer is partitioned, an unknown host's claim is accepted after 30 s`() throws
   {
     var responder = try responder()
-    let wanted = try address("10.98.0.150")
-    responder.setPeers(Peers(isComplete: false))
-    responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
-    let frame = try claim("10.98.0.150", by: Self.stranger)
+    let target = try address("10.98.0.150")
+    responder.setPeers(Layer2Peers(isComplete: false))
+    responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
+    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
     for second in 0..<30 {
       let time = Duration.seconds(second) + .milliseconds(50)
       _ = run(&responder, from: max(.zero, time - .seconds(1)), until: time)
-      #expect(hear(frame, &responder, at: time) == [])
-      #expect(try !isAnswered("10.98.0.150", responder))
+      #expect(receive(frame, &responder, at: time) == [])
+      #expect(try !respondsTo("10.98.0.150", responder))
     }
     let time = Duration.seconds(30) + .milliseconds(50)
     _ = run(&responder, from: time - .seconds(1), until: time)
-    #expect(hear(frame, &responder, at: time).count == 1)
+    #expect(receive(frame, &responder, at: time).count == 1)
   }
 
   @Test func `A router that replies for several peers is not treated as a peer`() throws {
     var responder = try responder()
     responder.setPeers(
-      Peers(addresses: [try address("10.98.0.13"): "node3", try address("10.98.0.14"): "node4"]))
-    _ = hear(try claim("10.98.0.13", by: Self.stranger), &responder)
-    #expect(responder.peer(Self.stranger) == "node3")
-    _ = hear(try claim("10.98.0.14", by: Self.stranger), &responder)
-    #expect(responder.peer(Self.stranger) == nil)
+      Layer2Peers(addresses: [
+        try address("10.98.0.13"): "node3", try address("10.98.0.14"): "node4",
+      ]))
+    _ = receive(try claim("10.98.0.13", by: Self.conflictingMAC), &responder)
+    #expect(responder.peerName(for: Self.conflictingMAC) == "node3")
+    _ = receive(try claim("10.98.0.14", by: Self.conflictingMAC), &responder)
+    #expect(responder.peerName(for: Self.conflictingMAC) == nil)
     // One address now belongs to another node, so what was learned about it is discarded.
     responder.setPeers(
-      Peers(addresses: [try address("10.98.0.13"): "node5", try address("10.98.0.14"): "node4"]))
-    #expect(responder.peer(Self.stranger) == "node4")
+      Layer2Peers(addresses: [
+        try address("10.98.0.13"): "node5", try address("10.98.0.14"): "node4",
+      ]))
+    #expect(responder.peerName(for: Self.conflictingMAC) == "node4")
   }
 
   @Test func `A peer that still replies does not block the announcement`() throws {
@@ -268,9 +273,9 @@ import Testing
     responder.announce(
       try address("10.98.0.150"), on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
-    #expect(hear(try claim("10.98.0.150", by: Self.peer), &responder).isEmpty)
+    #expect(receive(try claim("10.98.0.150", by: Self.peer), &responder).isEmpty)
     _ = run(&responder, from: .milliseconds(150), until: .seconds(1))
-    #expect(try isAnswered("10.98.0.150", responder))
+    #expect(try respondsTo("10.98.0.150", responder))
   }
 
   @Test func `Probing completes immediately without an interface`() throws {
@@ -278,28 +283,29 @@ import Testing
     responder.announce(
       try address("10.98.0.150"), on: .all, options: .init(probesFirst: true), now: start)
     #expect(run(&responder, until: .zero) == [])
-    #expect(responder.takeReports() == [.announcedAfterProbing(try address("10.98.0.150"))])
+    #expect(responder.takeEvents() == [.announcedAfterProbing(try address("10.98.0.150"))])
   }
 
   @Test(arguments: [nil, 150] as [Int?])
   func `An address is announced immediately when probing is disabled`(claimed: Int?) throws {
     var responder = try responder()
-    let wanted = try address("10.98.0.150")
-    responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
+    let target = try address("10.98.0.150")
+    responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
     if let claimed {
-      _ = hear(try claim("10.98.0.150", by: Self.stranger), &responder, at: .milliseconds(claimed))
+      _ = receive(
+        try claim("10.98.0.150", by: Self.conflictingMAC), &responder, at: .milliseconds(claimed))
     }
     // Changing other options does not stop probing.
     responder.announce(
-      wanted, on: .all, options: .init(probesFirst: true, refreshInterval: .seconds(60)),
+      target, on: .all, options: .init(probesFirst: true, refreshInterval: .seconds(60)),
       now: start + .milliseconds(160))
-    #expect(responder.takeReports() == [])
-    #expect(try !isAnswered("10.98.0.150", responder))
-    responder.announce(wanted, on: .all, options: .init(), now: start + .milliseconds(170))
-    #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
-    #expect(try isAnswered("10.98.0.150", responder))
-    #expect(responder.takeRounds(now: start + .milliseconds(170)).count == 1)
+    #expect(responder.takeEvents() == [])
+    #expect(try !respondsTo("10.98.0.150", responder))
+    responder.announce(target, on: .all, options: .init(), now: start + .milliseconds(170))
+    #expect(responder.takeEvents() == [.announcedAfterProbing(target)])
+    #expect(try respondsTo("10.98.0.150", responder))
+    #expect(responder.takeDueRounds(now: start + .milliseconds(170)).count == 1)
     // No further probes are sent.
     #expect(run(&responder, from: .milliseconds(170), until: .seconds(60)) == [])
   }
@@ -310,12 +316,12 @@ import Testing
       try address("10.98.0.150"), on: .all, options: .init(probesFirst: true), now: start)
     responder.withdraw(try address("10.98.0.150"))
     #expect(run(&responder, until: .seconds(60)) == [])
-    #expect(responder.takeReports() == [])
+    #expect(responder.takeEvents() == [])
   }
 
   /// Probes addresses for three seconds while a host replies for some addresses. Returns the announced addresses.
   private func probe(
-    _ texts: [String], host: MACAddress = Self.stranger, _ responder: inout Layer2Responder,
+    _ texts: [String], host: MACAddress = Self.conflictingMAC, _ responder: inout Layer2Responder,
     repliesFor: (String) -> Bool
   ) throws -> Set<String> {
     for text in texts {
@@ -324,8 +330,9 @@ import Testing
     }
     for tick in 0..<30 {
       let time = Duration.milliseconds(tick * 100)
-      for target in responder.takeProbes(now: start + time) where repliesFor("\(target.address)") {
-        _ = hear(try claim("\(target.address)", by: host), &responder, at: time)
+      for target in responder.takeDueProbes(now: start + time) where repliesFor("\(target.address)")
+      {
+        _ = receive(try claim("\(target.address)", by: host), &responder, at: time)
       }
     }
     return Set(responder.addresses.map(\.description))
@@ -360,9 +367,9 @@ import Testing
           try address(held[tick / 10]), on: .all, options: .init(probesFirst: true),
           now: start + time)
       }
-      for target in responder.takeProbes(now: start + time)
+      for target in responder.takeDueProbes(now: start + time)
       where time <= release && held.contains("\(target.address)") {
-        _ = hear(try claim("\(target.address)", by: Self.stranger), &responder, at: time)
+        _ = receive(try claim("\(target.address)", by: Self.conflictingMAC), &responder, at: time)
       }
       if time == release { #expect(responder.addresses.isEmpty) }
     }
@@ -373,7 +380,7 @@ import Testing
   @Test(arguments: [nil, "10.98.0.0/24"])
   func `A router that proxies for other networks keeps its own address`(subnet: String?) throws {
     var responder = try responder()
-    var interface = ResponderInterface(index: 1, name: "eth0", hardwareAddress: mac(0x0d))
+    var interface = ResponderInterface(index: 1, name: "eth0", macAddress: mac(0x0d))
     interface.ipv4Subnets = [subnet.flatMap { CIDRBlock($0) }].compactMap(\.self)
     responder.update(interface, now: start)
     let announced = try probe(["10.98.0.1", "203.0.113.1"], &responder) {
@@ -385,8 +392,8 @@ import Testing
   @Test func `A VRRP MAC address that the nodes share with another host is a conflict`() throws {
     var responder = try responder()
     let router = try #require(MACAddress("00:00:5e:00:01:33"))
-    responder.setOwnHardwareAddresses([mac(0x0d), router])
-    responder.setPeers(Peers(hardwareAddresses: [router: "node2"]))
+    responder.setLocalMACAddresses([mac(0x0d), router])
+    responder.setPeers(Layer2Peers(macAddresses: [router: "node2"]))
     #expect(try probe(["10.98.0.150"], host: router, &responder) { $0 == "10.98.0.150" } == [])
   }
 
@@ -398,36 +405,36 @@ import Testing
   {
     var responder = try responder()
     responder.announce(try address(text), on: .all, now: start)
-    let frame = try claim(text, by: Self.stranger)
-    let expected = AddressReport.claimed(
+    let frame = try claim(text, by: Self.conflictingMAC)
+    let expected = AddressEvent.claimed(
       AddressClaim(
-        address: try address(text), hardwareAddress: Self.stranger, interface: "eth0",
+        address: try address(text), macAddress: Self.conflictingMAC, interface: "eth0",
         stage: .announcing))
-    #expect(hear(frame, &responder) == [])
-    #expect(hear(frame, &responder, at: .milliseconds(999)) == [])
+    #expect(receive(frame, &responder) == [])
+    #expect(receive(frame, &responder, at: .milliseconds(999)) == [])
     // A request checks whether the host still has the address.
     #expect(run(&responder, until: .seconds(1)) == [1000])
-    #expect(hear(frame, &responder, at: .seconds(1)) == [expected])
-    #expect(hear(frame, &responder, at: .milliseconds(1999)) == [])
-    #expect(hear(frame, &responder, at: .seconds(2)) == [expected])
+    #expect(receive(frame, &responder, at: .seconds(1)) == [expected])
+    #expect(receive(frame, &responder, at: .milliseconds(1999)) == [])
+    #expect(receive(frame, &responder, at: .seconds(2)) == [expected])
     // A peer's claim is rate-limited separately and reported immediately.
-    let reports = hear(try claim(text, by: Self.peer), &responder, at: .seconds(2))
+    let reports = receive(try claim(text, by: Self.peer), &responder, at: .seconds(2))
     #expect(reports.count == 1)
     guard case .claimed(let claim) = reports.first else { return }
     #expect(claim.peer == "node2")
-    #expect(try isAnswered(text, responder))
+    #expect(try respondsTo(text, responder))
   }
 
   @Test func `Peers are learned from their frames and removed peers are forgotten`()
     throws
   {
     var responder = try responder()
-    responder.setPeers(Peers(addresses: [try address("10.98.0.13"): "node3"]))
-    #expect(responder.peer(Self.peer) == nil)
-    _ = hear(try claim("10.98.0.13", by: mac(0x0e)), &responder)
-    _ = hear(try claim("10.98.0.14", by: mac(0x0f)), &responder)
-    #expect(responder.peer(mac(0x0e)) == "node3")
-    #expect(responder.peer(mac(0x0f)) == nil)
+    responder.setPeers(Layer2Peers(addresses: [try address("10.98.0.13"): "node3"]))
+    #expect(responder.peerName(for: Self.peer) == nil)
+    _ = receive(try claim("10.98.0.13", by: mac(0x0e)), &responder)
+    _ = receive(try claim("10.98.0.14", by: mac(0x0f)), &responder)
+    #expect(responder.peerName(for: mac(0x0e)) == "node3")
+    #expect(responder.peerName(for: mac(0x0f)) == nil)
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
@@ -435,44 +442,44 @@ import Testing
     text: String
   ) throws {
     var responder = try responder()
-    let (told, wanted) = (mac(0x2c), try address(text))
-    responder.setPeers(Peers(hardwareAddresses: [told: "node2"]))
+    let (peerMAC, target) = (mac(0x2c), try address(text))
+    responder.setPeers(Layer2Peers(macAddresses: [peerMAC: "node2"]))
     // A peer that still replies during probing does not block the announcement.
-    responder.announce(wanted, on: .all, options: .init(probesFirst: true), now: start)
+    responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
-    #expect(hear(try claim(text, by: told), &responder, at: .milliseconds(150)).isEmpty)
+    #expect(receive(try claim(text, by: peerMAC), &responder, at: .milliseconds(150)).isEmpty)
     _ = run(&responder, from: .milliseconds(150), until: .seconds(1))
-    #expect(responder.takeReports() == [.announcedAfterProbing(wanted)])
+    #expect(responder.takeEvents() == [.announcedAfterProbing(target)])
     #expect(
-      hear(try claim(text, by: told), &responder, at: .seconds(1)) == [
+      receive(try claim(text, by: peerMAC), &responder, at: .seconds(1)) == [
         .claimed(
           AddressClaim(
-            address: wanted, hardwareAddress: told, interface: "eth0", peer: "node2",
+            address: target, macAddress: peerMAC, interface: "eth0", peer: "node2",
             stage: .announcing))
       ])
-    responder.setPeers(Peers())
-    #expect(responder.peer(told) == nil)
+    responder.setPeers(Layer2Peers())
+    #expect(responder.peerName(for: peerMAC) == nil)
   }
 
   @Test func `A frame from another local interface is not a claim`() throws {
     var responder = try responder()
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
-    responder.setOwnHardwareAddresses([mac(0x0d), mac(0x1d)])
-    #expect(hear(try claim("10.98.0.150", by: mac(0x1d)), &responder).isEmpty)
+    responder.setLocalMACAddresses([mac(0x0d), mac(0x1d)])
+    #expect(receive(try claim("10.98.0.150", by: mac(0x1d)), &responder).isEmpty)
   }
 
   @Test func `Claims from a former local MAC are ignored unless a peer now has it`() throws {
     var responder = try responder()
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
     responder.update(
-      ResponderInterface(index: 1, name: "eth0", hardwareAddress: mac(0x2d)), now: start)
-    #expect(hear(try claim("10.98.0.150", by: mac(0x0d)), &responder).isEmpty)
+      ResponderInterface(index: 1, name: "eth0", macAddress: mac(0x2d)), now: start)
+    #expect(receive(try claim("10.98.0.150", by: mac(0x0d)), &responder).isEmpty)
     _ = run(&responder, until: .seconds(2))
     #expect(
-      hear(try claim("10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(2)).isEmpty)
-    responder.setPeers(Peers(hardwareAddresses: [mac(0x0d): "node2"]))
+      receive(try claim("10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(2)).isEmpty)
+    responder.setPeers(Layer2Peers(macAddresses: [mac(0x0d): "node2"]))
     #expect(
-      hear(try claim("10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(5)).count == 1)
+      receive(try claim("10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(5)).count == 1)
   }
 
   @Test func `An address is defended at most every ten seconds`() throws {
@@ -481,13 +488,13 @@ import Testing
     var responder = try responder(timing)
     let address = try address("10.98.0.150")
     responder.announce(address, on: .all, now: start)
-    #expect(responder.takeRounds(now: start).count == 1)
+    #expect(responder.takeDueRounds(now: start).count == 1)
     responder.defend(address, now: start)
     responder.defend(address, now: start + .seconds(9))
-    #expect(responder.takeRounds(now: start + .seconds(9)).count == 1)
-    #expect(responder.takeRounds(now: start + .seconds(9)).isEmpty)
+    #expect(responder.takeDueRounds(now: start + .seconds(9)).count == 1)
+    #expect(responder.takeDueRounds(now: start + .seconds(9)).isEmpty)
     responder.defend(address, now: start + .seconds(10))
-    #expect(responder.takeRounds(now: start + .seconds(10)).count == 1)
+    #expect(responder.takeDueRounds(now: start + .seconds(10)).count == 1)
   }
 
   // MARK: Handing over
@@ -498,11 +505,11 @@ import Testing
     responder.announce(try address(text), on: .all, now: start)
     responder.handOver(try address(text), until: start + .seconds(1), now: start)
     // No more gratuitous frames are sent.
-    #expect(responder.takeRounds(now: start).isEmpty)
-    #expect(try isAnswered(text, responder))
-    let reports = hear(try claim(text, by: Self.peer), &responder, at: .milliseconds(20))
+    #expect(responder.takeDueRounds(now: start).isEmpty)
+    #expect(try respondsTo(text, responder))
+    let reports = receive(try claim(text, by: Self.peer), &responder, at: .milliseconds(20))
     #expect(reports == [.handedOver(try address(text), to: Self.peer)])
-    #expect(try !isAnswered(text, responder))
+    #expect(try !respondsTo(text, responder))
   }
 
   @Test func `A claim by an unknown host completes a handover after one second`() throws {
@@ -510,31 +517,31 @@ import Testing
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
     // The host was already claiming the address before the handover.
-    _ = hear(try claim(text, by: Self.stranger), &responder)
+    _ = receive(try claim(text, by: Self.conflictingMAC), &responder)
     _ = run(&responder, until: .seconds(5))
-    _ = hear(try claim(text, by: Self.stranger), &responder, at: .seconds(5))
+    _ = receive(try claim(text, by: Self.conflictingMAC), &responder, at: .seconds(5))
     responder.handOver(try address(text), until: start + .seconds(8), now: start + .seconds(5))
     for tick in 0..<10 {
       let time = Duration.seconds(5) + .milliseconds(tick * 100)
-      #expect(hear(try claim(text, by: Self.stranger), &responder, at: time).isEmpty)
-      #expect(try isAnswered(text, responder))
+      #expect(receive(try claim(text, by: Self.conflictingMAC), &responder, at: time).isEmpty)
+      #expect(try respondsTo(text, responder))
     }
     _ = run(&responder, from: .seconds(5), until: .seconds(6))
-    #expect(responder.takeReports() == [.handedOver(try address(text), to: Self.stranger)])
-    #expect(try !isAnswered(text, responder))
+    #expect(responder.takeEvents() == [.handedOver(try address(text), to: Self.conflictingMAC)])
+    #expect(try !respondsTo(text, responder))
   }
 
   @Test func `Peer queries back off when many forged hosts make claims`() throws {
     var responder = try responder()
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
-    var questions = 0
+    var requests = 0
     for tick in 0..<6000 as Range<UInt64> {
       let now = start + .milliseconds(Int64(tick) * 100)
       let host = MACAddress(number: 0x0200_0000_0000 + tick) ?? .zero
-      _ = hear(try claim("10.98.0.150", by: host), &responder, at: now - start)
-      questions += responder.takeProbes(now: now).count { "\($0.address)" == "10.98.0.12" }
+      _ = receive(try claim("10.98.0.150", by: host), &responder, at: now - start)
+      requests += responder.takeDueProbes(now: now).count { "\($0.address)" == "10.98.0.12" }
     }
-    #expect(questions < 100)
+    #expect(requests < 100)
   }
 
   @Test func `A handover completes immediately if the next owner has already announced`() throws {
@@ -542,12 +549,12 @@ import Testing
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
     _ = run(&responder, until: .seconds(5))
-    _ = hear(try claim(text, by: Self.peer), &responder, at: .seconds(5))
+    _ = receive(try claim(text, by: Self.peer), &responder, at: .seconds(5))
     let now = start + .milliseconds(5500)
     responder.handOver(try address(text), until: now + .seconds(1), now: now)
-    let reports = responder.takeReports()
+    let reports = responder.takeEvents()
     #expect(reports == [.handedOver(try address(text), to: Self.peer)])
-    #expect(try !isAnswered(text, responder))
+    #expect(try !respondsTo(text, responder))
   }
 
   @Test func `A handover needs a new claim after this node defended the address`() throws {
@@ -555,14 +562,14 @@ import Testing
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
     _ = run(&responder, until: .seconds(5))
-    _ = hear(try claim(text, by: Self.peer), &responder, at: .seconds(5))
+    _ = receive(try claim(text, by: Self.peer), &responder, at: .seconds(5))
     responder.defend(try address(text), now: start + .seconds(5))
     _ = run(&responder, from: .seconds(5), until: .milliseconds(5100))
     let now = start + .milliseconds(5100)
     responder.handOver(try address(text), until: now + .seconds(2), now: now)
-    #expect(responder.takeReports().isEmpty)
-    #expect(try isAnswered(text, responder))
-    let reports = hear(try claim(text, by: Self.peer), &responder, at: .milliseconds(6100))
+    #expect(responder.takeEvents().isEmpty)
+    #expect(try respondsTo(text, responder))
+    let reports = receive(try claim(text, by: Self.peer), &responder, at: .milliseconds(6100))
     #expect(reports == [.handedOver(try address(text), to: Self.peer)])
   }
 
@@ -571,10 +578,10 @@ import Testing
     responder.announce(try address("fd98::1000"), on: .all, now: start)
     responder.handOver(try address("fd98::1000"), until: start + .seconds(1), now: start)
     _ = run(&responder, until: .milliseconds(999))
-    #expect(try isAnswered("fd98::1000", responder))
+    #expect(try respondsTo("fd98::1000", responder))
     _ = run(&responder, from: .milliseconds(999), until: .seconds(1))
-    #expect(responder.takeReports() == [.handedOver(try address("fd98::1000"), to: nil)])
-    #expect(try !isAnswered("fd98::1000", responder))
+    #expect(responder.takeEvents() == [.handedOver(try address("fd98::1000"), to: nil)])
+    #expect(try !respondsTo("fd98::1000", responder))
     #expect(responder.takeGroupChanges().count == 2)
   }
 
@@ -584,10 +591,10 @@ import Testing
     responder.announce(address, on: .all, now: start)
     responder.handOver(address, until: start + .seconds(1), now: start)
     responder.announce(address, on: .all, now: start + .milliseconds(10))
-    #expect(responder.takeRounds(now: start + .milliseconds(10)).count == 1)
+    #expect(responder.takeDueRounds(now: start + .milliseconds(10)).count == 1)
     _ = run(&responder, from: .milliseconds(10), until: .seconds(2))
-    #expect(responder.takeReports().isEmpty)
-    #expect(try isAnswered("10.98.0.150", responder))
+    #expect(responder.takeEvents().isEmpty)
+    #expect(try respondsTo("10.98.0.150", responder))
   }
 
   // MARK: Watching
@@ -597,7 +604,7 @@ import Testing
     let address = try address("fd98::1000")
     responder.announce(address, on: .all, now: start)
     responder.watch(address, on: .all, now: start)
-    #expect(try !isAnswered("fd98::1000", responder))
+    #expect(try !respondsTo("fd98::1000", responder))
     #expect(run(&responder, until: .milliseconds(3500)) == [1000, 2000, 3000])
     // Upstream speakers do not reply to solicitations from the unspecified address.
     let frame = try #require(responder.probeFrame(for: .init(address: address, interface: 1)))
@@ -605,7 +612,7 @@ import Testing
       decoding: frame.span.bytes.extracting(14..<frame.count))
     #expect(solicitation.source == (try ipv6("fe80::ff:fe00:d")))
     guard
-      case .claimed(let claim) = hear(
+      case .claimed(let claim) = receive(
         try claim("fd98::1000", by: Self.peer), &responder, at: .seconds(3)
       ).first
     else {
@@ -614,6 +621,6 @@ import Testing
     }
     #expect(claim.stage == .watching)
     responder.announce(address, on: .all, now: start + .seconds(4))
-    #expect(try isAnswered("fd98::1000", responder))
+    #expect(try respondsTo("fd98::1000", responder))
   }
 }

@@ -22,13 +22,13 @@ import Testing
     var recorder = FlightRecorder()
     let times = [-3.0, -1, 0.5, 1.5, 2.5].map { start + .seconds($0) }
     for time in times.prefix(2) {
-      recorder.note(request(for: address), on: 1, now: time)
-      recorder.note(request(for: other), on: 1, now: time)
+      recorder.record(request(for: address), on: 1, now: time)
+      recorder.record(request(for: other), on: 1, now: time)
     }
-    recorder.begin(.v4(address), now: start)
+    recorder.startRecording(.v4(address), now: start)
     for time in times.dropFirst(2) {
-      recorder.note(request(for: address), on: 2, now: time)
-      recorder.note(request(for: other), on: 2, now: time)
+      recorder.record(request(for: address), on: 2, now: time)
+      recorder.record(request(for: other), on: 2, now: time)
     }
     let frames = recorder.frames(about: .v4(address))
     #expect(frames.map(\.time) == Array(times[1...3]))
@@ -46,30 +46,31 @@ import Testing
       targetLinkLayerAddress: host
     ).encodeFrame(from: host, to: .broadcast, into: &frame)
     var recorder = FlightRecorder()
-    recorder.begin(.v6(six), now: start)
-    recorder.note(frame, on: 1, now: start)
-    recorder.note(request(for: address), on: 1, now: start)
+    recorder.startRecording(.v6(six), now: start)
+    recorder.record(frame, on: 1, now: start)
+    recorder.record(request(for: address), on: 1, now: start)
     #expect(recorder.frames(about: .v6(six)).map(\.bytes) == [frame])
   }
 
   @Test func `The numbers of frames and recordings are limited`() {
     var recorder = FlightRecorder()
-    recorder.begin(.v4(address), now: start)
-    for _ in 0..<5000 { recorder.note(request(for: address), on: 1, now: start) }
+    recorder.startRecording(.v4(address), now: start)
+    for _ in 0..<5000 { recorder.record(request(for: address), on: 1, now: start) }
     #expect(recorder.frames(about: .v4(address)).count == FlightRecorder.frameLimit)
     // So many addresses move at the same time that the later ones are not recorded.
     let many = (0..<500).map { IPAddress.v4(IPv4Address(rawValue: 0x0a00_0000 + $0)) }
     for address in many {
-      recorder.begin(address, now: start)
+      recorder.startRecording(address, now: start)
       if case .v4(let address) = address {
-        recorder.note(request(for: address), on: 1, now: start)
+        recorder.record(request(for: address), on: 1, now: start)
       }
     }
     #expect(!recorder.frames(about: many[0]).isEmpty)
     #expect(recorder.frames(about: many[499]).isEmpty)
     // Later there is room again.
-    recorder.begin(many[499], now: start + .seconds(3))
-    recorder.note(request(for: IPv4Address(rawValue: 0x0a00_01f3)), on: 1, now: start + .seconds(3))
+    recorder.startRecording(many[499], now: start + .seconds(3))
+    recorder.record(
+      request(for: IPv4Address(rawValue: 0x0a00_01f3)), on: 1, now: start + .seconds(3))
     #expect(!recorder.frames(about: many[499]).isEmpty)
   }
 }

@@ -13,10 +13,10 @@ import Testing
     var sent: [(Double, Int)] = []
     var now = start + begin
     while true {
-      while case let rounds = schedule.takeRounds(now: now), !rounds.isEmpty {
+      while case let rounds = schedule.takeDueRounds(now: now), !rounds.isEmpty {
         sent += rounds.map { ((now - start) / .milliseconds(1), $0) }
       }
-      guard let next = schedule.nextRound(now: now), next <= start + end else { return sent }
+      guard let next = schedule.nextDeadline(now: now), next <= start + end else { return sent }
       #expect(next > now)
       now = next
     }
@@ -24,23 +24,23 @@ import Testing
 
   @Test func `A burst has rounds at 0, 1100, 2200, 3300 and 4400 ms`() {
     var schedule = GratuitousSchedule<Int>()
-    #expect(schedule.nextRound(now: start) == nil)
+    #expect(schedule.nextDeadline(now: start) == nil)
     schedule.start(1, now: start)
     #expect(schedule.isBursting(1))
-    #expect(schedule.nextRound(now: start) == start)
+    #expect(schedule.nextDeadline(now: start) == start)
     let sent = run(&schedule)
     #expect(sent.map(\.milliseconds) == [0, 1100, 2200, 3300, 4400])
     #expect(!schedule.isBursting(1))
-    #expect(schedule.nextRound(now: start) == nil)
+    #expect(schedule.nextDeadline(now: start) == nil)
   }
 
   @Test func `Nothing is sent before its time`() {
     var schedule = GratuitousSchedule<Int>()
     schedule.start(1, now: start)
-    #expect(schedule.takeRounds(now: start) == [1])
-    #expect(schedule.takeRounds(now: start) == [])
-    #expect(schedule.takeRounds(now: start + .nanoseconds(1_099_999_999)) == [])
-    #expect(schedule.takeRounds(now: start + .milliseconds(1100)) == [1])
+    #expect(schedule.takeDueRounds(now: start) == [1])
+    #expect(schedule.takeDueRounds(now: start) == [])
+    #expect(schedule.takeDueRounds(now: start + .nanoseconds(1_099_999_999)) == [])
+    #expect(schedule.takeDueRounds(now: start + .milliseconds(1100)) == [1])
   }
 
   @Test func `Two bursts are timed independently`() {
@@ -58,7 +58,7 @@ import Testing
     schedule.start(1, now: start)
     _ = run(&schedule, until: .milliseconds(1200))
     schedule.stop(1)
-    #expect(schedule.nextRound(now: start) == nil)
+    #expect(schedule.nextDeadline(now: start) == nil)
     #expect(run(&schedule, from: .milliseconds(2200)).isEmpty)
   }
 
@@ -81,8 +81,8 @@ import Testing
 
   @Test func `Many bursts are rate-limited and first rounds go before repetitions`() {
     var timing = GratuitousSchedule<Int>.Timing()
-    timing.paceBurst = 10
-    timing.paceInterval = .milliseconds(10)
+    timing.rateLimitBurst = 10
+    timing.rateLimitInterval = .milliseconds(10)
     var schedule = GratuitousSchedule<Int>(timing: timing)
     for target in 0..<200 { schedule.start(target, now: start) }
     let sent = run(&schedule)
@@ -128,7 +128,7 @@ import Testing
           expected[target] = 0
         }
         now += .milliseconds(Int.random(in: 0...900, using: &generator))
-        for round in schedule.takeRounds(now: start + now) { sent[round, default: 0] += 1 }
+        for round in schedule.takeDueRounds(now: start + now) { sent[round, default: 0] += 1 }
       }
       for round in run(&schedule, from: now) { sent[round.target, default: 0] += 1 }
       #expect(sent == expected)
@@ -149,7 +149,7 @@ import Testing
     #expect(!schedule.isBursting(1))
     schedule.stop(1)
     schedule.stop(2)
-    #expect(schedule.nextRound(now: start) == nil)
+    #expect(schedule.nextDeadline(now: start) == nil)
   }
 
   @Test func `A new refresh interval applies immediately without starting a burst`() {
@@ -169,7 +169,7 @@ import Testing
     #expect(sent.allSatisfy { $0.target != 3 })
     // Changing the interval during a burst does not interrupt the burst.
     schedule.start(3, now: start + .seconds(80))
-    #expect(schedule.takeRounds(now: start + .seconds(80)).contains(3))
+    #expect(schedule.takeDueRounds(now: start + .seconds(80)).contains(3))
     schedule.setRefreshInterval(.seconds(20), of: 3, now: start + .seconds(81))
     #expect(
       run(&schedule, from: .seconds(80), until: .seconds(110)).filter { $0.target == 3 }

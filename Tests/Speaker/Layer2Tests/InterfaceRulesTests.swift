@@ -45,14 +45,14 @@ import Testing
     #expect(NameSelection.named([]).union(some) == some)
   }
 
-  private static let usable = LinkFacts(
-    index: 2, name: "eth0", hardwareAddress: mac(1), isUp: true, hasCarrier: true,
+  private static let usable = LinkProperties(
+    index: 2, name: "eth0", macAddress: mac(1), isUp: true, hasCarrier: true,
     hasMaster: false, hasAddressResolution: true, canBroadcast: true, linkLocalAddress: nil)
 
   struct Rule: CustomTestStringConvertible {
     var testDescription: String
     var reason: UnusableInterface
-    var change: @Sendable (inout LinkFacts) -> Void
+    var change: @Sendable (inout LinkProperties) -> Void
   }
 
   @Test(arguments: [
@@ -61,25 +61,25 @@ import Testing
     Rule(testDescription: "NOARP", reason: .hasNoAddressResolution) {
       $0.hasAddressResolution = false
     },
-    Rule(testDescription: "no MAC", reason: .hasNoHardwareAddress) { $0.hardwareAddress = nil },
-    Rule(testDescription: "zero MAC", reason: .hasNoHardwareAddress) { $0.hardwareAddress = .zero },
+    Rule(testDescription: "no MAC", reason: .hasNoHardwareAddress) { $0.macAddress = nil },
+    Rule(testDescription: "zero MAC", reason: .hasNoHardwareAddress) { $0.macAddress = .zero },
     Rule(testDescription: "no family", reason: .answersNoFamily) { $0.canBroadcast = false },
   ])
   func `An unusable interface reports the reason`(rule: Rule) {
-    var facts = Self.usable
-    rule.change(&facts)
-    #expect(throws: rule.reason) { try facts.responderInterface() }
+    var properties = Self.usable
+    rule.change(&properties)
+    #expect(throws: rule.reason) { try properties.responderInterface() }
   }
 
   @Test func `ARP needs broadcast and neighbor discovery needs a link-local address`() throws {
-    var facts = Self.usable
-    #expect(try facts.responderInterface().answers(.ipv4))
-    #expect(try !facts.responderInterface().answers(.ipv6))
-    facts.linkLocalAddress = try ipv6("fe80::1")
-    #expect(try facts.responderInterface().answers(.ipv6))
-    facts.canBroadcast = false
-    #expect(try !facts.responderInterface().answers(.ipv4))
-    facts.hasCarrier = false
-    #expect(try !facts.responderInterface().hasCarrier)
+    var properties = Self.usable
+    #expect(try properties.responderInterface().supports(.ipv4))
+    #expect(try !properties.responderInterface().supports(.ipv6))
+    properties.linkLocalAddress = try ipv6("fe80::1")
+    #expect(try properties.responderInterface().supports(.ipv6))
+    properties.canBroadcast = false
+    #expect(try !properties.responderInterface().supports(.ipv4))
+    properties.hasCarrier = false
+    #expect(try !properties.responderInterface().hasCarrier)
   }
 }

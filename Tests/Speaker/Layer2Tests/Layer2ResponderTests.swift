@@ -10,7 +10,7 @@ import Testing
     -> ResponderInterface
   {
     ResponderInterface(
-      index: index, name: "eth\(index)", hardwareAddress: mac,
+      index: index, name: "eth\(index)", macAddress: mac,
       linkLocalAddress: try ipv6("fe80::ff:fe00:d"))
   }
 
@@ -25,13 +25,13 @@ import Testing
     return responder
   }
 
-  private func answer(
+  private func reply(
     _ responder: Layer2Responder, _ frame: [UInt8], on index: Int32 = 1
   ) -> (outcome: Layer2Responder.Outcome, bytes: [UInt8]) {
     var responder = responder
     var bytes: [UInt8] = []
-    let outcome = responder.answer(
-      frame.span.bytes, arrivedOn: index, now: start, into: &bytes)
+    let outcome = responder.handleFrame(
+      frame.span.bytes, receivedOn: index, now: start, into: &bytes)
     return (outcome, bytes)
   }
 
@@ -74,12 +74,12 @@ import Testing
     let client = mac(0x64).bytes
     var replies = 0
     for (frame, next) in zip(frames, frames.dropFirst()) where frame.source != mac(0x0d).bytes {
-      let (outcome, bytes) = answer(responder, frame.bytes)
+      let (outcome, bytes) = reply(responder, frame.bytes)
       let isRecordedReply =
         next.source == mac(0x0d).bytes && Array(next.bytes.prefix(6)) == client
         && next.bytes[20...21] == [0, 2] && next.bytes[28..<32] == [10, 98, 0, 150]
       if isRecordedReply {
-        #expect(outcome == .answered(try address("10.98.0.150")))
+        #expect(outcome == .replied(try address("10.98.0.150")))
         #expect(bytes == next.bytes)
         replies += 1
       } else {
@@ -94,7 +94,7 @@ import Testing
     var responder = Layer2Responder()
     responder.update(
       ResponderInterface(
-        index: 1, name: "eth0", hardwareAddress: mac(0x0c),
+        index: 1, name: "eth0", macAddress: mac(0x0c),
         linkLocalAddress: try ipv6("fe80::ff:fe00:c")), now: start)
     responder.announce(try address("fd98::1000"), on: .all, now: start)
     let frames = WireRecording.ipv6.filter { $0.time < .seconds(40) }
@@ -105,16 +105,16 @@ import Testing
       else { continue }
       recorded.append(frame.bytes)
     }
-    var given: [[UInt8]] = []
+    var replies: [[UInt8]] = []
     for frame in frames {
-      let (_, bytes) = answer(responder, frame.bytes)
+      let (_, bytes) = reply(responder, frame.bytes)
       // Skip multicast replies to duplicate address detection, which upstream does not send.
-      if let first = bytes.first, first & 1 == 0 { given.append(bytes) }
+      if let first = bytes.first, first & 1 == 0 { replies.append(bytes) }
     }
     // Upstream's last advertisement replies to an invalid solicitation with hop limit 64.
     #expect(recorded.count == 6)
-    #expect(given.count == 5)
-    for (ours, theirs) in zip(given, recorded) {
+    #expect(replies.count == 5)
+    for (ours, theirs) in zip(replies, recorded) {
       var expected = try NeighborAdvertisement(
         decoding: theirs.span.bytes.extracting(14..<theirs.count))
       expected.isOverride = true
@@ -127,7 +127,7 @@ import Testing
 
   @Test func `Gratuitous frames equal the recorded burst, byte for byte`() throws {
     let node1 = ResponderInterface(
-      index: 4, name: "eth0", hardwareAddress: mac(0x0b),
+      index: 4, name: "eth0", macAddress: mac(0x0b),
       linkLocalAddress: try ipv6("fe80::ff:fe00:b"))
     var responder = Layer2Responder()
     responder.update(node1, now: start)
@@ -164,7 +164,7 @@ import Testing
     responder.update(try interface(2, mac: try #require(MACAddress(text))), now: start)
     let isNamed = selection.names.contains("eth2")
     #expect(rounds(&responder).contains { $0.interface == 2 } == isNamed)
-    #expect(answer(responder, Self.request(), on: 2).bytes.isEmpty != isNamed)
+    #expect(reply(responder, Self.request(), on: 2).bytes.isEmpty != isNamed)
   }
 
   // MARK: Replies
@@ -174,13 +174,13 @@ import Testing
     var probe = Self.request()
     probe.replaceSubrange(28..<32, with: [0, 0, 0, 0])
     for frame in [Self.request(), Self.request(to: mac(0x0d)), probe] {
-      #expect(answer(responder, frame).outcome == .answered(try address("10.98.0.150")))
+      #expect(reply(responder, frame).outcome == .replied(try address("10.98.0.150")))
     }
   }
 
   @Test func `The reply goes to the sender hardware address`() throws {
     let frame = Self.request(from: mac(0xaa), sender: mac(0x64))
-    let bytes = answer(try responder(["10.98.0.150"]), frame).bytes
+    let bytes = reply(try responder(["10.98.0.150"]), frame).bytes
     #expect(Array(bytes.prefix(6)) == mac(0x64).bytes)
     #expect(bytes.count == 60)
   }
@@ -228,22 +228,22 @@ import Testing
 
   @Test(arguments: ignoredRequests)
   func `An ignored ARP request reports the reason`(row: Ignored) throws {
-    let (outcome, bytes) = answer(try responder(["10.98.0.150"]), row.frame)
+    let (outcome, bytes) = reply(try responder(["10.98.0.150"]), row.frame)
     #expect(outcome == .ignored(row.reason))
     #expect(bytes.isEmpty)
   }
 
   @Test func `Only announced addresses get replies, and only on their interfaces`() throws {
     #expect(
-      answer(try responder(["10.98.0.151"]), Self.request()).outcome == .ignored(.notAnnounced))
+      reply(try responder(["10.98.0.151"]), Self.request()).outcome == .ignored(.notAnnounced))
     let elsewhere = try responder(["10.98.0.150"], on: .named(["eth7"]))
-    #expect(answer(elsewhere, Self.request()).outcome == .ignored(.otherInterface))
+    #expect(reply(elsewhere, Self.request()).outcome == .ignored(.otherInterface))
     let here = try responder(["10.98.0.150"], on: .named(["eth1"]))
-    #expect(answer(here, Self.request()).outcome == .answered(try address("10.98.0.150")))
-    #expect(answer(here, Self.request(), on: 9).outcome == .ignored(.unusedInterface))
+    #expect(reply(here, Self.request()).outcome == .replied(try address("10.98.0.150")))
+    #expect(reply(here, Self.request(), on: 9).outcome == .ignored(.unusedInterface))
     var withdrawn = here
     withdrawn.withdraw(try address("10.98.0.150"))
-    #expect(answer(withdrawn, Self.request()).outcome == .ignored(.notAnnounced))
+    #expect(reply(withdrawn, Self.request()).outcome == .ignored(.notAnnounced))
   }
 
   @Test func `An interface without broadcast or link-local address does not answer that family`()
@@ -254,21 +254,21 @@ import Testing
     responder.announce(try address("fd98::1000"), on: .all, now: start)
     responder.update(
       ResponderInterface(
-        index: 1, name: "eth1", hardwareAddress: mac(0x0d), answersARP: false,
+        index: 1, name: "eth1", macAddress: mac(0x0d), supportsARP: false,
         linkLocalAddress: nil), now: start)
-    #expect(answer(responder, Self.request()).outcome == .ignored(.unusedInterface))
-    #expect(answer(responder, try Self.solicitation()).outcome == .ignored(.unusedInterface))
+    #expect(reply(responder, Self.request()).outcome == .ignored(.unusedInterface))
+    #expect(reply(responder, try Self.solicitation()).outcome == .ignored(.unusedInterface))
   }
 
   @Test func `Multicast and unicast solicitations are answered`() throws {
     let responder = try responder(["fd98::1000"])
-    let group = try ipv6("fd98::1000").solicitedNodeGroup.multicastHardwareAddress
+    let group = try ipv6("fd98::1000").solicitedNodeGroup.multicastMACAddress
     for frame in [
       try Self.solicitation(to: group), try Self.solicitation(unicast: true),
       try Self.solicitation(unicast: true, option: nil),
     ] {
-      let (outcome, bytes) = answer(responder, frame)
-      #expect(outcome == .answered(try address("fd98::1000")))
+      let (outcome, bytes) = reply(responder, frame)
+      #expect(outcome == .replied(try address("fd98::1000")))
       #expect(Array(bytes.prefix(12)) == mac(0x64).bytes + mac(0x0d).bytes)
       let advertisement = try NeighborAdvertisement(
         decoding: bytes.span.bytes.extracting(14..<bytes.count))
@@ -283,10 +283,10 @@ import Testing
 
   @Test func `Duplicate address detection gets a reply to all nodes`() throws {
     let frame = try Self.solicitation(
-      to: try ipv6("fd98::1000").solicitedNodeGroup.multicastHardwareAddress, source: "::",
+      to: try ipv6("fd98::1000").solicitedNodeGroup.multicastMACAddress, source: "::",
       option: nil)
-    let (outcome, bytes) = answer(try responder(["fd98::1000"]), frame)
-    #expect(outcome == .answered(try address("fd98::1000")))
+    let (outcome, bytes) = reply(try responder(["fd98::1000"]), frame)
+    #expect(outcome == .replied(try address("fd98::1000")))
     #expect(Array(bytes.prefix(6)) == [0x33, 0x33, 0, 0, 0, 1])
     let advertisement = try NeighborAdvertisement(
       decoding: bytes.span.bytes.extracting(14..<bytes.count))
@@ -297,7 +297,7 @@ import Testing
 
   @Test func `An ignored solicitation reports the reason`() throws {
     let responder = try responder(["fd98::1000"])
-    let outcome = { (frame: [UInt8]) in answer(responder, frame).outcome }
+    let outcome = { (frame: [UInt8]) in reply(responder, frame).outcome }
     #expect(outcome(try Self.solicitation(option: nil)) == .ignored(.noSourceLinkLayerAddress))
     #expect(outcome(try Self.solicitation(target: "fd98:1::1000")) == .ignored(.notAnnounced))
     #expect(outcome(try Self.solicitation(to: mac(0x99))) == .ignored(.otherDestination))
@@ -336,9 +336,9 @@ import Testing
         }
         frame = Array(frame.prefix(.random(in: 0...frame.count, using: &generator)))
       }
-      let (outcome, bytes) = answer(responder, frame)
+      let (outcome, bytes) = reply(responder, frame)
       switch outcome {
-      case .answered: #expect(bytes.count == 60 || bytes.count == 86)
+      case .replied: #expect(bytes.count == 60 || bytes.count == 86)
       case .ignored: #expect(bytes.isEmpty)
       }
     }
@@ -350,7 +350,7 @@ import Testing
   private func rounds(_ responder: inout Layer2Responder, at time: Duration = .zero)
     -> Set<Layer2Responder.Target>
   {
-    Set(responder.takeRounds(now: start + time))
+    Set(responder.takeDueRounds(now: start + time))
   }
 
   private func target(_ text: String, _ index: Int32) throws -> Layer2Responder.Target {
@@ -362,10 +362,10 @@ import Testing
     for index in 1...3 as ClosedRange<Int32> {
       responder.update(try interface(index), now: start)
     }
-    #expect(responder.nextRound(now: start) == nil)
+    #expect(responder.nextDeadline(now: start) == nil)
     responder.announce(try address("10.0.0.1"), on: .named(["eth1", "eth3"]), now: start)
     #expect(rounds(&responder) == [try target("10.0.0.1", 1), try target("10.0.0.1", 3)])
-    #expect(responder.nextRound(now: start) == start + .milliseconds(1100))
+    #expect(responder.nextDeadline(now: start) == start + .milliseconds(1100))
   }
 
   @Test func `Each link has its own rate limit`() throws {
@@ -374,7 +374,7 @@ import Testing
     for number in 0..<100 {
       responder.announce(try address("10.0.0.\(number)"), on: .all, now: start)
     }
-    let rounds = responder.takeRounds(now: start)
+    let rounds = responder.takeDueRounds(now: start)
     for index in 1...2 {
       #expect(rounds.count { $0.interface == Int32(index) } == 64)
     }
@@ -400,22 +400,22 @@ import Testing
     responder.update(try interface(), now: start)
     let wanted = try address("10.98.0.150")
     responder.announce(wanted, on: .all, now: start)
-    while let next = responder.nextRound(now: start) { _ = responder.takeRounds(now: next) }
+    while let next = responder.nextDeadline(now: start) { _ = responder.takeDueRounds(now: next) }
     let edit = start + .seconds(100)
     responder.announce(wanted, on: .all, options: .init(refreshInterval: .seconds(30)), now: edit)
-    #expect(responder.nextRound(now: edit) == edit + .seconds(30))
-    #expect(responder.takeRounds(now: edit + .seconds(30)) == [try target("10.98.0.150", 1)])
-    #expect(responder.nextRound(now: edit) == edit + .seconds(60))
+    #expect(responder.nextDeadline(now: edit) == edit + .seconds(30))
+    #expect(responder.takeDueRounds(now: edit + .seconds(30)) == [try target("10.98.0.150", 1)])
+    #expect(responder.nextDeadline(now: edit) == edit + .seconds(60))
     responder.announce(wanted, on: .all, now: edit + .seconds(31))
-    #expect(responder.nextRound(now: edit) == nil)
-    #expect(responder.answers(wanted))
+    #expect(responder.nextDeadline(now: edit) == nil)
+    #expect(responder.owns(wanted))
   }
 
   @Test func `Withdrawing ends the burst, and announcing again begins a new one`() throws {
     var responder = try responder(["10.0.0.1"])
     #expect(rounds(&responder).count == 1)
     responder.withdraw(try address("10.0.0.1"))
-    #expect(responder.nextRound(now: start) == nil)
+    #expect(responder.nextDeadline(now: start) == nil)
     #expect(responder.gratuitousFrames(for: try target("10.0.0.1", 1)).isEmpty)
     responder.withdraw(try address("10.0.0.1"))
     responder.announce(try address("10.0.0.1"), on: .all, now: start)
@@ -427,11 +427,11 @@ import Testing
     responder.announce(try address("10.0.0.1"), on: .all, now: start)
     responder.announce(try address("10.0.0.2"), on: .named(["eth9"]), now: start)
     responder.announce(try address("fd98::1"), on: .all, now: start)
-    #expect(responder.nextRound(now: start) == nil)
+    #expect(responder.nextDeadline(now: start) == nil)
     responder.update(try interface(), now: start)
     #expect(rounds(&responder) == [try target("10.0.0.1", 1), try target("fd98::1", 1)])
     responder.removeInterface(1)
-    #expect(responder.nextRound(now: start) == nil)
+    #expect(responder.nextDeadline(now: start) == nil)
   }
 
   @Test func `Only a new MAC address or a restored carrier triggers a burst`()
@@ -449,12 +449,12 @@ import Testing
     changed.hasCarrier = true
     responder.update(changed, now: start)
     #expect(rounds(&responder).count == 2)
-    changed.hardwareAddress = mac(0x77)
+    changed.macAddress = mac(0x77)
     responder.update(changed, now: start)
     #expect(rounds(&responder).count == 2)
     let frames = responder.gratuitousFrames(for: try target("10.0.0.1", 1))
     #expect(frames.map { Array($0[6..<12]) } == Array(repeating: mac(0x77).bytes, count: 3))
-    #expect(answer(responder, Self.request(to: mac(0x0d))).outcome == .ignored(.otherDestination))
+    #expect(reply(responder, Self.request(to: mac(0x0d))).outcome == .ignored(.otherDestination))
   }
 
   @Test func `A renamed interface is matched by its new name`() throws {
@@ -463,7 +463,7 @@ import Testing
     var renamed = try interface()
     renamed.name = "wan"
     responder.update(renamed, now: start)
-    #expect(responder.nextRound(now: start) == nil)
+    #expect(responder.nextDeadline(now: start) == nil)
     responder.announce(try address("10.0.0.2"), on: .named(["wan"]), now: start)
     #expect(rounds(&responder) == [try target("10.0.0.2", 1)])
   }

@@ -154,7 +154,7 @@ import Testing
   @Test func `The solicited-node group and its MAC address derive from the low bits`() throws {
     let group = try ipv6("fd98::12ab:cdef").solicitedNodeGroup
     #expect(group.description == "ff02::1:ffab:cdef")
-    #expect(group.multicastHardwareAddress.description == "33:33:ff:ab:cd:ef")
-    #expect(IPv6Address.allNodes.multicastHardwareAddress.description == "33:33:00:00:00:01")
+    #expect(group.multicastMACAddress.description == "33:33:ff:ab:cd:ef")
+    #expect(IPv6Address.allNodes.multicastMACAddress.description == "33:33:00:00:00:01")
   }
 }

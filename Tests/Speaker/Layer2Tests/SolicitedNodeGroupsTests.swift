@@ -7,12 +7,12 @@ import Testing
 
   private func interface(_ index: Int32, linkLocal: Bool = true) throws -> ResponderInterface {
     ResponderInterface(
-      index: index, name: "eth\(index)", hardwareAddress: mac(UInt8(index)),
+      index: index, name: "eth\(index)", macAddress: mac(UInt8(index)),
       linkLocalAddress: linkLocal ? try ipv6("fe80::\(index)") : nil)
   }
 
   private func membership(_ group: String, _ index: Int32) throws -> MulticastMembership {
-    .init(group: try ipv6(group), interface: index)
+    .init(group: try ipv6(group), interfaceIndex: index)
   }
 
   @Test func `A shared group is joined once and left with its last address`() throws {

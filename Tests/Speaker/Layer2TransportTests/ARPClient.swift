@@ -7,30 +7,30 @@ import Testing
 final class ARPClient {
   private let socket: PacketSocket
   private let poller: Poller
-  private let hardwareAddress: MACAddress
+  private let macAddress: MACAddress
 
   init(interface name: String) throws {
     let interface = try #require(try NetworkInterface.all().first { $0.name == name })
-    hardwareAddress = try #require(interface.hardwareAddress)
+    macAddress = try #require(interface.macAddress)
     socket = try PacketSocket(
-      interface: interface.index, filter: .everything(etherType: EthernetHeader.arp))
+      interface: interface.index, filter: .allFrames(etherType: EthernetHeader.arp))
     poller = try Poller()
     try poller.add(socket.descriptor, token: 0)
   }
 
   /// Requests every address with up to `outstanding` requests in flight, and returns the number of replies. Gives up
   /// after five seconds without a reply.
-  func ask(_ addresses: [IPv4Address], outstanding: Int) throws -> Int {
+  func sendRequests(_ addresses: [IPv4Address], outstanding: Int) throws -> Int {
     var next = 0
-    var answers = 0
+    var replyCount = 0
     var tokens: [UInt64] = []
     var received = ReceivedFrames()
     var outgoing = OutgoingFrames()
-    while answers < addresses.count {
+    while replyCount < addresses.count {
       outgoing.removeAll()
-      while next < addresses.count, next - answers < outstanding {
+      while next < addresses.count, next - replyCount < outstanding {
         ARPPacket(
-          operation: .request, senderHardwareAddress: hardwareAddress,
+          operation: .request, senderHardwareAddress: macAddress,
           senderProtocolAddress: IPv4Address(rawValue: 0x0a62_0064), targetHardwareAddress: .zero,
           targetProtocolAddress: addresses[next]
         ).encodeFrame(to: .broadcast, into: &outgoing.bytes)
@@ -39,15 +39,15 @@ final class ARPClient {
       }
       _ = try socket.send(outgoing)
       try poller.wait(timeout: .seconds(5), into: &tokens)
-      guard !tokens.isEmpty else { return answers }
+      guard !tokens.isEmpty else { return replyCount }
       try socket.receive(into: &received)
       for index in 0..<received.count {
-        let frame = received.frame(index)
+        let frame = received.frame(at: index)
         let packet = try ARPPacket(
           decoding: frame.extracting(EthernetHeader.length..<frame.byteCount))
-        if packet.operation == .reply { answers += 1 }
+        if packet.operation == .reply { replyCount += 1 }
       }
     }
-    return answers
+    return replyCount
   }
 }

@@ -9,13 +9,13 @@ import Testing
 /// The client acts as the conflicting host: its kernel has the address or announces it.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct AddressConflictNamespaceTests {
-  private static let clientMAC = MACAddress(AnnouncerLink.clientMAC)
+  private static let clientMAC = MACAddress(Layer2Link.clientMAC)
 
   private func expectClaim(
-    _ text: String, _ stage: AddressClaim.Stage, on link: AnnouncerLink, peer: String? = nil
+    _ text: String, _ stage: AddressClaim.Stage, on link: Layer2Link, peer: String? = nil
   ) async throws {
     let expected = AddressClaim(
-      address: try address(text), hardwareAddress: try #require(Self.clientMAC),
+      address: try address(text), macAddress: try #require(Self.clientMAC),
       interface: "eth0", peer: peer, stage: stage)
     #expect(await link.nextReport() == .claimed(expected))
   }
@@ -24,9 +24,9 @@ struct AddressConflictNamespaceTests {
   func `An address in use by another host is detected before it is announced`(
     ip: String, length: Int
   ) async throws {
-    try await AnnouncerLink.with { link in
+    try await Layer2Link.with { link in
       try await link.client.ip("addr", "add", "\(ip)/\(length)", "dev", "c0", "nodad")
-      link.announcer.announce(
+      link.daemon.announce(
         try address(ip), interfaces: .all, options: .init(probesFirst: true))
       try await expectClaim(ip, .probing, on: link)
     }
@@ -36,9 +36,9 @@ struct AddressConflictNamespaceTests {
   func `An address is announced once the other host releases it`(ip: String, length: Int)
     async throws
   {
-    try await AnnouncerLink.with { link in
+    try await Layer2Link.with { link in
       try await link.client.ip("addr", "add", "\(ip)/\(length)", "dev", "c0", "nodad")
-      link.announcer.announce(
+      link.daemon.announce(
         try address(ip), interfaces: .all, options: .init(probesFirst: true))
       try await expectClaim(ip, .probing, on: link)
       try await link.client.ip("addr", "del", "\(ip)/\(length)", "dev", "c0")
@@ -55,21 +55,21 @@ struct AddressConflictNamespaceTests {
   func `A router that replies for the whole subnet does not block an address`(
     setup: String
   ) async throws {
-    try await AnnouncerLink.with { link in
+    try await Layer2Link.with { link in
       try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
       try await link.waitForInterface("eth0") { $0?.ipv4Subnets.isEmpty == false }
       try await link.client.run(
         "sh", "-c", "echo 0 > /proc/sys/net/ipv4/neigh/c0/proxy_delay; \(setup)")
-      link.announcer.announce(
+      link.daemon.announce(
         try address("10.98.0.150"), interfaces: .all, options: .init(probesFirst: true))
       #expect(await link.nextReport() == .announcedAfterProbing(try address("10.98.0.150")))
     }
   }
 
   @Test func `An unused address is announced after three probes`() async throws {
-    try await AnnouncerLink.with(rounds: 1) { link in
+    try await Layer2Link.with(rounds: 1) { link in
       try await link.capture(EthernetHeader.arp) { frames in
-        link.announcer.announce(
+        link.daemon.announce(
           try address("10.98.0.150"), interfaces: .all, options: .init(probesFirst: true))
         for _ in 0..<3 {
           // From 0.0.0.0, to the address.
@@ -86,8 +86,8 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `A host that takes an announced IPv4 address is detected`() async throws {
-    try await AnnouncerLink.with { link in
-      link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
+    try await Layer2Link.with { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")
       try await link.client.run("arping", "-U", "-c", "1", "-I", "c0", "10.98.0.150")
       try await expectClaim("10.98.0.150", .announcing, on: link)
@@ -96,8 +96,8 @@ struct AddressConflictNamespaceTests {
 
   @Test func `A host that takes an announced IPv6 address and skips DAD is detected`() async throws
   {
-    try await AnnouncerLink.with { link in
-      link.announcer.announce(try address("fd98::1000"), interfaces: .all)
+    try await Layer2Link.with { link in
+      link.daemon.announce(try address("fd98::1000"), interfaces: .all)
       // Make the kernel send unsolicited advertisements for its addresses.
       try await link.client.run("sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/c0/ndisc_notify")
       try await link.client.ip("addr", "add", "fd98::1000/64", "dev", "c0", "nodad")
@@ -113,8 +113,8 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `A kernel that checks for duplicates finds the announced IPv6 address`() async throws {
-    try await AnnouncerLink.with(rounds: 0) { link in
-      link.announcer.announce(try address("fd98::1000"), interfaces: .all)
+    try await Layer2Link.with(rounds: 0) { link in
+      link.daemon.announce(try address("fd98::1000"), interfaces: .all)
       try await link.client.run("sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/c0/accept_dad")
       try await link.capture(EthernetHeader.ipv6) { frames in
         try await link.client.ip("addr", "add", "fd98::1000/64", "dev", "c0")
@@ -125,25 +125,25 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `ndisc6 gets a reply for an announced IPv6 address`() async throws {
-    try await AnnouncerLink.with(rounds: 0) { link in
-      link.announcer.announce(try address("fd98::1000"), interfaces: .all)
+    try await Layer2Link.with(rounds: 0) { link in
+      link.daemon.announce(try address("fd98::1000"), interfaces: .all)
       try await link.capture(EthernetHeader.ipv6) { frames in
         // ndisc6 fails, because it accepts replies only from the requested address, as kernels send them. Speakers
         // reply from their link-local address.
         try await link.client.run("sh", "-c", "ndisc6 -1 -r 1 -w 100 fd98::1000 c0 || true")
         let answer = try #require(await frames.advertisement(for: "fd98::1000"))
         #expect(answer.isSolicited && answer.isOverride)
-        #expect(answer.targetLinkLayerAddress == MACAddress(AnnouncerLink.nodeMAC))
+        #expect(answer.targetLinkLayerAddress == MACAddress(Layer2Link.nodeMAC))
       }
     }
   }
 
   @Test func `A claim names the peer if the kernel's neighbor table identifies it`() async throws {
-    try await AnnouncerLink.with { link in
+    try await Layer2Link.with { link in
       try await link.node.ip(
-        "neigh", "replace", "10.98.0.100", "lladdr", AnnouncerLink.clientMAC, "dev", "eth0")
-      link.announcer.setPeers(Peers(addresses: [try address("10.98.0.100"): "node2"]))
-      link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
+        "neigh", "replace", "10.98.0.100", "lladdr", Layer2Link.clientMAC, "dev", "eth0")
+      link.daemon.setPeers(Layer2Peers(addresses: [try address("10.98.0.100"): "node2"]))
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")
       try await link.client.run("arping", "-U", "-c", "1", "-I", "c0", "10.98.0.150")
       try await expectClaim("10.98.0.150", .announcing, on: link, peer: "node2")
@@ -151,10 +151,10 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `A claim names the peer that published the MAC address`() async throws {
-    try await AnnouncerLink.with { link in
-      link.announcer.setPeers(
-        Peers(hardwareAddresses: [try #require(Self.clientMAC): "node2"]))
-      link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
+    try await Layer2Link.with { link in
+      link.daemon.setPeers(
+        Layer2Peers(macAddresses: [try #require(Self.clientMAC): "node2"]))
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")
       try await link.client.run("arping", "-U", "-c", "1", "-I", "c0", "10.98.0.150")
       try await expectClaim("10.98.0.150", .announcing, on: link, peer: "node2")
@@ -162,9 +162,9 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `An address is handed over to the host that takes it`() async throws {
-    try await AnnouncerLink.with { link in
-      link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
-      link.announcer.handOver(try address("10.98.0.150"), within: .seconds(60))
+    try await Layer2Link.with { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      link.daemon.handOver(try address("10.98.0.150"), within: .seconds(60))
       let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
       #expect(found.contains("Received 1 response(s)"))
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")
@@ -176,20 +176,20 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `The announcer survives a flood and still replies to other hosts`() async throws {
-    var limit = RequesterLimit()
+    var limit = ReplyRateLimit()
     // This is far below the rate that even a heavily loaded machine achieves.
-    (limit.answersPerSecond, limit.burst) = (100, 1_000)
-    try await AnnouncerLink.with(rounds: 0, configure: { [limit] in $0.requesterLimit = limit }) {
+    (limit.repliesPerSecond, limit.burst) = (100, 1_000)
+    try await Layer2Link.with(rounds: 0, configure: { [limit] in $0.requesterLimit = limit }) {
       link in
-      link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       let flooded = IPv4Address(rawValue: 0x0a62_0096)
-      let answers = try await NetworkThread.run(
+      let replyCount = try await NetworkThread.run(
         name: "flood", in: link.client.networkNamespace
       ) {
-        try ARPClient(interface: "c0").ask(
+        try ARPClient(interface: "c0").sendRequests(
           Array(repeating: flooded, count: 20_000), outstanding: 512)
       }
-      #expect(answers >= 1_000)
+      #expect(replyCount >= 1_000)
       #expect(
         try link.metrics.expectCounter(
           "metallb_layer2_frames_ignored_total", [("reason", "rateLimited")]
@@ -201,13 +201,15 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `The default limit does not throttle a fast client`() async throws {
-    try await AnnouncerLink.with(rounds: 0) { link in
-      link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
-      let wanted = IPv4Address(rawValue: 0x0a62_0096)
-      let answers = try await NetworkThread.run(name: "asker", in: link.client.networkNamespace) {
-        try ARPClient(interface: "c0").ask(Array(repeating: wanted, count: 60_000), outstanding: 64)
+    try await Layer2Link.with(rounds: 0) { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      let target = IPv4Address(rawValue: 0x0a62_0096)
+      let replyCount = try await NetworkThread.run(name: "asker", in: link.client.networkNamespace)
+      {
+        try ARPClient(interface: "c0").sendRequests(
+          Array(repeating: target, count: 60_000), outstanding: 64)
       }
-      #expect(answers > 0)
+      #expect(replyCount > 0)
       #expect(throws: (any Error).self) {
         try link.metrics.expectCounter(
           "metallb_layer2_frames_ignored_total", [("reason", "rateLimited")])
@@ -216,9 +218,9 @@ struct AddressConflictNamespaceTests {
   }
 
   @Test func `The announcer survives interfaces being removed while it sends`() async throws {
-    try await AnnouncerLink.with { link in
+    try await Layer2Link.with { link in
       for number in 0..<20 as Range<UInt32> {
-        link.announcer.announce(
+        link.daemon.announce(
           .v4(IPv4Address(rawValue: 0x0a63_0000 + number)), interfaces: .all,
           options: .init(refreshInterval: .milliseconds(20)))
       }
@@ -230,7 +232,7 @@ struct AddressConflictNamespaceTests {
       }
       let found = try await link.client.run(
         "arping", "-f", "-w", "20", "-I", "c0", "10.99.0.7")
-      #expect(found.lowercased().contains(AnnouncerLink.nodeMAC))
+      #expect(found.lowercased().contains(Layer2Link.nodeMAC))
     }
   }
 }

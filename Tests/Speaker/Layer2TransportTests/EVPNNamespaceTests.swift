@@ -13,7 +13,7 @@ import Testing
 ///  host, client ── leaf 1 ══ VXLAN ══ leaf 2 ── node
 /// ```
 @Suite(
-  .tags(.namespaces), .needsNamespaces, .enabled(if: RunningFRR.isInstalled, "needs FRR"),
+  .tags(.namespaces), .needsNamespaces, .enabled(if: FRRTestInstance.isInstalled, "needs FRR"),
   .timeLimit(.minutes(3)))
 struct EVPNNamespaceTests {
   private static let hostMAC = "02:00:00:00:00:11"
@@ -23,22 +23,22 @@ struct EVPNNamespaceTests {
     let leaves: [TestNamespace]
     let host: TestNamespace
     let client: TestNamespace
-    let announcer: Layer2Announcer
+    let daemon: Layer2Daemon
 
     /// Adds an address to the host and waits until both leaves and the client have learned it.
     func assignToHost(_ ip: String) async throws {
       try await host.ip("addr", "add", ip, "dev", "eth0", "nodad")
       for namespace in [leaves[0], client] {
-        try await TestProcess.until("a reply from \(ip)") {
+        try await TestProcess.waitUntil("a reply from \(ip)") {
           try await namespace.run("ping", "-c", "1", "-W", "1", ip).isEmpty == false
         }
       }
-      try await TestProcess.until("the EVPN route for \(ip)") {
+      try await TestProcess.waitUntil("the EVPN route for \(ip)") {
         try await leaves[1].ip("neigh", "show", ip).contains(EVPNNamespaceTests.hostMAC)
       }
     }
 
-    func nextReport() async -> AddressReport? { await announcer.reports.first { _ in true } }
+    func nextReport() async -> AddressEvent? { await daemon.events.first { _ in true } }
   }
 
   private func withFabric(_ body: (Fabric) async throws -> Void) async throws {
@@ -78,25 +78,25 @@ struct EVPNNamespaceTests {
         try await namespace.ip(
           "ntable", "change", "name", "ndisc_cache", "dev", interface, "base_reachable", "3600000")
       }
-      var configuration = Layer2Announcer.Configuration()
+      var configuration = Layer2Daemon.Configuration()
       configuration.namespace = node.networkNamespace
-      let announcer = try Layer2Announcer(
+      let daemon = try Layer2Daemon(
         configuration: configuration,
         logger: Logger(label: "layer2") { _ in SwiftLogNoOpLogHandler() },
         metricsFactory: TestMetrics())
-      try await RunningFRR.with(in: leaves[0], listens: true) { first in
-        try await RunningFRR.with(in: leaves[1], listens: true) { second in
+      try await FRRTestInstance.with(in: leaves[0], listens: true) { first in
+        try await FRRTestInstance.with(in: leaves[1], listens: true) { second in
           try await first.configure(Self.configuration(of: 1, peer: 2))
           try await second.configure(Self.configuration(of: 2, peer: 1))
-          try await TestProcess.until("the fabric to forward frames") {
+          try await TestProcess.waitUntil("the fabric to forward frames") {
             try await node.run("ping", "-c", "1", "-W", "1", "10.98.0.11").isEmpty == false
           }
           try await withThrowingTaskGroup { group in
-            group.addTask { try await announcer.run() }
-            _ = await announcer.interfaceChanges.first { statuses in
+            group.addTask { try await daemon.run() }
+            _ = await daemon.interfaceChanges.first { statuses in
               statuses.contains { $0.responderInterface?.linkLocalAddress != nil }
             }
-            try await body(Fabric(leaves: leaves, host: host, client: client, announcer: announcer))
+            try await body(Fabric(leaves: leaves, host: host, client: client, daemon: daemon))
             group.cancelAll()
             try await group.waitForAll()
           }
@@ -128,13 +128,13 @@ struct EVPNNamespaceTests {
       for (ip, observers) in observers {
         try await fabric.assignToHost(ip)
         try await fabric.host.ip("addr", "flush", "dev", "eth0", "to", ip)
-        fabric.announcer.announce(try address(ip), interfaces: .all)
+        fabric.daemon.announce(try address(ip), interfaces: .all)
         for observer in observers {
-          try await TestProcess.until("the new owner of \(ip)") {
+          try await TestProcess.waitUntil("the new owner of \(ip)") {
             try await observer.ip("neigh", "show", ip).contains(Self.nodeMAC)
           }
         }
-        try await TestProcess.until("the withdrawal of the EVPN route for \(ip)") {
+        try await TestProcess.waitUntil("the withdrawal of the EVPN route for \(ip)") {
           try await !fabric.leaves[1].ip("neigh", "show", ip).contains(Self.hostMAC)
         }
       }
@@ -151,23 +151,23 @@ struct EVPNNamespaceTests {
       for ip in silent { try await fabric.host.ip("addr", "add", ip, "dev", "eth0", "nodad") }
       let addresses = try (learned + silent).map { try address($0) }
       let host = try #require(MACAddress(Self.hostMAC))
-      func reports() async -> Set<AddressReport?> {
-        var reports: Set<AddressReport?> = []
+      func reports() async -> Set<AddressEvent?> {
+        var reports: Set<AddressEvent?> = []
         for _ in addresses { reports.insert(await fabric.nextReport()) }
         return reports
       }
       for address in addresses {
-        fabric.announcer.announce(address, interfaces: .all, options: .init(probesFirst: true))
+        fabric.daemon.announce(address, interfaces: .all, options: .init(probesFirst: true))
       }
-      let claims: [AddressReport?] = addresses.map {
+      let claims: [AddressEvent?] = addresses.map {
         .claimed(
-          AddressClaim(address: $0, hardwareAddress: host, interface: "eth0", stage: .probing))
+          AddressClaim(address: $0, macAddress: host, interface: "eth0", stage: .probing))
       }
       #expect(await reports() == Set(claims))
       for ip in learned + silent {
         try await fabric.host.ip("addr", "flush", "dev", "eth0", "to", ip)
       }
-      let releases: [AddressReport?] = addresses.map { .announcedAfterProbing($0) }
+      let releases: [AddressEvent?] = addresses.map { .announcedAfterProbing($0) }
       #expect(await reports() == Set(releases))
     }
   }

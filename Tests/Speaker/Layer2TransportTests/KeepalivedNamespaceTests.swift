@@ -45,20 +45,20 @@ struct KeepalivedNamespaceTests {
   }
 
   private static func waitUntilMaster(_ namespace: TestNamespace, of address: String) async throws {
-    try await TestProcess.until("keepalived to add \(address)") {
+    try await TestProcess.waitUntil("keepalived to add \(address)") {
       try await namespace.ip("addr", "show", "dev", "vrrp.51").contains(address)
     }
   }
 
   @Test func `No address is taken from a router that has many`() async throws {
     let addresses = (150...157).map { "10.98.0.\($0)" }
-    try await AnnouncerLink.with { link in
+    try await Layer2Link.with { link in
       try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
       try await Self.withKeepalived(in: link.client, on: "c0", priority: 200, addresses: addresses)
       {
         try await Self.waitUntilMaster(link.client, of: "10.98.0.157")
         for text in addresses {
-          link.announcer.announce(
+          link.daemon.announce(
             try address(text), interfaces: .all, options: .init(probesFirst: true))
         }
         var taken: Set<String> = []
@@ -69,7 +69,7 @@ struct KeepalivedNamespaceTests {
             return
           }
           #expect(claim.stage == .probing)
-          #expect("\(claim.hardwareAddress)" == Self.virtualMAC)
+          #expect("\(claim.macAddress)" == Self.virtualMAC)
           taken.insert("\(claim.address)")
         }
       }
@@ -77,7 +77,7 @@ struct KeepalivedNamespaceTests {
   }
 
   @Test func `An address that keepalived adds to the node is reported`() async throws {
-    try await AnnouncerLink.with { link in
+    try await Layer2Link.with { link in
       try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
       try await link.node.ip("link", "add", "kube-ipvs0", "type", "bridge")
       try await link.node.ip("addr", "add", "10.98.0.150/32", "dev", "kube-ipvs0")
@@ -86,9 +86,9 @@ struct KeepalivedNamespaceTests {
         in: link.node, on: "eth0", priority: 200, addresses: ["\(virtual)"]
       ) {
         try await link.waitForInterface("eth0") { _ in
-          link.announcer.kernelAddresses.configured.contains(virtual)
+          link.daemon.kernelAddresses.configured.contains(virtual)
         }
-        #expect(link.announcer.kernelAddresses.configured == [try address("10.98.0.13"), virtual])
+        #expect(link.daemon.kernelAddresses.configured == [try address("10.98.0.13"), virtual])
       }
     }
   }
@@ -97,7 +97,7 @@ struct KeepalivedNamespaceTests {
     async throws
   {
     let virtual = ["10.98.0.200"]
-    try await AnnouncerLink.with(rounds: 1) { link in
+    try await Layer2Link.with(rounds: 1) { link in
       try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
       try await Self.withKeepalived(in: link.client, on: "c0", priority: 200, addresses: virtual) {
         try await Self.waitUntilMaster(link.client, of: "10.98.0.200")
@@ -105,8 +105,8 @@ struct KeepalivedNamespaceTests {
           try await link.waitForInterface("vrrp.51") { $0?.hasCarrier == true }
           // Broadcasts from the VRRP MAC address are delivered to the master's VRRP interface.
           try await link.capture(EthernetHeader.arp, on: "vrrp.51") { frames in
-            link.announcer.announce(try address("10.98.0.150"), interfaces: .all)
-            link.announcer.announce(try address("10.98.0.151"), interfaces: .named(["vrrp.51"]))
+            link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+            link.daemon.announce(try address("10.98.0.151"), interfaces: .named(["vrrp.51"]))
             // Rounds are sent in order, so a frame for the first address would arrive first.
             let first = await frames.stream.first {
               MACAddress(bytes: $0[6..<12]) == MACAddress(Self.virtualMAC) && $0[31] != 200

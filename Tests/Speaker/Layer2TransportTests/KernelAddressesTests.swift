@@ -5,7 +5,7 @@ import NetworkAddresses
 import Testing
 
 @Suite struct KernelAddressesTests {
-  private static let wanted = IPv4Address(rawValue: 0xcb00_7107)
+  private static let target = IPv4Address(rawValue: 0xcb00_7107)
 
   @Test(arguments: [
     (0, "eth0", true), (0, "kube-ipvs0", true), (1, "kube-ipvs0", false), (1, "eth0", true),
@@ -14,17 +14,18 @@ import Testing
   func `The kernel replies for its addresses according to arp_ignore`(
     arpIgnore: Int, holder: String, isExposed: Bool
   ) throws {
-    let kernel = KernelAddresses(holders: [Self.wanted: holder], arpIgnore: ["eth0": arpIgnore])
+    let kernel = KernelAddresses(
+      interfaceNames: [Self.target: holder], arpIgnore: ["eth0": arpIgnore])
     #expect(
-      kernel.exposure(of: .v4(Self.wanted))
+      kernel.exposure(of: .v4(Self.target))
         == (isExposed
-          ? KernelAddresses.Exposure(holder: holder, link: "eth0", arpIgnore: arpIgnore) : nil))
+          ? KernelAddresses.Exposure(interface: holder, link: "eth0", arpIgnore: arpIgnore) : nil))
     #expect(kernel.exposure(of: .v4(IPv4Address(rawValue: 0xcb00_7108))) == nil)
   }
 
   @Test func `No address is exposed without a link`() {
-    let kernel = KernelAddresses(holders: [Self.wanted: "kube-ipvs0"], arpIgnore: [:])
-    #expect(kernel.exposure(of: .v4(Self.wanted)) == nil)
+    let kernel = KernelAddresses(interfaceNames: [Self.target: "kube-ipvs0"], arpIgnore: [:])
+    #expect(kernel.exposure(of: .v4(Self.target)) == nil)
   }
 
   @Test(
@@ -38,7 +39,7 @@ import Testing
     try await TestNamespace.with(2) { namespaces in
       let (node, client) = (namespaces[0], namespaces[1])
       try await TestNamespace.connect(
-        (node, "eth0", AnnouncerLink.nodeMAC), (client, "c0", AnnouncerLink.clientMAC))
+        (node, "eth0", Layer2Link.nodeMAC), (client, "c0", Layer2Link.clientMAC))
       // A bridge without ports stands in for kube-ipvs0.
       try await node.ip("link", "add", "br9", "type", "bridge")
       try await node.ip("link", "set", "br9", "up")
@@ -48,7 +49,7 @@ import Testing
       let kernel = try await NetworkThread.run(name: "reader", in: node.networkNamespace) {
         KernelAddresses(try NetworkInterface.all(), links: ["eth0"])
       }
-      #expect((kernel.exposure(of: .v4(Self.wanted))?.holder == "br9") == isExposed)
+      #expect((kernel.exposure(of: .v4(Self.target))?.interface == "br9") == isExposed)
       // Confirm the result against the kernel, which replies only to hosts that it has a route to.
       try await node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
       try await client.ip("addr", "add", "10.98.0.100/24", "dev", "c0")

@@ -72,7 +72,7 @@ struct BroadcastQueueTests {
       let member = Member(
         name: "n\(index)", address: try address("10.0.0.\(index)"), metadata: [], incarnation: 1,
         state: state, versions: ProtocolVersions())
-      table.insert(MemberTable.Record(member: member, since: now), using: &generator)
+      table.insert(MemberTable.Record(member: member, stateChangeTime: now), using: &generator)
     }
     return table
   }
@@ -93,9 +93,9 @@ struct BroadcastQueueTests {
   @Test func `No member is probed when no other member is present`() throws {
     var alone = try table([.alive])
     #expect(alone.nextToProbe(except: "n0", now: now, retention: .zero) == nil)
-    var deserted = try table([.alive, .dead, .left])
-    #expect(deserted.nextToProbe(except: "n0", now: now, retention: .seconds(30)) == nil)
-    #expect(deserted.count == 3)
+    var withoutPeers = try table([.alive, .dead, .left])
+    #expect(withoutPeers.nextToProbe(except: "n0", now: now, retention: .seconds(30)) == nil)
+    #expect(withoutPeers.count == 3)
     var empty = MemberTable()
     #expect(empty.nextToProbe(except: "n0", now: now, retention: .zero) == nil)
   }

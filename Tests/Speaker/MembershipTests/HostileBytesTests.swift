@@ -22,9 +22,9 @@ struct HostileBytesTests {
       for message in messages.messages { _ = message.encoded }
     }
     _ = try? format.messages(of: bytes)
-    for isDialler in [false, true] {
+    for isInitiator in [false, true] {
       for format in [clear, format] {
-        var decoder = StreamDecoder(format: format, isDialler: isDialler)
+        var decoder = StreamDecoder(format: format, isInitiator: isInitiator)
         let half = bytes.count / 2
         if (try? decoder.receive(Array(bytes[..<half]))) != nil {
           _ = try? decoder.receive(Array(bytes[half...]))
@@ -70,7 +70,7 @@ struct HostileBytesTests {
   func `Random LZW codes decompress or throw`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(2000 + seed))
     for _ in 0..<500 {
-      _ = try? LZW.expand(generator.bytes(.random(in: 0...400, using: &generator)), limit: 4096)
+      _ = try? LZW.decompress(generator.bytes(.random(in: 0...400, using: &generator)), limit: 4096)
     }
   }
 }

@@ -11,7 +11,7 @@ struct LZWTests {
   ])
   func `Known inputs compress to known bytes`(text: String, code: String) throws {
     #expect(LZW.compress(Array(text.utf8)) == bytes(code))
-    #expect(try LZW.expand(bytes(code), limit: 100) == Array(text.utf8))
+    #expect(try LZW.decompress(bytes(code), limit: 100) == Array(text.utf8))
   }
 
   @Test(arguments: [1, 255, 256, 257, 3838, 3839, 3840, 3841, 8191, 70_000])
@@ -21,7 +21,7 @@ struct LZWTests {
     let letters = noise.map { $0 % 3 }
     let same = [UInt8](repeating: 9, count: length)
     for input in [noise, letters, same] {
-      #expect(try LZW.expand(LZW.compress(input), limit: length) == input)
+      #expect(try LZW.decompress(LZW.compress(input), limit: length) == input)
     }
   }
 
@@ -50,27 +50,27 @@ struct LZWTests {
     }
     packed.append(UInt8(truncatingIfNeeded: pending))
     let expected = input + input[0..<2] + input[3837..<3839]
-    #expect(try LZW.expand(packed, limit: 6000) == expected)
+    #expect(try LZW.decompress(packed, limit: 6000) == expected)
   }
 
   @Test func `A decompression bomb stops at the limit`() throws {
     let bomb = LZW.compress([UInt8](repeating: 0, count: 1 << 20))
     #expect(bomb.count < 2000)
     #expect(throws: WireError.tooLarge(limit: (1 << 20) - 1)) {
-      try LZW.expand(bomb, limit: (1 << 20) - 1)
+      try LZW.decompress(bomb, limit: (1 << 20) - 1)
     }
-    #expect(try LZW.expand(bomb, limit: 1 << 20).count == 1 << 20)
+    #expect(try LZW.decompress(bomb, limit: 1 << 20).count == 1 << 20)
   }
 
   @Test func `Undefined codes and a missing end code are rejected`() throws {
     // clear, 258 before any literal
-    #expect(throws: WireError.malformed) { try LZW.expand(bytes("000502"), limit: 100) }
+    #expect(throws: WireError.malformed) { try LZW.decompress(bytes("000502"), limit: 100) }
     // clear, 'A', 260
-    #expect(throws: WireError.malformed) { try LZW.expand(bytes("00831004"), limit: 100) }
-    let whole = LZW.compress(Array("banana bandana".utf8))
-    for length in 0..<whole.count - 1 {
+    #expect(throws: WireError.malformed) { try LZW.decompress(bytes("00831004"), limit: 100) }
+    let complete = LZW.compress(Array("banana bandana".utf8))
+    for length in 0..<complete.count - 1 {
       #expect(throws: WireError.truncated) {
-        try LZW.expand(Array(whole.prefix(length)), limit: 100)
+        try LZW.decompress(Array(complete.prefix(length)), limit: 100)
       }
     }
   }

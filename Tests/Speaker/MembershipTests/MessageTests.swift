@@ -144,8 +144,8 @@ struct MessageTests {
     ("a port of 17 bits", "04 81 a4506f7274 ce00010000"),
     ("an indirect ping without a target", "01 81 a55365714e6f 01"),
   ])
-  func `Invalid messages are reported as malformed`(what: String, text: String) throws {
-    #expect(throws: WireError.malformed, "\(what)") { try message(bytes(text)) }
+  func `Invalid messages are reported as malformed`(description: String, text: String) throws {
+    #expect(throws: WireError.malformed, "\(description)") { try message(bytes(text)) }
   }
 
   @Test func `Metadata has at most 512 bytes`() throws {
@@ -173,12 +173,12 @@ struct MessageTests {
     #expect(short == mapped)
     #expect(Set([short, mapped]).count == 1)
     #expect(mapped.bytes.count == 16)
-    #expect(mapped.shortestBytes == [10, 0, 0, 1])
+    #expect(mapped.unmappedBytes == [10, 0, 0, 1])
     #expect("\(mapped)" == "10.0.0.1:7946")
     #expect(try address("10.0.0.1", port: 7947) != short)
     let ipv6 = try #require(
       MemberAddress(bytes: [0xfd] + Array(repeating: 0, count: 14) + [0x11], port: 7946))
     #expect("\(ipv6)" == "[fd00:0:0:0:0:0:0:11]:7946")
-    #expect(ipv6.shortestBytes == ipv6.bytes)
+    #expect(ipv6.unmappedBytes == ipv6.bytes)
   }
 }

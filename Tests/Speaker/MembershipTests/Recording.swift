@@ -13,7 +13,7 @@ struct Recording {
   /// What one side of a TCP connection sent.
   struct Stream {
     var frame: Int
-    var isDialler: Bool
+    var isInitiator: Bool
     var bytes: [UInt8]
   }
 
@@ -70,7 +70,7 @@ struct Recording {
     }
     streams = order.compactMap { segments[$0] }.map { side in
       Stream(
-        frame: side.frame, isDialler: side.isDialler,
+        frame: side.frame, isInitiator: side.isDialler,
         bytes: side.bySequence.sorted { $0.key < $1.key }.flatMap(\.value))
     }
   }

@@ -81,7 +81,7 @@ struct RecordingTests {
         _ = try format.messages(of: bytes)
       }
       let read = try format.messages(of: bytes)
-      #expect(read.problems == [], "frame \(datagram.frame)")
+      #expect(read.errors == [], "frame \(datagram.frame)")
       for message in read.messages { counts["\(message.type)", default: 0] += 1 }
 
       // The message alone determines whether and how it is compressed.
@@ -105,7 +105,7 @@ struct RecordingTests {
       let format: WireFormat
       do {
         format = try file.format { format throws(WireError) in
-          var decoder = StreamDecoder(format: format, isDialler: !stream.isDialler)
+          var decoder = StreamDecoder(format: format, isInitiator: !stream.isInitiator)
           message = try decoder.receive(stream.bytes)
         }
       } catch let error as WireError where error == .labelMismatch {
@@ -121,7 +121,7 @@ struct RecordingTests {
       case .pushPull: counts["pushPull", default: 0] += 1
       case .error: counts["error", default: 0] += 1
       }
-      let header = stream.isDialler ? format.labelHeader : []
+      let header = stream.isInitiator ? format.labelHeader : []
       var nonce = NonceReplay(datagram: stream.bytes, headerLength: header.count + 5)
       var encoded = try #require(message).encoded
       if file.name == "alertmanager", case .pushPull(let table) = message,
@@ -143,13 +143,13 @@ struct RecordingTests {
   func `A stream may arrive in pieces of any length`(file: File) throws {
     for stream in try Recording(file.name, port: file.port).streams {
       for size in [1, 2, 7, 64] {
-        var whole: StreamMessage?
+        var complete: StreamMessage?
         let format = try? file.format { format throws(WireError) in
-          var decoder = StreamDecoder(format: format, isDialler: !stream.isDialler)
-          whole = try decoder.receive(stream.bytes)
+          var decoder = StreamDecoder(format: format, isInitiator: !stream.isInitiator)
+          complete = try decoder.receive(stream.bytes)
         }
         guard let format else { continue }
-        var decoder = StreamDecoder(format: format, isDialler: !stream.isDialler)
+        var decoder = StreamDecoder(format: format, isInitiator: !stream.isInitiator)
         var messages: [StreamMessage] = []
         for start in stride(from: 0, to: stream.bytes.count, by: size) {
           let end = min(start + size, stream.bytes.count)
@@ -157,7 +157,7 @@ struct RecordingTests {
             messages.append(message)
           }
         }
-        #expect(messages == [try #require(whole)], "frame \(stream.frame) by \(size)")
+        #expect(messages == [try #require(complete)], "frame \(stream.frame) by \(size)")
       }
     }
   }

@@ -15,12 +15,14 @@ struct ReplayTests {
     for node in 0..<count { try simulation.boot(node) }
     try simulation.run(until: { $0.isConverged }, within: .seconds(30))
     // The recording includes a leave, a death and a false accusation.
-    simulation.tell(2) { core, now, generator in core.leave(now: now, using: &generator) }
+    simulation.call(2) { stateMachine, now, generator in
+      stateMachine.leave(now: now, using: &generator)
+    }
     simulation.run(for: .seconds(1))
     simulation.kill(2)
     try simulation.boot(2)
     try simulation.run(until: { $0.isConverged }, within: .seconds(5))
-    simulation.cutPower(1)
+    simulation.powerOff(1)
     simulation.run(for: .seconds(5))
     try simulation.boot(1)
     try simulation.run(until: { $0.isConverged }, within: .seconds(5))
@@ -32,13 +34,13 @@ struct ReplayTests {
 
     let recorded = try #require(simulation.recording)
     simulation.recording = nil
-    simulation.forgetEvents()
+    simulation.clearEvents()
     let incarnations = simulation.incarnations
-    let stranger = try address("10.0.0.66")
+    let unknownHost = try address("10.0.0.66")
     for bytes in recorded.shuffled(using: &simulation.randomness) {
       for node in 0..<count {
-        simulation.tell(node) { core, now, generator in
-          core.receive(datagram: bytes, from: stranger, now: now, using: &generator)
+        simulation.call(node) { stateMachine, now, generator in
+          stateMachine.receive(datagram: bytes, from: unknownHost, now: now, using: &generator)
         }
       }
       #expect(simulation.isConverged)
@@ -54,6 +56,6 @@ struct ReplayTests {
 extension Simulation {
   /// The incarnation of each member, as seen by each node.
   fileprivate var incarnations: [[UInt32]] {
-    nodes.map { $0.core?.members.sorted { $0.name < $1.name }.map(\.incarnation) ?? [] }
+    nodes.map { $0.stateMachine?.members.sorted { $0.name < $1.name }.map(\.incarnation) ?? [] }
   }
 }

@@ -15,7 +15,7 @@ struct SimulatedFaultTests {
     var simulation = try Simulation.converged(nodes: 3, parameters: parameters, seed: seed)
     simulation.run(for: .milliseconds(Int.random(in: 0...5000, using: &simulation.randomness)))
     let time = simulation.now
-    if seed % 2 == 0 { simulation.kill(2) } else { simulation.cutPower(2) }
+    if seed % 2 == 0 { simulation.kill(2) } else { simulation.powerOff(2) }
     simulation.run(for: parameters.probeInterval * 20)
     let departures = simulation.departures(of: 2, since: time)
     #expect(departures.map(\.state) == [.dead, .dead])
@@ -38,7 +38,7 @@ struct SimulatedFaultTests {
       var simulation = try Simulation.converged(nodes: 3, parameters: .fast, seed: seed)
       simulation.run(for: .milliseconds(Int.random(in: 0...1000, using: &simulation.randomness)))
       let time = simulation.now
-      simulation.cutPower(1)
+      simulation.powerOff(1)
       simulation.run(for: .seconds(3))
       delays += simulation.departures(of: 1, since: time).map(\.delay)
     }
@@ -54,7 +54,7 @@ struct SimulatedFaultTests {
       var simulation = try Simulation.converged(
         nodes: count, parameters: profile.parameters, seed: seed)
       let time = simulation.now
-      simulation.cutPower(0)
+      simulation.powerOff(0)
       simulation.run(for: .seconds(20))
       let departures = simulation.departures(of: 0, since: time)
       #expect(departures.count == count - 1)
@@ -88,7 +88,9 @@ struct SimulatedFaultTests {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
     let time = simulation.now
-    simulation.tell(3) { core, now, generator in core.leave(now: now, using: &generator) }
+    simulation.call(3) { stateMachine, now, generator in
+      stateMachine.leave(now: now, using: &generator)
+    }
     simulation.run(for: .milliseconds(2))
     let departures = simulation.departures(of: 3, since: time)
     #expect(departures.count == 4)
@@ -111,7 +113,9 @@ struct SimulatedFaultTests {
   func `A leave is detected quickly with 50 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 5, seed: seed)
     simulation.network.loss = 0.5
-    simulation.tell(3) { core, now, generator in core.leave(now: now, using: &generator) }
+    simulation.call(3) { stateMachine, now, generator in
+      stateMachine.leave(now: now, using: &generator)
+    }
     simulation.run(for: .seconds(1))
     simulation.kill(3)
     try simulation.run(
@@ -123,7 +127,9 @@ struct SimulatedFaultTests {
   @Test func `A member that is alone leaves immediately`() throws {
     var simulation = try Simulation(nodes: 1, seed: 1)
     try simulation.boot(0)
-    simulation.tell(0) { core, now, generator in core.leave(now: now, using: &generator) }
+    simulation.call(0) { stateMachine, now, generator in
+      stateMachine.leave(now: now, using: &generator)
+    }
     #expect(simulation.nodes[0].events.map(\.event) == [.hasLeft])
   }
 
@@ -140,7 +146,7 @@ struct SimulatedFaultTests {
     simulation.run(for: profile.parameters.gossipInterval * 6)
     #expect(simulation.allDepartures == [])
     for node in simulation.nodes {
-      let member = node.core?.members.first { $0.name == "node1" }
+      let member = node.stateMachine?.members.first { $0.name == "node1" }
       #expect(member?.state == .alive)
       #expect(member?.incarnation == 2)
     }
@@ -167,11 +173,11 @@ struct SimulatedFaultTests {
     for profile in [SimulatedProfile.lan, .fast] {
       var simulation = try Simulation.converged(
         nodes: 6, parameters: profile.parameters, seed: seed)
-      simulation.network.part([0, 1, 2], from: [3, 4, 5])
+      simulation.network.partition([0, 1, 2], from: [3, 4, 5])
       simulation.run(for: .seconds(seconds))
       if seconds > 60 {
-        #expect(simulation.nodes[0].present == ["node0", "node1", "node2"])
-        #expect(simulation.nodes[5].present == ["node3", "node4", "node5"])
+        #expect(simulation.nodes[0].presentMembers == ["node0", "node1", "node2"])
+        #expect(simulation.nodes[5].presentMembers == ["node3", "node4", "node5"])
       }
       simulation.network.heal()
       try simulation.run(until: { $0.isConverged }, within: .seconds(25))

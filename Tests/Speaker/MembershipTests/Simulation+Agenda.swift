@@ -5,7 +5,7 @@ import Testing
 
 extension Simulation {
   /// The scheduled events, ordered by time and then by insertion.
-  struct Agenda {
+  struct EventQueue {
     private struct Key {
       var time: ContinuousClock.Instant
       var number: Int
@@ -100,11 +100,11 @@ extension Simulation {
 
   /// Delivers a message to a node as if it came from the network.
   mutating func inject(_ message: Message, into index: Int) {
-    let format = nodes[index].core?.format ?? WireFormat()
-    tell(index) { core, now, generator in
+    let format = nodes[index].stateMachine?.format ?? WireFormat()
+    call(index) { stateMachine, now, generator in
       let datagram = format.datagram(message.encoded, withChecksum: true, using: &generator)
-      return core.receive(
-        datagram: datagram, from: core.own.address, now: now, using: &generator)
+      return stateMachine.receive(
+        datagram: datagram, from: stateMachine.localMember.address, now: now, using: &generator)
     }
   }
 }

@@ -39,7 +39,7 @@ struct SimulationTests {
     for node in 0..<6 { try simulation.boot(node) }
     simulation.run(for: .seconds(60))
     for index in 0..<6 {
-      #expect(simulation.nodes[index].present == ["node\(index & ~1)", "node\(index | 1)"])
+      #expect(simulation.nodes[index].presentMembers == ["node\(index & ~1)", "node\(index | 1)"])
     }
   }
 
@@ -53,8 +53,8 @@ struct SimulationTests {
     }
     for ring in [[keys[0], keys[1]], [keys[1], keys[0]], [keys[1]]] {
       for node in 0..<5 {
-        simulation.tell(node) { core, _, _ in
-          core.setKeys(ring)
+        simulation.call(node) { stateMachine, _, _ in
+          stateMachine.setKeys(ring)
           return []
         }
         simulation.run(for: .seconds(7))
@@ -92,7 +92,7 @@ struct SimulationTests {
   @Test(arguments: 0..<5)
   func `Indirect pings keep a member alive when one path is broken`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 4, seed: seed)
-    simulation.network.part([0], from: [1])
+    simulation.network.partition([0], from: [1])
     simulation.run(for: .seconds(120))
     #expect(simulation.allDepartures == [])
   }
@@ -100,14 +100,14 @@ struct SimulationTests {
   @Test(arguments: 0..<5)
   func `TCP pings keep a member alive when UDP is blocked`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 2, seed: seed)
-    simulation.network.part([0], from: [1])
-    simulation.network.cutStreams = []
+    simulation.network.partition([0], from: [1])
+    simulation.network.blockedStreams = []
     simulation.run(for: .seconds(120))
     #expect(simulation.allDepartures == [])
-    let notices = simulation.nodes[0].events.filter {
-      if case .answersOnlyStreams = $0.event { true } else { false }
+    let matchingEvents = simulation.nodes[0].events.filter {
+      if case .reachableOnlyOverTCP = $0.event { true } else { false }
     }
-    #expect(notices.count > 50)
+    #expect(matchingEvents.count > 50)
   }
 
   // MARK: Metadata
@@ -115,12 +115,12 @@ struct SimulationTests {
   @Test(arguments: 0..<5)
   func `Changed metadata reaches all members`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 10, seed: seed)
-    simulation.tell(4) { core, now, generator in
-      (try? core.setMetadata([1, 2, 3], now: now, using: &generator)) ?? []
+    simulation.call(4) { stateMachine, now, generator in
+      (try? stateMachine.setMetadata([1, 2, 3], now: now, using: &generator)) ?? []
     }
     simulation.run(for: .seconds(5))
     for (index, node) in simulation.nodes.enumerated() {
-      let member = try #require(node.core?.members.first { $0.name == "node4" })
+      let member = try #require(node.stateMachine?.members.first { $0.name == "node4" })
       #expect(member.metadata == [1, 2, 3])
       #expect(node.events.map(\.event) == (index == 4 ? [] : [.updated(member)]))
     }
@@ -131,14 +131,14 @@ struct SimulationTests {
     var simulation = try Simulation.converged(nodes: 9, seed: 1)
     for change in 0..<200 as Range<UInt8> {
       let index = Int(change) % 9
-      simulation.tell(index) { core, now, generator in
-        (try? core.setMetadata([change], now: now, using: &generator)) ?? []
+      simulation.call(index) { stateMachine, now, generator in
+        (try? stateMachine.setMetadata([change], now: now, using: &generator)) ?? []
       }
       simulation.run(for: .seconds(1))
-      let told = simulation.nodes.map { node in
-        node.core?.members.first { $0.name == "node\(index)" }?.metadata
+      let reported = simulation.nodes.map { node in
+        node.stateMachine?.members.first { $0.name == "node\(index)" }?.metadata
       }
-      #expect(told == Array(repeating: [change], count: 9))
+      #expect(reported == Array(repeating: [change], count: 9))
     }
   }
 

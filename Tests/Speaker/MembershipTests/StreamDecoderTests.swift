@@ -46,7 +46,7 @@ struct StreamDecoderTests {
       for message in messages {
         let sent = format.labelHeader + format.streamMessage(message.encoded, using: &generator)
         for size in [1, 13, sent.count] {
-          var decoder = StreamDecoder(format: format, isDialler: false)
+          var decoder = StreamDecoder(format: format, isInitiator: false)
           var read: [StreamMessage] = []
           for start in stride(from: 0, to: sent.count, by: size) {
             let piece = Array(sent[start..<min(start + size, sent.count)])
@@ -67,7 +67,7 @@ struct StreamDecoderTests {
         + format.streamMessage(
           StreamMessage.pushPull(try table(rows: 3)).encoded, using: &generator)
       for length in 0..<sent.count {
-        var decoder = StreamDecoder(format: format, isDialler: false)
+        var decoder = StreamDecoder(format: format, isInitiator: false)
         #expect(try decoder.receive(Array(sent.prefix(length))) == nil)
       }
     }
@@ -82,7 +82,7 @@ struct StreamDecoderTests {
       + bytes("83 a44e616d65 a16e a441646472 a40a000001 a55374617465 09") + [0x80]
     // Drop the header of the valid table.
     let sent = odd + good.dropFirst(1 + 1 + 5 + 1 + 6 + 1 + 13 + 1)
-    var decoder = StreamDecoder(format: WireFormat(), isDialler: true)
+    var decoder = StreamDecoder(format: WireFormat(), isInitiator: true)
     #expect(
       try decoder.receive(sent)
         == .pushPull(PushPull(isJoin: false, rows: try table(rows: 1).rows)))
@@ -90,7 +90,7 @@ struct StreamDecoderTests {
 
   @Test func `User messages are read completely and discarded`() throws {
     let header = bytes("08 81 aa557365724d73674c656e ce00400000")
-    var decoder = StreamDecoder(format: WireFormat(), isDialler: false)
+    var decoder = StreamDecoder(format: WireFormat(), isInitiator: false)
     #expect(try decoder.receive(header) == nil)
     for _ in 0..<1023 {
       #expect(try decoder.receive([UInt8](repeating: 1, count: 4096)) == nil)
@@ -98,16 +98,16 @@ struct StreamDecoderTests {
     #expect(try decoder.receive([UInt8](repeating: 1, count: 4095)) == nil)
     #expect(try decoder.receive([1]) == .user)
 
-    var atOnce = StreamDecoder(format: WireFormat(), isDialler: false)
-    #expect(try atOnce.receive(bytes("08 81 aa557365724d73674c656e 02 0909")) == .user)
-    var compressed = StreamDecoder(format: WireFormat(), isDialler: false)
+    var singleChunk = StreamDecoder(format: WireFormat(), isInitiator: false)
+    #expect(try singleChunk.receive(bytes("08 81 aa557365724d73674c656e 02 0909")) == .user)
+    var compressed = StreamDecoder(format: WireFormat(), isInitiator: false)
     var generator = SeededGenerator(seed: 3)
     let sent = WireFormat().streamMessage(
       bytes("08 81 aa557365724d73674c656e 02 0909"), using: &generator)
     #expect(try compressed.receive(sent) == .user)
   }
 
-  struct Refusal: CustomTestStringConvertible {
+  struct Rejection: CustomTestStringConvertible {
     var testDescription: String
     var bytes: [UInt8]
     var error: WireError
@@ -115,63 +115,64 @@ struct StreamDecoderTests {
     var hasKey = false
   }
 
-  static let refusals: [Refusal] = [
-    Refusal(
+  static let rejections: [Rejection] = [
+    Rejection(
       testDescription: "type of datagrams", bytes: bytes("04 80"), error: .unexpectedType(4)),
-    Refusal(testDescription: "unknown type", bytes: [77], error: .unexpectedType(77)),
-    Refusal(
+    Rejection(testDescription: "unknown type", bytes: [77], error: .unexpectedType(77)),
+    Rejection(
       testDescription: "second label", bytes: bytes("f40162 f40162"),
       error: .unexpectedType(244), label: "b"),
-    Refusal(testDescription: "no label", bytes: [6], error: .labelMismatch, label: "b"),
-    Refusal(testDescription: "other label", bytes: bytes("f40163 06"), error: .labelMismatch),
-    Refusal(testDescription: "empty label", bytes: bytes("f400 06"), error: .malformed),
-    Refusal(testDescription: "encrypted", bytes: bytes("0a 00000020"), error: .noKey),
-    Refusal(testDescription: "in clear", bytes: [6], error: .notEncrypted, hasKey: true),
-    Refusal(
+    Rejection(testDescription: "no label", bytes: [6], error: .labelMismatch, label: "b"),
+    Rejection(testDescription: "other label", bytes: bytes("f40163 06"), error: .labelMismatch),
+    Rejection(testDescription: "empty label", bytes: bytes("f400 06"), error: .malformed),
+    Rejection(testDescription: "encrypted", bytes: bytes("0a 00000020"), error: .noKey),
+    Rejection(testDescription: "in clear", bytes: [6], error: .notEncrypted, hasKey: true),
+    Rejection(
       testDescription: "too long", bytes: bytes("0a 00400000"),
-      error: .tooLarge(limit: Limits.streamMessage), hasKey: true),
-    Refusal(
+      error: .tooLarge(limit: Limits.maximumStreamMessageSize), hasKey: true),
+    Rejection(
       testDescription: "other key", bytes: bytes("0a 0000001e") + Array(repeating: 1, count: 30),
       error: .notDecryptable, hasKey: true),
-    Refusal(
+    Rejection(
       testDescription: "too short to be sealed", bytes: bytes("0a 00000001 01"),
       error: .notDecryptable, hasKey: true),
-    Refusal(
+    Rejection(
       testDescription: "negative number of rows",
       bytes: bytes("06 81 a54e6f646573 ff"), error: .malformed),
-    Refusal(
+    Rejection(
       testDescription: "user state beyond the limit",
       bytes: bytes("06 81 ac557365725374617465 4c656e ce7fffffff"),
-      error: .tooLarge(limit: Limits.streamMessage)),
-    Refusal(
+      error: .tooLarge(limit: Limits.maximumStreamMessageSize)),
+    Rejection(
       testDescription: "negative length of a user message",
       bytes: bytes("08 81 aa557365724d73674c656e ff"), error: .malformed),
-    Refusal(
+    Rejection(
       testDescription: "compressed twice",
       bytes: CompressedMessage.encode(CompressedMessage.encode(bytes("0d 80"))),
       error: .nestedTooDeep),
-    Refusal(
+    Rejection(
       testDescription: "cut message in a compressed one",
       bytes: CompressedMessage.encode(bytes("06 83 a44a6f696e")), error: .malformed),
-    Refusal(
+    Rejection(
       testDescription: "nothing in a compressed one", bytes: CompressedMessage.encode([]),
       error: .malformed),
-    Refusal(
+    Rejection(
       testDescription: "bomb",
-      bytes: CompressedMessage.encode([UInt8](repeating: 6, count: Limits.streamMessage + 1)),
-      error: .tooLarge(limit: Limits.streamMessage)),
+      bytes: CompressedMessage.encode(
+        [UInt8](repeating: 6, count: Limits.maximumStreamMessageSize + 1)),
+      error: .tooLarge(limit: Limits.maximumStreamMessageSize)),
   ]
 
-  @Test(arguments: refusals)
-  func `Invalid streams are rejected with the expected error`(refusal: Refusal) throws {
+  @Test(arguments: rejections)
+  func `Invalid streams are rejected with the expected error`(rejection: Rejection) throws {
     var format = WireFormat()
-    format.label = Array(refusal.label.utf8)
-    if refusal.hasKey {
+    format.label = Array(rejection.label.utf8)
+    if rejection.hasKey {
       let key = try #require(GossipKey(bytes: Array(repeating: 1, count: 32)))
       format.cipher = GossipCipher(keys: [key])
     }
-    var decoder = StreamDecoder(format: format, isDialler: false)
-    #expect(throws: refusal.error) { try decoder.receive(refusal.bytes) }
+    var decoder = StreamDecoder(format: format, isInitiator: false)
+    #expect(throws: rejection.error) { try decoder.receive(rejection.bytes) }
   }
 
   @Test func `A stream that never completes a value fails at the limit`() throws {
@@ -182,11 +183,11 @@ struct StreamDecoderTests {
       "09 82 a4416c676f 00 a3427566 db00400000",  // a buffer of 4 MiB
     ]
     for head in heads {
-      var decoder = StreamDecoder(format: WireFormat(), isDialler: false)
+      var decoder = StreamDecoder(format: WireFormat(), isInitiator: false)
       #expect(throws: WireError.self) {
         _ = try decoder.receive(bytes(head))
         // nested arrays of one element
-        for _ in 0..<(Limits.streamMessage / 4096 + 2) {
+        for _ in 0..<(Limits.maximumStreamMessageSize / 4096 + 2) {
           _ = try decoder.receive([UInt8](repeating: 0x91, count: 4096))
         }
       }
@@ -194,10 +195,10 @@ struct StreamDecoderTests {
   }
 
   @Test func `Many small rows also fail at the limit`() throws {
-    var decoder = StreamDecoder(format: WireFormat(), isDialler: false)
-    #expect(throws: WireError.tooLarge(limit: Limits.streamMessage)) {
+    var decoder = StreamDecoder(format: WireFormat(), isInitiator: false)
+    #expect(throws: WireError.tooLarge(limit: Limits.maximumStreamMessageSize)) {
       _ = try decoder.receive(bytes("06 81 a54e6f646573 ce7fffffff"))
-      for _ in 0..<(Limits.streamMessage / 65_536 + 2) {
+      for _ in 0..<(Limits.maximumStreamMessageSize / 65_536 + 2) {
         _ = try decoder.receive([UInt8](repeating: 0x80, count: 65_536))
       }
     }

@@ -177,7 +177,7 @@ struct WireFormatTests {
     let headLength = 2 + 6
     for length in headLength...compound.count {
       let read = try WireFormat().messages(of: Array(compound.prefix(length)))
-      #expect(read.problems == [])
+      #expect(read.errors == [])
       let wholeParts =
         length < headLength + ack.encoded.count
         ? 0
@@ -186,7 +186,7 @@ struct WireFormatTests {
       #expect(read.messages == Array([ack, nack, ack].prefix(wholeParts)))
     }
     #expect(
-      try WireFormat().messages(of: Array(compound.prefix(headLength - 1))).problems
+      try WireFormat().messages(of: Array(compound.prefix(headLength - 1))).errors
         == [.truncated])
   }
 
@@ -198,7 +198,7 @@ struct WireFormatTests {
     let read = try WireFormat().messages(of: compound)
     #expect(read.messages == [ack, ack])
     #expect(
-      read.problems
+      read.errors
         == [
           .malformed, .truncated, .unexpectedType(99), .unexpectedType(6), .unexpectedType(12),
         ])
@@ -222,14 +222,14 @@ struct WireFormatTests {
 
   @Test func `The nesting depth of messages is limited`() throws {
     var nested = ack.encoded
-    for depth in 0...Limits.datagramNesting {
+    for depth in 0...Limits.maximumNestingDepth {
       #expect(
         try WireFormat().messages(of: nested).messages == [ack], "\(depth)")
       nested = depth % 2 == 0 ? CompressedMessage.encode(nested) : CompoundMessage.encode([nested])
     }
     let read = try WireFormat().messages(of: nested)
     #expect(read.messages == [])
-    #expect(read.problems == [.nestedTooDeep])
+    #expect(read.errors == [.nestedTooDeep])
   }
 
   @Test func `The decompression limit applies to the whole datagram`() throws {
@@ -238,12 +238,12 @@ struct WireFormatTests {
     let read = try WireFormat().messages(
       of: CompoundMessage.encode(Array(repeating: bomb, count: 100)))
     #expect(read.messages.count == 2)
-    #expect(read.problems.count == 98)
+    #expect(read.errors.count == 98)
   }
 
   @Test func `Malformed compressed messages are rejected`() throws {
     func problems(_ text: String) throws -> [WireError] {
-      try WireFormat().messages(of: bytes(text)).problems
+      try WireFormat().messages(of: bytes(text)).errors
     }
     let buffer = "a7 0083081c182420"
     #expect(try problems("09 82 a4416c676f 00 a3427566 \(buffer)") == [.unexpectedType(0x41)])

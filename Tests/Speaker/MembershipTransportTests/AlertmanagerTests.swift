@@ -15,20 +15,20 @@ import Testing
 struct AlertmanagerTests {
   private let block = LoopbackBlock()
   /// Removed when the test is over.
-  private let folder = FileManager.default.temporaryDirectory.appending(
+  private let directory = FileManager.default.temporaryDirectory.appending(
     path: "alertmanager-\(UUID().uuidString)")
 
   private func writeConfiguration() throws {
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     try Data("route: {receiver: none}\nreceivers: [{name: none}]\n".utf8)
-      .write(to: folder.appending(path: "config.yml"))
+      .write(to: directory.appending(path: "config.yml"))
   }
 
   private func command(_ number: UInt8, join: UInt8? = nil) throws -> [String] {
     let host = try block.host(number)
     var command = [
-      "prometheus-alertmanager", "--config.file=\(folder.path)/config.yml",
-      "--storage.path=\(folder.path)/\(number)", "--web.listen-address=\(host):9093",
+      "prometheus-alertmanager", "--config.file=\(directory.path)/config.yml",
+      "--storage.path=\(directory.path)/\(number)", "--web.listen-address=\(host):9093",
       "--cluster.listen-address=\(host):9094", "--cluster.pushpull-interval=5s",
       "--cluster.settle-timeout=1s",
     ]
@@ -45,7 +45,7 @@ struct AlertmanagerTests {
     return try await TestProcess.run("curl", "-sf", "-m", "5", url)
   }
 
-  private func silence(_ number: UInt8, comment: String) async throws {
+  private func createSilence(_ number: UInt8, comment: String) async throws {
     let url = try url(number, "silences")
     let body = """
       {"matchers": [{"name": "a", "value": "b", "isRegex": false, "isEqual": true}],
@@ -56,24 +56,25 @@ struct AlertmanagerTests {
       "curl", "-sf", "-m", "5", "-H", "Content-Type: application/json", "-d", body, url)
   }
 
-  private func awaitStatus(_ number: UInt8, contains text: String, _ isWanted: Bool) async throws {
-    try await TestProcess.until("\(text) in the status: \(isWanted)") {
+  private func waitForStatus(_ number: UInt8, contains text: String, _ isWanted: Bool) async throws
+  {
+    try await TestProcess.waitUntil("\(text) in the status: \(isWanted)") {
       try await status(number).contains(text) == isWanted
     }
   }
 
   /// Waits until an Alertmanager does or does not list our member as a peer.
-  private func awaitKnowledge(_ number: UInt8, _ isKnown: Bool) async throws {
-    try await awaitStatus(number, contains: "\"name\":\"ours\"", isKnown)
+  private func waitForPeerListing(_ number: UInt8, _ isKnown: Bool) async throws {
+    try await waitForStatus(number, contains: "\"name\":\"ours\"", isKnown)
   }
 
-  private func awaitUserMessages(_ ours: WatchedMember, moreThan count: Double) async throws {
-    try await TestProcess.until("more than \(count) user messages") {
-      ours.metric("metallb_memberlist_ignored_total", label: "userMessage") > count
+  private func waitForUserMessages(_ member: ObservedMember, moreThan count: Double) async throws {
+    try await TestProcess.waitUntil("more than \(count) user messages") {
+      member.metric("metallb_memberlist_ignored_total", label: "userMessage") > count
     }
   }
 
-  private func ours() throws -> MembershipConfiguration {
+  private func ownConfiguration() throws -> MembershipConfiguration {
     var configuration = MembershipConfiguration(
       name: "ours", bindAddress: try block.host(3), port: 9094)
     configuration.parameters.probeTimeout = .milliseconds(500)
@@ -82,43 +83,45 @@ struct AlertmanagerTests {
 
   @Test func `Membership changes and user messages work with Alertmanager`() async throws {
     try writeConfiguration()
-    defer { try? FileManager.default.removeItem(at: folder) }
-    try await TestProcess.run(command(1)) { try await meet() }
+    defer { try? FileManager.default.removeItem(at: directory) }
+    try await TestProcess.run(command(1)) { try await verifyJoin() }
   }
 
-  private func meet() async throws {
-    try await awaitStatus(1, contains: "\"cluster\"", true)
-    let configuration = try ours()
+  private func verifyJoin() async throws {
+    try await waitForStatus(1, contains: "\"cluster\"", true)
+    let configuration = try ownConfiguration()
     let peers: Set<MemberAddress> = [try block.member(1, port: 9094)]
-    try await WatchedMember.run(configuration, peers: peers) { ours in
-      try await ours.sees { $0.present.count == 2 }
-      try await awaitKnowledge(1, true)
-      try await watchSecond(ours)
-      await ours.node.leave()
-      try await awaitKnowledge(1, false)
+    try await ObservedMember.run(configuration, peers: peers) { member in
+      try await member.waitForView { $0.present.count == 2 }
+      try await waitForPeerListing(1, true)
+      try await verifySecondAlertmanager(member)
+      await member.node.leave()
+      try await waitForPeerListing(1, false)
     }
-    try await WatchedMember.run(configuration, peers: peers) { _ in
-      try await awaitKnowledge(1, true)
+    try await ObservedMember.run(configuration, peers: peers) { _ in
+      try await waitForPeerListing(1, true)
     }
     // This time the member stopped without leaving.
-    try await awaitKnowledge(1, false)
+    try await waitForPeerListing(1, false)
   }
 
   /// A second Alertmanager joins, user messages are exchanged, and it dies and rejoins under a new name.
-  private func watchSecond(_ ours: WatchedMember) async throws {
+  private func verifySecondAlertmanager(_ member: ObservedMember) async throws {
     let address = try block.member(2, port: 9094)
     try await TestProcess.run(command(2, join: 1)) {
-      try await ours.sees { $0.present.count == 3 }
+      try await member.waitForView { $0.present.count == 3 }
       // Small messages come in gossip, large ones over TCP.
-      try await silence(1, comment: "short")
-      try await awaitUserMessages(ours, moreThan: 0)
-      let before = ours.metric("metallb_memberlist_ignored_total", label: "userMessage")
-      try await silence(1, comment: String(repeating: "long ", count: 2000))
-      try await awaitUserMessages(ours, moreThan: before)
+      try await createSilence(1, comment: "short")
+      try await waitForUserMessages(member, moreThan: 0)
+      let before = member.metric("metallb_memberlist_ignored_total", label: "userMessage")
+      try await createSilence(1, comment: String(repeating: "long ", count: 2000))
+      try await waitForUserMessages(member, moreThan: before)
     }
-    try await ours.sees { $0.members.contains { $0.address == address && $0.state == .dead } }
+    try await member.waitForView {
+      $0.members.contains { $0.address == address && $0.state == .dead }
+    }
     try await TestProcess.run(command(2, join: 1)) {
-      try await ours.sees { $0.present.contains { $0.address == address } }
+      try await member.waitForView { $0.present.contains { $0.address == address } }
     }
   }
 }

@@ -21,20 +21,20 @@ struct FailingSocketTests {
   }
 
   /// Checks that another member can still join the member at host 1.
-  private func isWell() async throws {
-    try await WatchedMember.run(configuration(2), peers: [block.member(1)]) { other in
-      try await other.sees { $0.present.contains { $0.name == "node1" } }
+  private func expectHealthy() async throws {
+    try await ObservedMember.run(configuration(2), peers: [block.member(1)]) { other in
+      try await other.waitForView { $0.present.contains { $0.name == "node1" } }
     }
   }
 
   /// The kernel rejects both destinations: a loopback source cannot reach other hosts, and broadcast needs an option.
   @Test(arguments: ["192.0.2.14", "255.255.255.255"])
   func `Send errors do not stop the member`(host: String) async throws {
-    let stranger = try #require(IPAddress(host))
-    try await WatchedMember.run(configuration(1)) { member in
+    let unknownHost = try #require(IPAddress(host))
+    try await ObservedMember.run(configuration(1)) { member in
       // `{Addr, Incarnation, Node, Port, Vsn}`: a member at that address, which is pinged from then on.
       let alive: [UInt8] =
-        [4, 0x85, 0xa4] + Array("Addr".utf8) + [0xa4] + stranger.bytes + [0xab]
+        [4, 0x85, 0xa4] + Array("Addr".utf8) + [0xa4] + unknownHost.bytes + [0xab]
         + Array("Incarnation".utf8) + [1, 0xa4] + Array("Node".utf8) + [0xa3] + Array("bad".utf8)
         + [0xa4] + Array("Port".utf8) + [0xcd, 0x1f, 0x0a, 0xa3] + Array("Vsn".utf8)
         + [0xa6, 1, 5, 2, 0, 0, 0]
@@ -44,10 +44,10 @@ struct FailingSocketTests {
       try await channel.writeAndFlush(
         AddressedEnvelope(remoteAddress: target, data: ByteBuffer(bytes: alive)))
       try await channel.close()
-      try await TestProcess.until("some are counted") {
+      try await TestProcess.waitUntil("some are counted") {
         member.metric("metallb_memberlist_datagrams_unsent_total") >= 3
       }
-      try await isWell()
+      try await expectHealthy()
     }
   }
 
@@ -56,12 +56,12 @@ struct FailingSocketTests {
       name: "six", bindAddress: try #require(IPAddress("::1")), port: 0)
     configuration.parameters = .fast
     let four = try block.member(1)
-    try await WatchedMember.run(configuration, peers: [four]) { six in
-      #expect(six.view.outOfReach == [four])
+    try await ObservedMember.run(configuration, peers: [four]) { six in
+      #expect(six.view.unreachablePeers == [four])
       let address = try #require(six.view.members.first?.address)
-      try await WatchedMember.run(self.configuration(1), peers: [address]) { first in
-        #expect(first.view.outOfReach == [address])
-        try await isWell()
+      try await ObservedMember.run(self.configuration(1), peers: [address]) { first in
+        #expect(first.view.unreachablePeers == [address])
+        try await expectHealthy()
         #expect(first.names.isSubset(of: ["node1", "node2"]))
         #expect(six.names == ["six"])
         #expect(six.metric("metallb_memberlist_peers_out_of_reach") == 1)
@@ -70,14 +70,14 @@ struct FailingSocketTests {
   }
 
   @Test func `A lost listening socket is reopened`() async throws {
-    try await WatchedMember.run(configuration(1)) { member in
+    try await ObservedMember.run(configuration(1)) { member in
       let socket = try #require(try Self.listeningSocket(at: block.host(1)))
       // After this, the socket accepts no connections.
       #expect(shutdown(socket, CInt(SHUT_RDWR)) == 0)
-      try await TestProcess.until("the loss is counted") {
+      try await TestProcess.waitUntil("the loss is counted") {
         member.metric("metallb_memberlist_socket_losses_total") == 1
       }
-      try await isWell()
+      try await expectHealthy()
     }
   }
 

@@ -32,11 +32,11 @@ struct LoopbackBlock {
 }
 
 /// A member under test, with methods that wait for a view or an event.
-final class WatchedMember: Sendable {
-  private struct Watch {
+final class ObservedMember: Sendable {
+  private struct State {
     var view = MembershipView()
-    var events: [Memberlist.Event] = []
-    var waiters: [(holds: @Sendable (Watch) -> Bool, gate: CheckedContinuation<Void, Never>)] = []
+    var events: [MembershipStateMachine.Event] = []
+    var waiters: [(holds: @Sendable (State) -> Bool, gate: CheckedContinuation<Void, Never>)] = []
 
     mutating func takeReady() -> [CheckedContinuation<Void, Never>] {
       let now = self
@@ -45,31 +45,31 @@ final class WatchedMember: Sendable {
     }
   }
 
-  private final class Board: Sendable {
-    let watch = Mutex(Watch())
+  private final class Recorder: Sendable {
+    let state = Mutex(State())
 
-    func note(_ view: MembershipView, _ events: [Memberlist.Event]) {
-      let ready = watch.withLock { watch in
-        watch.view = view
-        watch.events += events
-        return watch.takeReady()
+    func record(_ view: MembershipView, _ events: [MembershipStateMachine.Event]) {
+      let ready = state.withLock { state in
+        state.view = view
+        state.events += events
+        return state.takeReady()
       }
       for gate in ready { gate.resume() }
     }
   }
 
-  let node: MembershipNode
+  let node: MembershipDaemon
   let registry = PrometheusRegistry()
-  private let board: Board
+  private let recorder: Recorder
 
   init(_ configuration: MembershipConfiguration) {
-    let board = Board()
-    self.board = board
+    let recorder = Recorder()
+    self.recorder = recorder
     var logger = Logger(label: configuration.name)
     logger.logLevel = .critical
-    node = MembershipNode(
+    node = MembershipDaemon(
       configuration, metrics: MembershipMetrics(factory: registry), logger: logger
-    ) { board.note($0, $1) }
+    ) { recorder.record($0, $1) }
   }
 
   /// Runs a member for the duration of `body`, then stops it without leaving the cluster.
@@ -77,13 +77,13 @@ final class WatchedMember: Sendable {
   /// - Parameter peers: The initial peers. If nil, the member does not settle until the test sets them.
   static func run<Result: Sendable>(
     _ configuration: MembershipConfiguration, peers: Set<MemberAddress>? = [],
-    _ body: (WatchedMember) async throws -> Result
+    _ body: (ObservedMember) async throws -> Result
   ) async throws -> Result {
-    let member = WatchedMember(configuration)
+    let member = ObservedMember(configuration)
     if let peers { member.node.setPeers(peers) }
     let running = Task { try await member.node.run() }
     do {
-      if peers != nil { try await member.sees { $0.isSettled } }
+      if peers != nil { try await member.waitForView { $0.isInitialJoinComplete } }
       let result = try await body(member)
       running.cancel()
       try await running.value
@@ -99,26 +99,28 @@ final class WatchedMember: Sendable {
   var names: Set<String> { Set(view.present.map(\.name)) }
 
   /// Waits until the view satisfies a condition.
-  func sees(_ holds: @escaping @Sendable (MembershipView) -> Bool) async throws {
-    await wait { holds($0.view) }
+  func waitForView(_ condition: @escaping @Sendable (MembershipView) -> Bool) async throws {
+    await wait { condition($0.view) }
   }
 
-  /// Waits until a matching event has occurred since the last ``forgetEvents()``.
-  func hears(_ fits: @escaping @Sendable (Memberlist.Event) -> Bool) async throws {
-    await wait { $0.events.contains(where: fits) }
+  /// Waits until a matching event has occurred since the last ``clearEvents()``.
+  func waitForEvent(_ predicate: @escaping @Sendable (MembershipStateMachine.Event) -> Bool)
+    async throws
+  {
+    await wait { $0.events.contains(where: predicate) }
   }
 
-  func forgetEvents() {
-    board.watch.withLock { $0.events = [] }
+  func clearEvents() {
+    recorder.state.withLock { $0.events = [] }
   }
 
-  var events: [Memberlist.Event] { board.watch.withLock { $0.events } }
+  var events: [MembershipStateMachine.Event] { recorder.state.withLock { $0.events } }
 
-  private func wait(_ holds: @escaping @Sendable (Watch) -> Bool) async {
+  private func wait(_ condition: @escaping @Sendable (State) -> Bool) async {
     await withCheckedContinuation { gate in
-      let isReady = board.watch.withLock { watch in
-        if holds(watch) { return true }
-        watch.waiters.append((holds, gate))
+      let isReady = recorder.state.withLock { state in
+        if condition(state) { return true }
+        state.waiters.append((condition, gate))
         return false
       }
       if isReady { gate.resume() }

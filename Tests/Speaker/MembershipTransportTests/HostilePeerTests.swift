@@ -28,10 +28,10 @@ struct HostilePeerTests {
   }
 
   /// Checks that another member can still join the member at host 1.
-  private func isWell(keys: [GossipKey] = []) async throws {
+  private func expectHealthy(keys: [GossipKey] = []) async throws {
     let other = try configuration(2) { $0.keys = keys }
-    try await WatchedMember.run(other, peers: [block.member(1)]) { other in
-      try await other.sees { $0.present.contains { $0.name == "node1" } }
+    try await ObservedMember.run(other, peers: [block.member(1)]) { other in
+      try await other.waitForView { $0.present.contains { $0.name == "node1" } }
     }
   }
 
@@ -72,15 +72,15 @@ struct HostilePeerTests {
         [4, 0xdf, 0xff, 0xff, 0xff, 0xff],
         Array(repeating: 7, count: 60_000),
       ] + noise
-    try await WatchedMember.run(configuration()) { member in
+    try await ObservedMember.run(configuration()) { member in
       try await send(bad)
-      try await TestProcess.until("all are counted") {
+      try await TestProcess.waitUntil("all are counted") {
         member.metric("metallb_memberlist_datagrams_received_total") >= Double(bad.count) - 5
       }
       #expect(member.names == ["node1"])
       #expect(member.metric("metallb_memberlist_ignored_total", label: "nestedTooDeep") > 0)
       #expect(member.metric("metallb_memberlist_ignored_total", label: "checksumMismatch") > 0)
-      try await isWell()
+      try await expectHealthy()
     }
   }
 
@@ -94,24 +94,26 @@ struct HostilePeerTests {
       + [1, 0xa4] + Array("Meta".utf8) + [0xc0, 0xa4] + Array("Node".utf8) + [0xa3]
       + Array("bad".utf8) + [0xa4] + Array("Port".utf8) + [0xcd, 0x1f, 0x0a, 0xa3]
       + Array("Vsn".utf8) + [0xa6, 1, 5, 2, 0, 0, 0]
-    try await WatchedMember.run(configuration { $0.keys = [Self.key] }) { member in
+    try await ObservedMember.run(configuration { $0.keys = [Self.key] }) { member in
       try await send([alive, [1] + Array(repeating: 0, count: 60), [0] + alive])
-      try await TestProcess.until("all are refused") {
+      try await TestProcess.waitUntil("all are refused") {
         member.metric("metallb_memberlist_ignored_total", label: "notDecryptable") >= 3
       }
       #expect(member.names == ["node1"])
-      try await isWell(keys: [Self.key])
+      try await expectHealthy(keys: [Self.key])
     }
     // Without a key the same message adds a member, which shows that it is otherwise valid.
-    try await WatchedMember.run(configuration()) { member in
+    try await ObservedMember.run(configuration()) { member in
       try await send([alive])
-      try await member.sees { $0.present.contains { $0.name == "bad" } }
+      try await member.waitForView { $0.present.contains { $0.name == "bad" } }
     }
   }
 
   @Test func `Idle and slow connections time out and do not block other members`() async throws {
-    try await WatchedMember.run(configuration()) { member in
-      let silent = try await (0..<StreamTable.perHost).asyncMap { _ in try await connect() }
+    try await ObservedMember.run(configuration()) { member in
+      let silent = try await (0..<StreamTable.maximumConnectionsPerHost).asyncMap { _ in
+        try await connect()
+      }
       let slow = silent[0]
       try await slow.writeAndFlush(ByteBuffer(bytes: [6, 0x83]))
       // This host has reached its connection limit, which does not affect other hosts.
@@ -120,12 +122,12 @@ struct HostilePeerTests {
       #expect(member.metric("metallb_memberlist_streams_refused_total") >= 1)
       // Each connection is closed after the stream timeout, which a peer cannot extend.
       for channel in silent { try await channel.closeFuture.get() }
-      try await isWell()
+      try await expectHealthy()
     }
   }
 
   @Test func `A message that exceeds the limits closes its connection`() async throws {
-    try await WatchedMember.run(configuration()) { member in
+    try await ObservedMember.run(configuration()) { member in
       for start: [UInt8] in [
         // a table that declares 2³¹ rows
         [6, 0x83, 0xa5] + Array("Nodes".utf8) + [0xce, 0x7f, 0xff, 0xff, 0xff],
@@ -145,13 +147,13 @@ struct HostilePeerTests {
         for _ in 0..<200 where channel.isActive { try? await channel.writeAndFlush(chunk) }
         try? await channel.close()
       }
-      try await isWell()
+      try await expectHealthy()
       #expect(member.metric("metallb_memberlist_streams_open") <= 2)
     }
   }
 
   @Test func `The member stays reachable after a connection flood`() async throws {
-    try await WatchedMember.run(configuration()) { member in
+    try await ObservedMember.run(configuration()) { member in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for _ in 0..<300 {
           group.addTask {
@@ -163,7 +165,7 @@ struct HostilePeerTests {
         try await group.waitForAll()
       }
       #expect(member.metric("metallb_memberlist_streams_refused_total") > 0)
-      try await isWell()
+      try await expectHealthy()
     }
   }
 }

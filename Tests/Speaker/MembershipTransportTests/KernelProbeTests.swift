@@ -11,7 +11,7 @@ import LinuxNetwork
   private let block = LoopbackBlock()
 
   /// The outcome is `pending` if the kernel does not respond.
-  private func ask() throws -> KernelProbe.Outcome {
+  private func runProbe() throws -> KernelProbe.Outcome {
     let probe = try #require(try block.member(1).socketAddress).withSockAddr(KernelProbe.init)
     let end = ContinuousClock.now + .seconds(20)
     while probe.outcome == .pending, .now < end {}
@@ -19,7 +19,7 @@ import LinuxNetwork
   }
 
   @Test func `A node without a speaker refuses the probe`() throws {
-    #expect(try ask() == .refused)
+    #expect(try runProbe() == .refused)
   }
 
   @Test func `The node of a stalled speaker accepts more probes than its listen backlog holds`()
@@ -33,6 +33,6 @@ import LinuxNetwork
     defer { streams.close(promise: nil) }
     // Stop accepting connections.
     try await streams.setOption(.autoRead, value: false).get()
-    for _ in 0..<5000 { try #require(try ask() == .accepted) }
+    for _ in 0..<5000 { try #require(try runProbe() == .accepted) }
   }
 }

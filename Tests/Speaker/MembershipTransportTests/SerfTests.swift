@@ -28,7 +28,9 @@ struct SerfTests {
   }
 
   /// Serf rejects members that do not specify Serf's delegate versions.
-  private func ours(_ number: UInt8, keys: [[UInt8]] = []) throws -> MembershipConfiguration {
+  private func ownConfiguration(_ number: UInt8, keys: [[UInt8]] = []) throws
+    -> MembershipConfiguration
+  {
     var configuration = MembershipConfiguration(
       name: "ours", bindAddress: try block.host(number))
     configuration.versions = ProtocolVersions(
@@ -49,7 +51,7 @@ struct SerfTests {
   }
 
   private func isRunning(_ number: UInt8) async throws {
-    try await TestProcess.until("serf\(number) answers") {
+    try await TestProcess.waitUntil("serf\(number) answers") {
       try await status(of: "serf\(number)", at: number) == "alive"
     }
   }
@@ -60,43 +62,47 @@ struct SerfTests {
     try await TestProcess.run(command(1, key: keys.first)) {
       try await isRunning(1)
       let peers: Set<MemberAddress> = [try block.member(1)]
-      try await WatchedMember.run(ours(3, keys: keys), peers: peers) { ours in
-        try await ours.sees { $0.present.map(\.name) == ["ours", "serf1"] }
-        try await TestProcess.until("serf sees us") {
+      try await ObservedMember.run(ownConfiguration(3, keys: keys), peers: peers) { member in
+        try await member.waitForView { $0.present.map(\.name) == ["ours", "serf1"] }
+        try await TestProcess.waitUntil("serf sees us") {
           try await status(of: "ours", at: 1) == "alive"
         }
 
         try await TestProcess.run(command(2, join: 1, key: keys.first)) {
-          try await ours.sees { $0.present.count == 3 }
+          try await member.waitForView { $0.present.count == 3 }
           // Serf events arrive as user messages.
           try await TestProcess.run(
             "serf", "event", "-rpc-addr=\(try block.host(2)):7373", "deploy", "now")
-          try await TestProcess.until("a user message") {
-            ours.metric("metallb_memberlist_ignored_total", label: "userMessage") > 0
+          try await TestProcess.waitUntil("a user message") {
+            member.metric("metallb_memberlist_ignored_total", label: "userMessage") > 0
           }
         }
         // The second agent has been killed.
-        try await ours.sees { $0.members.contains { $0.name == "serf2" && $0.state == .dead } }
+        try await member.waitForView {
+          $0.members.contains { $0.name == "serf2" && $0.state == .dead }
+        }
         try await TestProcess.run(command(2, join: 1, key: keys.first)) {
-          try await ours.sees { $0.present.count == 3 }
+          try await member.waitForView { $0.present.count == 3 }
           try await isRunning(2)
           try await TestProcess.run("serf", "leave", "-rpc-addr=\(try block.host(2)):7373")
-          try await ours.sees { $0.members.contains { $0.name == "serf2" && $0.state == .left } }
+          try await member.waitForView {
+            $0.members.contains { $0.name == "serf2" && $0.state == .left }
+          }
         }
-        await ours.node.leave()
+        await member.node.leave()
         // Serf reports a member as failed if it leaves without first sending Serf's own leave message.
-        try await TestProcess.until("serf sees us leave") {
+        try await TestProcess.waitUntil("serf sees us leave") {
           try await status(of: "ours", at: 1) == "failed"
         }
       }
       // Rejoin, and then stop without leaving.
-      try await WatchedMember.run(ours(3, keys: keys), peers: peers) { ours in
-        try await ours.sees { $0.present.count == 2 }
-        try await TestProcess.until("serf sees us again") {
+      try await ObservedMember.run(ownConfiguration(3, keys: keys), peers: peers) { member in
+        try await member.waitForView { $0.present.count == 2 }
+        try await TestProcess.waitUntil("serf sees us again") {
           try await status(of: "ours", at: 1) == "alive"
         }
       }
-      try await TestProcess.until("serf sees us dead") {
+      try await TestProcess.waitUntil("serf sees us dead") {
         try await status(of: "ours", at: 1) == "failed"
       }
     }
@@ -106,26 +112,27 @@ struct SerfTests {
     try await TestProcess.run(command(1, key: Self.second)) {
       try await isRunning(1)
       let peers: Set<MemberAddress> = [try block.member(1)]
-      try await WatchedMember.run(ours(3, keys: [Self.first]), peers: peers) { ours in
-        #expect(ours.names == ["ours"])
-        #expect(ours.metric("metallb_memberlist_join_failures_total") > 0)
+      try await ObservedMember.run(ownConfiguration(3, keys: [Self.first]), peers: peers) {
+        member in
+        #expect(member.names == ["ours"])
+        #expect(member.metric("metallb_memberlist_join_failures_total") > 0)
         #expect(try await status(of: "ours", at: 1) == nil)
         // With Serf's key in second position, our member can decrypt Serf's messages, but not vice versa.
         let keys = try [Self.first, Self.second].map { try #require(GossipKey(bytes: $0)) }
-        let failures = ours.metric("metallb_memberlist_join_failures_total")
-        ours.node.setKeys(keys)
-        ours.node.setPeers([])
-        ours.node.setPeers(peers)
-        try await TestProcess.until("another attempt to join") {
-          ours.metric("metallb_memberlist_join_failures_total") > failures
+        let failures = member.metric("metallb_memberlist_join_failures_total")
+        member.node.setKeys(keys)
+        member.node.setPeers([])
+        member.node.setPeers(peers)
+        try await TestProcess.waitUntil("another attempt to join") {
+          member.metric("metallb_memberlist_join_failures_total") > failures
         }
-        #expect(ours.names == ["ours"])
+        #expect(member.names == ["ours"])
         // With the key in first position, both directions work.
-        ours.node.setKeys(keys.reversed())
-        ours.node.setPeers([])
-        ours.node.setPeers(peers)
-        try await ours.sees { $0.present.count == 2 }
-        try await TestProcess.until("serf sees us") {
+        member.node.setKeys(keys.reversed())
+        member.node.setPeers([])
+        member.node.setPeers(peers)
+        try await member.waitForView { $0.present.count == 2 }
+        try await TestProcess.waitUntil("serf sees us") {
           try await status(of: "ours", at: 1) == "alive"
         }
       }
@@ -138,17 +145,19 @@ struct SerfTests {
       let peers: Set<MemberAddress> = [try block.member(1)]
       let rpc = "-rpc-addr=\(try block.host(1)):7373"
       let newKey = Data(Self.second).base64EncodedString()
-      try await WatchedMember.run(ours(3, keys: [Self.first, Self.second]), peers: peers) {
+      try await ObservedMember.run(
+        ownConfiguration(3, keys: [Self.first, Self.second]), peers: peers
+      ) {
         ours in
-        try await ours.sees { $0.present.count == 2 }
+        try await ours.waitForView { $0.present.count == 2 }
         // Serf queries all members and fails because ours does not respond, but it still changes its own keyring.
         for step in ["-install", "-use"] {
           _ = try? await TestProcess.run("serf", "keys", rpc, step, newKey)
         }
-        ours.forgetEvents()
+        ours.clearEvents()
         // From now on, Serf encrypts with the new key.
         try await TestProcess.run("serf", "tags", rpc, "-set", "colour=blue")
-        try await ours.hears { event in
+        try await ours.waitForEvent { event in
           if case .updated(let member) = event { member.name == "serf1" } else { false }
         }
         #expect(ours.metric("metallb_memberlist_ignored_total", label: "notDecryptable") == 0)

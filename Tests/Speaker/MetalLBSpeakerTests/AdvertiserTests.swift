@@ -10,37 +10,38 @@ import Testing
 /// Tests two concurrent advertisers: layer 2 and a fake that records its calls.
 @Suite(.timeLimit(.minutes(2))) struct AdvertiserTests {
   private func withAdvertiser(
-    _ advertiser: RecordedAdvertiser, _ scene: Scene,
-    _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
+    _ advertiser: RecordingAdvertiser, _ fixture: SpeakerFixture,
+    _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
-    try await scene.withSpeaker(
-      on: scene.nodes[0], announcer: RecordedAnnouncer(), and: [advertiser], body)
+    try await fixture.withSpeaker(
+      on: fixture.nodes[0], announcer: FakeLayer2Daemon(), and: [advertiser], body)
   }
 
   @Test func `Every advertiser reconciles every Service and is notified after the initial sync`()
     async throws
   {
-    let advertiser = RecordedAdvertiser()
-    try await Scene.with(nodes: 1) { scene in
+    let advertiser = RecordingAdvertiser()
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
-      try await withAdvertiser(advertiser, scene) { speaker in
+      try await withAdvertiser(advertiser, fixture) { speaker in
         await advertiser.wait(for: .completedInitialSync)
         let first = advertiser.all
         #expect(first.first == .started)
-        let apply = try #require(first.firstIndex(of: .applied(members: Set(scene.nodes))))
+        let apply = try #require(first.firstIndex(of: .applied(members: Set(fixture.nodes))))
         let reconcile = try #require(
-          first.firstIndex(of: .reconciled(scene.service, ["\(scene.address)"])))
+          first.firstIndex(of: .reconciled(fixture.service, ["\(fixture.address)"])))
         #expect(apply < reconcile)
         #expect(reconcile < first.count - 1)
 
-        let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
-        try await scene.setAddresses([other], of: service)
-        await advertiser.wait(for: .reconciled(scene.service, ["\(other)"]))
+        let service = try await fixture.client.get(
+          Service.self, "web", namespace: fixture.namespace)
+        try await fixture.setAddresses([other], of: service)
+        await advertiser.wait(for: .reconciled(fixture.service, ["\(other)"]))
         try await speaker.isAnnouncing([other])
-        try await scene.setNode(scene.nodes[0], ready: false)
+        try await fixture.setNode(fixture.nodes[0], ready: false)
         await advertiser.wait(for: .applied(members: []))
-        try await scene.client.delete(Service.self, "web", namespace: scene.namespace)
-        await advertiser.wait(for: .reconciled(scene.service, nil))
+        try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
+        await advertiser.wait(for: .reconciled(fixture.service, nil))
       }
       #expect(advertiser.all.count { $0 == .completedInitialSync } == 1)
     }
@@ -49,10 +50,10 @@ import Testing
   @Test func `Services are counted by state and are reviewed by the advertisers`()
     async throws
   {
-    let advertiser = RecordedAdvertiser()
-    try await Scene.with(nodes: 1) { scene in
-      try await withAdvertiser(advertiser, scene) { speaker in
-        for await service in advertiser.reviews where service == scene.service { break }
+    let advertiser = RecordingAdvertiser()
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      try await withAdvertiser(advertiser, fixture) { speaker in
+        for await service in advertiser.reviews where service == fixture.service { break }
         let page = speaker.registry.render()
         #expect(page.contains("metallb_speaker_services{state=\"announced\"} 1\n"))
         #expect(page.contains("metallb_speaker_services{state=\"waiting\"} 0\n"))
@@ -61,41 +62,44 @@ import Testing
   }
 
   @Test func `A hung advertiser blocks neither other advertisers nor shutdown`() async throws {
-    let advertiser = RecordedAdvertiser(hangs: true)
-    try await Scene.with(nodes: 1) { scene in
+    let advertiser = RecordingAdvertiser(hangs: true)
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
-      let announcer = RecordedAnnouncer()
-      try await scene.withSpeaker(
-        on: scene.nodes[0], announcer: announcer, and: [advertiser]
+      let announcer = FakeLayer2Daemon()
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: announcer, and: [advertiser]
       ) { speaker in
-        await advertiser.wait(for: .reconciled(scene.service, ["\(scene.address)"]))
-        try await speaker.isAnnouncing([scene.address])
-        let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
-        try await scene.setAddresses([other], of: service)
+        await advertiser.wait(for: .reconciled(fixture.service, ["\(fixture.address)"]))
+        try await speaker.isAnnouncing([fixture.address])
+        let service = try await fixture.client.get(
+          Service.self, "web", namespace: fixture.namespace)
+        try await fixture.setAddresses([other], of: service)
         try await speaker.isAnnouncing([other])
       }
       #expect(announcer.current.announced.isEmpty)
       #expect(announcer.current.isStopped)
       #expect(
-        advertiser.own.suffix(3) == [.beganShutdown(within: .zero), .finishedShutdown, .stopped])
+        advertiser.ownCalls.suffix(3) == [
+          .beganShutdown(within: .zero), .finishedShutdown, .stopped,
+        ])
     }
   }
 
   @Test func `All advertisers hand over before any of them closes`() async throws {
-    let advertiser = RecordedAdvertiser()
-    try await Scene.with { scene in
-      let announcer = RecordedAnnouncer(isAlone: false)
-      try await scene.withSpeaker(
-        on: scene.nodes[0], announcer: announcer, and: [advertiser]
+    let advertiser = RecordingAdvertiser()
+    try await SpeakerFixture.with { fixture in
+      let announcer = FakeLayer2Daemon(completesImmediately: false)
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: announcer, and: [advertiser]
       ) { speaker in
-        try await speaker.isAnnouncing([scene.address])
+        try await speaker.isAnnouncing([fixture.address])
         await advertiser.wait(for: .completedInitialSync)
       }
       #expect(
-        advertiser.own.suffix(3) == [
+        advertiser.ownCalls.suffix(3) == [
           .beganShutdown(within: .seconds(2)), .finishedShutdown, .stopped,
         ])
-      #expect(announcer.current.handovers == [scene.address: 1])
+      #expect(announcer.current.handovers == [fixture.address: 1])
       #expect(announcer.current.isStopped)
     }
   }

@@ -16,7 +16,7 @@ import Testing
     let configuration = assembler.assemble(ConfigurationSources(bgpPeers: [object])).configuration
     var peer = try #require(configuration.peers.first)
     var history = BGPSessionHistory()
-    var status = PeerStatus(name: "a", port: 179, state: .established, since: .now)
+    var status = PeerStatus(name: "a", port: 179, state: .established, stateChangedAt: .now)
     peer.password = BGPPassword("old")
     #expect(history.pendingSettings(status, of: peer) == nil)
     peer.password = BGPPassword("new")
@@ -24,7 +24,7 @@ import Testing
     status.state = .active
     #expect(history.pendingSettings(status, of: peer) == nil)
     status.state = .established
-    status.since = .now
+    status.stateChangedAt = .now
     #expect(history.pendingSettings(status, of: peer) == nil)
   }
 }

@@ -9,7 +9,7 @@ import Testing
   /// Returns the carrier states that are published while the carrier of an interface changes at the given seconds.
   private func published(gossipAddress: String, _ changes: [(Int, Bool)]) -> [Bool] {
     var debouncer = CarrierLossDebouncer()
-    var interface = ResponderInterface(index: 1, name: "eth0", hardwareAddress: .zero)
+    var interface = ResponderInterface(index: 1, name: "eth0", macAddress: .zero)
     interface.ipv4Address = IPv4Address("192.0.2.1")
     let start = ContinuousClock.now
     return changes.compactMap { second, hasCarrier in

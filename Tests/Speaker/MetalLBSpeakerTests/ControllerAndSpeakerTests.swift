@@ -17,16 +17,18 @@ import Testing
 /// Tests a controller and a speaker running in the same cluster.
 @Suite(.timeLimit(.minutes(2))) struct ControllerAndSpeakerTests {
   /// Whether the pool comes from a custom resource or from the legacy ConfigMap.
-  enum Era: CaseIterable { case current, legacy }
+  enum PoolSource: CaseIterable { case current, legacy }
 
-  private let log = RecordedLog()
+  private let log = LogRecorder()
 
-  private func withController(_ scene: Scene, _ body: () async throws -> Void) async throws {
-    var options = ControllerOptions(namespace: scene.namespace)
-    options.loadBalancerClass = scene.loadBalancerClass
+  private func withController(_ fixture: SpeakerFixture, _ body: () async throws -> Void)
+    async throws
+  {
+    var options = ControllerOptions(namespace: fixture.namespace)
+    options.loadBalancerClass = fixture.loadBalancerClass
     options.webhookMode = .disabled
     let controller = MetalLBControllerService(
-      options: options, client: scene.client, metrics: PrometheusRegistry(),
+      options: options, client: fixture.client, metrics: PrometheusRegistry(),
       logger: Logger(label: "controller"))
     let group = ServiceGroup(
       configuration: ServiceGroupConfiguration(
@@ -42,58 +44,58 @@ import Testing
   @Test func `Only the node that has an address announces it, and the announcement follows it`()
     async throws
   {
-    try await Scene.with { scene in
+    try await SpeakerFixture.with { fixture in
       var kernel = KernelAddresses()
-      kernel.configured = [scene.address]
-      try await withController(scene) {
-        try await scene.withSpeaker(on: scene.nodes[0]) { leader in
-          try await scene.withSpeaker(on: scene.nodes[1]) { other in
-            try await leader.isAnnouncing([scene.address])
+      kernel.configured = [fixture.address]
+      try await withController(fixture) {
+        try await fixture.withSpeaker(on: fixture.nodes[0]) { leader in
+          try await fixture.withSpeaker(on: fixture.nodes[1]) { other in
+            try await leader.isAnnouncing([fixture.address])
             other.announcer.kernelAddresses = kernel
             try await leader.isAnnouncing([])
-            try await other.isAnnouncing([scene.address])
+            try await other.isAnnouncing([fixture.address])
             other.announcer.kernelAddresses = KernelAddresses()
             try await other.isAnnouncing([])
-            try await leader.isAnnouncing([scene.address])
+            try await leader.isAnnouncing([fixture.address])
           }
         }
       }
     }
   }
 
-  @Test(arguments: Era.allCases)
+  @Test(arguments: PoolSource.allCases)
   func `Status entries from other controllers are kept and do not block announcements`(
-    era: Era
+    poolSource: PoolSource
   ) async throws {
-    try await Scene.with(nodes: 1) { scene in
-      if era == .legacy {
-        try await scene.client.delete(IPAddressPool.self, "gold", namespace: scene.namespace)
-        _ = try await scene.client.create(
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      if poolSource == .legacy {
+        try await fixture.client.delete(IPAddressPool.self, "gold", namespace: fixture.namespace)
+        _ = try await fixture.client.create(
           ConfigMap(
-            metadata: ObjectMeta(name: "config", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "config", namespace: fixture.namespace),
             data: [
               "config":
                 "address-pools: [{name: old, protocol: layer2, addresses: [203.0.113.0/24]}]"
             ]))
       }
       // Add the other entries first, before the controller or the speaker starts.
-      var service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
+      var service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
       service.status = Service.Status(
         loadBalancer: .init(ingress: [
           .init(hostname: "lb.example.com"), .init(ip: "192.0.2.7"),
         ]))
-      _ = try await scene.client.updateStatus(service)
-      try await withController(scene) {
-        let first = try await scene.cluster.eventually(
+      _ = try await fixture.client.updateStatus(service)
+      try await withController(fixture) {
+        let first = try await fixture.cluster.eventually(
           Service.self, "web", "the controller assigns"
         ) { $0?.status?.loadBalancer?.ingress?.count == 3 }
         let entries = first?.status?.loadBalancer?.ingress ?? []
         let address = try #require(entries.first?.ip.flatMap { IPAddress($0) })
         #expect(entries.map(\.hostname) == [nil, "lb.example.com", nil])
         #expect(entries.last?.ip == "192.0.2.7")
-        try await scene.withSpeaker(on: scene.nodes[0], logger: log.logger) { speaker in
+        try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
           try await speaker.isAnnouncing([address])
-          let events = try await scene.events("foreignIngress", count: 2)
+          let events = try await fixture.events("foreignIngress", count: 2)
           #expect(
             Set(events.map { $0.source?.component }) == ["metallb-controller", "metallb-speaker"])
           for event in events {
@@ -102,26 +104,26 @@ import Testing
             #expect(event.message?.contains("192.0.2.7") == true)
           }
           // Changing the announcement must not report the ignored entries again.
-          if era == .current {
-            var advertisement = try await scene.client.get(
-              L2Advertisement.self, "gold", namespace: scene.namespace)
+          if poolSource == .current {
+            var advertisement = try await fixture.client.get(
+              L2Advertisement.self, "gold", namespace: fixture.namespace)
             advertisement.spec?.interfaces = ["eth0"]
-            _ = try await scene.client.update(advertisement)
+            _ = try await fixture.client.update(advertisement)
             try await speaker.announcer.eventually { $0.announced[address] == .named(["eth0"]) }
           }
-          try await scene.setNode(scene.nodes[0], ready: false)
+          try await fixture.setNode(fixture.nodes[0], ready: false)
           try await speaker.isAnnouncing([])
           #expect(
             log.lines.count { $0.metadata[LogKey.entries] != nil } == 1)
         }
-        let left = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
+        let left = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
         #expect(left.status?.loadBalancer?.ingress == entries)
       }
     }
   }
 }
 
-extension Scene {
+extension SpeakerFixture {
   /// Waits for at least `count` events with the given reason and returns them.
   fileprivate func events(_ reason: String, count: Int) async throws -> [Event] {
     try await cluster.firstResult(listing: Event.self) { events in

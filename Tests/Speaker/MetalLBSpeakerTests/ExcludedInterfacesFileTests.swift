@@ -25,11 +25,11 @@ import Testing
 
   @Test(arguments: ["", "# nothing\n", "---\n", "other: []", "{}"])
   func `A file without the list excludes nothing and causes a warning`(text: String) throws {
-    let place = FileManager.default.temporaryDirectory.appending(
+    let url = FileManager.default.temporaryDirectory.appending(
       path: "metallb-excludel2-\(UUID().uuidString)")
-    defer { try? FileManager.default.removeItem(at: place) }
-    try Data(text.utf8).write(to: place)
-    let file = try ExcludedInterfacesFile(path: place.path)
+    defer { try? FileManager.default.removeItem(at: url) }
+    try Data(text.utf8).write(to: url)
+    let file = try ExcludedInterfacesFile(path: url.path)
     #expect(file.patterns == [])
     #expect(file.warning != nil)
   }
@@ -41,10 +41,10 @@ import Testing
   }
 
   @Test func `The error names the invalid file`() {
-    let folder = FileManager.default.temporaryDirectory.path
-    let error = #expect(throws: ExcludedInterfacesFile.Invalid.self) {
-      try ExcludedInterfacesFile(path: folder)
+    let directory = FileManager.default.temporaryDirectory.path
+    let error = #expect(throws: ExcludedInterfacesFile.InvalidFileError.self) {
+      try ExcludedInterfacesFile(path: directory)
     }
-    #expect(error?.description.hasPrefix("\(folder): ") == true)
+    #expect(error?.description.hasPrefix("\(directory): ") == true)
   }
 }

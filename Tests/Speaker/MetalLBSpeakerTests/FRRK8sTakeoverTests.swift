@@ -24,38 +24,38 @@ import Testing
   @Test func `Sessions start after the frr-k8s sessions have closed`() async throws {
     let table = Mutex(Self.busy)
     let routers = FakeBGPBackend()
-    try await Scene.with(nodes: 1, advertisement: nil) { scene in
-      let node = scene.nodes[0]
-      _ = try await scene.client.create(
+    try await SpeakerFixture.with(nodes: 1, advertisement: nil) { fixture in
+      let node = fixture.nodes[0]
+      _ = try await fixture.client.create(
         BGPPeer(
-          metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+          metadata: ObjectMeta(name: "router", namespace: fixture.namespace),
           spec: BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")))
       for name in [node, "other"] {
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           FRRConfiguration(
-            metadata: ObjectMeta(name: "metallb-\(name)", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "metallb-\(name)", namespace: fixture.namespace),
             spec: FRRConfiguration.Spec()))
       }
-      try await scene.withSpeaker(
-        on: node, announcer: RecordedAnnouncer(),
+      try await fixture.withSpeaker(
+        on: node, announcer: FakeLayer2Daemon(),
         bgp: routers, connections: { KernelConnections(table.withLock { $0 }) }
       ) { _ in
-        try await scene.cluster.eventuallyGone(FRRConfiguration.self, "metallb-\(node)")
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-\(node)")
         try await routers.eventually { $0.hasAllRoutes }
         #expect(routers.current.peers.isEmpty)
         table.withLock { $0 = Self.idle }
         try await routers.eventually { $0.peers.map(\.name) == ["router"] }
       }
-      _ = try await scene.client.get(
-        FRRConfiguration.self, "metallb-other", namespace: scene.namespace)
+      _ = try await fixture.client.get(
+        FRRConfiguration.self, "metallb-other", namespace: fixture.namespace)
     }
   }
 
   @Test func `Reads the remote ends of connections from the kernel's tables`() throws {
     #expect(KernelConnections(Self.idle).remotePorts.isEmpty)
-    let four = try #require(IPAddress("192.0.2.1"))
-    #expect(KernelConnections(Self.busy).remotePorts == [four: [179]])
-    let six = """
+    let ipv4 = try #require(IPAddress("192.0.2.1"))
+    #expect(KernelConnections(Self.busy).remotePorts == [ipv4: [179]])
+    let ipv6 = """
         sl  local_address                         remote_address                        st
          0: B80D0120000000000000000001000000:C35C B80D0120000000000000000002000000:00B3 01
          1: 0000000000000000FFFF0000010200C0:C35C 0000000000000000FFFF0000010200C0:04BB 01
@@ -63,6 +63,6 @@ import Testing
 
       """
     let address = try #require(IPAddress("2001:db8::2"))
-    #expect(KernelConnections("", six).remotePorts == [address: [179], four: [1211]])
+    #expect(KernelConnections("", ipv6).remotePorts == [address: [179], ipv4: [1211]])
   }
 }

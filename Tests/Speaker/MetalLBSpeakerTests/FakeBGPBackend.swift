@@ -18,12 +18,12 @@ final class FakeBGPBackend: BGPBackend {
     /// The peers without a session.
     var failures: [String: SessionFailure] = [:]
     var notifications: [String: NotificationMessage] = [:]
-    var withheld: [String: Set<AddressFamily>] = [:]
+    var withheldFamilies: [String: Set<AddressFamily>] = [:]
     /// The BFD state of each peer that uses BFD.
     var isPathUp: [String: Bool] = [:]
-    var shutdown: BGPShutdown?
+    var shutdown: BGPShutdownMode?
     /// The reason why peers cannot connect to this node, if any.
-    var listeningProblem: String?
+    var listenError: String?
   }
 
   struct TimeoutError: Error, CustomStringConvertible {
@@ -46,7 +46,7 @@ final class FakeBGPBackend: BGPBackend {
     current.routes[RouteSource(service), default: []].map(\.prefix.description)
   }
 
-  private func change(_ body: (inout State) -> Void) {
+  private func update(_ body: (inout State) -> Void) {
     let state = state.withLock { state in
       body(&state)
       return state
@@ -59,7 +59,7 @@ final class FakeBGPBackend: BGPBackend {
     let (stream, continuation) = AsyncStream<State>.makeStream()
     waiters.withLock { $0.append(continuation) }
     continuation.yield(current)
-    let done = try await TimeSource.system.limit(.seconds(30)) {
+    let done = try await TimeSource.system.withTimeout(.seconds(30)) {
       for await state in stream where condition(state) { return true }
       return false
     }
@@ -72,7 +72,7 @@ final class FakeBGPBackend: BGPBackend {
   func setSession(
     _ peer: String, failure: SessionFailure?, after notification: NotificationMessage? = nil
   ) {
-    change {
+    update {
       $0.failures[peer] = failure
       $0.notifications[peer] = notification
     }
@@ -86,13 +86,13 @@ final class FakeBGPBackend: BGPBackend {
 
   /// Simulates a change of a peer's BFD state.
   func setPath(to peer: String, isUp: Bool) {
-    change { $0.isPathUp[peer] = isUp }
+    update { $0.isPathUp[peer] = isUp }
     reportContinuation.yield(PeerReport(peer: peer, event: .synchronized))
   }
 
   /// Simulates another process using the port on which peers connect.
-  func losePort(_ problem: String) {
-    change { $0.listeningProblem = problem }
+  func simulatePortConflict(_ problem: String) {
+    update { $0.listenError = problem }
     for peer in current.peers {
       reportContinuation.yield(PeerReport(peer: peer.name, event: .cannotAccept))
     }
@@ -100,7 +100,7 @@ final class FakeBGPBackend: BGPBackend {
 
   /// Simulates that this node has no address to use as the next hop for a family.
   func setNextHop(missing family: AddressFamily, of peer: String) {
-    change { $0.withheld[peer] = [family] }
+    update { $0.withheldFamilies[peer] = [family] }
     reportContinuation.yield(PeerReport(peer: peer, event: .noNextHop(family)))
   }
 
@@ -114,11 +114,11 @@ final class FakeBGPBackend: BGPBackend {
       let failure = state.failures[peer.name]
       var status = PeerStatus(
         name: peer.name, port: peer.port, state: failure == nil ? .established : .active,
-        since: start)
+        stateChangedAt: start)
       status.lastFailure = failure
       status.isPathUp = state.isPathUp[peer.name]
-      status.listeningProblem = state.listeningProblem
-      status.withheldFamilies = state.withheld[peer.name] ?? []
+      status.listenError = state.listenError
+      status.withheldFamilies = state.withheldFamilies[peer.name] ?? []
       status.lastNotification = state.notifications[peer.name]
       status.failingSince = failure.map { _ in start }
       return status
@@ -128,21 +128,21 @@ final class FakeBGPBackend: BGPBackend {
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
     let peers = peers.map { PeerSettings($0, identifier: identifier) }
     let old = Set(current.peers.map(\.name))
-    change { $0.peers = peers }
+    update { $0.peers = peers }
     for peer in peers where !old.contains(peer.name) {
       reportContinuation.yield(PeerReport(peer: peer.name, event: .synchronized))
     }
   }
 
   func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
-    change { $0.routes[source] = announcements.isEmpty ? nil : announcements }
+    update { $0.routes[source] = announcements.isEmpty ? nil : announcements }
   }
 
-  func setAddressMobility(_ mobility: AddressMobility) {}
+  func setAddressOwnership(_ ownership: AddressOwnership) {}
 
-  func bfdChanged(peer: String, to change: PathChange) {}
+  func bfdChanged(peer: String, to update: PathChange) {}
 
-  func completeInitialRoutes() { change { $0.hasAllRoutes = true } }
+  func completeInitialRoutes() { update { $0.hasAllRoutes = true } }
 
   func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
     let state = current
@@ -162,7 +162,7 @@ final class FakeBGPBackend: BGPBackend {
     return Dictionary(uniqueKeysWithValues: established.map { ($0.name, routes) })
   }
 
-  func end(_ shutdown: BGPShutdown, within duration: Duration) {
-    change { $0.shutdown = $0.shutdown ?? shutdown }
+  func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) {
+    update { $0.shutdown = $0.shutdown ?? shutdown }
   }
 }

@@ -28,12 +28,12 @@ struct GossipHosts {
   }
 
   /// Sets the IP of each speaker Pod to its gossip address.
-  func placePods(_ scene: Scene) async throws {
-    for (index, node) in scene.nodes.enumerated() {
-      var pod = try await scene.client.get(
-        Pod.self, "speaker-\(node)", namespace: scene.namespace)
+  func placePods(_ fixture: SpeakerFixture) async throws {
+    for (index, node) in fixture.nodes.enumerated() {
+      var pod = try await fixture.client.get(
+        Pod.self, "speaker-\(node)", namespace: fixture.namespace)
       pod.status?.podIP = "\(try host(index))"
-      _ = try await scene.client.updateStatus(pod)
+      _ = try await fixture.client.updateStatus(pod)
     }
   }
 }

@@ -70,7 +70,7 @@ struct HostTableTests {
       try await TestProcess.run(
         ["ip", "netns", "exec", node.name, "python3", "-c", Self.server]
       ) {
-        try await TestProcess.until("the server listens") {
+        try await TestProcess.waitUntil("the server listens") {
           try await node.run("ss", "-ltn").contains(":8080")
         }
         try await body(node, client)
@@ -139,7 +139,7 @@ struct HostTableTests {
 
   @Test func `An address without endpoints rejects connections and ignores ping`() async throws {
     try await withNode { node, client in
-      let idle = try service { ($0.hasEndpoints, $0.isServed) = (false, false) }
+      let idle = try service { ($0.hasEndpoints, $0.hasUsableEndpoint) = (false, false) }
       try await write(idle, to: node)
       #expect(
         try await probe(client, "ping", "81", "8080") == both("silent", "refused", "refused"))
@@ -150,11 +150,11 @@ struct HostTableTests {
     try await withNode { node, client in
       let outside = try [CIDRBlock("10.9.0.0/16"), CIDRBlock("fd00:9::/64")]
         .map { try #require($0) }
-      try await write(try service { $0.sources = Set(outside) }, to: node)
+      try await write(try service { $0.sourceRanges = Set(outside) }, to: node)
       #expect(try await probe(client, "ping", "8080", "udp") == both("silent", "silent", "silent"))
       let inside = try [CIDRBlock("10.0.0.0/24"), CIDRBlock("fd00:1::/64")]
         .map { try #require($0) }
-      try await write(try service { $0.sources = Set(inside) }, to: node)
+      try await write(try service { $0.sourceRanges = Set(inside) }, to: node)
       #expect(
         try await probe(client, "ping", "8080", "udp") == both("answered", "refused", "refused"))
     }
@@ -172,7 +172,7 @@ struct HostTableTests {
     try await withNode { node, client in
       // The Service has no known ports, so the sets would reject all of its packets.
       let unknown = try service { $0.ports = [] }
-      let talk = """
+      let script = """
         import socket, sys, time
         links = [socket.create_connection((a, 80)) for a in sys.argv[1].split(",") for _ in range(50)]
         open(sys.argv[2], "w").close()
@@ -185,8 +185,8 @@ struct HostTableTests {
         """
       let file = "/tmp/\(client.name)-open"
       async let count = client.run(
-        "python3", "-c", talk, addresses.joined(separator: ","), file)
-      try await TestProcess.until("the connections are open") {
+        "python3", "-c", script, addresses.joined(separator: ","), file)
+      try await TestProcess.waitUntil("the connections are open") {
         try await TestProcess.run("ls", "/tmp").contains("\(client.name)-open")
       }
       for _ in 0..<10 { try await write(unknown, to: node) }

@@ -12,26 +12,26 @@ import Timekeeping
 
 /// Tests a speaker in a cluster in which most EndpointSlices do not belong to a load balancer.
 @Suite(.timeLimit(.minutes(3))) struct LargeClusterTests {
-  private func withManySlices(_ body: (Scene) async throws -> Void) async throws {
-    try await Scene.with(nodes: 1) { scene in
+  private func withManySlices(_ body: (SpeakerFixture) async throws -> Void) async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       for index in 0..<250 {
         let metadata = ObjectMeta(
-          name: "other-\(index)", namespace: scene.namespace,
+          name: "other-\(index)", namespace: fixture.namespace,
           labels: [EndpointSlice.serviceNameLabel: "other-\(index)"])
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           EndpointSlice(metadata: metadata, addressType: "IPv4", endpoints: []))
       }
-      try await body(scene)
-      try await scene.client.deleteCollection(EndpointSlice.self, namespace: scene.namespace)
+      try await body(fixture)
+      try await fixture.client.deleteCollection(EndpointSlice.self, namespace: fixture.namespace)
     }
   }
 
   @Test func `Only load balancers and their EndpointSlices are read`() async throws {
-    try await withManySlices { scene in
+    try await withManySlices { fixture in
       let logger = Logger(label: "speaker")
       let informers = SpeakerInformers(
-        client: scene.client,
-        options: SpeakerOptions(namespace: scene.namespace, nodeName: scene.nodes[0]),
+        client: fixture.client,
+        options: SpeakerOptions(namespace: fixture.namespace, nodeName: fixture.nodes[0]),
         time: .system, logger: logger)
       try await withThrowingTaskGroup(of: Void.self) { group in
         for service in informers.all { group.addTask { try await service.run() } }
@@ -39,9 +39,10 @@ import Timekeeping
         group.cancelAll()
       }
       #expect(
-        informers.endpointSlices.store.values(namespace: scene.namespace).map(\.metadata.name) == [
-          "web-1"
-        ])
+        informers.endpointSlices.store.values(namespace: fixture.namespace).map(\.metadata.name)
+          == [
+            "web-1"
+          ])
       #expect(informers.services.store.values.allSatisfy { $0.spec?.type == "LoadBalancer" })
       #expect(informers.apiService.store.count == 1)
     }
@@ -50,13 +51,13 @@ import Timekeeping
   @Test func `New Services are announced one by one and in a burst, and no address is withdrawn`()
     async throws
   {
-    try await withManySlices { scene in
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        var expected = [scene.address]
+    try await withManySlices { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        var expected = [fixture.address]
         try await speaker.isAnnouncing(expected)
         for index in 1...14 {
           let address = try #require(IPAddress("203.0.113.\(200 + index)"))
-          try await scene.createService("new-\(index)", at: address)
+          try await fixture.createService("new-\(index)", at: address)
           expected.append(address)
           try await speaker.isAnnouncing(expected)
         }

@@ -20,15 +20,15 @@ import Timekeeping
     let manager = Manager(time: time, logger: logger)
     let options = SpeakerOptions(namespace: "metallb-system", nodeName: "node1")
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
-    let registry = PrometheusRegistry.described()
+    let registry = PrometheusRegistry.withHelpTexts()
     let speaker = MetalLBSpeakerService(
       options: options, client: client, metrics: registry,
-      backends: SpeakerBackends(layer2: RecordedAnnouncer()), time: time, logger: logger)
+      backends: SpeakerBackends(layer2: FakeLayer2Daemon()), time: time, logger: logger)
     let informers = SpeakerInformers(client: client, options: options, time: time, logger: logger)
     let view = SpeakerViewStore(manager: manager, nodeStateQueue: manager.makeQueue())
     let kubeProxy = KubeProxyProber(
       node: options.nodeName, queue: manager.makeQueue(), informers: informers, time: time,
-      fetchReport: { nil }, runProbe: { _ in .notSent })
+      fetchSyncStatus: { nil }, runProbe: { _ in .notSent })
     let tracker = AnnouncementTracker(
       informers: informers, view: view, kubeProxy: kubeProxy, metrics: speaker.metrics, time: time)
     reconciler = speaker.layer2Reconciler(
@@ -38,7 +38,7 @@ import Timekeeping
       view: view, tracker: tracker,
       statuses: StatusReconciler(
         queue: manager.makeQueue(), client: client,
-        pod: OwnPod("speaker", namespace: options.namespace, client: client), tracker: tracker,
+        pod: CurrentPod("speaker", namespace: options.namespace, client: client), tracker: tracker,
         time: time, logger: logger),
       recorder: EventRecorder(
         client: client, component: "speaker", host: options.nodeName, time: time, logger: logger))
@@ -69,7 +69,7 @@ import Timekeeping
     }
     enqueue("first")
     #expect(reconciler.reconcile(.publishTenure) == .done)
-    clock.advance(by: TenureClock.start)
+    clock.advance(by: TenureTracker.startupPeriod)
     // Adding a key also queues the timers that are due.
     enqueue("second")
     #expect(await reconciler.queue.next() == .publishTenure)

@@ -33,15 +33,15 @@ struct MemberlistTuningTests {
     expected.pushPullInterval = .seconds(90)
     expected.probeTimeout = .milliseconds(250)
     expected.probeInterval = .seconds(2)
-    expected.usesStreamPings = false
+    expected.usesTCPPings = false
     expected.awarenessMaxMultiplier = 4
     expected.gossipNodes = 5
     expected.gossipInterval = .milliseconds(100)
-    expected.gossipToTheDead = .seconds(15)
+    expected.gossipToTheDeadTime = .seconds(15)
     expected.verifiesIncoming = true
     expected.verifiesOutgoing = false
     expected.compresses = true
-    expected.datagramBudget = 1300
+    expected.maximumDatagramSize = 1300
     #expect(read == expected)
   }
 
@@ -78,13 +78,13 @@ struct MemberlistTuningTests {
 
   @Test func `Only the fast profile and fast node failure handling tolerate no silence`() throws {
     var speaker = SpeakerOptions(namespace: "metallb-system", nodeName: "node")
-    func tolerated(_ gossip: GossipOptions) throws -> Duration {
-      try MemberlistTuning.parameters(speaker: speaker, gossip: gossip).toleratedSilence
+    func unreachableTimeout(_ gossip: GossipOptions) throws -> Duration {
+      try MemberlistTuning.parameters(speaker: speaker, gossip: gossip).unreachableTimeout
     }
-    #expect(try tolerated(options()) == .seconds(3))
-    #expect(try tolerated(options { $0.profile = .fast }) == .zero)
+    #expect(try unreachableTimeout(options()) == .seconds(3))
+    #expect(try unreachableTimeout(options { $0.profile = .fast }) == .zero)
     speaker.reportsDeadNodes = true
-    #expect(try tolerated(options()) == .zero)
+    #expect(try unreachableTimeout(options()) == .zero)
   }
 
   @Test func `The error names a file that is not a JSON object`() throws {

@@ -24,7 +24,7 @@ import Timekeeping
 
     func desiredStatus(of subject: NamespacedName) -> NodeStatusWriter<Object>.DesiredStatus {
       guard subject == self.subject else { return .absent }
-      return .present(ServiceL2Status.standby(for: subject, node: "node1", terms: [:]))
+      return .present(ServiceL2Status.makeStandbyStatus(for: subject, node: "node1", terms: [:]))
     }
 
     func mayCreate() async throws -> Bool { throw Failure() }
@@ -39,30 +39,31 @@ import Timekeeping
       view: SpeakerViewStore(manager: manager, nodeStateQueue: manager.makeQueue()),
       kubeProxy: KubeProxyProber(
         node: options.nodeName, queue: manager.makeQueue(), informers: informers, time: time,
-        fetchReport: { nil }, runProbe: { _ in .notSent }),
-      metrics: SpeakerMetrics(factory: PrometheusRegistry.described(), node: options.nodeName),
+        fetchSyncStatus: { nil }, runProbe: { _ in .notSent }),
+      metrics: SpeakerMetrics(factory: PrometheusRegistry.withHelpTexts(), node: options.nodeName),
       time: time)
     return StatusReconciler(
       queue: manager.makeQueue(), client: client,
-      pod: OwnPod("", namespace: options.namespace, client: client), tracker: tracker, time: time,
+      pod: CurrentPod("", namespace: options.namespace, client: client), tracker: tracker,
+      time: time,
       logger: logger)
   }
 
   @Test func `A subject that fails leaves the backlog and is retried on its own`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      let options = scene.options(node: scene.nodes[0])
-      let reconciler = makeReconciler(options, client: scene.client)
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let options = fixture.options(node: fixture.nodes[0])
+      let reconciler = makeReconciler(options, client: fixture.client)
       let cache = NodeStatusCache<ServiceL2Status>(
-        of: .ownNode, options: options, client: scene.client, time: reconciler.time,
+        of: .ownNode, options: options, client: fixture.client, time: reconciler.time,
         logger: reconciler.logger)
       let writer = reconciler.makeWriter(for: cache)
       async let _ = cache.informer.run()
 
-      writer.schedule(scene.service)
+      writer.schedule(fixture.service)
       for index in 0..<AnnouncementBurst.backlogThreshold {
-        writer.schedule(NamespacedName(namespace: scene.namespace, name: "other-\(index)"))
+        writer.schedule(NamespacedName(namespace: fixture.namespace, name: "other-\(index)"))
       }
-      writer.start(source: FailingSource(subject: scene.service))
+      writer.start(source: FailingSource(subject: fixture.service))
 
       var failed: [Writer.Work?] = []
       while reconciler.queue.count > 0, let key = await reconciler.queue.next() {
@@ -74,7 +75,7 @@ import Timekeeping
         reconciler.queue.done(key)
       }
       // The first attempt is made by a backlog worker.
-      #expect(failed.dropFirst() == [.subject(scene.service)])
+      #expect(failed.dropFirst() == [.subject(fixture.service)])
     }
   }
 }

@@ -11,48 +11,51 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct OtherClassTests {
   private static let otherClass = "example.com/gateway"
 
-  private func announceForOtherClass(_ scene: Scene, namespaceSelector: LabelSelector? = nil)
+  private func announceForOtherClass(
+    _ fixture: SpeakerFixture, namespaceSelector: LabelSelector? = nil
+  )
     async throws
   {
     try await retryOnConflict {
-      var pool = try await scene.client.get(IPAddressPool.self, "gold", namespace: scene.namespace)
+      var pool = try await fixture.client.get(
+        IPAddressPool.self, "gold", namespace: fixture.namespace)
       pool.spec.extensions = .init(announceForClasses: [Self.otherClass])
       pool.spec.serviceAllocation = namespaceSelector.map { .init(namespaceSelectors: [$0]) }
-      _ = try await scene.client.update(pool)
+      _ = try await fixture.client.update(pool)
     }
   }
 
   @Test func `An address of another class is announced only while the pool admits its Service`()
     async throws
   {
-    try await Scene.with(nodes: 1) { scene in
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.77"))
-      try await scene.createService("gateway", at: other, loadBalancerClass: Self.otherClass)
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
+      try await fixture.createService("gateway", at: other, loadBalancerClass: Self.otherClass)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
         let name = "kubernetes.io/metadata.name"
         try await announceForOtherClass(
-          scene, namespaceSelector: .init(matchLabels: [name: scene.namespace]))
-        try await speaker.isAnnouncing([scene.address, other])
+          fixture, namespaceSelector: .init(matchLabels: [name: fixture.namespace]))
+        try await speaker.isAnnouncing([fixture.address, other])
         try await announceForOtherClass(
-          scene, namespaceSelector: .init(matchLabels: [name: "default"]))
-        try await speaker.isAnnouncing([scene.address])
+          fixture, namespaceSelector: .init(matchLabels: [name: "default"]))
+        try await speaker.isAnnouncing([fixture.address])
       }
     }
   }
 
   @Test func `An address of our own Service is not announced for another Service`() async throws {
-    try await Scene.with(nodes: 1) { scene in
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.77"))
-      try await announceForOtherClass(scene)
+      try await announceForOtherClass(fixture)
       // Without endpoints, our Service keeps the address but does not announce it.
-      try await scene.client.delete(EndpointSlice.self, "web-1", namespace: scene.namespace)
-      try await scene.createService("copy", loadBalancerClass: Self.otherClass)
-      try await scene.createService("gateway", at: other, loadBalancerClass: Self.otherClass)
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
+      try await fixture.client.delete(EndpointSlice.self, "web-1", namespace: fixture.namespace)
+      try await fixture.createService("copy", loadBalancerClass: Self.otherClass)
+      try await fixture.createService("gateway", at: other, loadBalancerClass: Self.otherClass)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.isAnnouncing([other])
-        try await scene.client.delete(Service.self, "web", namespace: scene.namespace)
-        try await speaker.isAnnouncing([scene.address, other])
+        try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
+        try await speaker.isAnnouncing([fixture.address, other])
       }
     }
   }

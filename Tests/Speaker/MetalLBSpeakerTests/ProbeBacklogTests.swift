@@ -8,20 +8,21 @@ import Testing
 
 @Suite struct ProbeBacklogTests {
   /// Returns a probe for the Service with the given name.
-  private func probe(_ kind: ServingProbes.Probe.Kind, _ name: String) throws -> ServingProbes.Probe
+  private func probe(_ kind: ServingProbePolicy.Probe.Kind, _ name: String) throws
+    -> ServingProbePolicy.Probe
   {
     let key = NamespacedName(namespace: "default", name: name)
-    var facts = ServiceFacts(key: key, addresses: [try #require(IPAddress("192.0.2.1"))])
-    facts.ports = .init(tcp: 80, healthCheck: 30_000)
+    var info = ServiceInfo(key: key, addresses: [try #require(IPAddress("192.0.2.1"))])
+    info.ports = .init(tcp: 80, healthCheck: 30_000)
     let pool = ConfiguredPool(
       name: "gold", source: ConfigurationObject(reference: ObjectReference()),
       ranges: [try #require(AddressRange("192.0.2.0/24"))],
       l2Advertisements: [])
-    let situation = ServiceSituation(
-      key, facts, endpoints: UsableEndpoints(exist: true, nodes: []),
+    let snapshot = ServiceSnapshot(
+      key, info, endpoints: UsableEndpoints(exist: true, nodes: []),
       configuration: ValidatedConfiguration(pools: [pool]))
-    var probes = ServingProbes()
-    let due = probes.setTarget(ServingProbes.Target(situation, owner: "node2"), of: key)
+    var probes = ServingProbePolicy()
+    let due = probes.setTarget(ServingProbePolicy.Target(snapshot, owner: "node2"), of: key)
     return try #require(due.first { $0.kind == kind })
   }
 

@@ -5,7 +5,7 @@ import NIOPosix
 final class Relay: Sendable {
   private let listener: any Channel
   private let accepted: AsyncStream<any Channel>
-  private let end: AsyncStream<any Channel>.Continuation
+  private let acceptedContinuation: AsyncStream<any Channel>.Continuation
 
   var port: Int { listener.localAddress?.port ?? 0 }
 
@@ -20,31 +20,31 @@ final class Relay: Sendable {
         return ClientBootstrap(group: client.eventLoop)
           .channelInitializer { server in
             server.eventLoop.makeCompletedFuture {
-              try server.pipeline.syncOperations.addHandler(Forward(to: client))
+              try server.pipeline.syncOperations.addHandler(ForwardingHandler(to: client))
             }
           }
           .connect(host: "127.0.0.1", port: target)
           .flatMap { server in
             client.eventLoop.makeCompletedFuture {
-              try client.pipeline.syncOperations.addHandler(Forward(to: server))
+              try client.pipeline.syncOperations.addHandler(ForwardingHandler(to: server))
             }
           }
       }
       .bind(host: "127.0.0.1", port: port).get()
     self.accepted = accepted
-    end = continuation
+    acceptedContinuation = continuation
   }
 
   /// Closes the port and every connection.
-  func cut() async {
+  func disconnect() async {
     try? await listener.close()
-    end.finish()
+    acceptedContinuation.finish()
     for await client in accepted { client.close(promise: nil) }
   }
 }
 
 /// Forwards data from one channel to another, and closes the second channel when the first closes.
-private final class Forward: ChannelInboundHandler {
+private final class ForwardingHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
   private let partner: any Channel

@@ -17,7 +17,7 @@ struct RunningSpeaker<Announcer: Layer2Backend> {
   let checks: ReadyChecks
 }
 
-extension RunningSpeaker<RecordedAnnouncer> {
+extension RunningSpeaker<FakeLayer2Daemon> {
   /// Returns once exactly these addresses are announced.
   func isAnnouncing(_ addresses: [IPAddress]) async throws {
     try await announcer.eventually { Set($0.announced.keys) == Set(addresses) }
@@ -45,7 +45,7 @@ final class ReadyChecks: Sendable {
   }
 }
 
-extension Scene {
+extension SpeakerFixture {
   func options(node: String) -> SpeakerOptions {
     var options = SpeakerOptions(namespace: namespace, nodeName: node)
     options.speakerLabels = "component=speaker"
@@ -58,10 +58,10 @@ extension Scene {
   func withSpeaker(
     on node: String, client: APIClient? = nil, logger: Logger = Logger(label: "speaker"),
     change: (inout SpeakerOptions) -> Void = { _ in },
-    _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
+    _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     try await withSpeaker(
-      on: node, announcer: RecordedAnnouncer(), client: client, logger: logger, change: change, body
+      on: node, announcer: FakeLayer2Daemon(), client: client, logger: logger, change: change, body
     )
   }
 
@@ -71,28 +71,28 @@ extension Scene {
   ///   - bgp: The backend for native BGP. To use FRR, change `bgpType` in the options instead.
   ///   - connections: Returns the simulated TCP connections of the node.
   ///   - others: Additional advertisers.
-  ///   - askProxy: Returns the simulated kube-proxy report.
+  ///   - proxyStatus: Returns the simulated kube-proxy report.
   ///   - runProbe: Returns the simulated result of a probe.
   func withSpeaker<Announcer: Layer2Backend>(
     on node: String, announcer: Announcer, bgp: (any BGPBackend)? = nil,
-    connections: @escaping @Sendable () -> KernelConnections = { .present },
-    and others: [RecordedAdvertiser] = [], client: APIClient? = nil,
+    connections: @escaping @Sendable () -> KernelConnections = { .current },
+    and others: [RecordingAdvertiser] = [], client: APIClient? = nil,
     logger: Logger = Logger(label: "speaker"),
-    askProxy: @escaping @Sendable () async -> ProxyReport? = { nil },
+    proxyStatus: @escaping @Sendable () async -> KubeProxySyncStatus? = { nil },
     runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
     change: (inout SpeakerOptions) -> Void = { _ in },
     _ body: (RunningSpeaker<Announcer>) async throws -> Void
   ) async throws {
     var options = options(node: node)
     change(&options)
-    let registry = PrometheusRegistry.described()
+    let registry = PrometheusRegistry.withHelpTexts()
     let checks = ReadyChecks()
     var backends = SpeakerBackends(layer2: announcer)
     (backends.bgp, backends.connections) = (bgp, connections)
-    (backends.fetchKubeProxyReport, backends.runProbe) = (askProxy, runProbe)
+    (backends.fetchKubeProxySyncStatus, backends.runProbe) = (proxyStatus, runProbe)
     backends.makeOtherAdvertisers = { manager, tracker in
       others.map {
-        RecordedAdvertiser.Instance(advertiser: $0, queue: manager.makeQueue(), tracker: tracker)
+        RecordingAdvertiser.Instance(advertiser: $0, queue: manager.makeQueue(), tracker: tracker)
       }
     }
     let service = MetalLBSpeakerService(

@@ -16,63 +16,63 @@ import Testing
     _ advertisement: BGPAdvertisement.Spec? = BGPAdvertisement.Spec(),
     peer: BGPPeer.Spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1"),
     nodes: Int = 1, routers: FakeBGPBackend = FakeBGPBackend(),
-    prepare: (Scene) async throws -> Void = { _ in },
-    _ body: (Scene, RunningSpeaker<RecordedAnnouncer>, FakeBGPBackend) async throws -> Void
+    prepare: (SpeakerFixture) async throws -> Void = { _ in },
+    _ body: (SpeakerFixture, RunningSpeaker<FakeLayer2Daemon>, FakeBGPBackend) async throws -> Void
   ) async throws {
-    try await Scene.with(nodes: nodes, advertisement: nil) { scene in
-      _ = try await scene.client.create(
-        BGPPeer(metadata: ObjectMeta(name: "router", namespace: scene.namespace), spec: peer))
+    try await SpeakerFixture.with(nodes: nodes, advertisement: nil) { fixture in
+      _ = try await fixture.client.create(
+        BGPPeer(metadata: ObjectMeta(name: "router", namespace: fixture.namespace), spec: peer))
       if let advertisement {
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           BGPAdvertisement(
-            metadata: ObjectMeta(name: "gold", namespace: scene.namespace), spec: advertisement))
+            metadata: ObjectMeta(name: "gold", namespace: fixture.namespace), spec: advertisement))
       }
-      try await prepare(scene)
-      try await scene.withSpeaker(
-        on: scene.nodes[0], announcer: RecordedAnnouncer(),
+      try await prepare(fixture)
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: FakeLayer2Daemon(),
         bgp: routers
-      ) { try await body(scene, $0, routers) }
+      ) { try await body(fixture, $0, routers) }
     }
   }
 
   @Test func `A Service is advertised and reported in status, event and metric`() async throws {
-    try await withRouters { scene, speaker, routers in
-      let source = RouteSource(scene.service)
+    try await withRouters { fixture, speaker, routers in
+      let source = RouteSource(fixture.service)
       try await routers.eventually {
         $0.routes[source] != nil && $0.hasAllRoutes && !$0.peers.isEmpty
       }
-      #expect(routers.prefixes(of: scene.service) == ["\(scene.address)/32"])
+      #expect(routers.prefixes(of: fixture.service) == ["\(fixture.address)/32"])
       let peer = try #require(routers.current.peers.first)
       #expect(peer.name == "router")
       #expect(peer.localAS == 64_500)
       #expect(peer.remoteAS == .number(64_501))
       #expect(peer.restartTime == .seconds(45))
 
-      let status = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
+      let status = try await fixture.object(ServiceBGPStatus.self) { $0.status != nil }
       #expect(status.metadata.name.hasPrefix("bgp-"))
       #expect(
         status.status
           == ServiceBGPStatus.Status(
-            node: scene.nodes[0], serviceName: "web", serviceNamespace: scene.namespace,
+            node: fixture.nodes[0], serviceName: "web", serviceNamespace: fixture.namespace,
             peers: ["router"]))
-      let session = try await scene.object(BGPSessionState.self) { $0.status != nil }
+      let session = try await fixture.object(BGPSessionState.self) { $0.status != nil }
       #expect(session.status?.bgpStatus == .established)
       #expect(session.status?.peer == "192.0.2.1")
       #expect(session.metadata.labels["frrk8s.metallb.io/peer"] == "192.0.2.1")
-      let event = try await scene.event("nodeAssigned")
+      let event = try await fixture.event("nodeAssigned")
       #expect(
-        event.message == "announcing from node \"\(scene.nodes[0])\" with protocol \"bgp\"")
+        event.message == "announcing from node \"\(fixture.nodes[0])\" with protocol \"bgp\"")
       #expect(
-        speaker.registry.render().contains("protocol=\"bgp\",service=\"\(scene.service)\"} 1"))
+        speaker.registry.render().contains("protocol=\"bgp\",service=\"\(fixture.service)\"} 1"))
       #expect(speaker.announcer.current.isUntouched)
 
-      let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
+      let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
       let other = try #require(IPAddress("203.0.113.200"))
-      try await scene.setAddresses([other], of: service)
+      try await fixture.setAddresses([other], of: service)
       try await routers.eventually {
         $0.routes[source]?.map(\.prefix.description) == ["203.0.113.200/32"]
       }
-      try await scene.client.delete(EndpointSlice.self, "web-1", namespace: scene.namespace)
+      try await fixture.client.delete(EndpointSlice.self, "web-1", namespace: fixture.namespace)
       try await routers.eventually { $0.routes[source] == nil }
     }
   }
@@ -81,27 +81,27 @@ import Testing
   {
     let routers = FakeBGPBackend()
     routers.setSession("router", failure: .rejected)
-    try await withRouters(routers: routers) { scene, _, _ in
+    try await withRouters(routers: routers) { fixture, _, _ in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty && !$0.routes.isEmpty }
       // Events are written in order, so this event would follow a premature nodeAssigned event.
       routers.setNextHop(missing: .ipv6, of: "router")
-      _ = try await scene.event("noNextHop")
-      let events = try await scene.client.list(Event.self, namespace: scene.namespace)
+      _ = try await fixture.event("noNextHop")
+      let events = try await fixture.client.list(Event.self, namespace: fixture.namespace)
       #expect(!events.items.contains { $0.reason == "nodeAssigned" })
 
       routers.setSession("router", failure: nil)
-      #expect(try await scene.event("nodeAssigned").involvedObject.name == "web")
+      #expect(try await fixture.event("nodeAssigned").involvedObject.name == "web")
     }
   }
 
   @Test func `Changing an advertisement changes the route`() async throws {
-    try await withRouters { scene, _, routers in
-      let source = RouteSource(scene.service)
+    try await withRouters { fixture, _, routers in
+      let source = RouteSource(fixture.service)
       try await routers.eventually { $0.routes[source] != nil }
-      var advertisement = try await scene.client.get(
-        BGPAdvertisement.self, "gold", namespace: scene.namespace)
+      var advertisement = try await fixture.client.get(
+        BGPAdvertisement.self, "gold", namespace: fixture.namespace)
       advertisement.spec?.communities = ["64500:7"]
-      _ = try await scene.client.update(advertisement)
+      _ = try await fixture.client.update(advertisement)
       let community = try BGPCommunity("64500:7")
       try await routers.eventually {
         $0.routes[source]?.first?.attributes.communities == [community]
@@ -110,23 +110,23 @@ import Testing
   }
 
   @Test func `A lost session emits an event and its state shows the cause`() async throws {
-    try await withRouters { scene, _, routers in
+    try await withRouters { fixture, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
       routers.setSession("router", failure: .holdTimerExpired)
-      let event = try await scene.event("sessionDown", about: "router")
+      let event = try await fixture.event("sessionDown", about: "router")
       #expect(event.involvedObject.kind == "BGPPeer")
       let cause = SessionFailure.holdTimerExpired.description
-      for name in ["node \"\(scene.nodes[0])\"", "192.0.2.1:179", cause] {
+      for name in ["node \"\(fixture.nodes[0])\"", "192.0.2.1:179", cause] {
         #expect(event.message?.contains(name) == true)
       }
-      let session = try await scene.object(BGPSessionState.self) {
+      let session = try await fixture.object(BGPSessionState.self) {
         $0.status?.bgpStatus == .active
       }
       #expect(session.status?.extensions?.lastError == cause)
       #expect(session.status?.extensions?.refusedSince != nil)
       // Some routers send one NOTIFICATION and then close later connections silently.
       routers.setSession("router", failure: .rejected, after: .badPeerAS)
-      let refused = try await scene.object(BGPSessionState.self) {
+      let refused = try await fixture.object(BGPSessionState.self) {
         $0.status?.extensions?.lastError != session.status?.extensions?.lastError
       }
       #expect(refused.status?.extensions?.lastError?.contains("Bad Peer AS") == true)
@@ -134,13 +134,15 @@ import Testing
   }
 
   @Test func `The BFD state is written with the same values as in frr-k8s`() async throws {
-    try await withRouters { scene, _, routers in
-      var session = try await scene.object(BGPSessionState.self) { $0.status != nil }
+    try await withRouters { fixture, _, routers in
+      var session = try await fixture.object(BGPSessionState.self) { $0.status != nil }
       #expect(session.status?.bfdStatus?.rawValue == "N/A")
       for (isUp, expected) in [(true, "Up"), (false, "Down")] {
         let previous = session.status?.bfdStatus
         routers.setPath(to: "router", isUp: isUp)
-        session = try await scene.object(BGPSessionState.self) { $0.status?.bfdStatus != previous }
+        session = try await fixture.object(BGPSessionState.self) {
+          $0.status?.bfdStatus != previous
+        }
         #expect(session.status?.bfdStatus?.rawValue == expected)
       }
     }
@@ -149,16 +151,16 @@ import Testing
   @Test func `A port in use by another process is reported in the ConfigurationState`()
     async throws
   {
-    try await withRouters { scene, _, routers in
+    try await withRouters { fixture, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
-      routers.losePort("TCP port 179 is in use")
-      let state = try await scene.object(ConfigurationState.self) { state in
+      routers.simulatePortConflict("TCP port 179 is in use")
+      let state = try await fixture.object(ConfigurationState.self) { state in
         state.status?.conditions?.contains { $0.message.contains("port 179") } == true
       }
       let warning = state.status?.conditions?.first { $0.type.hasSuffix("Warnings") }
       #expect(
         warning?.message.hasPrefix(
-          "BGPPeer \(scene.namespace)/router: on node \(scene.nodes[0]), TCP port 179") == true)
+          "BGPPeer \(fixture.namespace)/router: on node \(fixture.nodes[0]), TCP port 179") == true)
       #expect(state.status?.result == "Valid")
     }
   }
@@ -167,35 +169,35 @@ import Testing
   func `A missing next hop is reported in an event on the peer and in the session state`()
     async throws
   {
-    try await withRouters { scene, speaker, routers in
+    try await withRouters { fixture, speaker, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
       routers.setNextHop(missing: .ipv6, of: "router")
-      let event = try await scene.event("noNextHop", about: "router")
-      for name in ["node \"\(scene.nodes[0])\"", "IPv6", "192.0.2.1:179"] {
+      let event = try await fixture.event("noNextHop", about: "router")
+      for name in ["node \"\(fixture.nodes[0])\"", "IPv6", "192.0.2.1:179"] {
         #expect(event.message?.contains(name) == true)
       }
-      let session = try await scene.object(BGPSessionState.self) {
+      let session = try await fixture.object(BGPSessionState.self) {
         $0.status?.extensions?.lastError?.contains("IPv6") == true
       }
       #expect(session.status?.bgpStatus == .established)
-      let answer = try await scene.ask(speaker.node, about: nil, [.peers])
+      let answer = try await fixture.query(speaker.node, about: nil, [.peers])
       #expect(answer.peers?.first?.error?.message.contains("no IPv6 address") == true)
     }
   }
 
   @Test func `Reports its sessions and advertised routes in response to a query`() async throws {
-    try await withRouters { scene, speaker, routers in
+    try await withRouters { fixture, speaker, routers in
       try await routers.eventually {
-        $0.routes[RouteSource(scene.service)] != nil && !$0.peers.isEmpty
+        $0.routes[RouteSource(fixture.service)] != nil && !$0.peers.isEmpty
       }
-      let answer = try await scene.ask(speaker.node, about: nil, [.peers])
+      let answer = try await fixture.query(speaker.node, about: nil, [.peers])
       let session = try #require(answer.peers?.first)
       #expect(session.peer == "router")
       #expect(session.state == .established)
-      #expect(session.routes?.map(\.prefix) == ["\(scene.address)/32"])
-      #expect(session.routes?.first?.services == ["\(scene.service)"])
+      #expect(session.routes?.map(\.prefix) == ["\(fixture.address)/32"])
+      #expect(session.routes?.first?.services == ["\(fixture.service)"])
       routers.setSession("router", failure: .notification(.badPeerAS))
-      let refused = try await scene.ask(speaker.node, about: nil, [.peers]).peers?.first
+      let refused = try await fixture.query(speaker.node, about: nil, [.peers]).peers?.first
       #expect(refused?.state == .active)
       #expect(refused?.error?.code == 2)
       #expect(refused?.error?.subcode == 2)
@@ -207,13 +209,13 @@ import Testing
   {
     var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
     peer.passwordSecret = SecretReference(name: "router")
-    try await withRouters(peer: peer) { scene, _, routers in
-      let event = try await scene.event("SecretNotFound", about: "router")
+    try await withRouters(peer: peer) { fixture, _, routers in
+      let event = try await fixture.event("SecretNotFound", about: "router")
       #expect(event.message?.contains("Secret \"router\"") == true)
       #expect(routers.current.peers.isEmpty)
-      _ = try await scene.client.create(
+      _ = try await fixture.client.create(
         Secret(
-          metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+          metadata: ObjectMeta(name: "router", namespace: fixture.namespace),
           type: "kubernetes.io/basic-auth", stringData: ["password": "very-secret\n"]))
       try await routers.eventually { $0.peers.first?.connection.password?.text == "very-secret" }
     }
@@ -226,16 +228,16 @@ import Testing
     peer.passwordSecret = SecretReference(name: "router")
     try await withRouters(
       peer: peer,
-      prepare: { scene in
-        _ = try await scene.client.create(
+      prepare: { fixture in
+        _ = try await fixture.client.create(
           Secret(
-            metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "router", namespace: fixture.namespace),
             type: "kubernetes.io/basic-auth", stringData: ["password": ""]))
       }
-    ) { scene, _, routers in
-      let state = try await scene.object(ConfigurationState.self) { $0.status?.conditions != nil }
+    ) { fixture, _, routers in
+      let state = try await fixture.object(ConfigurationState.self) { $0.status?.conditions != nil }
       try #require(state.status?.result == "Valid")
-      _ = try await scene.object(ConfigurationState.self) {
+      _ = try await fixture.object(ConfigurationState.self) {
         $0.status?.conditions?.last?.reason == "LikelyMistakes"
       }
       try await routers.eventually { !$0.peers.isEmpty }
@@ -247,13 +249,13 @@ import Testing
     var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
     peer.bfdProfile = "missing"
     peer.nodeSelectors = [LabelSelector(matchLabels: ["rack": "other"])]
-    try await withRouters(peer: peer) { scene, speaker, _ in
-      let state = try await scene.object(ConfigurationState.self) { $0.status?.conditions != nil }
+    try await withRouters(peer: peer) { fixture, speaker, _ in
+      let state = try await fixture.object(ConfigurationState.self) { $0.status?.conditions != nil }
       #expect(state.status?.result == "Valid")
       #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 0"))
 
-      try await scene.label(speaker.node, ["rack": "other"])
-      _ = try await scene.object(ConfigurationState.self) { $0.status?.result == "Invalid" }
+      try await fixture.label(speaker.node, ["rack": "other"])
+      _ = try await fixture.object(ConfigurationState.self) { $0.status?.result == "Invalid" }
       #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 1"))
     }
   }
@@ -263,10 +265,10 @@ import Testing
     var extensions = BGPAdvertisement.Extensions()
     extensions.drainOn = ["Cordoned"]
     advertisement.extensions = extensions
-    try await withRouters(advertisement, nodes: 2) { scene, _, routers in
-      let source = RouteSource(scene.service)
+    try await withRouters(advertisement, nodes: 2) { fixture, _, routers in
+      let source = RouteSource(fixture.service)
       try await routers.eventually { $0.routes[source] != nil }
-      try await scene.cordon(scene.nodes[0])
+      try await fixture.cordon(fixture.nodes[0])
       try await routers.eventually { $0.routes[source]?.first?.attributes.isDraining == true }
       try await routers.eventually { $0.routes[source] == nil }
     }
@@ -274,7 +276,7 @@ import Testing
 
   @Test func `A restarting speaker leaves its routes in place`() async throws {
     var ended: FakeBGPBackend?
-    try await withRouters { scene, _, routers in
+    try await withRouters { fixture, _, routers in
       try await routers.eventually { $0.hasAllRoutes }
       ended = routers
     }
@@ -285,16 +287,16 @@ import Testing
   @Test(arguments: [true, false])
   func `Sessions end permanently if the DaemonSet is gone`(isGone: Bool) async throws {
     let routers = FakeBGPBackend()
-    try await Scene.with(nodes: 1, advertisement: nil) { scene in
-      let node = scene.nodes[0]
-      let daemonSet = try await scene.adoptSpeaker(on: node)
-      try await scene.withSpeaker(
-        on: node, announcer: RecordedAnnouncer(), bgp: routers
+    try await SpeakerFixture.with(nodes: 1, advertisement: nil) { fixture in
+      let node = fixture.nodes[0]
+      let daemonSet = try await fixture.adoptSpeaker(on: node)
+      try await fixture.withSpeaker(
+        on: node, announcer: FakeLayer2Daemon(), bgp: routers
       ) { _ in
         try await routers.eventually { $0.hasAllRoutes }
-        if isGone { try await scene.client.delete(daemonSet) }
+        if isGone { try await fixture.client.delete(daemonSet) }
       }
-      #expect(routers.current.shutdown == (isGone ? .goodbye : .restart))
+      #expect(routers.current.shutdown == (isGone ? .withdraw : .restart))
     }
   }
 
@@ -306,7 +308,7 @@ import Testing
   ) async throws {
     var ended: FakeBGPBackend?
     try await withRouters(nodes: nodes, prepare: { try await $0.cordon($0.nodes[0]) }) {
-      scene, _, routers in
+      fixture, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
       ended = routers
     }
@@ -319,23 +321,23 @@ import Testing
     var services: [NamespacedName] = []
     try await withRouters(
       nodes: 2,
-      prepare: { scene in
-        try await scene.cordon(scene.nodes[0])
+      prepare: { fixture in
+        try await fixture.cordon(fixture.nodes[0])
         var spec = Service.Spec(type: "LoadBalancer")
         spec.ports = [Service.Port(port: 80)]
-        spec.loadBalancerClass = scene.loadBalancerClass
+        spec.loadBalancerClass = fixture.loadBalancerClass
         spec.externalTrafficPolicy = "Local"
-        let local = try await scene.client.create(
-          Service(metadata: ObjectMeta(name: "local", namespace: scene.namespace), spec: spec))
-        try await scene.setAddresses([IPAddress("203.0.113.201")].compactMap(\.self), of: local)
-        _ = try await scene.client.create(
+        let local = try await fixture.client.create(
+          Service(metadata: ObjectMeta(name: "local", namespace: fixture.namespace), spec: spec))
+        try await fixture.setAddresses([IPAddress("203.0.113.201")].compactMap(\.self), of: local)
+        _ = try await fixture.client.create(
           EndpointSlice(
             metadata: ObjectMeta(
-              name: "local-1", namespace: scene.namespace,
+              name: "local-1", namespace: fixture.namespace,
               labels: [EndpointSlice.serviceNameLabel: "local"]),
             addressType: "IPv4",
-            endpoints: [.init(addresses: ["10.1.0.2"], nodeName: scene.nodes[0])]))
-        services = [scene.service, local.namespacedName]
+            endpoints: [.init(addresses: ["10.1.0.2"], nodeName: fixture.nodes[0])]))
+        services = [fixture.service, local.namespacedName]
       }
     ) { _, _, routers in
       try await routers.eventually { $0.hasAllRoutes && $0.routes.count == 2 }
@@ -350,17 +352,18 @@ import Testing
     var ended: FakeBGPBackend?
     try await withRouters(
       nodes: 2,
-      prepare: { scene in
-        try await scene.cordon(scene.nodes[0])
-        let daemonSet = try await scene.adoptSpeaker(on: scene.nodes[0], template: "1")
+      prepare: { fixture in
+        try await fixture.cordon(fixture.nodes[0])
+        let daemonSet = try await fixture.adoptSpeaker(on: fixture.nodes[0], template: "1")
         guard isOld else { return }
-        _ = try await scene.client.patch(
-          DaemonSet.self, daemonSet.metadata.name, namespace: scene.namespace,
+        _ = try await fixture.client.patch(
+          DaemonSet.self, daemonSet.metadata.name, namespace: fixture.namespace,
           .merge(["spec": ["template": ["metadata": ["annotations": ["a": "b"]]]]]))
       }
-    ) { scene, speaker, routers in
+    ) { fixture, speaker, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
-      try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
+      try await fixture.client.delete(
+        Pod.self, "speaker-\(speaker.node)", namespace: fixture.namespace)
       ended = routers
     }
     #expect(ended?.current.shutdown == (isOld ? .restart : .drain))
@@ -371,10 +374,11 @@ import Testing
     isDeleted: Bool
   ) async throws {
     let routers = FakeBGPBackend()
-    try await withRouters(nodes: 2, routers: routers) { scene, speaker, _ in
+    try await withRouters(nodes: 2, routers: routers) { fixture, speaker, _ in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
       guard isDeleted else { return }
-      try await scene.client.delete(Pod.self, "speaker-\(speaker.node)", namespace: scene.namespace)
+      try await fixture.client.delete(
+        Pod.self, "speaker-\(speaker.node)", namespace: fixture.namespace)
     }
     #expect(routers.current.shutdown == (isDeleted ? .restart : .drain))
   }
@@ -388,22 +392,22 @@ import Testing
     advertisement.aggregationLength = 24
     try await withRouters(
       advertisement,
-      prepare: { scene in
-        _ = try await scene.client.patch(
-          Service.self, "web", namespace: scene.namespace,
+      prepare: { fixture in
+        _ = try await fixture.client.patch(
+          Service.self, "web", namespace: fixture.namespace,
           .merge(["spec": ["externalTrafficPolicy": "Local"]]))
       }
-    ) { scene, _, routers in
+    ) { fixture, _, routers in
       try await routers.eventually { !$0.routes.isEmpty }
-      #expect(routers.prefixes(of: scene.service) == ["\(scene.address)/32"])
-      let event = try await scene.event("notAggregated")
+      #expect(routers.prefixes(of: fixture.service) == ["\(fixture.address)/32"])
+      let event = try await fixture.event("notAggregated")
       #expect(event.message?.contains("203.0.113.0/24") == true)
       #expect(event.type == "Warning")
     }
   }
 }
 
-extension Scene {
+extension SpeakerFixture {
   fileprivate func cordon(_ name: String) async throws {
     _ = try await client.patch(Node.self, name, .merge(["spec": ["unschedulable": true]]))
   }
@@ -439,7 +443,7 @@ extension Scene {
   }
 }
 
-extension Scene {
+extension SpeakerFixture {
   /// The first object of a kind that satisfies the condition, once there is one.
   func object<R: KubernetesResource>(
     _ type: R.Type, where condition: (R) -> Bool

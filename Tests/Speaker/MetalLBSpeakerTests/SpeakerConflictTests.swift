@@ -10,29 +10,29 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite(.timeLimit(.minutes(2))) struct SpeakerConflictTests {
-  private static let stranger = MACAddress("02:00:00:00:00:99") ?? .zero
+  private static let conflictingMAC = MACAddress("02:00:00:00:00:99") ?? .zero
 
   private func claim(
     _ address: IPAddress, _ stage: AddressClaim.Stage, peer: String? = nil
-  ) -> AddressReport {
+  ) -> AddressEvent {
     .claimed(
       AddressClaim(
-        address: address, hardwareAddress: Self.stranger, interface: "eth0", peer: peer,
+        address: address, macAddress: Self.conflictingMAC, interface: "eth0", peer: peer,
         stage: stage))
   }
 
   @Test func `Probes a newly assigned address but not an existing one`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        #expect(speaker.announcer.current.options[scene.address]?.probesFirst == false)
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        #expect(speaker.announcer.current.options[fixture.address]?.probesFirst == false)
         let other = try #require(IPAddress("203.0.113.77"))
-        let service = try await scene.client.get(
-          Service.self, scene.service.name, namespace: scene.namespace)
-        try await scene.setAddresses([other], of: service)
+        let service = try await fixture.client.get(
+          Service.self, fixture.service.name, namespace: fixture.namespace)
+        try await fixture.setAddresses([other], of: service)
         try await speaker.isAnnouncing([other])
         #expect(speaker.announcer.current.options[other]?.probesFirst == true)
-        _ = try await scene.statuses("written") { $0.first?.status != nil }
+        _ = try await fixture.statuses("written") { $0.first?.status != nil }
       }
     }
   }
@@ -40,34 +40,34 @@ import Testing
   @Test func `An address in use is not announced and is reported in status and event`()
     async throws
   {
-    try await Scene.with(nodes: 1) { scene in
-      let announcer = RecordedAnnouncer(isAlone: false)
-      try await scene.withSpeaker(on: scene.nodes[0], announcer: announcer) { speaker in
-        try await speaker.isAnnouncing([scene.address])
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let announcer = FakeLayer2Daemon(completesImmediately: false)
+      try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
         let other = try #require(IPAddress("203.0.113.77"))
-        let service = try await scene.client.get(
-          Service.self, scene.service.name, namespace: scene.namespace)
-        try await scene.setAddresses([other], of: service)
+        let service = try await fixture.client.get(
+          Service.self, fixture.service.name, namespace: fixture.namespace)
+        try await fixture.setAddresses([other], of: service)
         try await speaker.isAnnouncing([other])
         announcer.report(claim(other, .probing))
-        let statuses = try await scene.statuses("says it") {
+        let statuses = try await fixture.statuses("says it") {
           $0.first?.status?.extensions?.conflicts?.isEmpty == false
         }
         #expect(
           statuses.first?.status?.extensions?.conflicts == [
             ServiceL2Status.Conflict(
-              address: "203.0.113.77", hardwareAddress: "02:00:00:00:00:99", interface: "eth0",
+              address: "203.0.113.77", macAddress: "02:00:00:00:00:99", interface: "eth0",
               announced: false)
           ])
-        let event = try await scene.event("addressInUse")
+        let event = try await fixture.event("addressInUse")
         #expect(event.message?.contains("02:00:00:00:00:99") == true)
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
         // The conflicting host goes away.
         announcer.report(.announcedAfterProbing(other))
-        _ = try await scene.statuses("is over") {
+        _ = try await fixture.statuses("is over") {
           $0.first?.status != nil && $0.first?.status?.extensions == nil
         }
-        try await TestProcess.until("the metric says so, too") {
+        try await TestProcess.waitUntil("the metric says so, too") {
           speaker.registry.render().contains("ip=\"203.0.113.77\",node=")
         }
       }
@@ -76,31 +76,31 @@ import Testing
 
   @Test func `Advertisement changes apply to an address that is announced or probed`() async throws
   {
-    try await Scene.with(nodes: 1) { scene in
-      let announcer = RecordedAnnouncer(isAlone: false)
-      try await scene.withSpeaker(on: scene.nodes[0], announcer: announcer) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        try await scene.editAdvertisement { $0.gratuitousRefreshSeconds = 60 }
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let announcer = FakeLayer2Daemon(completesImmediately: false)
+      try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        try await fixture.editAdvertisement { $0.gratuitousRefreshSeconds = 60 }
         try await announcer.eventually {
-          $0.options[scene.address] == AnnouncementOptions(refreshInterval: .seconds(60))
+          $0.options[fixture.address] == AnnouncementOptions(refreshInterval: .seconds(60))
         }
         // A newly assigned address is probed until duplicate detection is disabled.
         let other = try #require(IPAddress("203.0.113.77"))
-        let service = try await scene.client.get(
-          Service.self, scene.service.name, namespace: scene.namespace)
-        try await scene.setAddresses([other], of: service)
+        let service = try await fixture.client.get(
+          Service.self, fixture.service.name, namespace: fixture.namespace)
+        try await fixture.setAddresses([other], of: service)
         try await announcer.eventually {
           $0.options[other]
             == AnnouncementOptions(probesFirst: true, refreshInterval: .seconds(60))
         }
-        _ = try await scene.statuses("withdrawn") { $0.isEmpty }
+        _ = try await fixture.statuses("withdrawn") { $0.isEmpty }
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
-        try await scene.editAdvertisement { $0.duplicateAddressDetection = "Disabled" }
+        try await fixture.editAdvertisement { $0.duplicateAddressDetection = "Disabled" }
         try await announcer.eventually {
           $0.options[other] == AnnouncementOptions(refreshInterval: .seconds(60))
         }
-        _ = try await scene.statuses("announced") { $0.first?.status != nil }
-        #expect(announcer.current.withdrawals == [scene.address: 1])
+        _ = try await fixture.statuses("announced") { $0.first?.status != nil }
+        #expect(announcer.current.withdrawals == [fixture.address: 1])
       }
     }
   }
@@ -108,47 +108,47 @@ import Testing
   @Test func `A conflict on an announced address is reported and the address is defended`()
     async throws
   {
-    try await Scene.with(nodes: 1) { scene in
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        speaker.announcer.report(claim(scene.address, .announcing))
-        try await speaker.announcer.eventually { $0.defences[scene.address] == 1 }
-        let statuses = try await scene.statuses("says it") {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        speaker.announcer.report(claim(fixture.address, .announcing))
+        try await speaker.announcer.eventually { $0.defenses[fixture.address] == 1 }
+        let statuses = try await fixture.statuses("says it") {
           $0.first?.status?.extensions?.conflicts?.first?.announced == true
         }
         #expect(statuses.count == 1)
-        _ = try await scene.event("addressConflict")
-        #expect(speaker.announcer.current.announced[scene.address] == .all)
+        _ = try await fixture.event("addressConflict")
+        #expect(speaker.announcer.current.announced[fixture.address] == .all)
         #expect(
           speaker.registry.render().contains(
-            "metallb_layer2_conflicts_total{claimant=\"other\",ip=\"\(scene.address)\"} 1"))
+            "metallb_layer2_conflicts_total{claimant=\"other\",ip=\"\(fixture.address)\"} 1"))
       }
     }
   }
 
   /// Any host can send frames that impersonate a node.
   @Test func `Reports but does not yield to a node that is not proven alive`() async throws {
-    try await Scene.with { scene in
+    try await SpeakerFixture.with { fixture in
       // According to the API server, the first node is dead.
-      try await scene.setNode(scene.nodes[0], ready: false)
+      try await fixture.setNode(fixture.nodes[0], ready: false)
       let peer = try #require(IPAddress("198.51.100.1"))
-      let node = scene.nodes[0]
-      try await scene.setInternalAddress(peer, of: node)
-      try await scene.withSpeaker(on: scene.nodes[1]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
+      let node = fixture.nodes[0]
+      try await fixture.setInternalAddress(peer, of: node)
+      try await fixture.withSpeaker(on: fixture.nodes[1]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
         try await speaker.announcer.eventually { $0.peers.addresses[peer] == node }
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask {
             while true {
-              speaker.announcer.report(claim(scene.address, .announcing, peer: scene.nodes[0]))
+              speaker.announcer.report(claim(fixture.address, .announcing, peer: fixture.nodes[0]))
               try await Task.sleep(for: .milliseconds(500))
             }
           }
-          _ = try await scene.event("splitBrain")
+          _ = try await fixture.event("splitBrain")
           group.cancelAll()
         }
-        try await speaker.announcer.eventually { ($0.defences[scene.address] ?? 0) > 0 }
-        #expect(speaker.announcer.current.announced[scene.address] == .all)
+        try await speaker.announcer.eventually { ($0.defenses[fixture.address] ?? 0) > 0 }
+        #expect(speaker.announcer.current.announced[fixture.address] == .all)
         #expect(speaker.announcer.current.watched.isEmpty)
         #expect(speaker.announcer.current.withdrawals.isEmpty)
       }
@@ -157,12 +157,12 @@ import Testing
 
   /// Otherwise, the probe would ignore a virtual IP on a control plane node that runs no speaker.
   @Test func `A node without a speaker is treated like any other host`() async throws {
-    try await Scene.with(nodes: 3) { scene in
+    try await SpeakerFixture.with(nodes: 3) { fixture in
       let addresses = try ["198.51.100.1", "198.51.100.2"].map { try #require(IPAddress($0)) }
-      try await scene.setInternalAddress(addresses[0], of: scene.nodes[1])
-      try await scene.setInternalAddress(addresses[1], of: scene.nodes[2])
-      try await scene.setSpeaker(on: scene.nodes[2], ready: false)
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
+      try await fixture.setInternalAddress(addresses[0], of: fixture.nodes[1])
+      try await fixture.setInternalAddress(addresses[1], of: fixture.nodes[2])
+      try await fixture.setSpeaker(on: fixture.nodes[2], ready: false)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.announcer.eventually { $0.peers.addresses[addresses[0]] != nil }
         #expect(speaker.announcer.current.peers.addresses[addresses[1]] == nil)
       }
@@ -170,45 +170,45 @@ import Testing
   }
 
   @Test func `Keeps its address when a lower-ranked node also claims it`() async throws {
-    try await Scene.with { scene in
+    try await SpeakerFixture.with { fixture in
       let peer = try #require(IPAddress("198.51.100.2"))
-      let node = scene.nodes[1]
-      try await scene.setInternalAddress(peer, of: node)
-      try await scene.setNode(scene.nodes[1], ready: false)
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
+      let node = fixture.nodes[1]
+      try await fixture.setInternalAddress(peer, of: node)
+      try await fixture.setNode(fixture.nodes[1], ready: false)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
         try await speaker.announcer.eventually { $0.peers.addresses[peer] == node }
-        speaker.announcer.report(claim(scene.address, .announcing, peer: scene.nodes[1]))
-        speaker.announcer.report(claim(scene.address, .announcing))
-        try await speaker.announcer.eventually { $0.defences[scene.address] == 1 }
-        #expect(speaker.announcer.current.announced[scene.address] == .all)
+        speaker.announcer.report(claim(fixture.address, .announcing, peer: fixture.nodes[1]))
+        speaker.announcer.report(claim(fixture.address, .announcing))
+        try await speaker.announcer.eventually { $0.defenses[fixture.address] == 1 }
+        #expect(speaker.announcer.current.announced[fixture.address] == .all)
         #expect(speaker.announcer.current.watched.isEmpty)
       }
     }
   }
 
   @Test func `Hands over an address to the new leader instead of withdrawing it`() async throws {
-    try await Scene.with { scene in
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        try await scene.setNode(scene.nodes[0], ready: false)
-        try await speaker.announcer.eventually { $0.handovers[scene.address] == 1 }
+    try await SpeakerFixture.with { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        try await fixture.setNode(fixture.nodes[0], ready: false)
+        try await speaker.announcer.eventually { $0.handovers[fixture.address] == 1 }
         #expect(speaker.announcer.current.withdrawals.isEmpty)
       }
     }
   }
 
   @Test func `Keeps answering during shutdown until the next owner announces`() async throws {
-    try await Scene.with { scene in
-      let announcer = RecordedAnnouncer(isAlone: false)
+    try await SpeakerFixture.with { fixture in
+      let announcer = FakeLayer2Daemon(completesImmediately: false)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await announcer.eventually { $0.handovers[scene.address] == 1 }
+          try await announcer.eventually { $0.handovers[fixture.address] == 1 }
           #expect(announcer.current.withdrawals.isEmpty && !announcer.current.isStopped)
-          announcer.report(.handedOver(scene.address, to: Self.stranger))
+          announcer.report(.handedOver(fixture.address, to: Self.conflictingMAC))
         }
-        try await scene.withSpeaker(on: scene.nodes[0], announcer: announcer) { speaker in
-          try await speaker.isAnnouncing([scene.address])
+        try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
+          try await speaker.isAnnouncing([fixture.address])
         }
         try await group.waitForAll()
       }
@@ -217,7 +217,7 @@ import Testing
   }
 }
 
-extension Scene {
+extension SpeakerFixture {
   /// Changes the extensions of the advertisement.
   func editAdvertisement(_ change: (inout L2Advertisement.Extensions) -> Void) async throws {
     while true {

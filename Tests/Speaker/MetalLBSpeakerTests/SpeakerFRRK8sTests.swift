@@ -12,28 +12,29 @@ import Testing
 
 /// Tests a speaker with the frr-k8s backend at the API level. The test writes the objects that frr-k8s would write.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerFRRK8sTests {
-  private func withScene(
-    isAlone: Bool = false, _ body: (Scene) async throws -> Void
+  private func withFixture(
+    isExclusive: Bool = false, _ body: (SpeakerFixture) async throws -> Void
   ) async throws {
-    try await Scene.with(nodes: 1, advertisement: nil, isAlone: isAlone) { scene in
-      _ = try await scene.client.create(
+    try await SpeakerFixture.with(nodes: 1, advertisement: nil, isExclusive: isExclusive) {
+      fixture in
+      _ = try await fixture.client.create(
         BGPPeer(
-          metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+          metadata: ObjectMeta(name: "router", namespace: fixture.namespace),
           spec: BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")))
-      _ = try await scene.client.create(
+      _ = try await fixture.client.create(
         BGPAdvertisement(
-          metadata: ObjectMeta(name: "gold", namespace: scene.namespace),
+          metadata: ObjectMeta(name: "gold", namespace: fixture.namespace),
           spec: BGPAdvertisement.Spec()))
-      try await body(scene)
+      try await body(fixture)
     }
   }
 
   private func withSpeaker(
-    _ scene: Scene, change: (inout SpeakerOptions) -> Void = { _ in },
+    _ fixture: SpeakerFixture, change: (inout SpeakerOptions) -> Void = { _ in },
     _ body: () async throws -> Void
   ) async throws {
-    try await scene.withSpeaker(
-      on: scene.nodes[0], announcer: RecordedAnnouncer(),
+    try await fixture.withSpeaker(
+      on: fixture.nodes[0], announcer: FakeLayer2Daemon(),
       change: {
         $0.bgpType = .frrK8s
         change(&$0)
@@ -46,43 +47,43 @@ import Testing
   }
 
   private func eventually(
-    _ scene: Scene, namespace: String? = nil,
+    _ fixture: SpeakerFixture, namespace: String? = nil,
     _ condition: @escaping @Sendable (FRRConfiguration?) -> Bool
   ) async throws -> FRRConfiguration? {
-    try await scene.cluster.eventually(
-      FRRConfiguration.self, "metallb-\(scene.nodes[0])", namespace: namespace
+    try await fixture.cluster.eventually(
+      FRRConfiguration.self, "metallb-\(fixture.nodes[0])", namespace: namespace
     ) { condition($0) }
   }
 
   private func setState(
-    _ scene: Scene, _ change: (inout FRRNodeState.Status) -> Void
+    _ fixture: SpeakerFixture, _ change: (inout FRRNodeState.Status) -> Void
   ) async throws {
-    let name = scene.nodes[0]
+    let name = fixture.nodes[0]
     var object = FRRNodeState(metadata: ObjectMeta(name: name))
-    if let known = try await scene.client.find(FRRNodeState.self, name) {
+    if let known = try await fixture.client.find(FRRNodeState.self, name) {
       object = known
     } else {
-      object = try await scene.client.create(object)
+      object = try await fixture.client.create(object)
     }
     var status = FRRNodeState.Status()
     status.lastConversionResult = "success"
     change(&status)
     object.status = status
-    _ = try await scene.client.updateStatus(object)
+    _ = try await fixture.client.updateStatus(object)
   }
 
   @Test func `An existing object is adopted and is kept when the speaker stops`() async throws {
-    try await withScene { scene in
+    try await withFixture { fixture in
       var spec = FRRConfiguration.Spec()
       spec.bgp = FRRConfiguration.BGP(routers: [FRRConfiguration.Router(asn: 7)])
-      let before = try await scene.client.create(
+      let before = try await fixture.client.create(
         FRRConfiguration(
           metadata: ObjectMeta(
-            name: "metallb-\(scene.nodes[0])", namespace: scene.namespace,
+            name: "metallb-\(fixture.nodes[0])", namespace: fixture.namespace,
             annotations: ["mine": "yes"]), spec: spec))
-      let address = "\(scene.address)/32"
-      try await withSpeaker(scene) {
-        let adopted = try await eventually(scene) {
+      let address = "\(fixture.address)/32"
+      try await withSpeaker(fixture) {
+        let adopted = try await eventually(fixture) {
           $0?.spec?.bgp?.routers?.first?.prefixes == [address]
         }
         let object = try #require(adopted)
@@ -95,17 +96,17 @@ import Testing
         // Changes by other clients are reverted.
         var changed = object
         changed.spec = spec
-        _ = try await scene.client.update(changed)
-        _ = try await eventually(scene) { $0?.spec?.bgp?.routers?.first?.asn == 64_500 }
-        try await scene.client.delete(object)
-        _ = try await eventually(scene) { $0 != nil && $0?.metadata.uid != before.metadata.uid }
+        _ = try await fixture.client.update(changed)
+        _ = try await eventually(fixture) { $0?.spec?.bgp?.routers?.first?.asn == 64_500 }
+        try await fixture.client.delete(object)
+        _ = try await eventually(fixture) { $0 != nil && $0?.metadata.uid != before.metadata.uid }
       }
-      #expect(prefixes(try await eventually(scene) { _ in true }) == [address])
+      #expect(prefixes(try await eventually(fixture) { _ in true }) == [address])
     }
   }
 
   /// Adds defaults to the FRRConfiguration schema, as the CRD that comes with frr-k8s does.
-  private func installSchemaWithDefaults(_ scene: Scene) async throws {
+  private func installSchemaWithDefaults(_ fixture: SpeakerFixture) async throws {
     let text = CustomResourceDefinitions.yaml.first { $0.plural == "frrconfigurations" }?.text
     var definition = try JSONValue(yaml: try #require(text))
     var version = try #require(definition[path: ["spec", "versions"]]?.arrayValue?.first)
@@ -118,37 +119,38 @@ import Testing
     let mode = ["toAdvertise", "properties", "allowed", "properties", "mode", "default"]
     version[path: fields + mode] = .string("filtered")
     definition[path: ["spec", "versions"]] = .array([version])
-    try await scene.cluster.installCRDs(yaml: definition.yamlText())
+    try await fixture.cluster.installCRDs(yaml: definition.yamlText())
 
     // The API server applies a changed schema asynchronously.
     var router = FRRConfiguration.Router(asn: 7)
     router.neighbors = [FRRConfiguration.Neighbor()]
     let probe = FRRConfiguration(
-      metadata: ObjectMeta(name: "probe", namespace: scene.namespace),
+      metadata: ObjectMeta(name: "probe", namespace: fixture.namespace),
       spec: FRRConfiguration.Spec(bgp: FRRConfiguration.BGP(routers: [router])))
     while true {
-      let stored = try await scene.client.create(probe, options: WriteOptions(dryRun: true))
+      let stored = try await fixture.client.create(probe, options: WriteOptions(dryRun: true))
       if stored.spec != probe.spec { return }
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `Defaults added by the frr-k8s schema cause no extra writes`() async throws {
-    try await withScene(isAlone: true) { scene in
-      try await installSchemaWithDefaults(scene)
-      try await withSpeaker(scene) {
-        let first = try await eventually(scene) { $0?.spec?.bgp?.routers != nil }
+    try await withFixture(isExclusive: true) { fixture in
+      try await installSchemaWithDefaults(fixture)
+      try await withSpeaker(fixture) {
+        let first = try await eventually(fixture) { $0?.spec?.bgp?.routers != nil }
         #expect(first?.spec?.bgp?.routers?.first?.neighbors?.first?.disableMP == false)
-        try await setState(scene) { $0.runningConfig = "router bgp 64500" }
+        try await setState(fixture) { $0.runningConfig = "router bgp 64500" }
         // The speaker rechecks its object after the status change, and must not write it again.
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           BFDProfile(
-            metadata: ObjectMeta(name: "new", namespace: scene.namespace), spec: BFDProfile.Spec()))
-        var peer = try await scene.client.get(
-          BGPPeer.self, "router", namespace: scene.namespace)
+            metadata: ObjectMeta(name: "new", namespace: fixture.namespace), spec: BFDProfile.Spec()
+          ))
+        var peer = try await fixture.client.get(
+          BGPPeer.self, "router", namespace: fixture.namespace)
         peer.spec.bfdProfile = "new"
-        _ = try await scene.client.update(peer)
-        let next = try await eventually(scene) {
+        _ = try await fixture.client.update(peer)
+        let next = try await eventually(fixture) {
           $0?.spec?.bgp?.routers?.first?.neighbors?.first?.bfdProfile == "new"
         }
         #expect(next?.metadata.generation == (first?.metadata.generation ?? 0) + 1)
@@ -157,47 +159,48 @@ import Testing
   }
 
   @Test func `An frr-k8s error is reported in the state and in an event`() async throws {
-    try await withScene { scene in
-      try await setState(scene) { $0.lastConversionResult = "failed: different asns (1 != 2)" }
-      try await withSpeaker(scene) {
-        let state = try await scene.object(ConfigurationState.self) {
+    try await withFixture { fixture in
+      try await setState(fixture) { $0.lastConversionResult = "failed: different asns (1 != 2)" }
+      try await withSpeaker(fixture) {
+        let state = try await fixture.object(ConfigurationState.self) {
           $0.status?.result == "Invalid"
         }
         #expect(state.status?.errorSummary?.contains("different asns (1 != 2)") == true)
         // The first route may have been written before the speaker saw the error.
-        let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
-        try await scene.setAddresses([try #require(IPAddress("203.0.113.200"))], of: service)
-        let event = try await scene.event("announceFailed")
+        let service = try await fixture.client.get(
+          Service.self, "web", namespace: fixture.namespace)
+        try await fixture.setAddresses([try #require(IPAddress("203.0.113.200"))], of: service)
+        let event = try await fixture.event("announceFailed")
         #expect(event.involvedObject.name == "web")
         #expect(event.message?.contains("different asns (1 != 2)") == true)
-        try await setState(scene) { _ in }
-        _ = try await scene.object(ConfigurationState.self) { $0.status?.result == "Valid" }
+        try await setState(fixture) { _ in }
+        _ = try await fixture.object(ConfigurationState.self) { $0.status?.result == "Valid" }
       }
     }
   }
 
   @Test func `Sessions reported by frr-k8s determine the peers of a Service`() async throws {
-    try await withScene { scene in
-      let node = scene.nodes[0]
+    try await withFixture { fixture in
+      let node = fixture.nodes[0]
       var session = BGPSessionState(
         metadata: ObjectMeta(
-          name: "\(node)-abc", namespace: scene.namespace,
+          name: "\(node)-abc", namespace: fixture.namespace,
           labels: [
             "frrk8s.metallb.io/node": node, "frrk8s.metallb.io/peer": "192.0.2.1",
             "frrk8s.metallb.io/vrf": "",
           ]))
-      session = try await scene.client.create(session)
+      session = try await fixture.client.create(session)
       var status = BGPSessionState.Status()
       (status.node, status.peer) = (node, "192.0.2.1")
       (status.bgpStatus, status.bfdStatus) = (.established, .notApplicable)
       session.status = status
-      session = try await scene.client.updateStatus(session)
-      try await withSpeaker(scene) {
-        let reach = try await scene.object(ServiceBGPStatus.self) { $0.status != nil }
+      session = try await fixture.client.updateStatus(session)
+      try await withSpeaker(fixture) {
+        let reach = try await fixture.object(ServiceBGPStatus.self) { $0.status != nil }
         #expect(reach.status?.peers == ["router"])
         // The speaker does not modify the object that frr-k8s owns.
-        let sessions = try await scene.client.list(
-          BGPSessionState.self, namespace: scene.namespace)
+        let sessions = try await fixture.client.list(
+          BGPSessionState.self, namespace: fixture.namespace)
         #expect(sessions.items == [session])
       }
     }
@@ -207,45 +210,46 @@ import Testing
   func `In another namespace, passwords are inlined or Secrets are referenced`(
     isPassed: Bool
   ) async throws {
-    try await withScene { scene in
-      let other = "\(scene.namespace)-frr"
-      _ = try await scene.client.create(Namespace(metadata: ObjectMeta(name: other)))
+    try await withFixture { fixture in
+      let other = "\(fixture.namespace)-frr"
+      _ = try await fixture.client.create(Namespace(metadata: ObjectMeta(name: other)))
       if !isPassed {
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           Secret(
-            metadata: ObjectMeta(name: "router", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "router", namespace: fixture.namespace),
             type: "kubernetes.io/basic-auth", stringData: ["password": "very-secret"]))
       }
-      var peer = try await scene.client.get(BGPPeer.self, "router", namespace: scene.namespace)
+      var peer = try await fixture.client.get(BGPPeer.self, "router", namespace: fixture.namespace)
       peer.spec.passwordSecret = SecretReference(name: "router")
-      _ = try await scene.client.update(peer)
+      _ = try await fixture.client.update(peer)
       try await withSpeaker(
-        scene,
+        fixture,
         change: {
           $0.frr.frrK8sNamespace = other
           $0.frr.passesSecretsThrough = isPassed
         }
       ) {
-        let object = try await eventually(scene, namespace: other) { $0 != nil }
+        let object = try await eventually(fixture, namespace: other) { $0 != nil }
         let neighbor = try #require(object?.spec?.bgp?.routers?.first?.neighbors?.first)
         #expect(neighbor.password == (isPassed ? nil : "very-secret"))
         let reference = SecretReference(name: "router", namespace: other)
         #expect(neighbor.passwordSecret == (isPassed ? reference : nil))
       }
-      try await scene.client.delete(Namespace.self, other)
+      try await fixture.client.delete(Namespace.self, other)
     }
   }
 
   @Test func `A webhook denial counts as a rejection but an RBAC denial does not`() throws {
-    func outcome(_ code: Int, _ message: String) throws -> FRRHandover.Outcome {
+    func outcome(_ code: Int, _ message: String) throws -> FRRReloaderClient.Outcome {
       try FRRK8sInstance.outcome(
         of: KubernetesError(APIStatus(message: message, code: code), request: "PUT"),
         namespace: "frr-k8s-system")
     }
     let denial =
       "admission webhook \"frrconfigurationsvalidationwebhook.metallb.io\" denied the request: multiple hold times"
-    #expect(try outcome(403, denial) == .refused(denial))
-    guard case .unheard = try outcome(403, "cannot update resource \"frrconfigurations\"") else {
+    #expect(try outcome(403, denial) == .rejected(denial))
+    guard case .unavailable = try outcome(403, "cannot update resource \"frrconfigurations\"")
+    else {
       Issue.record("an RBAC denial counts as a rejection")
       return
     }

@@ -11,28 +11,28 @@ import Testing
   private let hosts = GossipHosts()
 
   @Test func `Speakers unreachable by gossip are members while they are ready`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
       var options = try (0..<2).map { try hosts.options($0) }
       options[1].bindAddress = try #require(IPAddress("::1"))
-      var pod = try await scene.client.get(
-        Pod.self, "speaker-\(scene.nodes[1])", namespace: scene.namespace)
+      var pod = try await fixture.client.get(
+        Pod.self, "speaker-\(fixture.nodes[1])", namespace: fixture.namespace)
       pod.status?.podIP = "::1"
-      _ = try await scene.client.updateStatus(pod)
-      try await scene.withSpeaker(on: scene.nodes[1], change: { $0.gossip = options[1] }) {
+      _ = try await fixture.client.updateStatus(pod)
+      try await fixture.withSpeaker(on: fixture.nodes[1], change: { $0.gossip = options[1] }) {
         second in
         await second.checks.wait(for: .configuration)
-        try await scene.withSpeaker(on: scene.nodes[0], change: { $0.gossip = options[0] }) {
+        try await fixture.withSpeaker(on: fixture.nodes[0], change: { $0.gossip = options[0] }) {
           first in
-          try await first.isAnnouncing([scene.address])
+          try await first.isAnnouncing([fixture.address])
           #expect(second.announcer.current.isUntouched)
           for speaker in [first, second] {
             #expect(
               speaker.registry.render().contains("\nmetallb_memberlist_peers_out_of_reach 1\n"))
           }
-          try await scene.setSpeaker(on: scene.nodes[0], ready: false)
-          try await second.isAnnouncing([scene.address])
-          try await scene.setSpeaker(on: scene.nodes[0], ready: true)
+          try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
+          try await second.isAnnouncing([fixture.address])
+          try await fixture.setSpeaker(on: fixture.nodes[0], ready: true)
           try await second.isAnnouncing([])
         }
       }

@@ -16,44 +16,44 @@ import Testing
   private let hosts = GossipHosts()
 
   private func withSpeaker(
-    _ index: Int, of scene: Scene, logger: Logger = Logger(label: "speaker"),
+    _ index: Int, of fixture: SpeakerFixture, logger: Logger = Logger(label: "speaker"),
     change: (inout GossipOptions) -> Void = { _ in },
-    _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
+    _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     var options = try hosts.options(index)
     change(&options)
-    try await scene.withSpeaker(
-      on: scene.nodes[index], logger: logger, change: { $0.gossip = options }, body)
+    try await fixture.withSpeaker(
+      on: fixture.nodes[index], logger: logger, change: { $0.gossip = options }, body)
   }
 
   @Test func `The only gossip member announces regardless of Pod readiness`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      try await withSpeaker(1, of: scene) { second in
-        try await second.isAnnouncing([scene.address])
-        try await withSpeaker(0, of: scene) { first in
-          try await first.isAnnouncing([scene.address])
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      try await withSpeaker(1, of: fixture) { second in
+        try await second.isAnnouncing([fixture.address])
+        try await withSpeaker(0, of: fixture) { first in
+          try await first.isAnnouncing([fixture.address])
           try await second.isAnnouncing([])
         }
         // The first speaker left gracefully.
-        try await second.isAnnouncing([scene.address])
+        try await second.isAnnouncing([fixture.address])
       }
     }
   }
 
   @Test func `A starting speaker never takes addresses from other speakers`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      try await withSpeaker(0, of: scene) { first in
-        try await first.isAnnouncing([scene.address])
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      try await withSpeaker(0, of: fixture) { first in
+        try await first.isAnnouncing([fixture.address])
         for _ in 0..<3 {
-          let log = RecordedLog()
-          try await withSpeaker(1, of: scene, logger: log.logger) { second in
-            let decision = try await log.line { $0.isWithdrawal(of: scene.service) }
+          let log = LogRecorder()
+          try await withSpeaker(1, of: fixture, logger: log.logger) { second in
+            let decision = try await log.line { $0.isWithdrawal(of: fixture.service) }
             #expect(decision.metadata["reason"] == "notOwner")
             #expect(second.announcer.current.isUntouched)
           }
-          #expect(first.announcer.current.announced == [scene.address: .all])
+          #expect(first.announcer.current.announced == [fixture.address: .all])
         }
       }
     }
@@ -62,13 +62,13 @@ import Testing
   @Test func `A speaker that starts alone waits for a starting speaker before it takes over`()
     async throws
   {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
-      let log = RecordedLog()
-      try await withSpeaker(1, of: scene, logger: log.logger) { second in
-        try await second.isAnnouncing([scene.address])
-        let decision = try await log.line { $0.isWithdrawal(of: scene.service) }
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
+      let log = LogRecorder()
+      try await withSpeaker(1, of: fixture, logger: log.logger) { second in
+        try await second.isAnnouncing([fixture.address])
+        let decision = try await log.line { $0.isWithdrawal(of: fixture.service) }
         #expect(decision.metadata["reason"] == "notOwner")
       }
     }
@@ -76,26 +76,26 @@ import Testing
 
   @Test func `Speakers exchange their MAC addresses and retain them after one leaves`() async throws
   {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
       let macs = try ["02:00:00:00:00:01", "02:00:00:00:00:02"].map {
         try #require(MACAddress($0))
       }
-      let node = scene.nodes[1]
-      try await withSpeaker(0, of: scene) { first in
-        try await withSpeaker(1, of: scene) { second in
+      let node = fixture.nodes[1]
+      try await withSpeaker(0, of: fixture) { first in
+        try await withSpeaker(1, of: fixture) { second in
           second.announcer.setInterfaces(
             macs.enumerated().map { index, mac in
-              ResponderInterface(index: Int32(index), name: "eth\(index)", hardwareAddress: mac)
+              ResponderInterface(index: Int32(index), name: "eth\(index)", macAddress: mac)
             }.map { InterfaceStatus(index: $0.index, name: $0.name, usability: .usable($0)) })
           try await first.announcer.eventually {
-            $0.peers.hardwareAddresses == [macs[0]: node, macs[1]: node]
+            $0.peers.macAddresses == [macs[0]: node, macs[1]: node]
           }
         }
         // The speaker has left, but might reappear on the link before it rejoins gossip.
         try await first.announcer.eventually {
-          $0.announced == [scene.address: .all]
-            && $0.peers.hardwareAddresses == [macs[0]: node, macs[1]: node]
+          $0.announced == [fixture.address: .all]
+            && $0.peers.macAddresses == [macs[0]: node, macs[1]: node]
         }
       }
     }
@@ -104,19 +104,19 @@ import Testing
   @Test func `A speaker that finds its interfaces after joining takes over its addresses`()
     async throws
   {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
       let options = try hosts.options(0)
-      let announcer = RecordedAnnouncer(interfaces: [])
-      try await withSpeaker(1, of: scene) { second in
-        try await second.isAnnouncing([scene.address])
-        try await scene.withSpeaker(
-          on: scene.nodes[0], announcer: announcer, change: { $0.gossip = options }
+      let announcer = FakeLayer2Daemon(interfaces: [])
+      try await withSpeaker(1, of: fixture) { second in
+        try await second.isAnnouncing([fixture.address])
+        try await fixture.withSpeaker(
+          on: fixture.nodes[0], announcer: announcer, change: { $0.gossip = options }
         ) { first in
           await first.checks.wait(for: .configuration)
           announcer.setInterfaces(["eth0"])
           // No other event would trigger a reconciliation.
-          try await first.isAnnouncing([scene.address])
+          try await first.isAnnouncing([fixture.address])
           try await second.isAnnouncing([])
         }
       }
@@ -126,22 +126,22 @@ import Testing
   @Test func `A node without support for the family leaves the address to another node`()
     async throws
   {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      try await withSpeaker(0, of: scene) { first in
-        try await withSpeaker(1, of: scene) { second in
-          try await first.isAnnouncing([scene.address])
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      try await withSpeaker(0, of: fixture) { first in
+        try await withSpeaker(1, of: fixture) { second in
+          try await first.isAnnouncing([fixture.address])
           // This interface supports only Neighbor Discovery.
           let tunnel = ResponderInterface(
-            index: 1, name: "tun0", hardwareAddress: .zero, answersARP: false,
+            index: 1, name: "tun0", macAddress: .zero, supportsARP: false,
             linkLocalAddress: IPv6Address("fe80::1"))
           first.announcer.setInterfaces([
             InterfaceStatus(index: 1, name: "tun0", usability: .usable(tunnel))
           ])
-          try await second.isAnnouncing([scene.address])
+          try await second.isAnnouncing([fixture.address])
           try await first.isAnnouncing([])
           first.announcer.setInterfaces(["eth0"])
-          try await first.isAnnouncing([scene.address])
+          try await first.isAnnouncing([fixture.address])
           try await second.isAnnouncing([])
         }
       }
@@ -150,35 +150,35 @@ import Testing
 
   /// Runs the second node's speaker with the given MAC address while `body` runs.
   private func withSecond(
-    at host: Int, _ hardwareAddress: MACAddress, of scene: Scene,
-    _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
+    at host: Int, _ macAddress: MACAddress, of fixture: SpeakerFixture,
+    _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     let gossip = try hosts.options(host)
-    let announcer = RecordedAnnouncer(interfaces: [])
-    let interface = ResponderInterface(index: 1, name: "eth0", hardwareAddress: hardwareAddress)
+    let announcer = FakeLayer2Daemon(interfaces: [])
+    let interface = ResponderInterface(index: 1, name: "eth0", macAddress: macAddress)
     announcer.setInterfaces([
       InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
     ])
-    try await scene.withSpeaker(
-      on: scene.nodes[1], announcer: announcer, change: { $0.gossip = gossip }, body)
+    try await fixture.withSpeaker(
+      on: fixture.nodes[1], announcer: announcer, change: { $0.gossip = gossip }, body)
   }
 
   @Test func `A rebuilt machine rejoins with the same name at a new address`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
       let old = try #require(MACAddress("02:00:00:00:00:01"))
       let new = try #require(MACAddress("02:00:00:00:00:02"))
-      let node = scene.nodes[1]
-      try await withSpeaker(0, of: scene) { first in
+      let node = fixture.nodes[1]
+      try await withSpeaker(0, of: fixture) { first in
         // The new machine starts before any speaker has noticed that the old one is gone.
-        try await withSecond(at: 1, old, of: scene) { _ in
-          try await first.announcer.eventually { $0.peers.hardwareAddresses == [old: node] }
-          var pod = try await scene.client.get(
-            Pod.self, "speaker-\(node)", namespace: scene.namespace)
+        try await withSecond(at: 1, old, of: fixture) { _ in
+          try await first.announcer.eventually { $0.peers.macAddresses == [old: node] }
+          var pod = try await fixture.client.get(
+            Pod.self, "speaker-\(node)", namespace: fixture.namespace)
           pod.status?.podIP = "\(try hosts.host(2))"
-          _ = try await scene.client.updateStatus(pod)
-          try await withSecond(at: 2, new, of: scene) { _ in
-            try await first.announcer.eventually { $0.peers.hardwareAddresses == [new: node] }
+          _ = try await fixture.client.updateStatus(pod)
+          try await withSecond(at: 2, new, of: fixture) { _ in
+            try await first.announcer.eventually { $0.peers.macAddresses == [new: node] }
           }
         }
       }
@@ -186,14 +186,14 @@ import Testing
   }
 
   @Test func `A speaker failure is detected without the API server`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      try await withSpeaker(1, of: scene) { second in
-        try await die(scene) { first in
-          try await first.isAnnouncing([scene.address])
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      try await withSpeaker(1, of: fixture) { second in
+        try await runAndKill(fixture) { first in
+          try await first.isAnnouncing([fixture.address])
           try await second.isAnnouncing([])
         }
-        try await second.isAnnouncing([scene.address])
+        try await second.isAnnouncing([fixture.address])
         let page = second.registry.render()
         #expect(page.contains("\nmetallb_memberlist_members 1\n"))
         let lines = page.split(separator: "\n")
@@ -203,48 +203,49 @@ import Testing
   }
 
   /// Runs the first speaker while `body` runs, and then cancels it without a graceful shutdown.
-  private func die(
-    _ scene: Scene, _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
+  private func runAndKill(
+    _ fixture: SpeakerFixture, _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
-    let announcer = RecordedAnnouncer()
-    let registry = PrometheusRegistry.described()
+    let announcer = FakeLayer2Daemon()
+    let registry = PrometheusRegistry.withHelpTexts()
     let checks = ReadyChecks()
-    var options = scene.options(node: scene.nodes[0])
+    var options = fixture.options(node: fixture.nodes[0])
     options.gossip = try hosts.options(0)
     let service = MetalLBSpeakerService(
-      options: options, client: scene.client, metrics: registry,
+      options: options, client: fixture.client, metrics: registry,
       backends: SpeakerBackends(layer2: announcer),
       logger: Logger(label: "speaker"), onReady: { checks.record($0) })
     let running = Task { try await service.run() }
     try await body(
       RunningSpeaker(
-        node: scene.nodes[0], announcer: announcer, registry: registry, checks: checks))
+        node: fixture.nodes[0], announcer: announcer, registry: registry, checks: checks))
     running.cancel()
     _ = await running.result
   }
 
   @Test func `Membership follows readiness when the key is missing`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-      try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-      defer { try? FileManager.default.removeItem(at: folder) }
-      try await withSpeaker(0, of: scene, change: { $0.secretDirectory = folder.path }) { first in
-        try await first.isAnnouncing([scene.address])
-        try await scene.setSpeaker(on: scene.nodes[0], ready: false)
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      let directory = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+      try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+      defer { try? FileManager.default.removeItem(at: directory) }
+      try await withSpeaker(0, of: fixture, change: { $0.secretDirectory = directory.path }) {
+        first in
+        try await first.isAnnouncing([fixture.address])
+        try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
         try await first.isAnnouncing([])
       }
     }
   }
 
   @Test func `Speakers with the same key can communicate`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
       let keyed: (inout GossipOptions) -> Void = { $0.secret = "a secret" }
-      try await withSpeaker(1, of: scene, change: keyed) { second in
-        try await second.isAnnouncing([scene.address])
-        try await withSpeaker(0, of: scene, change: keyed) { first in
-          try await first.isAnnouncing([scene.address])
+      try await withSpeaker(1, of: fixture, change: keyed) { second in
+        try await second.isAnnouncing([fixture.address])
+        try await withSpeaker(0, of: fixture, change: keyed) { first in
+          try await first.isAnnouncing([fixture.address])
           try await second.isAnnouncing([])
         }
       }

@@ -30,31 +30,31 @@ struct SpeakerIPv6Tests {
       }
       try await TestNamespace.connect((node, "eth0", mac), (client, "c0", "02:00:00:00:01:06"))
       try await client.ip("addr", "add", "fd98::100/64", "dev", "c0", "nodad")
-      try await Scene.with(nodes: 1) { scene in
-        _ = try await scene.client.create(
+      try await SpeakerFixture.with(nodes: 1) { fixture in
+        _ = try await fixture.client.create(
           IPAddressPool(
-            metadata: ObjectMeta(name: "six", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "six", namespace: fixture.namespace),
             spec: IPAddressPool.Spec(addresses: ["fd98::/112"])))
-        try await scene.setInternalAddress(
-          try #require(IPAddress("fd98::1:1")), of: scene.nodes[0])
-        let service = try await scene.client.get(
-          Service.self, scene.service.name, namespace: scene.namespace)
-        try await scene.setAddresses([try #require(IPAddress("fd98::150"))], of: service)
-        var configuration = Layer2Announcer.Configuration()
+        try await fixture.setInternalAddress(
+          try #require(IPAddress("fd98::1:1")), of: fixture.nodes[0])
+        let service = try await fixture.client.get(
+          Service.self, fixture.service.name, namespace: fixture.namespace)
+        try await fixture.setAddresses([try #require(IPAddress("fd98::150"))], of: service)
+        var configuration = Layer2Daemon.Configuration()
         configuration.namespace = node.networkNamespace
-        let announcer = try Layer2Announcer(
+        let announcer = try Layer2Daemon(
           configuration: configuration, logger: Logger(label: "layer2"),
           metricsFactory: NOOPMetricsHandler.instance)
         var gossip = GossipOptions(bindAddress: try #require(IPAddress("::1")))
         gossip.bindPort = UInt16(20_000 + ProcessInfo.processInfo.processIdentifier % 10_000)
-        try await scene.withSpeaker(
-          on: scene.nodes[0], announcer: announcer, change: { $0.gossip = gossip }
+        try await fixture.withSpeaker(
+          on: fixture.nodes[0], announcer: announcer, change: { $0.gossip = gossip }
         ) { speaker in
-          _ = try await scene.statuses("names the owner") {
-            $0.first?.status?.node == scene.nodes[0]
+          _ = try await fixture.statuses("names the owner") {
+            $0.first?.status?.node == fixture.nodes[0]
           }
           // The port is closed, but the connection attempt triggers address resolution.
-          try await TestProcess.until("the owner is found") {
+          try await TestProcess.waitUntil("the owner is found") {
             try await client.run(
               "sh", "-c", "timeout 1 bash -c 'exec 3<>/dev/tcp/fd98::150/9' || true")
             return try await client.ip("neigh", "show", "fd98::150", "dev", "c0").contains(mac)

@@ -20,18 +20,18 @@ struct SpeakerMoveTests {
   private let macs = ["02:00:00:00:00:01", "02:00:00:00:00:02"].compactMap { MACAddress($0) }
 
   /// Two nodes and the client's bridge between them.
-  private struct Place {
-    var scene: Scene
+  private struct Topology {
+    var fixture: SpeakerFixture
     var nodes: [TestNamespace]
     var client: TestNamespace
-    var witness: LinkWitness
+    var observer: ARPObserver
 
     static func peer(_ index: Int) -> String { "198.51.100.\(index + 1)" }
   }
 
-  private func withPlace(
+  private func withTopology(
     advertisement: L2Advertisement.Spec = L2Advertisement.Spec(),
-    _ body: (Place) async throws -> Void
+    _ body: (Topology) async throws -> Void
   ) async throws {
     try await TestNamespace.with(3) { namespaces in
       let client = namespaces[2]
@@ -42,50 +42,51 @@ struct SpeakerMoveTests {
         try await TestNamespace.connect(
           (node, "eth0", "\(macs[index])"), (client, port, "02:00:00:00:01:0\(index)"))
         try await client.ip("link", "set", port, "master", "br0")
-        try await node.ip("addr", "add", "\(Place.peer(index))/24", "dev", "eth0")
+        try await node.ip("addr", "add", "\(Topology.peer(index))/24", "dev", "eth0")
       }
-      try await Scene.with(advertisement: advertisement) { scene in
-        try await hosts.placePods(scene)
-        for (index, node) in scene.nodes.enumerated() {
-          try await scene.setInternalAddress(
-            try #require(IPAddress(Place.peer(index))), of: node)
+      try await SpeakerFixture.with(advertisement: advertisement) { fixture in
+        try await hosts.placePods(fixture)
+        for (index, node) in fixture.nodes.enumerated() {
+          try await fixture.setInternalAddress(
+            try #require(IPAddress(Topology.peer(index))), of: node)
         }
-        guard case .v4(let address) = scene.address else { return }
-        try await LinkWitness.with(client, "br0", asks: address) { witness in
+        guard case .v4(let address) = fixture.address else { return }
+        try await ARPObserver.with(client, "br0", requesting: address) { observer in
           try await body(
-            Place(
-              scene: scene, nodes: Array(namespaces.prefix(2)), client: client, witness: witness))
+            Topology(
+              fixture: fixture, nodes: Array(namespaces.prefix(2)), client: client,
+              observer: observer))
         }
       }
     }
   }
 
-  private func withSpeaker(_ index: Int, _ place: Place, _ body: () async throws -> Void)
+  private func withSpeaker(_ index: Int, _ topology: Topology, _ body: () async throws -> Void)
     async throws
   {
-    var configuration = Layer2Announcer.Configuration()
-    configuration.namespace = place.nodes[index].networkNamespace
-    let announcer = try Layer2Announcer(
+    var configuration = Layer2Daemon.Configuration()
+    configuration.namespace = topology.nodes[index].networkNamespace
+    let announcer = try Layer2Daemon(
       configuration: configuration, logger: Logger(label: "layer2"),
       metricsFactory: NOOPMetricsHandler.instance)
     let gossip = try hosts.options(index)
-    try await place.scene.withSpeaker(
-      on: place.scene.nodes[index], announcer: announcer, change: { $0.gossip = gossip }
+    try await topology.fixture.withSpeaker(
+      on: topology.fixture.nodes[index], announcer: announcer, change: { $0.gossip = gossip }
     ) { speaker in
       await speaker.checks.wait(for: .sockets)
       // Announce the node's own address, as normal traffic between nodes would.
-      try await place.nodes[index].run(
-        "arping", "-U", "-c", "1", "-I", "eth0", Place.peer(index))
+      try await topology.nodes[index].run(
+        "arping", "-U", "-c", "1", "-I", "eth0", Topology.peer(index))
       try await body()
     }
   }
 
   /// Runs both speakers, and calls `body` once the first one owns the address.
-  private func withSpeakers(_ place: Place, _ body: () async throws -> Void) async throws {
+  private func withSpeakers(_ topology: Topology, _ body: () async throws -> Void) async throws {
     let first = macs[0]
-    try await withSpeaker(1, place) {
-      try await withSpeaker(0, place) {
-        try await place.witness.eventually { $0.owners.last == first }
+    try await withSpeaker(1, topology) {
+      try await withSpeaker(0, topology) {
+        try await topology.observer.eventually { $0.owners.last == first }
         try await body()
       }
     }
@@ -95,15 +96,15 @@ struct SpeakerMoveTests {
     async throws
   {
     let macs = macs
-    try await withPlace { place in
-      try await withSpeaker(1, place) {
-        try await place.witness.eventually { $0.owners.last == macs[1] }
-        place.witness.beginAnew()
-        try await withSpeaker(0, place) {
-          try await place.witness.eventually { $0.owners.last == macs[0] }
+    try await withTopology { topology in
+      try await withSpeaker(1, topology) {
+        try await topology.observer.eventually { $0.owners.last == macs[1] }
+        topology.observer.reset()
+        try await withSpeaker(0, topology) {
+          try await topology.observer.eventually { $0.owners.last == macs[0] }
         }
-        try await place.witness.eventually { $0.owners.last == macs[1] }
-        let unanswered = await place.witness.finish()
+        try await topology.observer.eventually { $0.owners.last == macs[1] }
+        let unanswered = await topology.observer.finish()
         #expect(unanswered.isEmpty)
       }
     }
@@ -115,14 +116,14 @@ struct SpeakerMoveTests {
     var extensions = L2Advertisement.Extensions()
     extensions.drainOn = ["Cordoned"]
     advertisement.extensions = extensions
-    try await withPlace(advertisement: advertisement) { place in
-      try await withSpeakers(place) {
-        place.witness.beginAnew()
-        try await place.scene.cordon(place.scene.nodes[0], true)
-        try await place.witness.eventually { $0.owners.last == macs[1] }
-        try await place.scene.cordon(place.scene.nodes[0], false)
-        try await place.witness.eventually { $0.owners.last == macs[0] }
-        let unanswered = await place.witness.finish()
+    try await withTopology(advertisement: advertisement) { topology in
+      try await withSpeakers(topology) {
+        topology.observer.reset()
+        try await topology.fixture.cordon(topology.fixture.nodes[0], true)
+        try await topology.observer.eventually { $0.owners.last == macs[1] }
+        try await topology.fixture.cordon(topology.fixture.nodes[0], false)
+        try await topology.observer.eventually { $0.owners.last == macs[0] }
+        let unanswered = await topology.observer.finish()
         #expect(unanswered.isEmpty)
       }
     }
@@ -130,35 +131,35 @@ struct SpeakerMoveTests {
 
   @Test func `A node that loses carrier hands over through gossip`() async throws {
     let macs = macs
-    try await withPlace { place in
-      try await withSpeakers(place) {
-        try await place.client.ip("link", "set", "port0", "down")
-        try await place.witness.eventually { $0.owners.last == macs[1] }
-        place.witness.beginAnew()
-        try await place.client.ip("link", "set", "port0", "up")
-        try await place.witness.eventually { $0.owners.last == macs[0] }
+    try await withTopology { topology in
+      try await withSpeakers(topology) {
+        try await topology.client.ip("link", "set", "port0", "down")
+        try await topology.observer.eventually { $0.owners.last == macs[1] }
+        topology.observer.reset()
+        try await topology.client.ip("link", "set", "port0", "up")
+        try await topology.observer.eventually { $0.owners.last == macs[0] }
       }
     }
   }
 
   @Test func `A speaker that starts never answers for another node`() async throws {
     let macs = macs
-    try await withPlace { place in
-      try await withSpeaker(0, place) {
-        try await place.witness.eventually { $0.owners.last == macs[0] }
+    try await withTopology { topology in
+      try await withSpeaker(0, topology) {
+        try await topology.observer.eventually { $0.owners.last == macs[0] }
         for _ in 0..<3 {
-          try await withSpeaker(1, place) {
-            let questions = place.witness.notes.questions
-            try await place.witness.eventually { $0.questions > questions + 20 }
+          try await withSpeaker(1, topology) {
+            let requestCount = topology.observer.observations.requestCount
+            try await topology.observer.eventually { $0.requestCount > requestCount + 20 }
           }
         }
-        #expect(place.witness.notes.everybody == [macs[0]])
+        #expect(topology.observer.observations.allOwners == [macs[0]])
       }
     }
   }
 }
 
-extension Scene {
+extension SpeakerFixture {
   fileprivate func cordon(_ name: String, _ isUnschedulable: Bool) async throws {
     while true {
       var node = try await client.get(Node.self, name)

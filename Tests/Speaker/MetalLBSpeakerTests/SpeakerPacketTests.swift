@@ -34,13 +34,13 @@ struct SpeakerPacketTests {
           (node, "eth0", Self.macs[index]), (client, port, "02:00:00:00:01:0\(index)"))
         try await client.ip("link", "set", port, "master", "br0")
       }
-      try await Scene.with { scene in
+      try await SpeakerFixture.with { fixture in
         let (first, second) = (try announcer(in: namespaces[0]), try announcer(in: namespaces[1]))
-        try await scene.withSpeaker(on: scene.nodes[1], announcer: second) { _ in
-          try await scene.withSpeaker(on: scene.nodes[0], announcer: first) { _ in
-            try await expectOwner(0, of: scene, from: client)
-            try await scene.setNode(scene.nodes[0], ready: false)
-            try await expectOwner(1, of: scene, from: client)
+        try await fixture.withSpeaker(on: fixture.nodes[1], announcer: second) { _ in
+          try await fixture.withSpeaker(on: fixture.nodes[0], announcer: first) { _ in
+            try await expectOwner(0, of: fixture, from: client)
+            try await fixture.setNode(fixture.nodes[0], ready: false)
+            try await expectOwner(1, of: fixture, from: client)
           }
         }
       }
@@ -48,48 +48,51 @@ struct SpeakerPacketTests {
   }
 
   @Test func `A host on the link gets replies while another advertiser hangs`() async throws {
-    let advertiser = RecordedAdvertiser(hangs: true)
+    let advertiser = RecordingAdvertiser(hangs: true)
     try await TestNamespace.with(2) { namespaces in
       let (node, client) = (namespaces[0], namespaces[1])
       try await TestNamespace.connect(
         (node, "eth0", Self.macs[0]), (client, "br0", "02:00:00:00:01:00"))
       try await client.ip("addr", "add", "203.0.113.254/24", "dev", "br0")
-      try await Scene.with(nodes: 1) { scene in
-        try await scene.withSpeaker(
-          on: scene.nodes[0], announcer: try announcer(in: node), and: [advertiser]
+      try await SpeakerFixture.with(nodes: 1) { fixture in
+        try await fixture.withSpeaker(
+          on: fixture.nodes[0], announcer: try announcer(in: node), and: [advertiser]
         ) { _ in
-          await advertiser.wait(for: .reconciled(scene.service, ["\(scene.address)"]))
-          try await expectOwner(0, of: scene, from: client)
+          await advertiser.wait(for: .reconciled(fixture.service, ["\(fixture.address)"]))
+          try await expectOwner(0, of: fixture, from: client)
         }
       }
     }
   }
 
-  private func announcer(in namespace: TestNamespace) throws -> Layer2Announcer {
-    var configuration = Layer2Announcer.Configuration()
+  private func announcer(in namespace: TestNamespace) throws -> Layer2Daemon {
+    var configuration = Layer2Daemon.Configuration()
     configuration.namespace = namespace.networkNamespace
-    return try Layer2Announcer(
+    return try Layer2Daemon(
       configuration: configuration, logger: Logger(label: "layer2"),
       metricsFactory: NOOPMetricsHandler.instance)
   }
 
   /// Waits until the status names the node and only that node answers ARP requests for the address. During a move both
   /// nodes may answer, because the previous owner continues until the next owner has announced.
-  private func expectOwner(_ index: Int, of scene: Scene, from client: TestNamespace) async throws {
-    _ = try await scene.statuses("names the owner") {
-      $0.count == 1 && $0.first?.status?.node == scene.nodes[index]
+  private func expectOwner(_ index: Int, of fixture: SpeakerFixture, from client: TestNamespace)
+    async throws
+  {
+    _ = try await fixture.statuses("names the owner") {
+      $0.count == 1 && $0.first?.status?.node == fixture.nodes[index]
     }
     let end = ContinuousClock.now + .seconds(20)
     while true {
       // arping fails unless every request gets exactly one reply.
       let answers = try? await client.run(
-        "arping", "-b", "-c", "2", "-I", "br0", "\(scene.address)"
+        "arping", "-b", "-c", "2", "-I", "br0", "\(fixture.address)"
       ).lowercased()
       if let answers, answers.contains(Self.macs[index]), !answers.contains(Self.macs[1 - index]) {
         return
       }
       guard ContinuousClock.now < end else {
-        Issue.record("\(scene.nodes[index]) alone should answer: \(answers ?? "no single answer")")
+        Issue.record(
+          "\(fixture.nodes[index]) alone should answer: \(answers ?? "no single answer")")
         return
       }
     }

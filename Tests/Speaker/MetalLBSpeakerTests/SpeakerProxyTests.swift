@@ -12,14 +12,14 @@ import Timekeeping
 /// `catchUp()`.
 private final class SlowProxy: Sendable {
   private let caughtUp = Mutex<Duration?>(nil)
-  let asked: AsyncStream<Void>
-  private let asking: AsyncStream<Void>.Continuation
+  let requests: AsyncStream<Void>
+  private let requestContinuation: AsyncStream<Void>.Continuation
 
-  init() { (asked, asking) = AsyncStream.makeStream() }
+  init() { (requests, requestContinuation) = AsyncStream.makeStream() }
 
   func catchUp() { caughtUp.withLock { $0 = TimeSource.systemTime() } }
 
-  @Sendable func report() async -> ProxyReport? {
+  @Sendable func report() async -> KubeProxySyncStatus? {
     let now = TimeSource.systemTime()
     let synced = caughtUp.withLock(\.self) ?? .seconds(1)
     let page = [
@@ -27,8 +27,8 @@ private final class SlowProxy: Sendable {
       ("last_timestamp_seconds", synced), ("duration_seconds_count", .seconds(1)),
     ]
     .map { "kubeproxy_sync_proxy_rules_\($0.0) \($0.1 / .seconds(1))\n" }.joined()
-    asking.yield()
-    return ProxyReport(metrics: Array(page.utf8))
+    requestContinuation.yield()
+    return KubeProxySyncStatus(metrics: Array(page.utf8))
   }
 }
 
@@ -36,20 +36,21 @@ private final class SlowProxy: Sendable {
   @Test func `A new address waits for the rules of kube-proxy, and an old one does not`()
     async throws
   {
-    try await Scene.with(nodes: 1) { scene in
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
-      let (announcer, proxy) = (RecordedAnnouncer(), SlowProxy())
-      try await scene.withSpeaker(
-        on: scene.nodes[0], announcer: announcer, askProxy: proxy.report
+      let (announcer, proxy) = (FakeLayer2Daemon(), SlowProxy())
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: announcer, proxyStatus: proxy.report
       ) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
-        try await scene.setAddresses([scene.address, other], of: service)
-        var questions = proxy.asked.makeAsyncIterator()
-        for _ in 0..<3 { await questions.next() }
-        #expect(Set(announcer.current.announced.keys) == [scene.address])
+        try await speaker.isAnnouncing([fixture.address])
+        let service = try await fixture.client.get(
+          Service.self, "web", namespace: fixture.namespace)
+        try await fixture.setAddresses([fixture.address, other], of: service)
+        var requests = proxy.requests.makeAsyncIterator()
+        for _ in 0..<3 { await requests.next() }
+        #expect(Set(announcer.current.announced.keys) == [fixture.address])
         proxy.catchUp()
-        try await speaker.isAnnouncing([scene.address, other])
+        try await speaker.isAnnouncing([fixture.address, other])
       }
     }
   }

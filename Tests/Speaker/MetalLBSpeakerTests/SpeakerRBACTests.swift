@@ -11,11 +11,11 @@ import Testing
 /// Tests speakers with upstream's RBAC permissions, which allow listing Pods but not watching them.
 @Suite(.timeLimit(.minutes(2))) struct SpeakerRBACTests {
   private let hosts = GossipHosts()
-  private let log = RecordedLog()
+  private let log = LogRecorder()
 
-  private func account(_ scene: Scene, pods verbs: [String]) async throws -> APIClient {
+  private func account(_ fixture: SpeakerFixture, pods verbs: [String]) async throws -> APIClient {
     let read = ["get", "list", "watch"]
-    return try await scene.cluster.account(
+    return try await fixture.cluster.account(
       "speaker",
       [
         PolicyRule(
@@ -48,47 +48,47 @@ import Testing
   }
 
   @Test func `Ready Pods count as speakers when Pods can only be listed`() async throws {
-    try await Scene.with { scene in
-      let client = try await account(scene, pods: ["get", "list"])
+    try await SpeakerFixture.with { fixture in
+      let client = try await account(fixture, pods: ["get", "list"])
       // This makes the second node the leader.
-      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
-      try await scene.withSpeaker(on: scene.nodes[1], client: client, logger: log.logger) {
+      try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
+      try await fixture.withSpeaker(on: fixture.nodes[1], client: client, logger: log.logger) {
         speaker in
-        try await speaker.isAnnouncing([scene.address])
+        try await speaker.isAnnouncing([fixture.address])
         await speaker.checks.wait(for: .configuration)
         expectOneWarning()
       }
     }
   }
 
-  @Test(.needsClusterOfItsOwn)
+  @Test(.needsExclusiveCluster)
   func `Every ready Node is a member when Pods cannot be read`() async throws {
-    try await Scene.with(isAlone: true) { scene in
-      let client = try await account(scene, pods: ["get"])
-      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
-      try await scene.withSpeaker(on: scene.nodes[1], client: client, logger: log.logger) {
+    try await SpeakerFixture.with(isExclusive: true) { fixture in
+      let client = try await account(fixture, pods: ["get"])
+      try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
+      try await fixture.withSpeaker(on: fixture.nodes[1], client: client, logger: log.logger) {
         second in
         try await log.line { $0.metadata["reason"] == "notOwner" }
-        try await scene.setNode(scene.nodes[0], ready: false)
-        try await second.isAnnouncing([scene.address])
+        try await fixture.setNode(fixture.nodes[0], ready: false)
+        try await second.isAnnouncing([fixture.address])
         expectOneWarning()
       }
     }
   }
 
   @Test func `Speakers find each other by gossip when Pods can only be listed`() async throws {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      let client = try await account(scene, pods: ["get", "list"])
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      let client = try await account(fixture, pods: ["get", "list"])
       let (first, second) = (try hosts.options(0), try hosts.options(1))
-      try await scene.withSpeaker(
-        on: scene.nodes[1], client: client, logger: log.logger, change: { $0.gossip = second }
+      try await fixture.withSpeaker(
+        on: fixture.nodes[1], client: client, logger: log.logger, change: { $0.gossip = second }
       ) { other in
-        try await other.isAnnouncing([scene.address])
-        try await scene.withSpeaker(
-          on: scene.nodes[0], client: client, change: { $0.gossip = first }
+        try await other.isAnnouncing([fixture.address])
+        try await fixture.withSpeaker(
+          on: fixture.nodes[0], client: client, change: { $0.gossip = first }
         ) { leader in
-          try await leader.isAnnouncing([scene.address])
+          try await leader.isAnnouncing([fixture.address])
           try await other.isAnnouncing([])
         }
         expectOneWarning()
@@ -97,43 +97,43 @@ import Testing
   }
 
   @Test func `Readiness is used instead of gossip when Pods cannot be read`() async throws {
-    try await Scene.with { scene in
-      let client = try await account(scene, pods: ["get"])
+    try await SpeakerFixture.with { fixture in
+      let client = try await account(fixture, pods: ["get"])
       let options = try hosts.options(0)
-      try await scene.withSpeaker(
-        on: scene.nodes[0], client: client, change: { $0.gossip = options }
-      ) { speaker in try await speaker.isAnnouncing([scene.address]) }
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], client: client, change: { $0.gossip = options }
+      ) { speaker in try await speaker.isAnnouncing([fixture.address]) }
     }
   }
 
   @Test func `Listed Pods determine membership when the key is also missing`() async throws {
-    try await Scene.with { scene in
-      let client = try await account(scene, pods: ["get", "list"])
-      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
+    try await SpeakerFixture.with { fixture in
+      let client = try await account(fixture, pods: ["get", "list"])
+      try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
       var options = try hosts.options(1)
       options.secretDirectory = "/nonexistent"
       let gossip = options
-      try await scene.withSpeaker(
-        on: scene.nodes[1], client: client, change: { $0.gossip = gossip }
-      ) { speaker in try await speaker.isAnnouncing([scene.address]) }
+      try await fixture.withSpeaker(
+        on: fixture.nodes[1], client: client, change: { $0.gossip = gossip }
+      ) { speaker in try await speaker.isAnnouncing([fixture.address]) }
     }
   }
 
-  @Test(.faultsOnRequest)
+  @Test(.faultInjection)
   func `A failed initial list is retried quickly`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      let client = try await account(scene, pods: ["get", "list"])
-      let fault = try scene.cluster.inject(
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let client = try await account(fixture, pods: ["get", "list"])
+      let fault = try fixture.cluster.inject(
         .status(500), ["pods"], verbs: ["list"],
-        users: ["system:serviceaccount:\(scene.namespace):speaker"], .init(count: 2))
+        users: ["system:serviceaccount:\(fixture.namespace):speaker"], .init(count: 2))
       let options = try hosts.options(0)
-      try await scene.withSpeaker(
-        on: scene.nodes[0], client: client, change: { $0.gossip = options }
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], client: client, change: { $0.gossip = options }
       ) { speaker in
         // This succeeds within 30 seconds, although successful lists are a minute apart.
-        try await speaker.isAnnouncing([scene.address])
+        try await speaker.isAnnouncing([fixture.address])
       }
-      #expect(fault.end().hits == 2)
+      #expect(fault.remove().affected == 2)
     }
   }
 }

@@ -10,39 +10,39 @@ import Testing
   private let hosts = GossipHosts()
 
   private func withSpeaker(
-    _ index: Int, of scene: Scene,
-    _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
+    _ index: Int, of fixture: SpeakerFixture,
+    _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     var options = try hosts.options(index)
-    options.watchesNodes = true
-    let announcer = RecordedAnnouncer(interfaces: [])
+    options.usesKernelProbes = true
+    let announcer = FakeLayer2Daemon(interfaces: [])
     let interface = ResponderInterface(
-      index: 1, name: "eth0", hardwareAddress: try hardwareAddress(index))
+      index: 1, name: "eth0", macAddress: try macAddress(index))
     announcer.setInterfaces([
       InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
     ])
-    try await scene.withSpeaker(
-      on: scene.nodes[index], announcer: announcer, change: { $0.gossip = options }, body)
+    try await fixture.withSpeaker(
+      on: fixture.nodes[index], announcer: announcer, change: { $0.gossip = options }, body)
   }
 
-  private func hardwareAddress(_ index: Int) throws -> MACAddress {
+  private func macAddress(_ index: Int) throws -> MACAddress {
     try #require(MACAddress(number: 0x0200_0000_0001 + UInt64(index)))
   }
 
   @Test func `While a speaker restarts, another speaker answers with its MAC address`()
     async throws
   {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      let links = LinkAddresses(["eth0": try hardwareAddress(0)])
-      try await withSpeaker(1, of: scene) { second in
-        try await second.isAnnouncing([scene.address])
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      let links = NodeMACAddresses(["eth0": try macAddress(0)])
+      try await withSpeaker(1, of: fixture) { second in
+        try await second.isAnnouncing([fixture.address])
         for _ in 0..<2 {
-          try await withSpeaker(0, of: scene) { first in
-            try await first.isAnnouncing([scene.address])
+          try await withSpeaker(0, of: fixture) { first in
+            try await first.isAnnouncing([fixture.address])
             try await second.announcer.eventually { $0.announced == [:] && $0.assisted == [:] }
           }
-          try await second.announcer.eventually { $0.assisted == [scene.address: links] }
+          try await second.announcer.eventually { $0.assisted == [fixture.address: links] }
           #expect(second.announcer.current.announced == [:])
         }
       }

@@ -16,46 +16,47 @@ import Testing
   private let hosts = GossipHosts()
 
   private func withSpeaker(
-    _ index: Int, of scene: Scene, runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
-    _ body: (RunningSpeaker<RecordedAnnouncer>) async throws -> Void
+    _ index: Int, of fixture: SpeakerFixture,
+    runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
+    _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     var options = try hosts.options(index)
-    options.watchesNodes = true
-    let announcer = RecordedAnnouncer(interfaces: [])
+    options.usesKernelProbes = true
+    let announcer = FakeLayer2Daemon(interfaces: [])
     let interface = ResponderInterface(
       index: 1, name: "eth0",
-      hardwareAddress: try #require(MACAddress(number: 0x0200_0000_0001 + UInt64(index))))
+      macAddress: try #require(MACAddress(number: 0x0200_0000_0001 + UInt64(index))))
     announcer.setInterfaces([
       InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
     ])
-    try await scene.withSpeaker(
-      on: scene.nodes[index], announcer: announcer, runProbe: runProbe,
+    try await fixture.withSpeaker(
+      on: fixture.nodes[index], announcer: announcer, runProbe: runProbe,
       change: { $0.gossip = options }, body)
   }
 
   @Test func `A speaker takes over from an absent owner through which the Service stops working`()
     async throws
   {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      try await withSpeaker(1, of: scene) { second in
-        func setOutcome(_ outcome: LinkInquiry.Connection.Outcome) {
-          second.announcer.testimony.withLock {
-            $0.connections = [.init(address: scene.address, port: 80, outcome: outcome)]
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      try await withSpeaker(1, of: fixture) { second in
+        func setOutcome(_ outcome: LinkProbe.Connection.Outcome) {
+          second.announcer.probeResult.withLock {
+            $0.connections = [.init(address: fixture.address, port: 80, outcome: outcome)]
           }
         }
         setOutcome(.open(after: .zero))
-        try await withSpeaker(0, of: scene) { first in
-          try await first.isAnnouncing([scene.address])
+        try await withSpeaker(0, of: fixture) { first in
+          try await first.isAnnouncing([fixture.address])
           try await second.announcer.eventually { $0.announced == [:] && $0.synProbes > 0 }
         }
         let count = second.announcer.current.synProbes
         try await second.announcer.eventually { $0.synProbes > count + 1 && $0.assisted != [:] }
         #expect(second.announcer.current.announced == [:])
         setOutcome(.refused(after: .zero))
-        _ = try await scene.event(
-          EventReason.nodeNotServing.rawValue, namespace: "default", about: scene.nodes[0])
-        try await second.isAnnouncing([scene.address])
+        _ = try await fixture.event(
+          EventReason.nodeNotServing.rawValue, namespace: "default", about: fixture.nodes[0])
+        try await second.isAnnouncing([fixture.address])
       }
     }
   }
@@ -63,15 +64,15 @@ import Testing
   @Test func `Another speaker reports a node without kube-proxy's rules and takes over`()
     async throws
   {
-    try await Scene.with { scene in
-      try await hosts.placePods(scene)
-      let api = try await scene.client.get(Service.self, "kubernetes", namespace: "default")
+    try await SpeakerFixture.with { fixture in
+      try await hosts.placePods(fixture)
+      let api = try await fixture.client.get(Service.self, "kubernetes", namespace: "default")
       let clusterIP = try #require(api.spec?.clusterIP.flatMap { IPAddress($0) })
       // An API server on the loopback address publishes no endpoint.
-      _ = try await scene.client.create(
+      _ = try await fixture.client.create(
         EndpointSlice(
           metadata: ObjectMeta(
-            name: scene.namespace, namespace: "default",
+            name: fixture.namespace, namespace: "default",
             labels: [EndpointSlice.serviceNameLabel: "kubernetes"]),
           addressType: "IPv4", endpoints: [.init(addresses: ["198.18.0.1"])],
           ports: [.init(port: 6443)]))
@@ -84,21 +85,21 @@ import Testing
           return hasRules ? .success : .timedOut
         }
       }
-      try await withSpeaker(1, of: scene) { second in
-        try await withSpeaker(0, of: scene, runProbe: runProbe) { first in
-          _ = try await scene.event(
-            EventReason.kubeProxyFailed.rawValue, namespace: "default", about: scene.nodes[0])
+      try await withSpeaker(1, of: fixture) { second in
+        try await withSpeaker(0, of: fixture, runProbe: runProbe) { first in
+          _ = try await fixture.event(
+            EventReason.kubeProxyFailed.rawValue, namespace: "default", about: fixture.nodes[0])
           try await first.isAnnouncing([])
-          try await second.isAnnouncing([scene.address])
-          _ = try await scene.cluster.eventually(
-            ConfigurationState.self, "speaker-\(scene.nodes[1])"
+          try await second.isAnnouncing([fixture.address])
+          _ = try await fixture.cluster.eventually(
+            ConfigurationState.self, "speaker-\(fixture.nodes[1])"
           ) { state in
             let failures = ConfigurationState.kubeProxyFailures(in: [state].compactMap(\.self))
-            return failures == [scene.nodes[0]: .rulesMissing]
+            return failures == [fixture.nodes[0]: .rulesMissing]
           }
         }
       }
-      try await scene.client.delete(EndpointSlice.self, scene.namespace, namespace: "default")
+      try await fixture.client.delete(EndpointSlice.self, fixture.namespace, namespace: "default")
     }
   }
 }

@@ -15,35 +15,35 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct SpeakerTests {
   @Test func `The leader announces and reports it in status, event and metric`() async throws {
-    try await Scene.with { scene in
-      let node = scene.nodes[0]
-      try await scene.withSpeaker(on: node) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        #expect(speaker.announcer.current.announced[scene.address] == .all)
+    try await SpeakerFixture.with { fixture in
+      let node = fixture.nodes[0]
+      try await fixture.withSpeaker(on: node) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        #expect(speaker.announcer.current.announced[fixture.address] == .all)
 
-        let statuses = try await scene.statuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.statuses("written") { $0.first?.status != nil }
         let status = try #require(statuses.first)
         #expect(statuses.count == 1)
         #expect(status.metadata.name.hasPrefix("l2-"))
         #expect(
-          status.metadata.labels == ServiceL2Status.labels(about: scene.service, node: node))
+          status.metadata.labels == ServiceL2Status.labels(for: fixture.service, node: node))
         #expect(
           status.status
             == ServiceL2Status.Status(
-              node: node, serviceName: "web", serviceNamespace: scene.namespace))
-        let pod = try await scene.client.get(
-          Pod.self, "speaker-\(node)", namespace: scene.namespace)
+              node: node, serviceName: "web", serviceNamespace: fixture.namespace))
+        let pod = try await fixture.client.get(
+          Pod.self, "speaker-\(node)", namespace: fixture.namespace)
         #expect(
           status.metadata.ownerReferences
             == [pod.ownerReference(controller: false, blockOwnerDeletion: false)])
 
-        let event = try await scene.event("nodeAssigned")
+        let event = try await fixture.event("nodeAssigned")
         #expect(event.message == "announcing from node \"\(node)\" with protocol \"layer2\"")
         #expect(event.type == "Normal")
         #expect(event.source?.component == "metallb-speaker")
         #expect(
           speaker.registry.render().contains(
-            "metallb_speaker_announced{ip=\"\(scene.address)\",node=\"\(node)\",protocol=\"layer2\",service=\"\(scene.service)\"} 1\n"
+            "metallb_speaker_announced{ip=\"\(fixture.address)\",node=\"\(node)\",protocol=\"layer2\",service=\"\(fixture.service)\"} 1\n"
           ))
         await speaker.checks.wait(for: .sockets)
         #expect(Set(speaker.checks.all) == Set(MetalLBSpeakerService.Check.allCases))
@@ -52,11 +52,11 @@ import Testing
   }
 
   @Test func `Reports whether the current configuration is valid`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      let node = scene.nodes[0]
-      try await scene.withSpeaker(on: node) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        let good = try await scene.state(of: node) { $0?.status?.result == "Valid" }
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let node = fixture.nodes[0]
+      try await fixture.withSpeaker(on: node) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        let good = try await fixture.state(of: node) { $0?.status?.result == "Valid" }
         #expect(good?.metadata.labels["metallb.io/component-type"] == "speaker")
         #expect(good?.metadata.labels["metallb.io/node-name"] == node)
         #expect(good?.metadata.ownerReferences.map(\.name) == ["speaker-\(node)"])
@@ -65,14 +65,14 @@ import Testing
             "configReconcilerValid", "acceptsQueries", "configReconcilerWarnings",
           ])
         #expect(good?.status?.conditions?.map(\.status) == ["True", "True", "False"])
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           IPAddressPool(
-            metadata: ObjectMeta(name: "bad", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "bad", namespace: fixture.namespace),
             spec: IPAddressPool.Spec(addresses: ["no address"])))
-        let bad = try await scene.state(of: node) { $0?.status?.result == "Invalid" }
+        let bad = try await fixture.state(of: node) { $0?.status?.result == "Invalid" }
         #expect(bad?.status?.errorSummary?.contains("bad") == true)
         #expect(bad?.metadata.annotations == [:])
-        #expect(speaker.announcer.current.announced[scene.address] == .all)
+        #expect(speaker.announcer.current.announced[fixture.address] == .all)
       }
     }
   }
@@ -80,11 +80,11 @@ import Testing
   @Test func `Reports advertised interfaces that its node lacks`() async throws {
     var spec = L2Advertisement.Spec()
     spec.interfaces = ["eth0", "eht1"]
-    try await Scene.with(nodes: 1, advertisement: spec) { scene in
-      let node = scene.nodes[0]
-      try await scene.withSpeaker(on: node) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        let warned = try await scene.state(of: node) {
+    try await SpeakerFixture.with(nodes: 1, advertisement: spec) { fixture in
+      let node = fixture.nodes[0]
+      try await fixture.withSpeaker(on: node) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        let warned = try await fixture.state(of: node) {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
         #expect(warned?.status?.result == "Valid")
@@ -92,7 +92,7 @@ import Testing
           warned?.status?.conditions?.last?.message.contains("no interface \"eht1\"") == true)
         // The missing interface appears.
         speaker.announcer.setInterfaces(["eth0", "eht1"])
-        _ = try await scene.state(of: node) {
+        _ = try await fixture.state(of: node) {
           $0?.status?.conditions?.last?.reason == "NoWarnings"
         }
       }
@@ -102,118 +102,118 @@ import Testing
   @Test func `Of two speakers one announces, and the other takes over when its node is lost`()
     async throws
   {
-    try await Scene.with { scene in
-      try await scene.withSpeaker(on: scene.nodes[1]) { second in
-        try await scene.withSpeaker(on: scene.nodes[0]) { first in
-          try await first.isAnnouncing([scene.address])
+    try await SpeakerFixture.with { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[1]) { second in
+        try await fixture.withSpeaker(on: fixture.nodes[0]) { first in
+          try await first.isAnnouncing([fixture.address])
           #expect(second.announcer.current.isUntouched)
 
-          try await scene.setNode(scene.nodes[0], ready: false)
-          try await second.isAnnouncing([scene.address])
+          try await fixture.setNode(fixture.nodes[0], ready: false)
+          try await second.isAnnouncing([fixture.address])
           try await first.isAnnouncing([])
-          let statuses = try await scene.statuses("moved") {
-            $0.count == 1 && $0.first?.status?.node == scene.nodes[1]
+          let statuses = try await fixture.statuses("moved") {
+            $0.count == 1 && $0.first?.status?.node == fixture.nodes[1]
           }
           #expect(statuses.count == 1)
           #expect(!first.registry.render().contains("metallb_speaker_announced"))
 
-          try await scene.setNode(scene.nodes[0], ready: true)
-          try await first.isAnnouncing([scene.address])
+          try await fixture.setNode(fixture.nodes[0], ready: true)
+          try await first.isAnnouncing([fixture.address])
           try await second.isAnnouncing([])
         }
         // The first speaker has withdrawn and stopped, but its Pod is still marked as ready.
-        try await scene.setSpeaker(on: scene.nodes[0], ready: false)
-        try await second.isAnnouncing([scene.address])
+        try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
+        try await second.isAnnouncing([fixture.address])
       }
     }
   }
 
   @Test func `Withdraws, removes its status and then closes on shutdown`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      let announcer = RecordedAnnouncer()
-      try await scene.withSpeaker(on: scene.nodes[0], announcer: announcer) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        _ = try await scene.statuses("written") { $0.first?.status != nil }
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let announcer = FakeLayer2Daemon()
+      try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        _ = try await fixture.statuses("written") { $0.first?.status != nil }
         #expect(!announcer.current.isStopped)
       }
       #expect(announcer.current.announced.isEmpty)
-      #expect(announcer.current.withdrawals == [scene.address: 1])
+      #expect(announcer.current.withdrawals == [fixture.address: 1])
       #expect(announcer.current.isStopped)
-      let left = try await scene.client.list(ServiceL2Status.self, namespace: scene.namespace)
+      let left = try await fixture.client.list(ServiceL2Status.self, namespace: fixture.namespace)
       #expect(left.items.isEmpty)
     }
   }
 
   @Test func `Announces nothing while its own speaker is not known to be alive`() async throws {
-    let log = RecordedLog()
-    try await Scene.with(nodes: 1) { scene in
-      try await scene.setSpeaker(on: scene.nodes[0], ready: false)
-      try await scene.withSpeaker(on: scene.nodes[0], logger: log.logger) { speaker in
-        let decision = try await log.line { $0.isWithdrawal(of: scene.service) }
+    let log = LogRecorder()
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
+      try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
+        let decision = try await log.line { $0.isWithdrawal(of: fixture.service) }
         #expect(decision.metadata["reason"] == "noCandidate")
         #expect(speaker.announcer.current.isUntouched)
-        try await scene.setSpeaker(on: scene.nodes[0], ready: true)
-        try await speaker.isAnnouncing([scene.address])
+        try await fixture.setSpeaker(on: fixture.nodes[0], ready: true)
+        try await speaker.isAnnouncing([fixture.address])
       }
     }
   }
 
   /// Each of these resources affects the decision, and is delayed in turn.
   @Test(
-    .faultsOnRequest,
+    .faultInjection,
     arguments: [
       "services", "endpointslices", "nodes", "pods", "ipaddresspools", "l2advertisements",
     ])
   func `Makes no decision until all required resources have been read`(
     resource: String
   ) async throws {
-    let log = RecordedLog()
-    try await Scene.with(nodes: 1) { scene in
-      let client = try await scene.cluster.account(
+    let log = LogRecorder()
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let client = try await fixture.cluster.account(
         "speaker", [PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: ["*"])])
-      let fault = try scene.cluster.inject(
+      let fault = try fixture.cluster.inject(
         .status(500), [resource], verbs: ["list", "watch"],
-        users: ["system:serviceaccount:\(scene.namespace):speaker"], .init(count: 2))
-      try await scene.withSpeaker(on: scene.nodes[0], client: client, logger: log.logger) {
+        users: ["system:serviceaccount:\(fixture.namespace):speaker"], .init(count: 2))
+      try await fixture.withSpeaker(on: fixture.nodes[0], client: client, logger: log.logger) {
         speaker in
-        try await speaker.isAnnouncing([scene.address])
-        #expect(!log.lines.contains { $0.isWithdrawal(of: scene.service) })
+        try await speaker.isAnnouncing([fixture.address])
+        #expect(!log.lines.contains { $0.isWithdrawal(of: fixture.service) })
       }
-      #expect(fault.end().hits == 2)
+      #expect(fault.remove().affected == 2)
     }
   }
 
   @Test func `Follows the lifecycle of a Service`() async throws {
-    try await Scene.with(nodes: 1) { scene in
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        let service = try await scene.client.get(
-          Service.self, "web", namespace: scene.namespace)
-        try await scene.setAddresses([other], of: service)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        let service = try await fixture.client.get(
+          Service.self, "web", namespace: fixture.namespace)
+        try await fixture.setAddresses([other], of: service)
         try await speaker.isAnnouncing([other])
-        #expect(speaker.announcer.current.withdrawals == [scene.address: 1])
+        #expect(speaker.announcer.current.withdrawals == [fixture.address: 1])
 
         // The Service no longer has a usable endpoint.
-        try await scene.client.delete(
-          EndpointSlice.self, "web-1", namespace: scene.namespace)
+        try await fixture.client.delete(
+          EndpointSlice.self, "web-1", namespace: fixture.namespace)
         try await speaker.isAnnouncing([])
-        _ = try await scene.statuses("removed") { $0.isEmpty }
+        _ = try await fixture.statuses("removed") { $0.isEmpty }
 
-        try await scene.client.delete(Service.self, "web", namespace: scene.namespace)
-        try await scene.createService()
-        try await speaker.isAnnouncing([scene.address])
-        _ = try await scene.statuses("written again") { $0.first?.status != nil }
-        try await scene.client.delete(
-          IPAddressPool.self, "gold", namespace: scene.namespace)
+        try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
+        try await fixture.createService()
+        try await speaker.isAnnouncing([fixture.address])
+        _ = try await fixture.statuses("written again") { $0.first?.status != nil }
+        try await fixture.client.delete(
+          IPAddressPool.self, "gold", namespace: fixture.namespace)
         try await speaker.isAnnouncing([])
-        _ = try await scene.statuses("removed") { $0.isEmpty }
+        _ = try await fixture.statuses("removed") { $0.isEmpty }
       }
     }
   }
 
   @Test func `Reads pools from the legacy ConfigMap`() async throws {
-    try await Scene.with(nodes: 1) { scene in
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let legacy = """
         address-pools:
         - name: old
@@ -221,13 +221,13 @@ import Testing
           addresses: [198.51.100.0/24]
         """
       let address = try #require(IPAddress("198.51.100.7"))
-      let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
-      try await scene.setAddresses([address], of: service)
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
+      let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
+      try await fixture.setAddresses([address], of: service)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         await speaker.checks.wait(for: .configuration)
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           ConfigMap(
-            metadata: ObjectMeta(name: "config", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "config", namespace: fixture.namespace),
             data: ["config": legacy]))
         try await speaker.isAnnouncing([address])
       }
@@ -239,28 +239,28 @@ import Testing
   {
     var advertisement = L2Advertisement.Spec()
     advertisement.interfaces = ["eth9", "eth8"]
-    try await Scene.with(nodes: 1, advertisement: advertisement) { scene in
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        let event = try await scene.event("announceFailed")
-        for name in ["\(scene.address)", "node \"\(scene.nodes[0])\"", "layer2", "eth8, eth9"] {
+    try await SpeakerFixture.with(nodes: 1, advertisement: advertisement) { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        let event = try await fixture.event("announceFailed")
+        for name in ["\(fixture.address)", "node \"\(fixture.nodes[0])\"", "layer2", "eth8, eth9"] {
           #expect(event.message?.contains(name) == true)
         }
         #expect(event.type == "Warning")
         #expect(speaker.announcer.current.isUntouched)
 
         speaker.announcer.setInterfaces(["eth0", "eth9"])
-        try await speaker.isAnnouncing([scene.address])
-        #expect(speaker.announcer.current.announced[scene.address] == .named(["eth8", "eth9"]))
-        let statuses = try await scene.statuses("written") { $0.first?.status != nil }
+        try await speaker.isAnnouncing([fixture.address])
+        #expect(speaker.announcer.current.announced[fixture.address] == .named(["eth8", "eth9"]))
+        let statuses = try await fixture.statuses("written") { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth9"])
 
         speaker.announcer.setInterfaces(["eth0", "eth8", "eth9"])
-        _ = try await scene.statuses("names both") {
+        _ = try await fixture.statuses("names both") {
           $0.first?.status?.interfaces?.map(\.name) == ["eth8", "eth9"]
         }
         speaker.announcer.setInterfaces(["eth0"])
         try await speaker.isAnnouncing([])
-        _ = try await scene.statuses("removed") { $0.isEmpty }
+        _ = try await fixture.statuses("removed") { $0.isEmpty }
       }
     }
   }
@@ -270,22 +270,22 @@ import Testing
   {
     var spec = L2Advertisement.Spec()
     spec.interfaces = ["eth0"]
-    try await Scene.with(nodes: 1, advertisement: spec) { scene in
-      let node = scene.nodes[0]
-      let announcer = RecordedAnnouncer()
+    try await SpeakerFixture.with(nodes: 1, advertisement: spec) { fixture in
+      let node = fixture.nodes[0]
+      let announcer = FakeLayer2Daemon()
       announcer.setInterfaces([
         InterfaceStatus(index: 1, name: "eth0", master: "br0", usability: .unusable(.hasMaster)),
         InterfaceStatus(
           index: 2, name: "br0",
-          usability: .usable(ResponderInterface(index: 2, name: "br0", hardwareAddress: .zero))),
+          usability: .usable(ResponderInterface(index: 2, name: "br0", macAddress: .zero))),
       ])
-      try await scene.withSpeaker(on: node, announcer: announcer) { speaker in
-        let event = try await scene.event("announceFailed")
-        let cause = InterfaceObstacle.unusable("eth0", .hasMaster, master: "br0").description
-        for name in ["\(scene.address)", "node \"\(node)\"", "layer2", cause] {
+      try await fixture.withSpeaker(on: node, announcer: announcer) { speaker in
+        let event = try await fixture.event("announceFailed")
+        let cause = InterfaceProblem.unusable("eth0", .hasMaster, master: "br0").description
+        for name in ["\(fixture.address)", "node \"\(node)\"", "layer2", cause] {
           #expect(event.message?.contains(name) == true)
         }
-        let warned = try await scene.state(of: node) {
+        let warned = try await fixture.state(of: node) {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
         #expect(
@@ -294,8 +294,8 @@ import Testing
         #expect(announcer.current.isUntouched)
         #expect(!speaker.registry.render().contains("metallb_speaker_announced{"))
         announcer.setInterfaces(["eth0"])
-        try await speaker.isAnnouncing([scene.address])
-        let statuses = try await scene.statuses("written") { $0.first?.status != nil }
+        try await speaker.isAnnouncing([fixture.address])
+        let statuses = try await fixture.statuses("written") { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth0"])
       }
     }
@@ -304,22 +304,22 @@ import Testing
   @Test func `IPv6 is not announced without a link-local address, and an event is emitted`()
     async throws
   {
-    try await Scene.with(nodes: 1) { scene in
-      _ = try await scene.client.create(
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      _ = try await fixture.client.create(
         IPAddressPool(
-          metadata: ObjectMeta(name: "both", namespace: scene.namespace),
+          metadata: ObjectMeta(name: "both", namespace: fixture.namespace),
           spec: IPAddressPool.Spec(addresses: ["198.51.100.0/24", "fd98::/112"])))
       let addresses = ["198.51.100.7", "fd98::7"].compactMap { IPAddress($0) }
-      let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
-      try await scene.setAddresses(addresses, of: service)
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        let event = try await scene.event("announceFailed")
-        for name in ["fd98::7", "node \"\(scene.nodes[0])\"", "layer2", "link-local"] {
+      let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
+      try await fixture.setAddresses(addresses, of: service)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        let event = try await fixture.event("announceFailed")
+        for name in ["fd98::7", "node \"\(fixture.nodes[0])\"", "layer2", "link-local"] {
           #expect(event.message?.contains(name) == true)
         }
         try await speaker.isAnnouncing([addresses[0]])
         let interface = ResponderInterface(
-          index: 1, name: "eth0", hardwareAddress: .zero, linkLocalAddress: IPv6Address("fe80::1"))
+          index: 1, name: "eth0", macAddress: .zero, linkLocalAddress: IPv6Address("fe80::1"))
         speaker.announcer.setInterfaces([
           InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
         ])
@@ -333,22 +333,22 @@ import Testing
   @Test func `Reports once that the node's kernel answers ARP requests for a Service address`()
     async throws
   {
-    try await Scene.with { scene in
+    try await SpeakerFixture.with { fixture in
       // Use the node that does not announce the Service.
-      let node = scene.nodes[1]
-      let announcer = RecordedAnnouncer()
-      guard case .v4(let address) = scene.address else {
-        Issue.record("\(scene.address)")
+      let node = fixture.nodes[1]
+      let announcer = FakeLayer2Daemon()
+      guard case .v4(let address) = fixture.address else {
+        Issue.record("\(fixture.address)")
         return
       }
       announcer.kernelAddresses = KernelAddresses(
-        holders: [address: "kube-ipvs0"], arpIgnore: ["eth0": 0])
-      try await scene.withSpeaker(on: node, announcer: announcer) { _ in
-        let event = try await scene.event("kernelAnswersARP", namespace: "default", about: node)
+        interfaceNames: [address: "kube-ipvs0"], arpIgnore: ["eth0": 0])
+      try await fixture.withSpeaker(on: node, announcer: announcer) { _ in
+        let event = try await fixture.event("kernelAnswersARP", namespace: "default", about: node)
         #expect(event.involvedObject.kind == "Node")
         #expect(event.type == "Warning")
         for name in [
-          node, "\(address)", "\(scene.service)", "eth0", "kube-ipvs0", "arp_ignore is 0",
+          node, "\(address)", "\(fixture.service)", "eth0", "kube-ipvs0", "arp_ignore is 0",
         ] {
           #expect(event.message?.contains(name) == true)
         }
@@ -358,33 +358,33 @@ import Testing
   }
 
   @Test func `Reconciling an announced Service again changes nothing`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        let before = try await scene.statuses("written") { $0.first?.status != nil }
-        _ = try await scene.event("nodeAssigned")
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        let before = try await fixture.statuses("written") { $0.first?.status != nil }
+        _ = try await fixture.event("nodeAssigned")
         // A new configuration reconciles every Service. The Service in the second pool shows that this has happened.
         let address = try #require(IPAddress("198.51.100.7"))
-        _ = try await scene.client.create(
+        _ = try await fixture.client.create(
           IPAddressPool(
-            metadata: ObjectMeta(name: "silver", namespace: scene.namespace),
+            metadata: ObjectMeta(name: "silver", namespace: fixture.namespace),
             spec: IPAddressPool.Spec(addresses: ["198.51.100.0/24"])))
         var spec = Service.Spec(type: "LoadBalancer")
         spec.ports = [Service.Port(port: 80)]
-        spec.loadBalancerClass = scene.loadBalancerClass
-        let second = try await scene.client.create(
-          Service(metadata: ObjectMeta(name: "zz", namespace: scene.namespace), spec: spec))
-        try await scene.setAddresses([address], of: second)
-        _ = try await scene.client.create(
+        spec.loadBalancerClass = fixture.loadBalancerClass
+        let second = try await fixture.client.create(
+          Service(metadata: ObjectMeta(name: "zz", namespace: fixture.namespace), spec: spec))
+        try await fixture.setAddresses([address], of: second)
+        _ = try await fixture.client.create(
           EndpointSlice(
             metadata: ObjectMeta(
-              name: "zz-1", namespace: scene.namespace,
+              name: "zz-1", namespace: fixture.namespace,
               labels: [EndpointSlice.serviceNameLabel: "zz"]), addressType: "IPv4",
             endpoints: [.init(addresses: ["10.1.0.2"])]))
-        try await speaker.isAnnouncing([scene.address, address])
-        let after = try await scene.statuses("both") { $0.count { $0.status != nil } == 2 }
+        try await speaker.isAnnouncing([fixture.address, address])
+        let after = try await fixture.statuses("both") { $0.count { $0.status != nil } == 2 }
         #expect(after.contains { $0.metadata == before.first?.metadata })
-        let events = try await scene.client.list(Event.self, namespace: scene.namespace).items
+        let events = try await fixture.client.list(Event.self, namespace: fixture.namespace).items
           .filter { $0.reason == "nodeAssigned" && $0.involvedObject.name == "web" }
         #expect(events.map(\.count) == [1])
         #expect(speaker.announcer.current.withdrawals.isEmpty)
@@ -393,63 +393,63 @@ import Testing
   }
 
   @Test func `Replaces duplicate status objects and those of other nodes or Pods`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      let stranger = OwnerReference(
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let unrelatedOwner = OwnerReference(
         apiVersion: "v1", kind: "Pod", name: "speaker-old", uid: "00000000-gone")
       let make = { (node: String, owner: OwnerReference?) in
         ServiceL2Status(
           metadata: ObjectMeta(
-            generateName: "l2-", namespace: scene.namespace,
-            labels: ServiceL2Status.labels(about: scene.service, node: node),
+            generateName: "l2-", namespace: fixture.namespace,
+            labels: ServiceL2Status.labels(for: fixture.service, node: node),
             ownerReferences: owner.map { [$0] } ?? []))
       }
       for object in [
-        make("elsewhere", nil), make(scene.nodes[0], nil), make(scene.nodes[0], stranger),
-      ] { _ = try await scene.client.create(object) }
-      try await scene.withSpeaker(on: scene.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([scene.address])
-        let left = try await scene.statuses("cleaned") {
-          $0.count == 1 && $0.first?.status?.node == scene.nodes[0]
+        make("elsewhere", nil), make(fixture.nodes[0], nil), make(fixture.nodes[0], unrelatedOwner),
+      ] { _ = try await fixture.client.create(object) }
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        let left = try await fixture.statuses("cleaned") {
+          $0.count == 1 && $0.first?.status?.node == fixture.nodes[0]
         }
-        #expect(left.first?.metadata.ownerReferences.first?.name == "speaker-\(scene.nodes[0])")
+        #expect(left.first?.metadata.ownerReferences.first?.name == "speaker-\(fixture.nodes[0])")
       }
     }
   }
 
   @Test func `Removes its status object for a Service that it does not announce`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      let labels = ServiceL2Status.labels(about: scene.service, node: scene.nodes[0])
-      _ = try await scene.client.create(
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let labels = ServiceL2Status.labels(for: fixture.service, node: fixture.nodes[0])
+      _ = try await fixture.client.create(
         ServiceL2Status(
-          metadata: ObjectMeta(generateName: "l2-", namespace: scene.namespace, labels: labels)))
-      try await scene.withSpeaker(
-        on: scene.nodes[0], change: { $0.loadBalancerClass = "example.com/other" }
+          metadata: ObjectMeta(generateName: "l2-", namespace: fixture.namespace, labels: labels)))
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], change: { $0.loadBalancerClass = "example.com/other" }
       ) { _ in
-        _ = try await scene.statuses("removed") { $0.isEmpty }
+        _ = try await fixture.statuses("removed") { $0.isEmpty }
       }
     }
   }
 
   @Test func `Handles only Services of its class`() async throws {
-    try await Scene.with(nodes: 1) { scene in
-      try await scene.withSpeaker(
-        on: scene.nodes[0], change: { $0.loadBalancerClass = "example.com/ours" }
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], change: { $0.loadBalancerClass = "example.com/ours" }
       ) { speaker in
         await speaker.checks.wait(for: .configuration)
-        try await scene.client.delete(Service.self, "web", namespace: scene.namespace)
+        try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
         var spec = Service.Spec(type: "LoadBalancer")
         spec.ports = [Service.Port(port: 80)]
         spec.loadBalancerClass = "example.com/ours"
-        let created = try await scene.client.create(
-          Service(metadata: ObjectMeta(name: "web", namespace: scene.namespace), spec: spec))
-        try await scene.setAddresses([scene.address], of: created)
-        try await speaker.isAnnouncing([scene.address])
+        let created = try await fixture.client.create(
+          Service(metadata: ObjectMeta(name: "web", namespace: fixture.namespace), spec: spec))
+        try await fixture.setAddresses([fixture.address], of: created)
+        try await speaker.isAnnouncing([fixture.address])
       }
     }
   }
 }
 
-extension Scene {
+extension SpeakerFixture {
   /// Waits until the `ConfigurationState` of a Node's speaker satisfies the condition and returns it.
   func state(
     of node: String, _ condition: (ConfigurationState?) -> Bool

@@ -15,25 +15,25 @@ import Testing
   func `A speaker keeps announcing and logs no error while it is being uninstalled`()
     async throws
   {
-    let log = RecordedLog()
-    try await Scene.with(nodes: 1) { scene in
+    let log = LogRecorder()
+    try await SpeakerFixture.with(nodes: 1) { fixture in
       let address = try #require(IPAddress("198.51.100.7"))
-      let service = try await scene.client.get(Service.self, "web", namespace: scene.namespace)
-      try await scene.setAddresses([address], of: service)
-      let rendered = try await scene.client.create(
+      let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
+      try await fixture.setAddresses([address], of: service)
+      let rendered = try await fixture.client.create(
         ConfigMap(
           metadata: ObjectMeta(
-            name: "config", namespace: scene.namespace,
+            name: "config", namespace: fixture.namespace,
             labels: [LegacyDocument.renderedByLabel: LegacyDocument.renderedByOperator]),
           data: [
             "config":
               "address-pools: [{name: old, protocol: layer2, addresses: [198.51.100.0/24]}]"
           ]))
-      try await scene.withSpeaker(on: scene.nodes[0], logger: log.logger) { speaker in
+      try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
         try await speaker.isAnnouncing([address])
-        try await scene.client.delete(rendered)
+        try await fixture.client.delete(rendered)
         // The changed result shows that the speaker has seen the deletion.
-        _ = try await scene.state(of: speaker.node) { $0?.status?.result == "Invalid" }
+        _ = try await fixture.state(of: speaker.node) { $0?.status?.result == "Invalid" }
         #expect(speaker.announcer.current.announced == [address: .all])
         #expect(speaker.announcer.current.withdrawals.isEmpty)
         #expect(log.lines.filter { $0.level >= .error }.isEmpty)

@@ -21,8 +21,8 @@ import Testing
     let flows = UntranslatedFlows.flows(to: addresses, in: Array(Self.table.utf8))
     #expect(
       flows == [
-        SpeakerAnswer.Flow(from: "192.0.2.7", fromPort: 5000, to: "192.0.2.200", port: 514),
-        SpeakerAnswer.Flow(
+        SpeakerResponse.Flow(from: "192.0.2.7", fromPort: 5000, to: "192.0.2.200", port: 514),
+        SpeakerResponse.Flow(
           from: "2001:0db8:0000:0000:0000:0000:0000:0007", fromPort: 5000, to: "2001:db8::200",
           port: 514),
       ])

@@ -13,11 +13,12 @@ import Testing
     hasLinkAddresses: Bool = false
   ) throws -> SpeakerSimulation {
     var simulation = try SpeakerSimulation(
-      nodes: nodes, services: max(12, nodes), parameters: parameters, isGraceful: true, seed: seed)
+      nodes: nodes, services: max(12, nodes), parameters: parameters, usesGracefulRestart: true,
+      seed: seed)
     simulation.hasLinkAddresses = hasLinkAddresses
     for node in 0..<nodes { try simulation.boot(node) }
     simulation.run(for: .seconds(6) + .milliseconds(50) * Int(seed))
-    try #require(simulation.isAsItShouldBe, "\(simulation.picture)")
+    try #require(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     return simulation
   }
 
@@ -61,8 +62,10 @@ import Testing
     simulation.run(for: limit)
     for service in simulation.services.values {
       #expect(
-        simulation.nodeKnownToClient(for: service.address).map { simulation.isRunning($0) } == true,
-        "\(simulation.nodeCount) nodes: \(simulation.picture)", sourceLocation: sourceLocation)
+        simulation.nodeCachedByClient(for: service.address).map { simulation.isRunning($0) }
+          == true,
+        "\(simulation.nodeCount) nodes: \(simulation.ownershipSummary)",
+        sourceLocation: sourceLocation)
     }
   }
 
@@ -97,7 +100,7 @@ import Testing
     simulation.run(for: .milliseconds(3700), during: .bothDirections, of: 0)
     simulation.run(for: .seconds(5))
     #expect(takeovers(in: simulation, from: before, since: time).allSatisfy { $0.node != 0 })
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test(arguments: [2, 3, 5])
@@ -114,7 +117,7 @@ import Testing
   {
     var simulation = try cluster(nodes, seed: 1, hasLinkAddresses: true)
     let (before, time, node) = (owners(simulation), simulation.now, try busyNode(simulation))
-    simulation.network.part([node], from: Set(0..<nodes))
+    simulation.network.partition([node], from: Set(0..<nodes))
     // Gossip removes a dead member from its table after 30 seconds.
     simulation.run(for: .seconds(45))
     simulation.run(for: .seconds(3), during: .bothDirections, of: node)
@@ -130,7 +133,7 @@ import Testing
   func `A node that crashes while its gossip interface is down is replaced`(nodes: Int) throws {
     var simulation = try cluster(nodes, seed: 2, hasLinkAddresses: true)
     let node = try busyNode(simulation)
-    simulation.network.part([node], from: Set(0..<nodes))
+    simulation.network.partition([node], from: Set(0..<nodes))
     simulation.run(for: .seconds(10))
     expectFailover(of: node, in: &simulation, within: .seconds(4))
   }
@@ -142,8 +145,8 @@ import Testing
     var simulation = try cluster(nodes, seed: 3, hasLinkAddresses: true)
     let node = try busyNode(simulation)
     let others = (0..<nodes).filter { $0 != node }
-    simulation.network.part([node], from: Set(others))
-    simulation.network.cutAPI = [node]
+    simulation.network.partition([node], from: Set(others))
+    simulation.network.apiDisconnectedNodes = [node]
     simulation.run(for: .seconds(10))
     simulation.markNotReady(node)
     for _ in 0..<15 {
@@ -154,7 +157,7 @@ import Testing
     }
     simulation.heal()
     simulation.run(for: .seconds(12))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   // MARK: Restarts
@@ -190,7 +193,7 @@ import Testing
       simulation.run(for: .seconds(4))
     }
     #expect(takeovers(in: simulation, from: before, since: time) == [])
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test func `A speaker takes over when the speakers that it waits for do not start`() throws {
@@ -199,11 +202,11 @@ import Testing
     simulation.run(for: .seconds(2))
     try simulation.boot(0)
     simulation.run(for: .milliseconds(5100))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test func `Overlapping restarts and power failures leave no address with two owners`() throws {
-    try RestartLife.run(seed: 109_100)
+    try RestartScenario.run(seed: 109_100)
   }
 
   /// If gossip missed one member, that member would keep replying for the node's addresses for several seconds.
@@ -218,6 +221,6 @@ import Testing
     #expect(simulation.nodesThatCountAsMember(node) == Array(0..<5))
     // A previous owner replies until it sees an announcement, and the second one is sent after 1.1 seconds.
     simulation.run(for: .milliseconds(1200))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 }

@@ -8,24 +8,24 @@ import Testing
 @Suite struct GracefulRestartTests {
   private func cluster(_ nodes: Int, seed: UInt64) throws -> SpeakerSimulation {
     var parameters = MemberlistParameters.lan
-    parameters.toleratedSilence = .zero
+    parameters.unreachableTimeout = .zero
     var simulation = try SpeakerSimulation(
-      nodes: nodes, services: 12, parameters: parameters, isGraceful: true, seed: seed)
+      nodes: nodes, services: 12, parameters: parameters, usesGracefulRestart: true, seed: seed)
     for node in 0..<nodes { try simulation.boot(node) }
-    _ = simulation.run(until: \.isAsItShouldBe, within: .seconds(10))
+    _ = simulation.run(until: \.hasExpectedOwners, within: .seconds(10))
     simulation.run(for: .seconds(10))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     return simulation
   }
 
-  private func nodesKnownToClient(_ simulation: SpeakerSimulation) -> [IPAddress: Int] {
+  private func nodesCachedByClient(_ simulation: SpeakerSimulation) -> [IPAddress: Int] {
     simulation.services.values.reduce(into: [:]) { known, service in
-      known[service.address] = simulation.nodeKnownToClient(for: service.address)
+      known[service.address] = simulation.nodeCachedByClient(for: service.address)
     }
   }
 
   /// Runs for `duration` and expects that no address is unanswered for longer than `limit`.
-  private func expectSilence(
+  private func expectOutage(
     of simulation: inout SpeakerSimulation, for duration: Duration, atMost limit: Duration,
     sourceLocation: SourceLocation = #_sourceLocation
   ) {
@@ -40,7 +40,7 @@ import Testing
         longest = max(longest, silence[address] ?? .zero)
       }
     }
-    #expect(longest <= limit, "\(simulation.picture)", sourceLocation: sourceLocation)
+    #expect(longest <= limit, "\(simulation.ownershipSummary)", sourceLocation: sourceLocation)
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
@@ -48,17 +48,17 @@ import Testing
     seed: UInt64, nodes: Int
   ) throws {
     var simulation = try cluster(nodes, seed: seed)
-    let known = nodesKnownToClient(simulation)
+    let known = nodesCachedByClient(simulation)
     let time = simulation.now
     for node in 0..<nodes {
       simulation.terminate(node, after: .milliseconds(300))
-      expectSilence(of: &simulation, for: .seconds(4), atMost: .milliseconds(20))
+      expectOutage(of: &simulation, for: .seconds(4), atMost: .milliseconds(20))
       try simulation.boot(node)
-      expectSilence(of: &simulation, for: .seconds(6), atMost: .milliseconds(20))
+      expectOutage(of: &simulation, for: .seconds(6), atMost: .milliseconds(20))
     }
-    #expect(nodesKnownToClient(simulation) == known)
+    #expect(nodesCachedByClient(simulation) == known)
     #expect(simulation.moves.allSatisfy { $0.time <= time || known[$0.address] == $0.node })
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   /// The kubelet restarts a speaker immediately after the first crash, and after 10 seconds the next time. By then
@@ -68,15 +68,15 @@ import Testing
     seed: UInt64, row: (nodes: Int, seconds: Int)
   ) throws {
     var simulation = try cluster(row.nodes, seed: seed)
-    let known = nodesKnownToClient(simulation)
+    let known = nodesCachedByClient(simulation)
     let time = simulation.now
     simulation.kill(0)
-    expectSilence(of: &simulation, for: .seconds(row.seconds), atMost: .milliseconds(700))
+    expectOutage(of: &simulation, for: .seconds(row.seconds), atMost: .milliseconds(700))
     try simulation.boot(0)
-    expectSilence(of: &simulation, for: .seconds(6), atMost: .milliseconds(20))
+    expectOutage(of: &simulation, for: .seconds(6), atMost: .milliseconds(20))
     #expect(simulation.moves.allSatisfy { $0.time <= time || known[$0.address] == $0.node })
-    #expect(nodesKnownToClient(simulation) == known)
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(nodesCachedByClient(simulation) == known)
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
@@ -85,12 +85,12 @@ import Testing
   ) throws {
     var simulation = try cluster(nodes, seed: seed)
     simulation.cutPower(1)
-    expectSilence(of: &simulation, for: .seconds(10), atMost: .seconds(1))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    expectOutage(of: &simulation, for: .seconds(10), atMost: .seconds(1))
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     try simulation.boot(1)
-    _ = simulation.run(until: \.isAsItShouldBe, within: .seconds(12))
-    expectSilence(of: &simulation, for: .seconds(10), atMost: .zero)
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    _ = simulation.run(until: \.hasExpectedOwners, within: .seconds(12))
+    expectOutage(of: &simulation, for: .seconds(10), atMost: .zero)
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
@@ -99,8 +99,8 @@ import Testing
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))
     simulation.cutPower(0)
-    expectSilence(of: &simulation, for: .seconds(10), atMost: .milliseconds(600))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    expectOutage(of: &simulation, for: .seconds(10), atMost: .milliseconds(600))
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
@@ -109,20 +109,20 @@ import Testing
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))
     simulation.cutPower(1)
-    expectSilence(of: &simulation, for: .seconds(10), atMost: .seconds(1))
+    expectOutage(of: &simulation, for: .seconds(10), atMost: .seconds(1))
     try simulation.boot(0)
-    _ = simulation.run(until: \.isAsItShouldBe, within: .seconds(5))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    _ = simulation.run(until: \.hasExpectedOwners, within: .seconds(5))
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `A speaker that does not return loses its addresses after 30 seconds`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.kill(0)
-    expectSilence(of: &simulation, for: .seconds(25), atMost: .milliseconds(700))
-    #expect(!simulation.isAsItShouldBe)
-    expectSilence(of: &simulation, for: .seconds(10), atMost: .milliseconds(20))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    expectOutage(of: &simulation, for: .seconds(25), atMost: .milliseconds(700))
+    #expect(!simulation.hasExpectedOwners)
+    expectOutage(of: &simulation, for: .seconds(10), atMost: .milliseconds(20))
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
@@ -145,10 +145,10 @@ import Testing
     simulation.setInterface(of: 0, isPresent: true)
     try simulation.boot(0)
     simulation.run(for: .seconds(8))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     for service in simulation.services.values {
       #expect(
-        simulation.nodeKnownToClient(for: service.address)
+        simulation.nodeCachedByClient(for: service.address)
           == simulation.owners(of: service.address).first)
     }
   }

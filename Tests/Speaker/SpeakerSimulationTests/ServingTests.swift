@@ -12,12 +12,12 @@ import Testing
 
     init(_ nodes: Int, seed: UInt64, rejectsProbes: Bool = false) throws {
       simulation = try SpeakerSimulation(
-        nodes: nodes, services: 6, parameters: .lan, isGraceful: true, seed: seed)
+        nodes: nodes, services: 6, parameters: .lan, usesGracefulRestart: true, seed: seed)
       simulation.workloads = SimulatedWorkloads()
       simulation.workloads?.rejectsProbes = rejectsProbes
       for node in 0..<nodes { try simulation.boot(node) }
       simulation.run(for: .seconds(8) + .milliseconds(seed * 137 % 1000))
-      try #require(simulation.isAsItShouldBe)
+      try #require(simulation.hasExpectedOwners)
       let address = try #require(simulation.services.values.map(\.address).min())
       owner = try #require(simulation.owners(of: address).first)
     }
@@ -27,7 +27,7 @@ import Testing
     }
 
     mutating func recovers() -> Bool {
-      simulation.run(until: \.isAsItShouldBe, within: .seconds(20))
+      simulation.run(until: \.hasExpectedOwners, within: .seconds(20))
     }
 
     /// Returns the moves to other nodes that `body` causes.
@@ -125,7 +125,7 @@ import Testing
     var cluster = try Cluster(3, seed: 1)
     cluster.simulation.workloads?.missingRules = [0, 1, 2]
     cluster.simulation.run(for: .seconds(20))
-    #expect(cluster.simulation.isAsItShouldBe, "\(cluster.simulation.picture)")
+    #expect(cluster.simulation.hasExpectedOwners, "\(cluster.simulation.ownershipSummary)")
   }
 
   @Test func `An API server outage moves no address, even if one kube-proxy catches up late`()

@@ -8,27 +8,27 @@ import Testing
   /// Returns a cluster that has converged, so that every address has its owner.
   private func cluster(
     _ nodes: Int, services: Int = 12,
-    peerKnowledge: SpeakerSimulation.PeerKnowledge = .nodeAddresses, seed: UInt64
+    peerIdentification: SpeakerSimulation.PeerIdentification = .nodeAddresses, seed: UInt64
   ) throws -> SpeakerSimulation {
     var simulation = try SpeakerSimulation(
-      nodes: nodes, services: services, peerKnowledge: peerKnowledge, seed: seed)
+      nodes: nodes, services: services, peerIdentification: peerIdentification, seed: seed)
     for node in 0..<nodes { try simulation.boot(node) }
-    settle(&simulation, within: .seconds(10))
+    runToConvergence(&simulation, within: .seconds(10))
     simulation.run(for: .seconds(8))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     return simulation
   }
 
-  private func settle(_ simulation: inout SpeakerSimulation, within limit: Duration) {
-    let isSettled = simulation.run(until: \.isAsItShouldBe, within: limit)
-    #expect(isSettled, "\(simulation.picture)")
+  private func runToConvergence(_ simulation: inout SpeakerSimulation, within limit: Duration) {
+    let isSettled = simulation.run(until: \.hasExpectedOwners, within: limit)
+    #expect(isSettled, "\(simulation.ownershipSummary)")
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `The addresses of a crashed node have owners within two seconds`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.cutPower(0)
-    settle(&simulation, within: .seconds(2))
+    runToConvergence(&simulation, within: .seconds(2))
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
@@ -56,7 +56,7 @@ import Testing
         #expect(move.node == node)
         #expect(simulation.leader(of: move.address, among: [0, 1, 2]) == node)
       }
-      #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+      #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     }
   }
 
@@ -70,7 +70,7 @@ import Testing
         #expect(!simulation.owners(of: service.address).isEmpty)
       }
     }
-    #expect(simulation.isAsItShouldBe)
+    #expect(simulation.hasExpectedOwners)
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
@@ -85,17 +85,17 @@ import Testing
             == [simulation.leader(of: service.address, among: [0, 2])]
         }
       }, within: .milliseconds(300))
-    #expect(isMoved, "\(simulation.picture)")
+    #expect(isMoved, "\(simulation.ownershipSummary)")
     simulation.setLink(of: 1, isUp: true)
-    settle(&simulation, within: .seconds(2))
+    runToConvergence(&simulation, within: .seconds(2))
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerKnowledge.allCases)
+  @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerIdentification.allCases)
   func `Each address has one owner when gossip is partitioned but the link is shared`(
-    seed: UInt64, peerKnowledge: SpeakerSimulation.PeerKnowledge
+    seed: UInt64, peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
-    var simulation = try cluster(4, peerKnowledge: peerKnowledge, seed: seed)
-    simulation.network.part([0, 1], from: [2, 3])
+    var simulation = try cluster(4, peerIdentification: peerIdentification, seed: seed)
+    simulation.network.partition([0, 1], from: [2, 3])
     simulation.run(for: .seconds(8))
     // Each side would announce all addresses, but sees the other side on the link.
     for _ in 0..<20 {
@@ -106,16 +106,16 @@ import Testing
             == [simulation.leader(of: service.address, among: [0, 1, 2, 3])])
       }
     }
-    #expect(simulation.strangers == 0)
+    #expect(simulation.conflictCount == 0)
   }
 
   /// The dead node would be the leader for some addresses, and only the API server can confirm that it is dead.
-  @Test(arguments: SpeakerSimulation.PeerKnowledge.allCases, [false, true])
+  @Test(arguments: SpeakerSimulation.PeerIdentification.allCases, [false, true])
   func `Two forged frames per second do not stop announcements (long)`(
-    peerKnowledge: SpeakerSimulation.PeerKnowledge, borrowsHardwareAddress: Bool
+    peerIdentification: SpeakerSimulation.PeerIdentification, borrowsHardwareAddress: Bool
   ) throws {
     for impersonated in 0..<4 {
-      var simulation = try cluster(4, peerKnowledge: peerKnowledge, seed: 1)
+      var simulation = try cluster(4, peerIdentification: peerIdentification, seed: 1)
       simulation.cutPower(0)
       simulation.run(for: .seconds(2))
       let addresses = simulation.services.values.map(\.address)
@@ -124,7 +124,7 @@ import Testing
         if tick % 5 == 0 {
           for address in addresses {
             simulation.forge(
-              address, as: impersonated, borrowsHardwareAddress: borrowsHardwareAddress)
+              address, as: impersonated, spoofsMACAddress: borrowsHardwareAddress)
           }
         }
         simulation.run(for: .milliseconds(100))
@@ -135,31 +135,31 @@ import Testing
       #expect(silence.values.allSatisfy { $0 <= .seconds(1) }, "as \(impersonated): \(silence)")
       #expect(simulation.lostAddresses == 0)
       simulation.run(for: .seconds(20))
-      #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+      #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     }
   }
 
-  @Test(arguments: SpeakerSimulation.PeerKnowledge.allCases)
+  @Test(arguments: SpeakerSimulation.PeerIdentification.allCases)
   func `A host that claims every new address cannot prevent announcements`(
-    peerKnowledge: SpeakerSimulation.PeerKnowledge
+    peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
-    var simulation = try cluster(3, services: 1, peerKnowledge: peerKnowledge, seed: 2)
+    var simulation = try cluster(3, services: 1, peerIdentification: peerIdentification, seed: 2)
     simulation.addService()
     for _ in 0..<200 {
       for address in simulation.services.values.map(\.address) {
-        simulation.forge(address, as: 9, borrowsHardwareAddress: false)
+        simulation.forge(address, as: 9, spoofsMACAddress: false)
       }
       simulation.run(for: .milliseconds(100))
     }
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
   /// A node that mistook another speaker for a conflicting host would abandon the address.
-  @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerKnowledge.allCases)
+  @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerIdentification.allCases)
   func `No address is lost when an interface appears on all nodes at about the same time`(
-    seed: UInt64, peerKnowledge: SpeakerSimulation.PeerKnowledge
+    seed: UInt64, peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
-    var simulation = try cluster(3, services: 4, peerKnowledge: peerKnowledge, seed: seed)
+    var simulation = try cluster(3, services: 4, peerIdentification: peerIdentification, seed: seed)
     for node in 0..<3 { simulation.setInterface(of: node, isPresent: false) }
     for _ in 0..<8 { simulation.addService() }
     simulation.run(for: .seconds(2))
@@ -168,10 +168,10 @@ import Testing
       // By then, the first nodes have announced addresses whose leader is a later node.
       simulation.run(for: .milliseconds(node == 0 ? 350 : 50))
     }
-    settle(&simulation, within: .seconds(5))
+    runToConvergence(&simulation, within: .seconds(5))
     simulation.run(for: .seconds(5))
-    #expect(simulation.isAsItShouldBe, "\(simulation.picture)")
-    #expect(simulation.strangers == 0)
+    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
+    #expect(simulation.conflictCount == 0)
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
@@ -179,12 +179,12 @@ import Testing
     var simulation = try SpeakerSimulation(
       nodes: 4, services: 12, mixesFamilies: true, seed: seed)
     for node in 0..<4 { try simulation.boot(node) }
-    settle(&simulation, within: .seconds(10))
+    runToConvergence(&simulation, within: .seconds(10))
     simulation.kill(1)
-    settle(&simulation, within: .seconds(5))
+    runToConvergence(&simulation, within: .seconds(5))
     try simulation.boot(1)
-    settle(&simulation, within: .seconds(5))
-    #expect(simulation.strangers == 0)
+    runToConvergence(&simulation, within: .seconds(5))
+    #expect(simulation.conflictCount == 0)
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
@@ -192,22 +192,22 @@ import Testing
     throws
   {
     var simulation = try cluster(3, seed: seed)
-    simulation.network.refusingNodes = [0]
+    simulation.network.sendRejectingNodes = [0]
     simulation.run(for: .seconds(5))
     simulation.heal()
-    settle(&simulation, within: .seconds(12))
+    runToConvergence(&simulation, within: .seconds(12))
   }
 
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `A node that loses the API server keeps its announcements`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
-    simulation.network.cutAPI = [0, 1, 2]
+    simulation.network.apiDisconnectedNodes = [0, 1, 2]
     let (moves, frames) = (simulation.moves.count, simulation.gratuitousFrames)
     for service in simulation.services.keys { simulation.setEndpoint(false, of: service) }
     simulation.run(for: .seconds(60))
     #expect(simulation.moves.count == moves && simulation.gratuitousFrames == frames)
     simulation.heal()
-    settle(&simulation, within: .seconds(1))
+    runToConvergence(&simulation, within: .seconds(1))
   }
 
   /// Runs `METALLB_SIMULATIONS` scenarios. A failure message includes the seed.
@@ -220,8 +220,8 @@ import Testing
           let failures = await Self.onThread {
             stride(from: first + worker, to: first + count, by: 2).compactMap { seed in
               do {
-                _ = try RandomLife.run(seed: seed)
-                if seed % 4 < 2 { try RestartLife.run(seed: seed) }
+                _ = try FaultScenario.run(seed: seed)
+                if seed % 4 < 2 { try RestartScenario.run(seed: seed) }
                 return nil
               } catch {
                 return "\(error)"

@@ -12,15 +12,15 @@ package struct BGPSimulation {
     var isHostUp = true
     /// Incremented on every start, so that events for an earlier process never reach a later process.
     var process = 0
-    var engine: BGPEngine?
-    var timers: [BGPEngine.Timer: Int] = [:]
+    var engine: BGPStateMachine?
+    var timers: [BGPStateMachine.Timer: Int] = [:]
     var isLinkUp = true
     /// The desired routes, keyed by Service number.
-    var wanted: [Int: AnnouncementAttributes] = [:]
+    var desiredRoutes: [Int: AnnouncementAttributes] = [:]
   }
 
   /// A TCP connection. Bytes arrive in order and are queued while the link is down.
-  struct Wire {
+  struct TCPConnection {
     var node: Int
     var process: Int
     var connection: ConnectionID?
@@ -31,7 +31,7 @@ package struct BGPSimulation {
   }
 
   enum Segment {
-    case dial
+    case connect
     case accept
     case data([UInt8])
     /// A FIN or RST from either side.
@@ -41,7 +41,7 @@ package struct BGPSimulation {
   private struct Event: Comparable {
     var time: ContinuousClock.Instant
     var number: Int
-    var what: Occurrence
+    var kind: EventKind
 
     static func < (left: Self, right: Self) -> Bool {
       (left.time, left.number) < (right.time, right.number)
@@ -49,9 +49,9 @@ package struct BGPSimulation {
     static func == (left: Self, right: Self) -> Bool { left.number == right.number }
   }
 
-  private enum Occurrence {
-    case arrival(wire: Int, Segment, isToRouter: Bool)
-    case timer(node: Int, process: Int, BGPEngine.Timer, setting: Int)
+  private enum EventKind {
+    case arrival(tcpConnection: Int, Segment, isToRouter: Bool)
+    case timer(node: Int, process: Int, BGPStateMachine.Timer, generation: Int)
     /// The kernel accepted bytes for sending.
     case sent(node: Int, process: Int, ConnectionID, Int)
     case tick
@@ -62,11 +62,11 @@ package struct BGPSimulation {
   var generator: SeededGenerator
   private(set) var nodes: [Node]
   private(set) var router: ModelRouter
-  private var wires: [Int: Wire] = [:]
-  private var agenda = Heap<Event>()
+  private var tcpConnections: [Int: TCPConnection] = [:]
+  private var eventQueue = Heap<Event>()
   private var lastNumber = 0
   /// Called after each tick with the current state.
-  private let watch: (inout BGPSimulation) throws -> Void
+  private let onTick: (inout BGPSimulation) throws -> Void
   private var failure: (any Error)?
 
   package static let restartTime = Duration.seconds(15)
@@ -75,14 +75,14 @@ package struct BGPSimulation {
 
   package init(
     nodes count: Int, router behavior: Behavior, seed: UInt64,
-    watch: @escaping (inout BGPSimulation) throws -> Void = { _ in }
+    onTick: @escaping (inout BGPSimulation) throws -> Void = { _ in }
   ) {
     now = start
     generator = SeededGenerator(seed: seed)
     nodes = Array(repeating: Node(), count: count)
     router = ModelRouter(behavior, nodes: count)
-    self.watch = watch
-    plan(.tick, after: .milliseconds(100))
+    self.onTick = onTick
+    enqueue(.tick, after: .milliseconds(100))
   }
 
   package var elapsed: Duration { now - start }
@@ -100,22 +100,22 @@ package struct BGPSimulation {
 
   package mutating func run(for duration: Duration) throws {
     let end = now + duration
-    while let next = agenda.min, next.time <= end {
-      agenda.removeMin()
+    while let next = eventQueue.min, next.time <= end {
+      eventQueue.removeMin()
       now = max(now, next.time)
-      happen(next.what)
+      handle(next.kind)
       if let failure { throw failure }
     }
     now = end
   }
 
-  private mutating func plan(_ what: Occurrence, after delay: Duration) {
-    plan(what, at: now + delay)
+  private mutating func enqueue(_ kind: EventKind, after delay: Duration) {
+    enqueue(kind, at: now + delay)
   }
 
-  private mutating func plan(_ what: Occurrence, at time: ContinuousClock.Instant) {
+  private mutating func enqueue(_ kind: EventKind, at time: ContinuousClock.Instant) {
     lastNumber += 1
-    agenda.insert(Event(time: time, number: lastNumber, what: what))
+    eventQueue.insert(Event(time: time, number: lastNumber, kind: kind))
   }
 
   private mutating func random(_ range: ClosedRange<Duration>) -> Duration {
@@ -123,100 +123,112 @@ package struct BGPSimulation {
     return range.lowerBound + .microseconds(Int64.random(in: 0...span, using: &generator))
   }
 
-  private mutating func happen(_ what: Occurrence) {
-    switch what {
+  private mutating func handle(_ kind: EventKind) {
+    switch kind {
     case .tick:
-      plan(.tick, after: .milliseconds(100))
+      enqueue(.tick, after: .milliseconds(100))
       router.tick(now: now)
-      performRouter()
-      let watch = watch
+      performRouterOutput()
+      let watch = onTick
       do { try watch(&self) } catch { failure = error }
-    case .timer(let node, let process, let timer, let setting):
-      guard nodes[node].process == process, nodes[node].timers[timer] == setting else { return }
+    case .timer(let node, let process, let timer, let generation):
+      guard nodes[node].process == process, nodes[node].timers[timer] == generation else { return }
       nodes[node].timers[timer] = nil
-      tell(node) { $0.timerFired(timer, now: $1) }
+      updateEngine(node) { $0.timerFired(timer, now: $1) }
     case .sent(let node, let process, let connection, let count):
       guard nodes[node].process == process else { return }
-      tell(node) { $0.sent(count, on: connection, now: $1) }
-    case .arrival(let wire, let segment, let isToRouter):
-      if isToRouter { arriveAtRouter(segment, wire) } else { arriveAtNode(segment, wire) }
-      if let state = wires[wire], !state.isOpenAtNode, !state.isOpenAtRouter, state.waiting.isEmpty
+      updateEngine(node) { $0.sent(count, on: connection, now: $1) }
+    case .arrival(let tcpConnection, let segment, let isToRouter):
+      if isToRouter {
+        arriveAtRouter(segment, tcpConnection)
+      } else {
+        arriveAtNode(segment, tcpConnection)
+      }
+      if let state = tcpConnections[tcpConnection], !state.isOpenAtNode, !state.isOpenAtRouter,
+        state.waiting.isEmpty
       {
-        wires[wire] = nil
+        tcpConnections[tcpConnection] = nil
       }
     }
   }
 
   // MARK: The network
 
-  private mutating func send(_ segment: Segment, on wire: Int, isToRouter: Bool) {
-    guard let node = wires[wire]?.node else { return }
+  private mutating func send(_ segment: Segment, on tcpConnection: Int, isToRouter: Bool) {
+    guard let node = tcpConnections[tcpConnection]?.node else { return }
     guard nodes[node].isLinkUp else {
       // Data on an existing connection is queued until the link is back, but a connection attempt is lost.
-      if case .dial = segment { return }
-      wires[wire]?.waiting.append((segment, isToRouter))
+      if case .connect = segment { return }
+      tcpConnections[tcpConnection]?.waiting.append((segment, isToRouter))
       return
     }
     let earliest = max(
       now + random(.microseconds(100)...(.milliseconds(2))),
-      wires[wire]?.lastArrival[isToRouter] ?? now)
-    wires[wire]?.lastArrival[isToRouter] = earliest
-    plan(.arrival(wire: wire, segment, isToRouter: isToRouter), at: earliest)
+      tcpConnections[tcpConnection]?.lastArrival[isToRouter] ?? now)
+    tcpConnections[tcpConnection]?.lastArrival[isToRouter] = earliest
+    enqueue(.arrival(tcpConnection: tcpConnection, segment, isToRouter: isToRouter), at: earliest)
   }
 
   private mutating func arriveAtRouter(_ segment: Segment, _ id: Int) {
-    guard let wire = wires[id] else { return }
+    guard let tcpConnection = tcpConnections[id] else { return }
     switch segment {
-    case .dial:
-      wires[id]?.isOpenAtRouter = true
+    case .connect:
+      tcpConnections[id]?.isOpenAtRouter = true
       send(.accept, on: id, isToRouter: false)
-      if !router.connected(id, node: wire.node, isIncoming: true, now: now) { closeAtRouter(id) }
+      if !router.connected(id, node: tcpConnection.node, isIncoming: true, now: now) {
+        closeAtRouter(id)
+      }
     case .accept:
-      guard router.connected(id, node: wire.node, isIncoming: false, now: now) else {
+      guard router.connected(id, node: tcpConnection.node, isIncoming: false, now: now) else {
         return closeAtRouter(id)
       }
     case .data(let bytes):
-      guard wire.isOpenAtRouter else { return send(.end, on: id, isToRouter: false) }
-      router.receive(bytes, on: id, node: wire.node, now: now)
+      guard tcpConnection.isOpenAtRouter else { return send(.end, on: id, isToRouter: false) }
+      router.receive(bytes, on: id, node: tcpConnection.node, now: now)
     case .end:
-      wires[id]?.isOpenAtRouter = false
-      router.closed(id, node: wire.node, now: now)
+      tcpConnections[id]?.isOpenAtRouter = false
+      router.closed(id, node: tcpConnection.node, now: now)
     }
-    performRouter()
+    performRouterOutput()
   }
 
   private mutating func arriveAtNode(_ segment: Segment, _ id: Int) {
-    guard let wire = wires[id], nodes[wire.node].isHostUp else { return }
-    let isSameProcess = nodes[wire.node].process == wire.process && nodes[wire.node].engine != nil
-    let (address, router) = (self.address(of: wire.node), Self.routerAddress)
+    guard let tcpConnection = tcpConnections[id], nodes[tcpConnection.node].isHostUp else { return }
+    let isSameProcess =
+      nodes[tcpConnection.node].process == tcpConnection.process
+      && nodes[tcpConnection.node].engine != nil
+    let (address, router) = (self.address(of: tcpConnection.node), Self.routerAddress)
     let addresses = ConnectionAddresses(local: .v4(address), remote: .v4(router), ipv4: address)
     switch segment {
-    case .dial:
+    case .connect:
       guard isSameProcess else { return send(.end, on: id, isToRouter: true) }
       var accepted: ConnectionID?
-      var actions: [BGPEngine.Action] = []
-      if let answer = nodes[wire.node].engine?.accept(
+      var actions: [BGPStateMachine.Action] = []
+      if let response = nodes[tcpConnection.node].engine?.accept(
         addresses, interface: nil, device: nil, now: now)
       {
-        (accepted, actions) = answer
+        (accepted, actions) = response
       }
       guard let accepted else { return send(.end, on: id, isToRouter: true) }
-      wires[id]?.connection = accepted
+      tcpConnections[id]?.connection = accepted
       send(.accept, on: id, isToRouter: true)
-      perform(actions, of: wire.node)
+      perform(actions, of: tcpConnection.node)
     case .accept, .data, .end:
       // The host responds with a RST if the process has exited.
-      guard isSameProcess, wire.isOpenAtNode, let connection = wire.connection else {
+      guard isSameProcess, tcpConnection.isOpenAtNode, let connection = tcpConnection.connection
+      else {
         if case .end = segment { return }
         return send(.end, on: id, isToRouter: true)
       }
       switch segment {
-      case .dial: break
-      case .accept: tell(wire.node) { $0.connected(connection, addresses, now: $1) }
-      case .data(let bytes): tell(wire.node) { $0.received(bytes, on: connection, now: $1) }
+      case .connect: break
+      case .accept:
+        updateEngine(tcpConnection.node) { $0.connected(connection, addresses, now: $1) }
+      case .data(let bytes):
+        updateEngine(tcpConnection.node) { $0.received(bytes, on: connection, now: $1) }
       case .end:
-        wires[id]?.isOpenAtNode = false
-        tell(wire.node) { $0.closed(connection, now: $1) }
+        tcpConnections[id]?.isOpenAtNode = false
+        updateEngine(tcpConnection.node) { $0.closed(connection, now: $1) }
       }
     }
   }
@@ -226,29 +238,32 @@ package struct BGPSimulation {
     IPv4Address(rawValue: 0x0a00_0001 + UInt32(node))
   }
 
-  private mutating func closeAtRouter(_ wire: Int) {
-    guard wires[wire]?.isOpenAtRouter == true else { return }
-    wires[wire]?.isOpenAtRouter = false
-    send(.end, on: wire, isToRouter: false)
+  private mutating func closeAtRouter(_ tcpConnection: Int) {
+    guard tcpConnections[tcpConnection]?.isOpenAtRouter == true else { return }
+    tcpConnections[tcpConnection]?.isOpenAtRouter = false
+    send(.end, on: tcpConnection, isToRouter: false)
   }
 
-  private mutating func performRouter() {
+  private mutating func performRouterOutput() {
     for output in router.takeOutput() {
       switch output {
-      case .send(let bytes, let wire): send(.data(bytes), on: wire, isToRouter: false)
-      case .close(let wire): closeAtRouter(wire)
-      case .dial(let node):
+      case .send(let bytes, let tcpConnection):
+        send(.data(bytes), on: tcpConnection, isToRouter: false)
+      case .close(let tcpConnection): closeAtRouter(tcpConnection)
+      case .connect(let node):
         lastNumber += 1
-        wires[lastNumber] = Wire(node: node, process: nodes[node].process, isOpenAtRouter: true)
-        send(.dial, on: lastNumber, isToRouter: false)
+        tcpConnections[lastNumber] = TCPConnection(
+          node: node, process: nodes[node].process, isOpenAtRouter: true)
+        send(.connect, on: lastNumber, isToRouter: false)
       }
     }
   }
 
   // MARK: The speakers
 
-  private mutating func tell(
-    _ node: Int, _ event: (inout BGPEngine, ContinuousClock.Instant) -> [BGPEngine.Action]
+  private mutating func updateEngine(
+    _ node: Int,
+    _ event: (inout BGPStateMachine, ContinuousClock.Instant) -> [BGPStateMachine.Action]
   ) {
     guard var engine = nodes[node].engine else { return }
     nodes[node].engine = nil
@@ -257,29 +272,29 @@ package struct BGPSimulation {
     perform(actions, of: node)
   }
 
-  private mutating func perform(_ actions: [BGPEngine.Action], of node: Int) {
+  private mutating func perform(_ actions: [BGPStateMachine.Action], of node: Int) {
     for action in actions {
       switch action {
       case .connect(let connection, _):
         lastNumber += 1
-        wires[lastNumber] = Wire(
+        tcpConnections[lastNumber] = TCPConnection(
           node: node, process: nodes[node].process, connection: connection)
-        send(.dial, on: lastNumber, isToRouter: true)
+        send(.connect, on: lastNumber, isToRouter: true)
       case .send(let bytes, let connection):
-        guard let wire = wire(of: connection, node) else { continue }
-        send(.data(bytes), on: wire, isToRouter: true)
-        plan(
+        guard let tcpConnection = tcpConnection(of: connection, node) else { continue }
+        send(.data(bytes), on: tcpConnection, isToRouter: true)
+        enqueue(
           .sent(node: node, process: nodes[node].process, connection, bytes.count),
           after: random(.zero...(.milliseconds(1))))
       case .close(let connection):
-        guard let wire = wire(of: connection, node) else { continue }
-        wires[wire]?.isOpenAtNode = false
-        send(.end, on: wire, isToRouter: true)
+        guard let tcpConnection = tcpConnection(of: connection, node) else { continue }
+        tcpConnections[tcpConnection]?.isOpenAtNode = false
+        send(.end, on: tcpConnection, isToRouter: true)
       case .setTimer(let timer, let delay):
         lastNumber += 1
         nodes[node].timers[timer] = lastNumber
-        plan(
-          .timer(node: node, process: nodes[node].process, timer, setting: lastNumber),
+        enqueue(
+          .timer(node: node, process: nodes[node].process, timer, generation: lastNumber),
           after: random(delay))
       case .cancelTimer(let timer): nodes[node].timers[timer] = nil
       case .report: break
@@ -287,8 +302,8 @@ package struct BGPSimulation {
     }
   }
 
-  private func wire(of connection: ConnectionID, _ node: Int) -> Int? {
-    wires.first {
+  private func tcpConnection(of connection: ConnectionID, _ node: Int) -> Int? {
+    tcpConnections.first {
       $0.value.connection == connection && $0.value.node == node && $0.value.isOpenAtNode
         && $0.value.process == nodes[node].process
     }?.key
@@ -302,44 +317,47 @@ package struct BGPSimulation {
     nodes[node].isHostUp = true
     nodes[node].process += 1
     nodes[node].timers = [:]
-    nodes[node].engine = BGPEngine()
+    nodes[node].engine = BGPStateMachine()
     var settings = PeerSettings(
       name: "router", endpoint: .address(.v4(Self.routerAddress)), localAS: 64512,
       remoteAS: .number(ModelRouter.asNumber), identifier: address(of: node), families: [.ipv4])
     settings.restartTime = Self.restartTime
     settings.acceptsConnections = acceptsConnections
-    tell(node) { $0.setPeers([settings], now: $1) }
-    tell(node) { $0.start(now: $1) }
+    updateEngine(node) { $0.setPeers([settings], now: $1) }
+    updateEngine(node) { $0.start(now: $1) }
     // Services are added one by one, and then the initial set is marked as complete.
-    for service in nodes[node].wanted.keys.sorted() { tellRoute(of: service, node) }
-    tell(node) { $0.completeInitialRoutes(now: $1) }
+    for service in nodes[node].desiredRoutes.keys.sorted() { publishRoute(of: service, node) }
+    updateEngine(node) { $0.completeInitialRoutes(now: $1) }
   }
 
-  private mutating func tellRoute(of service: Int, _ node: Int) {
-    let announcements = nodes[node].wanted[service].map {
+  private mutating func publishRoute(of service: Int, _ node: Int) {
+    let announcements = nodes[node].desiredRoutes[service].map {
       [RouteAnnouncement(prefix: Self.prefix(of: service), attributes: $0)]
     }
     let source = RouteSource(namespace: "", name: "\(service)")
-    tell(node) { $0.setRoutes([(source, announcements ?? [])], now: $1) }
+    updateEngine(node) { $0.setRoutes([(source, announcements ?? [])], now: $1) }
   }
 
   /// Sets the desired route for a Service on a node. Passing nil withdraws the route.
-  package mutating func want(_ attributes: AnnouncementAttributes?, for service: Int, on node: Int)
-  {
-    nodes[node].wanted[service] = attributes
-    tellRoute(of: service, node)
+  package mutating func setRoute(
+    _ attributes: AnnouncementAttributes?, for service: Int, on node: Int
+  ) {
+    nodes[node].desiredRoutes[service] = attributes
+    publishRoute(of: service, node)
   }
 
-  package mutating func end(_ ending: BGPShutdown, after duration: Duration = .zero, on node: Int) {
-    tell(node) { $0.end(ending, after: duration, now: $1) }
+  package mutating func shutDown(
+    _ shutdown: BGPShutdownMode, after duration: Duration = .zero, on node: Int
+  ) {
+    updateEngine(node) { $0.shutDown(shutdown, after: duration, now: $1) }
   }
 
   /// Kills the speaker process. The kernel closes its connections.
   package mutating func kill(_ node: Int) {
     nodes[node].engine = nil
-    for (id, wire) in wires.sorted(by: { $0.key < $1.key })
-    where wire.node == node && wire.isOpenAtNode {
-      wires[id]?.isOpenAtNode = false
+    for (id, tcpConnection) in tcpConnections.sorted(by: { $0.key < $1.key })
+    where tcpConnection.node == node && tcpConnection.isOpenAtNode {
+      tcpConnections[id]?.isOpenAtNode = false
       send(.end, on: id, isToRouter: true)
     }
   }
@@ -348,30 +366,32 @@ package struct BGPSimulation {
   package mutating func cutPower(_ node: Int) {
     nodes[node].engine = nil
     nodes[node].isHostUp = false
-    for (id, wire) in wires where wire.node == node { wires[id]?.isOpenAtNode = false }
+    for (id, tcpConnection) in tcpConnections where tcpConnection.node == node {
+      tcpConnections[id]?.isOpenAtNode = false
+    }
   }
 
   package mutating func setLink(of node: Int, isUp: Bool) {
     nodes[node].isLinkUp = isUp
     guard isUp else { return }
-    for id in wires.keys.sorted() where wires[id]?.node == node {
-      let waiting = wires[id]?.waiting ?? []
-      wires[id]?.waiting = []
+    for id in tcpConnections.keys.sorted() where tcpConnections[id]?.node == node {
+      let waiting = tcpConnections[id]?.waiting ?? []
+      tcpConnections[id]?.waiting = []
       for (segment, isToRouter) in waiting { send(segment, on: id, isToRouter: isToRouter) }
     }
   }
 
   package mutating func restartRouter() {
     router.restart()
-    for id in wires.keys.sorted() { closeAtRouter(id) }
+    for id in tcpConnections.keys.sorted() { closeAtRouter(id) }
   }
 
   /// Whether the node's speaker is running and has not shut down.
-  package func isRunning(_ node: Int) -> Bool { nodes[node].engine?.hasEnded == false }
+  package func isRunning(_ node: Int) -> Bool { nodes[node].engine?.isShutDown == false }
 
   /// Whether the node is reachable and should announce the Service.
   package func isPresent(_ service: Int, on node: Int) -> Bool {
-    isRunning(node) && nodes[node].isLinkUp && nodes[node].wanted[service] != nil
+    isRunning(node) && nodes[node].isLinkUp && nodes[node].desiredRoutes[service] != nil
   }
 
   package func isEstablished(_ node: Int) -> Bool {

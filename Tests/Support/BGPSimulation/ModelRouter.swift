@@ -25,16 +25,16 @@ struct ModelRouter {
     var sessions: [Int: Session] = [:]
     var routes: [CIDRBlock: Route] = [:]
     var staleUntil: ContinuousClock.Instant?
-    var refusedUntil: ContinuousClock.Instant?
-    var nextDial: ContinuousClock.Instant?
+    var rejectsUntil: ContinuousClock.Instant?
+    var nextConnectTime: ContinuousClock.Instant?
 
     var established: Int? { sessions.first { $0.value.phase == .established }?.key }
   }
 
   enum Output {
-    case send([UInt8], wire: Int)
-    case close(wire: Int)
-    case dial(node: Int)
+    case send([UInt8], tcpConnection: Int)
+    case close(tcpConnection: Int)
+    case connect(node: Int)
   }
 
   let behavior: BGPSimulation.Behavior
@@ -59,49 +59,55 @@ struct ModelRouter {
 
   /// Handles a new TCP connection. Returns false to reject it.
   mutating func connected(
-    _ wire: Int, node: Int, isIncoming: Bool, now: ContinuousClock.Instant
+    _ tcpConnection: Int, node: Int, isIncoming: Bool, now: ContinuousClock.Instant
   ) -> Bool {
     let neighbor = neighbors[node]
-    if let until = neighbor.refusedUntil, now < until { return false }
-    if behavior.refusesWhileKeeping, neighbor.staleUntil != nil { return false }
-    neighbors[node].sessions[wire] = Session(
+    if let until = neighbor.rejectsUntil, now < until { return false }
+    if behavior.rejectsWhileRetainingRoutes, neighbor.staleUntil != nil { return false }
+    neighbors[node].sessions[tcpConnection] = Session(
       isIncoming: isIncoming, holdDeadline: now + .seconds(60), nextKeepalive: now + .seconds(60))
     var bytes: [UInt8] = []
     var capabilities: [Capability] = [.multiprotocol(RouteFamily(.ipv4)), .routeRefresh]
-    if behavior.keepsRoutes {
+    if behavior.retainsRoutes {
       capabilities.append(
         .gracefulRestart(.init(isRestarting: false, restartTime: 120, families: [])))
     }
     OpenMessage(
       asNumber: Self.asNumber, holdTime: 9, identifier: Self.identifier, capabilities: capabilities
     ).encode(into: &bytes)
-    output.append(.send(bytes, wire: wire))
+    output.append(.send(bytes, tcpConnection: tcpConnection))
     return true
   }
 
   /// The other side closed the connection, or it broke.
-  mutating func closed(_ wire: Int, node: Int, now: ContinuousClock.Instant) {
-    guard let session = neighbors[node].sessions.removeValue(forKey: wire) else { return }
-    if session.phase == .established { lose(node, session, keeping: true, now) }
+  mutating func closed(_ tcpConnection: Int, node: Int, now: ContinuousClock.Instant) {
+    guard let session = neighbors[node].sessions.removeValue(forKey: tcpConnection) else { return }
+    if session.phase == .established {
+      handleSessionLoss(node, session, retainingRoutes: true, now)
+    }
   }
 
-  private mutating func end(
-    _ wire: Int, node: Int, _ notification: NotificationMessage?, now: ContinuousClock.Instant
+  private mutating func closeSession(
+    _ tcpConnection: Int, node: Int, _ notification: NotificationMessage?,
+    now: ContinuousClock.Instant
   ) {
-    guard let session = neighbors[node].sessions.removeValue(forKey: wire) else { return }
+    guard let session = neighbors[node].sessions.removeValue(forKey: tcpConnection) else { return }
     if let notification {
       var bytes: [UInt8] = []
       notification.encode(into: &bytes)
-      output.append(.send(bytes, wire: wire))
+      output.append(.send(bytes, tcpConnection: tcpConnection))
     }
-    output.append(.close(wire: wire))
-    if session.phase == .established { lose(node, session, keeping: false, now) }
+    output.append(.close(tcpConnection: tcpConnection))
+    if session.phase == .established {
+      handleSessionLoss(node, session, retainingRoutes: false, now)
+    }
   }
 
-  private mutating func lose(
-    _ node: Int, _ session: Session, keeping: Bool, _ now: ContinuousClock.Instant
+  private mutating func handleSessionLoss(
+    _ node: Int, _ session: Session, retainingRoutes: Bool, _ now: ContinuousClock.Instant
   ) {
-    guard keeping, behavior.keepsRoutes, let restart = session.open?.gracefulRestart else {
+    guard retainingRoutes, behavior.retainsRoutes, let restart = session.open?.gracefulRestart
+    else {
       neighbors[node].routes = [:]
       neighbors[node].staleUntil = nil
       return
@@ -115,65 +121,67 @@ struct ModelRouter {
   // MARK: Messages
 
   mutating func receive(
-    _ bytes: [UInt8], on wire: Int, node: Int, now: ContinuousClock.Instant
+    _ bytes: [UInt8], on tcpConnection: Int, node: Int, now: ContinuousClock.Instant
   ) {
-    neighbors[node].sessions[wire]?.stream.append(bytes)
-    while let session = neighbors[node].sessions[wire] {
+    neighbors[node].sessions[tcpConnection]?.stream.append(bytes)
+    while let session = neighbors[node].sessions[tcpConnection] {
       let format = MessageFormat()
-      guard let raw = try? neighbors[node].sessions[wire]?.stream.next(format),
+      guard let raw = try? neighbors[node].sessions[tcpConnection]?.stream.next(format),
         let message = try? BGPMessage(decoding: raw, format: format)
       else { return }
-      neighbors[node].sessions[wire]?.holdDeadline = now + Self.holdTime
+      neighbors[node].sessions[tcpConnection]?.holdDeadline = now + Self.holdTime
       switch (session.phase, message) {
-      case (.openSent, .open(let open)): take(open, on: wire, node: node, now: now)
-      case (.openConfirm, .keepalive): establish(wire, node: node)
+      case (.openSent, .open(let open)): handleOpen(open, on: tcpConnection, node: node, now: now)
+      case (.openConfirm, .keepalive): establish(tcpConnection, node: node)
       case (.established, .update(let update)): learn(update.message, node: node)
       case (.established, .keepalive): break
       case (_, .notification(let notification)):
-        if notification.code != 6 { neighbors[node].refusedUntil = now + behavior.penalty }
-        end(wire, node: node, nil, now: now)
-      default: end(wire, node: node, NotificationMessage(code: 5, subcode: 0), now: now)
+        if notification.code != 6 { neighbors[node].rejectsUntil = now + behavior.idleHoldTime }
+        closeSession(tcpConnection, node: node, nil, now: now)
+      default:
+        closeSession(tcpConnection, node: node, NotificationMessage(code: 5, subcode: 0), now: now)
       }
     }
   }
 
-  private mutating func take(
-    _ open: OpenMessage, on wire: Int, node: Int, now: ContinuousClock.Instant
+  private mutating func handleOpen(
+    _ open: OpenMessage, on tcpConnection: Int, node: Int, now: ContinuousClock.Instant
   ) {
-    let isIncoming = neighbors[node].sessions[wire]?.isIncoming == true
+    let isIncoming = neighbors[node].sessions[tcpConnection]?.isIncoming == true
     for (other, session) in neighbors[node].sessions.sorted(by: { $0.key < $1.key })
-    where other != wire {
+    where other != tcpConnection {
       switch session.phase {
       case .openSent: break
       case .openConfirm:
         // RFC 4271 §6.8: the router has the higher identifier, so the connection that it initiated is kept.
-        end(isIncoming ? wire : other, node: node, .cease(.connectionCollision), now: now)
+        closeSession(
+          isIncoming ? tcpConnection : other, node: node, .cease(.connectionCollision), now: now)
       case .established:
         guard behavior.replacesSessions, open.gracefulRestart != nil else {
-          end(wire, node: node, .cease(.connectionCollision), now: now)
+          closeSession(tcpConnection, node: node, .cease(.connectionCollision), now: now)
           return
         }
-        output.append(.close(wire: other))
+        output.append(.close(tcpConnection: other))
         closed(other, node: node, now: now)
       }
     }
-    guard neighbors[node].sessions[wire] != nil else { return }
-    neighbors[node].sessions[wire]?.open = open
-    neighbors[node].sessions[wire]?.phase = .openConfirm
-    neighbors[node].sessions[wire]?.nextKeepalive = now + Self.holdTime / 3
-    sendKeepalive(on: wire)
+    guard neighbors[node].sessions[tcpConnection] != nil else { return }
+    neighbors[node].sessions[tcpConnection]?.open = open
+    neighbors[node].sessions[tcpConnection]?.phase = .openConfirm
+    neighbors[node].sessions[tcpConnection]?.nextKeepalive = now + Self.holdTime / 3
+    sendKeepalive(on: tcpConnection)
   }
 
-  private mutating func sendKeepalive(on wire: Int) {
+  private mutating func sendKeepalive(on tcpConnection: Int) {
     var bytes: [UInt8] = []
     KeepaliveMessage.encode(into: &bytes)
-    output.append(.send(bytes, wire: wire))
+    output.append(.send(bytes, tcpConnection: tcpConnection))
   }
 
-  private mutating func establish(_ wire: Int, node: Int) {
-    neighbors[node].sessions[wire]?.phase = .established
+  private mutating func establish(_ tcpConnection: Int, node: Int) {
+    neighbors[node].sessions[tcpConnection]?.phase = .established
     // RFC 4724 §4.2: if the node did not preserve its forwarding state, its routes are removed immediately.
-    let families = neighbors[node].sessions[wire]?.open?.gracefulRestart?.families ?? []
+    let families = neighbors[node].sessions[tcpConnection]?.open?.gracefulRestart?.families ?? []
     if !families.contains(where: { $0.preservesForwarding }) { neighbors[node].routes = [:] }
     // From now on, stale routes are removed by End-of-RIB instead of the restart timer.
     neighbors[node].staleUntil = nil
@@ -198,23 +206,23 @@ struct ModelRouter {
         neighbors[node].routes = neighbors[node].routes.filter { !$0.value.isStale }
         neighbors[node].staleUntil = nil
       }
-      for (wire, session) in neighbors[node].sessions.sorted(by: { $0.key < $1.key }) {
+      for (tcpConnection, session) in neighbors[node].sessions.sorted(by: { $0.key < $1.key }) {
         if now >= session.holdDeadline {
           if session.phase == .established {
-            neighbors[node].refusedUntil = now + behavior.penalty
+            neighbors[node].rejectsUntil = now + behavior.idleHoldTime
           }
-          end(wire, node: node, .holdTimerExpired, now: now)
+          closeSession(tcpConnection, node: node, .holdTimerExpired, now: now)
         } else if now >= session.nextKeepalive {
-          neighbors[node].sessions[wire]?.nextKeepalive = now + Self.holdTime / 3
-          sendKeepalive(on: wire)
+          neighbors[node].sessions[tcpConnection]?.nextKeepalive = now + Self.holdTime / 3
+          sendKeepalive(on: tcpConnection)
         }
       }
-      if behavior.dials, neighbors[node].sessions.isEmpty,
-        neighbors[node].refusedUntil ?? now <= now,
-        neighbors[node].nextDial ?? now <= now
+      if behavior.initiatesConnections, neighbors[node].sessions.isEmpty,
+        neighbors[node].rejectsUntil ?? now <= now,
+        neighbors[node].nextConnectTime ?? now <= now
       {
-        neighbors[node].nextDial = now + .seconds(5)
-        output.append(.dial(node: node))
+        neighbors[node].nextConnectTime = now + .seconds(5)
+        output.append(.connect(node: node))
       }
     }
   }

@@ -3,21 +3,23 @@ extension BGPSimulation {
   package struct Behavior: Sendable, Hashable {
     package var name: String
     /// Whether the router also initiates connections.
-    package var dials = true
+    package var initiatesConnections = true
     /// Whether the router retains a node's routes when the connection closes without a NOTIFICATION.
-    package var keepsRoutes = true
+    package var retainsRoutes = true
     /// Whether a new connection replaces an established session if both sides support graceful restart.
     package var replacesSessions = true
     /// How long the router rejects a node's connections after an error.
-    package var penalty = Duration.zero
+    package var idleHoldTime = Duration.zero
     /// Whether the router rejects a node's connections while it retains that node's stale routes.
-    package var refusesWhileKeeping = false
+    package var rejectsWhileRetainingRoutes = false
 
     package static let all = [
       Behavior(name: "FRR"),
-      Behavior(name: "FRR with a range", dials: false, refusesWhileKeeping: true),
-      Behavior(name: "BIRD", penalty: .seconds(45)),
-      Behavior(name: "GoBGP", keepsRoutes: false, replacesSessions: false, penalty: .seconds(5)),
+      Behavior(
+        name: "FRR with a range", initiatesConnections: false, rejectsWhileRetainingRoutes: true),
+      Behavior(name: "BIRD", idleHoldTime: .seconds(45)),
+      Behavior(
+        name: "GoBGP", retainsRoutes: false, replacesSessions: false, idleHoldTime: .seconds(5)),
     ]
   }
 }

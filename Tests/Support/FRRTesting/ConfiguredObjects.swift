@@ -41,6 +41,6 @@ package func configured(
 ) throws -> [ConfiguredPeer] {
   var assembler = ConfigurationAssembler()
   let assessment = assembler.assemble(ConfigurationSources(bgpPeers: peers, bfdProfiles: profiles))
-  if let problem = assessment.problems.first { throw problem.fault }
+  if let problem = assessment.problems.first { throw problem.error }
   return assessment.configuration.peers
 }

@@ -38,18 +38,21 @@ struct ControlPlane: Sendable {
   /// An administrator's kubeconfig.
   let kubeconfig: String
   /// Issues certificates for additional users.
-  let identities: ClusterIdentities
+  let identities: ClusterPKI
   /// The URL of etcd.
-  let storage: String
-  private let folder: String
+  let etcdURL: String
+  private let directory: String
 
   /// Returns the path of a binary in the `KUBEBUILDER_ASSETS` directory, or otherwise where `hack/kubernetes` installs
   /// it.
-  private static func path(ofProgram name: String) throws -> String {
+  private static func path(ofBinary name: String) throws -> String {
     let own = URL(filePath: #filePath).appending(path: "../../../../.build/kubernetes/bin")
-    for folder in [processEnvironment()["KUBEBUILDER_ASSETS", default: ""], own.standardized.path]
-    where !folder.isEmpty && FileManager.default.isExecutableFile(atPath: "\(folder)/\(name)") {
-      return "\(folder)/\(name)"
+    for directory in [
+      processEnvironment()["KUBEBUILDER_ASSETS", default: ""], own.standardized.path,
+    ]
+    where !directory.isEmpty && FileManager.default.isExecutableFile(atPath: "\(directory)/\(name)")
+    {
+      return "\(directory)/\(name)"
     }
     throw ControlPlaneError(
       description:
@@ -58,18 +61,18 @@ struct ControlPlane: Sendable {
   }
 
   static func start() async throws -> ControlPlane {
-    let folder = FileManager.default.temporaryDirectory.appending(
+    let directory = FileManager.default.temporaryDirectory.appending(
       path: TestCluster.uniqueName("control-plane")
     ).path
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: false)
     let ports = try (0..<4).map { _ in try ReservedPort.next() }
-    let identities = try ClusterIdentities(
-      folder: "\(folder)/pki", server: "https://localhost:\(ports[2])", addresses: [])
+    let identities = try ClusterPKI(
+      directory: "\(directory)/pki", server: "https://localhost:\(ports[2])", addresses: [])
     let plane = ControlPlane(
       kubeconfig: try identities.addAccount("admin", user: "admin", group: "system:masters"),
-      identities: identities, storage: "http://127.0.0.1:\(ports[0])", folder: folder)
-    try Data(admissionConfiguration.utf8).write(to: URL(filePath: "\(folder)/admission.yaml"))
-    let script = "\(folder)/run"
+      identities: identities, etcdURL: "http://127.0.0.1:\(ports[0])", directory: directory)
+    try Data(admissionConfiguration.utf8).write(to: URL(filePath: "\(directory)/admission.yaml"))
+    let script = "\(directory)/run"
     try Data(plane.script(ports: ports).utf8)
       .write(to: URL(filePath: script))
     let (ends, ended) = AsyncStream<Void>.makeStream()
@@ -81,7 +84,7 @@ struct ControlPlane: Sendable {
       ) { _ in for await _ in ends {} }
     }
     do {
-      try await plane.waitUntilReady(log: "\(folder)/kube-apiserver.log")
+      try await plane.waitUntilReady(log: "\(directory)/kube-apiserver.log")
     } catch {
       ended.finish()
       throw error
@@ -91,36 +94,37 @@ struct ControlPlane: Sendable {
 
   private func script(ports: [Int]) throws -> String {
     let shared = ControlPlaneCommands(
-      identities: "\(folder)/pki", storage: storage, services: "10.96.0.0/16")
+      pkiDirectory: "\(directory)/pki", etcdURL: etcdURL, serviceCIDRs: "10.96.0.0/16")
     let commands = [
-      shared.etcd(folder: "\(folder)/etcd", peers: "http://127.0.0.1:\(ports[1])"),
+      shared.etcd(directory: "\(directory)/etcd", peers: "http://127.0.0.1:\(ports[1])"),
       shared.apiServer(address: "127.0.0.1", port: ports[2], authorization: "RBAC")
         + [
           "--bind-address=127.0.0.1",
           "--enable-admission-plugins=OwnerReferencesPermissionEnforcement",
-          "--admission-control-config-file=\(folder)/admission.yaml",
+          "--admission-control-config-file=\(directory)/admission.yaml",
         ],
       [
-        "kube-controller-manager", "--kubeconfig=\(folder)/pki/admin.conf", "--leader-elect=false",
+        "kube-controller-manager", "--kubeconfig=\(directory)/pki/admin.conf",
+        "--leader-elect=false",
         "--bind-address=127.0.0.1", "--secure-port=\(ports[3])",
         "--controllers=\(Self.controllers.joined(separator: ","))",
       ],
     ]
     let starts = try commands.map { command in
-      let words = [try Self.path(ofProgram: command[0])] + command.dropFirst()
+      let words = [try Self.path(ofBinary: command[0])] + command.dropFirst()
       let text = words.map { "'\($0)'" }.joined(separator: " ")
       let start =
-        "\(text) >'\(folder)/\(command[0]).log' 2>&1 </dev/null & echo $! >'\(folder)/\(command[0]).pid'"
+        "\(text) >'\(directory)/\(command[0]).log' 2>&1 </dev/null & echo $! >'\(directory)/\(command[0]).pid'"
       guard command[0] == "kube-controller-manager" else { return start }
       // It exits if the API server takes more than 10 seconds to start, which happens on a busy machine.
       return
-        "while :; do \(start); wait $!; sleep 1; done </dev/null & echo $! >'\(folder)/keeper.pid'"
+        "while :; do \(start); wait $!; sleep 1; done </dev/null & echo $! >'\(directory)/keeper.pid'"
     }
     return """
       \(starts.joined(separator: "\n"))
       cat >/dev/null
-      kill -KILL $(cat '\(folder)'/*.pid)
-      rm -rf '\(folder)'
+      kill -KILL $(cat '\(directory)'/*.pid)
+      rm -rf '\(directory)'
 
       """
   }
@@ -128,8 +132,8 @@ struct ControlPlane: Sendable {
   private func waitUntilReady(log: String) async throws {
     let client = APIClient(configuration: try .kubeconfig(text: kubeconfig))
     // Poll, because there is no event to wait for until the first connection succeeds.
-    let isReady = try await TimeSource.system.limit(.seconds(120)) {
-      while (try? await client.timeout(.seconds(2)).text("/readyz")) == nil {
+    let isReady = try await TimeSource.system.withTimeout(.seconds(120)) {
+      while (try? await client.withTimeout(.seconds(2)).getText("/readyz")) == nil {
         try await Task.sleep(for: .milliseconds(200))
       }
       return true

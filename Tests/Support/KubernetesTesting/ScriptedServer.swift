@@ -54,7 +54,7 @@ package final class ScriptedServer: Sendable {
     package func end() async throws { try await outbound.write(.end(nil)) }
 
     /// Closes the connection in the middle of the response.
-    package func cut() async throws { try await channel.close() }
+    package func disconnect() async throws { try await channel.close() }
 
     /// Sends a complete response.
     package func send(
@@ -104,7 +104,7 @@ package final class ScriptedServer: Sendable {
         channel.eventLoop.makeCompletedFuture {
           try channel.pipeline.syncOperations.configureHTTPServerPipeline()
           let connection = try Connection(wrappingChannelSynchronously: channel)
-          Self.unserved.withLock { $0[ObjectIdentifier(channel)] = connection }
+          Self.pendingConnections.withLock { $0[ObjectIdentifier(channel)] = connection }
           return connection
         }
       }
@@ -132,10 +132,10 @@ package final class ScriptedServer: Sendable {
 
   /// Connections that were accepted but are not being served yet. A connection that arrives while its server is
   /// stopping stays here, because NIO crashes the process if a connection is dropped before it has been run.
-  private static let unserved = Mutex<[ObjectIdentifier: Connection]>([:])
+  private static let pendingConnections = Mutex<[ObjectIdentifier: Connection]>([:])
 
   private func serve(_ connection: Connection, _ script: Script) async throws {
-    Self.unserved.withLock { $0[ObjectIdentifier(connection.channel)] = nil }
+    Self.pendingConnections.withLock { $0[ObjectIdentifier(connection.channel)] = nil }
     try await connection.executeThenClose { inbound, outbound in
       var head: HTTPRequestHead?
       var body = ByteBuffer()

@@ -14,14 +14,16 @@ struct StorageBaseline: Sendable {
   }
 
   /// The key prefixes that servers continuously update with their own state.
-  private static let own = ["/registry/masterleases/", "/registry/leases/", "/registry/events/"]
+  private static let ignoredPrefixes = [
+    "/registry/masterleases/", "/registry/leases/", "/registry/events/",
+  ]
 
   private let storage: APIClient
   /// The entries, keyed by Base64-encoded key.
   private var entries: [String: Entry] = [:]
 
   init(of plane: ControlPlane) async throws {
-    storage = APIClient(configuration: ClientConfiguration(server: plane.storage))
+    storage = APIClient(configuration: ClientConfiguration(server: plane.etcdURL))
     entries = try await read(keysOnly: false)
   }
 
@@ -33,15 +35,15 @@ struct StorageBaseline: Sendable {
         APIRequest(.post, "/v3/kv/deleterange", json: ["key": .string(key)]))
     }
     for (key, entry) in entries where present[key]?.revision != entry.revision {
-      let answer = try await storage.send(
+      let response = try await storage.send(
         APIRequest(.post, "/v3/kv/put", json: ["key": .string(key), "value": .string(entry.value)]))
-      entries[key]?.revision = answer[path: ["header", "revision"]]?.stringValue ?? ""
+      entries[key]?.revision = response[path: ["header", "revision"]]?.stringValue ?? ""
     }
   }
 
   private func read(keysOnly: Bool) async throws -> [String: Entry] {
     func encoded(_ text: String) -> JSONValue { .string(Data(text.utf8).base64EncodedString()) }
-    let answer = try await storage.send(
+    let response = try await storage.send(
       APIRequest(
         .post, "/v3/kv/range",
         json: [
@@ -49,12 +51,12 @@ struct StorageBaseline: Sendable {
           "keys_only": .bool(keysOnly),
         ]))
     var entries: [String: Entry] = [:]
-    for item in answer["kvs"]?.arrayValue ?? [] {
+    for item in response["kvs"]?.arrayValue ?? [] {
       guard let key = item["key"]?.stringValue, let name = Data(base64Encoded: key) else {
         continue
       }
       let path = String(decoding: name, as: UTF8.self)
-      guard !Self.own.contains(where: path.hasPrefix) else { continue }
+      guard !Self.ignoredPrefixes.contains(where: path.hasPrefix) else { continue }
       entries[key] = Entry(
         value: item["value"]?.stringValue ?? "", revision: item["mod_revision"]?.stringValue ?? "")
     }

@@ -3,28 +3,28 @@ package import KubernetesClient
 internal import KubernetesYAML
 
 /// The error thrown when a test's service account has no token.
-package struct NoToken: Error {}
+package struct MissingTokenError: Error {}
 
 extension TestCluster {
   /// Returns a client for a new service account.
   ///
-  /// - Parameter place: The namespace in which the RBAC rules apply, or nil for the whole cluster.
+  /// - Parameter roleNamespace: The namespace in which the RBAC rules apply, or nil for the whole cluster.
   package func account(
-    _ name: String, _ rules: [PolicyRule], in place: String? = nil
+    _ name: String, _ rules: [PolicyRule], in roleNamespace: String? = nil
   ) async throws -> APIClient {
     var limited = configuration
-    limited.credentials = .token(.init(try await token(name, rules, in: place)))
+    limited.credentials = .token(.init(try await token(name, rules, in: roleNamespace)))
     return APIClient(configuration: limited, userAgent: "metallb-\(name)")
   }
 
   /// Returns a kubeconfig for a new service account, for processes that need a file.
   ///
-  /// - Parameter place: The namespace in which the RBAC rules apply.
+  /// - Parameter roleNamespace: The namespace in which the RBAC rules apply.
   package func kubeconfig(
-    of name: String, _ rules: [PolicyRule], in place: String
+    of name: String, _ rules: [PolicyRule], in roleNamespace: String
   ) async throws -> String {
     var config = try JSONValue(yaml: kubeconfig)
-    let token = try await token(name, rules, in: place)
+    let token = try await token(name, rules, in: roleNamespace)
     config["users"] = .array(
       (config["users"]?.arrayValue ?? []).map { user in
         ["name": user["name"] ?? "", "user": ["token": .string(token)]]
@@ -33,14 +33,14 @@ extension TestCluster {
   }
 
   func token(
-    _ name: String, _ rules: [PolicyRule], in place: String?
+    _ name: String, _ rules: [PolicyRule], in roleNamespace: String?
   ) async throws -> String {
     _ = try await client.create(
       ServiceAccount(metadata: ObjectMeta(name: name, namespace: namespace)))
     let role = uniqueName(name)
     let subjects = [Subject(kind: "ServiceAccount", name: name, namespace: namespace)]
-    if let place {
-      let metadata = ObjectMeta(name: role, namespace: place)
+    if let roleNamespace {
+      let metadata = ObjectMeta(name: role, namespace: roleNamespace)
       _ = try await client.create(Role(metadata: metadata, rules: rules))
       _ = try await client.create(
         RoleBinding(
@@ -54,13 +54,15 @@ extension TestCluster {
     }
     let path = ServiceAccount.resource.path(
       namespace: namespace, name: name, subresource: "token")
-    let answer = try await client.send(
+    let response = try await client.send(
       APIRequest(
         .post, path,
         json: [
           "apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": .object([:]),
         ]))
-    guard let token = answer[path: ["status", "token"]]?.stringValue else { throw NoToken() }
+    guard let token = response[path: ["status", "token"]]?.stringValue else {
+      throw MissingTokenError()
+    }
     return token
   }
 }

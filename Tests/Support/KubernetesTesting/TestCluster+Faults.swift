@@ -1,10 +1,10 @@
 package import LabCluster
 
 extension TestCluster {
-  /// Whether ``withTestCluster(isAlone:_:)`` puts a ``FaultProxy`` in front of the API server.
+  /// Whether ``withTestCluster(isExclusive:_:)`` puts a ``FaultProxy`` in front of the API server.
   @TaskLocal static var isBehindProxy = false
 
-  /// Injects a fault into this test's requests. The test must have the ``Testing/Trait/faultsOnRequest`` trait.
+  /// Injects a fault into this test's requests. The test must have the ``Testing/Trait/faultInjection`` trait.
   ///
   /// - Parameters:
   ///   - resources: For example `pods`, `services/status` or `leases.coordination.k8s.io`. An empty list matches all
@@ -15,7 +15,7 @@ extension TestCluster {
     _ effect: Fault.Effect, _ resources: [String] = [], verbs: [String] = [],
     namespaces: [String] = [], users: [String] = [], _ schedule: Fault.Schedule = Fault.Schedule()
   ) throws -> InjectedFault {
-    guard let route else { throw NoProxy() }
+    guard let route else { throw MissingFaultProxyError() }
     return route.inject(
       Fault(
         effect,
@@ -26,11 +26,11 @@ extension TestCluster {
 
 extension TestCluster {
   /// Closes all open watches, as a restarting server does.
-  package func cutWatches() throws {
-    guard let route else { throw NoProxy() }
-    route.cutWatches()
+  package func closeWatches() throws {
+    guard let route else { throw MissingFaultProxyError() }
+    route.closeWatches()
   }
 }
 
-/// The test lacks the trait ``Testing/Trait/faultsOnRequest``.
-private struct NoProxy: Error {}
+/// The test lacks the trait ``Testing/Trait/faultInjection``.
+private struct MissingFaultProxyError: Error {}

@@ -4,7 +4,7 @@ internal import KubernetesYAML
 internal import Timekeeping
 
 /// A condition that a test waited for did not come true in time.
-package struct NotEventually: Error, CustomStringConvertible {
+package struct ConditionTimeoutError: Error, CustomStringConvertible {
   package var description: String
 }
 
@@ -12,21 +12,21 @@ extension TestCluster {
   /// Creates or updates the CRDs in a YAML document, and waits until their kinds are served. The CRDs are not removed,
   /// because other tests may use them in an external cluster.
   package func installCRDs(yaml: String) async throws {
-    guard kind == .own, isShared else { return try await define(yaml) }
-    try await ControlPlanes.shared.define(yaml) { try await define(yaml) }
+    guard kind == .local, isShared else { return try await applyDefinitions(yaml) }
+    try await ControlPlanePool.shared.installOnce(yaml) { try await applyDefinitions(yaml) }
   }
 
-  private func define(_ yaml: String) async throws {
+  private func applyDefinitions(_ yaml: String) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       for document in try JSONValue.documents(yaml: yaml)
       where document["kind"] == "CustomResourceDefinition" {
-        group.addTask { try await define(document) }
+        group.addTask { try await applyDefinitions(document) }
       }
       try await group.waitForAll()
     }
   }
 
-  private func define(_ document: JSONValue) async throws {
+  private func applyDefinitions(_ document: JSONValue) async throws {
     _ = try await client.apply(
       document, Self.customResourceDefinitions, fieldManager: "metallb-tests", force: true)
     let name = document[path: ["metadata", "name"]]?.stringValue ?? ""
@@ -45,14 +45,14 @@ extension TestCluster {
     plural: "customresourcedefinitions", isNamespaced: false)
 
   /// Watches an object until `condition` holds, and returns the object at that time, or nil if the condition holds
-  /// while the object does not exist. Throws `NotEventually` after `limit`.
+  /// while the object does not exist. Throws `ConditionTimeoutError` after `withTimeout`.
   @discardableResult
   package func eventually<R: KubernetesResource>(
-    _ type: R.Type = R.self, _ name: String, namespace: String? = nil, _ what: String = "",
+    _ type: R.Type = R.self, _ name: String, namespace: String? = nil, _ description: String = "",
     within limit: Duration = .seconds(30), _ condition: @escaping @Sendable (R?) throws -> Bool
   ) async throws -> R? {
     let object = try await eventually(
-      R.resource, name, namespace: namespace, what, within: limit
+      R.resource, name, namespace: namespace, description, within: limit
     ) { value in try condition(try value?.decode(R.self)) }
     return try object?.decode(R.self)
   }
@@ -61,21 +61,21 @@ extension TestCluster {
   /// namespace.
   @discardableResult
   package func eventually(
-    _ kind: ResourceKind, _ name: String, namespace: String? = nil, _ what: String = "",
+    _ kind: ResourceKind, _ name: String, namespace: String? = nil, _ description: String = "",
     within limit: Duration = .seconds(30),
     _ condition: @escaping @Sendable (JSONValue?) throws -> Bool
   ) async throws -> JSONValue? {
     let namespace = kind.isNamespaced ? namespace ?? self.namespace : nil
-    let outcome = try await TimeSource.system.limit(limit) { [client] in
+    let outcome = try await TimeSource.system.withTimeout(limit) { [client] in
       try await Outcome(
         object: client.firstState(kind, name, namespace: namespace, where: condition))
     }
     if let outcome { return outcome.object }
     let last = try? await client.get(kind, name, namespace: namespace)
-    throw NotEventually(
+    throw ConditionTimeoutError(
       description: """
-        not within \(limit): \(what.isEmpty ? "\(kind) \(name)" : what)
-        \(last?.prettyText() ?? "there is no such object")
+        not within \(limit): \(description.isEmpty ? "\(kind) \(name)" : description)
+        \(last?.prettyPrinted() ?? "there is no such object")
         """)
   }
 
@@ -98,7 +98,7 @@ extension TestCluster {
   }
 
   /// Waits until the object no longer exists.
-  package func eventuallyGone<R: KubernetesResource>(
+  package func waitForDeletion<R: KubernetesResource>(
     _ type: R.Type, _ name: String, namespace: String? = nil, within limit: Duration = .seconds(30)
   ) async throws {
     try await eventually(

@@ -10,7 +10,7 @@ package struct TestCluster: Sendable {
     /// The cluster that `METALLB_TEST_KUBECONFIG` specifies. It may contain unrelated objects.
     case external
     /// A ``ControlPlane`` that this process started. There are no nodes.
-    case own
+    case local
   }
 
   package let kind: Kind
@@ -29,7 +29,7 @@ package struct TestCluster: Sendable {
   private let plane: ControlPlane?
 
   /// Whether a test can have an exclusive cluster, which is not the case with an external cluster.
-  package static var canBeAlone: Bool {
+  package static var supportsExclusiveAccess: Bool {
     processEnvironment()["METALLB_TEST_KUBECONFIG", default: ""].isEmpty
   }
 
@@ -50,28 +50,28 @@ package struct TestCluster: Sendable {
 /// Runs `body` with the cluster that `METALLB_TEST_KUBECONFIG` specifies, or otherwise with a cluster that this process
 /// starts. The test's namespace is deleted afterwards.
 ///
-/// - Parameter isAlone: Whether the test changes cluster-wide state and therefore needs an exclusive cluster. Such a
-///   test should be skipped if ``TestCluster/canBeAlone`` is false.
+/// - Parameter isExclusive: Whether the test changes cluster-wide state and therefore needs an exclusive cluster. Such a
+///   test should be skipped if ``TestCluster/supportsExclusiveAccess`` is false.
 package func withTestCluster<Result: Sendable>(
-  isAlone: Bool = false, _ body: (TestCluster) async throws -> Result
+  isExclusive: Bool = false, _ body: (TestCluster) async throws -> Result
 ) async throws -> Result {
   let environment = processEnvironment()
   if let path = environment["METALLB_TEST_KUBECONFIG"], !path.isEmpty {
     let kubeconfig = try String(contentsOf: URL(filePath: path), encoding: .utf8)
     return try await TestCluster.with(nil, kubeconfig, body)
   }
-  guard isAlone else {
-    let plane = try await ControlPlanes.shared.sharedPlane()
+  guard isExclusive else {
+    let plane = try await ControlPlanePool.shared.sharedPlane()
     return try await TestCluster.with(plane, plane.kubeconfig, body)
   }
-  let exclusive = try await ControlPlanes.shared.takeExclusive()
+  let exclusive = try await ControlPlanePool.shared.acquireExclusive()
   do {
     let plane = exclusive.plane
     let result = try await TestCluster.with(plane, plane.kubeconfig, isShared: false, body)
-    await ControlPlanes.shared.giveBack(exclusive)
+    await ControlPlanePool.shared.release(exclusive)
     return result
   } catch {
-    await ControlPlanes.shared.giveBack(exclusive)
+    await ControlPlanePool.shared.release(exclusive)
     throw error
   }
 }
@@ -91,7 +91,7 @@ extension TestCluster {
     _ = try? await client.create(
       ServiceAccount(metadata: ObjectMeta(name: "default", namespace: name)))
     let direct = TestCluster(
-      kind: plane == nil ? .external : .own, configuration: configuration, client: client,
+      kind: plane == nil ? .external : .local, configuration: configuration, client: client,
       kubeconfig: kubeconfig, namespace: name, route: nil, isShared: isShared, plane: plane)
     do {
       let result = try await body(isBehindProxy ? direct.behindProxy() : direct)
@@ -106,7 +106,7 @@ extension TestCluster {
 
   private func cleanUp() async throws {
     // There is no kubelet to confirm that the Pods have terminated.
-    if kind == .own {
+    if kind == .local {
       try await client.deleteCollection(
         Pod.self, namespace: namespace, options: DeleteOptions(gracePeriodSeconds: 0))
     }

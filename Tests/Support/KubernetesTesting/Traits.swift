@@ -3,7 +3,7 @@
   package import Testing
 
   /// Puts a proxy between a test and its API server, so that faults can be injected into requests.
-  package struct FaultsOnRequest: TestTrait, SuiteTrait, TestScoping {
+  package struct FaultInjectionTrait: TestTrait, SuiteTrait, TestScoping {
     package var isRecursive: Bool { true }
 
     @concurrent
@@ -15,15 +15,15 @@
     }
   }
 
-  extension Trait where Self == FaultsOnRequest {
+  extension Trait where Self == FaultInjectionTrait {
     /// See ``TestCluster/inject(_:_:verbs:namespaces:users:_:)``.
-    package static var faultsOnRequest: Self { FaultsOnRequest() }
+    package static var faultInjection: Self { FaultInjectionTrait() }
   }
 
   extension Trait where Self == ConditionTrait {
     /// A trait for tests that change or count cluster-wide objects.
-    package static var needsClusterOfItsOwn: Self {
-      .enabled("the cluster is shared with others") { TestCluster.canBeAlone }
+    package static var needsExclusiveCluster: Self {
+      .enabled("the cluster is shared with others") { TestCluster.supportsExclusiveAccess }
     }
   }
 #endif

@@ -77,12 +77,12 @@ package final class ManualClock: Clock, Sendable {
   /// Returns once at least `count` tasks sleep on this clock.
   package func waitForSleepers(_ count: Int = 1) async {
     await withCheckedContinuation { continuation in
-      let isThere = state.withLock { state in
+      let isSatisfied = state.withLock { state in
         if state.sleepers.count >= count { return true }
         state.watchers.append(Watcher(count: count, continuation: continuation))
         return false
       }
-      if isThere { continuation.resume() }
+      if isSatisfied { continuation.resume() }
     }
   }
 

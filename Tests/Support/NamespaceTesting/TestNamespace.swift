@@ -48,7 +48,7 @@ package struct TestNamespace: Sendable {
   }
 
   /// Runs `body` with a name for this process's network namespace, which must be a dedicated namespace.
-  package static func withOwn<Result>(
+  package static func withCurrent<Result>(
     _ body: (TestNamespace) async throws -> Result
   ) async throws -> Result {
     let namespace = TestNamespace(name: "mlb-own-\(getpid())")
@@ -112,7 +112,7 @@ package struct TestNamespace: Sendable {
         !monitor.interfaces.contains(where: { $0.name == interface && $0.flags.contains(.running) })
       {
         try poller.wait(timeout: nil, into: &tokens)
-        _ = try monitor.process()
+        _ = try monitor.processNotifications()
       }
     }
   }

@@ -27,10 +27,10 @@ extension TestProcess {
         // Field 3 of proc(5) `stat` is Z for a process that has exited.
         let path = "/proc/\(execution.processIdentifier.value)/stat"
         let state = (try? String(contentsOfFile: path, encoding: .utf8))?.split(separator: " ")
-        let words = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""
+        let output = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""
         let program = "\(command.joined(separator: " ")) is in state \(state?[2] ?? "none")"
         return .failure(
-          Failure(description: "\(failure.description); \(program): \(words.suffix(2000))"))
+          Failure(description: "\(failure.description); \(program): \(output.suffix(2000))"))
       } catch {
         return .failure(error)
       }
@@ -42,21 +42,22 @@ extension TestProcess {
   ///
   /// A command that exits with an error counts as "not yet", because the tools of a daemon fail while it starts.
   ///
-  /// - Throws: ``Failure`` after `limit`, with the output of the last command that failed. Any other error of `holds` is
+  /// - Throws: ``Failure`` after `limit`, with the output of the last command that failed. Any other error of `condition` is
   ///   rethrown immediately.
-  package static func until(
-    _ what: String, within limit: Duration = .seconds(50), _ holds: () async throws -> Bool
+  package static func waitUntil(
+    _ description: String, within limit: Duration = .seconds(50),
+    _ condition: () async throws -> Bool
   ) async throws {
     let end = ContinuousClock.now + limit
     while true {
       var detail = ""
       do {
-        if try await holds() { return }
+        if try await condition() { return }
       } catch let failure as Failure {
         detail = "; the last attempt failed: \(failure)"
       }
       guard ContinuousClock.now < end else {
-        throw Failure(description: "timed out after \(limit) waiting for \(what)\(detail)")
+        throw Failure(description: "timed out after \(limit) waiting for \(description)\(detail)")
       }
       try await Task.sleep(for: .milliseconds(50))
     }

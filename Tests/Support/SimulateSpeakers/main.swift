@@ -24,10 +24,10 @@ let outcome = await withTaskGroup(of: Outcome.self) { group in
       var outcome = Outcome()
       for seed in stride(from: first + worker, to: first + count, by: workers) {
         do {
-          let result = try RandomLife.run(seed: seed)
+          let result = try FaultScenario.run(seed: seed)
           outcome.convergences.append(result.convergence)
           outcome.moves += result.moves
-          try RestartLife.run(seed: seed)
+          try RestartScenario.run(seed: seed)
         } catch {
           outcome.violations.append("\(error)")
         }

@@ -4,7 +4,7 @@ import NetworkAddresses
 /// A host on the link that periodically sends to every address, with a kernel-like neighbor cache. Gratuitous frames
 /// update existing entries, and missing entries are resolved with ARP requests.
 struct SimulatedClient {
-  static let hardwareAddress = MACAddress(number: 0x0200_0000_c001) ?? .broadcast
+  static let macAddress = MACAddress(number: 0x0200_0000_c001) ?? .broadcast
   static let address = IPv4Address(rawValue: 0x0a62_00fe)
 
   private(set) var cache: [IPAddress: MACAddress] = [:]
@@ -28,7 +28,7 @@ struct SimulatedClient {
     guard case .v4(let target) = address else { return [] }
     var frame: [UInt8] = []
     ARPPacket(
-      operation: .request, senderHardwareAddress: Self.hardwareAddress,
+      operation: .request, senderHardwareAddress: Self.macAddress,
       senderProtocolAddress: Self.address, targetHardwareAddress: .zero,
       targetProtocolAddress: target
     ).encodeFrame(to: .broadcast, into: &frame)

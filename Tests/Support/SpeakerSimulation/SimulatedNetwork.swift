@@ -10,35 +10,35 @@ package struct SimulatedNetwork: Sendable {
   /// The fraction of datagrams and frames that are lost.
   package var loss = 0.0
   /// Pairs between which no gossip passes, in this direction.
-  package var cutGossip: Set<Pair> = []
+  package var blockedGossip: Set<Pair> = []
   /// Nodes whose switch port is down.
   package var downLinks: Set<Int> = []
   /// Nodes that do not have the interface on which addresses are announced.
   package var missingInterfaces: Set<Int> = []
   /// Nodes whose kernel rejects outgoing gossip packets.
-  package var refusingNodes: Set<Int> = []
+  package var sendRejectingNodes: Set<Int> = []
   /// Nodes that receive no updates from the API server.
-  package var cutAPI: Set<Int> = []
+  package var apiDisconnectedNodes: Set<Int> = []
   /// Nodes that the API server reports as not ready, although they may be running.
   var notReadyNodes: Set<Int> = []
   /// Nodes whose outgoing frames the switch drops.
-  var mutedNodes: Set<Int> = []
+  var outboundBlockedNodes: Set<Int> = []
   /// Nodes to which the switch delivers no frames.
-  var deafNodes: Set<Int> = []
+  var inboundBlockedNodes: Set<Int> = []
 
   /// Cuts two groups off from each other's gossip.
-  package mutating func part(_ left: Set<Int>, from right: Set<Int>) {
+  package mutating func partition(_ left: Set<Int>, from right: Set<Int>) {
     for one in left {
       for other in right where one != other {
-        cutGossip.insert(Pair(from: one, to: other))
-        cutGossip.insert(Pair(from: other, to: one))
+        blockedGossip.insert(Pair(from: one, to: other))
+        blockedGossip.insert(Pair(from: other, to: one))
       }
     }
   }
 
   /// Drops all gossip to a node while still letting it send.
-  package mutating func cutGossip(to node: Int) {
-    for other in 0..<64 where other != node { cutGossip.insert(Pair(from: other, to: node)) }
+  package mutating func blockGossip(to node: Int) {
+    for other in 0..<64 where other != node { blockedGossip.insert(Pair(from: other, to: node)) }
   }
 
   /// Whether frames of a node reach the link on which addresses are announced, and others reach it.
@@ -46,9 +46,9 @@ package struct SimulatedNetwork: Sendable {
     !downLinks.contains(node) && !missingInterfaces.contains(node)
   }
 
-  func canSend(_ node: Int) -> Bool { isOnLink(node) && !mutedNodes.contains(node) }
+  func canSend(_ node: Int) -> Bool { isOnLink(node) && !outboundBlockedNodes.contains(node) }
 
-  func canReceive(_ node: Int) -> Bool { isOnLink(node) && !deafNodes.contains(node) }
+  func canReceive(_ node: Int) -> Bool { isOnLink(node) && !inboundBlockedNodes.contains(node) }
 
   package mutating func heal() { self = SimulatedNetwork() }
 }

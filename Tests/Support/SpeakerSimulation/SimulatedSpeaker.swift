@@ -16,22 +16,22 @@ struct SimulatedSpeaker {
     case off
   }
 
-  enum Occurrence {
+  enum Event {
     case datagram([UInt8], from: MemberAddress)
-    case timer(Memberlist.Timer, setting: Int)
+    case timer(MembershipStateMachine.Timer, generation: Int)
     case accept(StreamEnd)
     case bytes([UInt8], StreamID)
     case closed(StreamID)
-    case answer(KernelAnswer, KernelQuestion)
+    case kernelProbeResult(KernelProbeResult, KernelProbeID)
     case frame([UInt8])
     /// The responder's timer has fired.
     case wake
-    case look([NamespacedName])
-    case joinIsOver
+    case reconcile([NamespacedName])
+    case joinTimedOut
     /// A speaker that is missing from gossip is now proven alive, or is no longer awaited.
-    case proof
+    case membershipDeadline
     /// A restarted speaker no longer counts as starting.
-    case tenure
+    case tenureSettled
     /// A version of the API server's state has arrived.
     case services(version: Int)
     /// The process completes a graceful shutdown.
@@ -40,8 +40,9 @@ struct SimulatedSpeaker {
 
     var isGossip: Bool {
       switch self {
-      case .datagram, .timer, .accept, .bytes, .closed, .answer: true
-      case .frame, .wake, .look, .joinIsOver, .proof, .tenure, .services, .terminate, .serving:
+      case .datagram, .timer, .accept, .bytes, .closed, .kernelProbeResult: true
+      case .frame, .wake, .reconcile, .joinTimedOut, .membershipDeadline, .tenureSettled, .services,
+        .terminate, .serving:
         false
       }
     }
@@ -49,23 +50,23 @@ struct SimulatedSpeaker {
 
   let name: String
   let address: MemberAddress
-  var hardwareAddress: MACAddress
+  var macAddress: MACAddress
   var power = Power.stopped
   /// Identifies the current process, so that events for an earlier process are dropped.
   var process = 0
-  var core: Memberlist?
-  var timers: [Memberlist.Timer: Int] = [:]
+  var membership: MembershipStateMachine?
+  var timers: [MembershipStateMachine.Timer: Int] = [:]
   /// The events that arrived while the process was paused.
-  var waiting: [Occurrence] = []
+  var queuedEvents: [Event] = []
   /// Whether the first join attempt has finished. Nothing is announced until then.
-  var isSettled = false
-  var unansweredPeers: Set<MemberAddress> = []
+  var hasJoined = false
+  var pendingPeers: Set<MemberAddress> = []
   var responder = Layer2Responder()
-  var memory = PeerMemory()
+  var metadataCache = PeerMetadataCache()
   /// The simulated API server detects a dead node after five seconds.
-  var lost = LostSpeakers(noticeTime: .seconds(6))
+  var missingSpeakers = MissingSpeakerTracker(nodeFailureDetectionTime: .seconds(6))
   /// Nil until the first join attempt has finished.
-  var startup: StartupWait?
+  var startup: StartupGracePeriod?
   var tenure = SpeakerMetadata.Tenure.settled
   var ownership: Layer2Ownership
   var checks = SimulatedServingChecks()
@@ -78,20 +79,20 @@ struct SimulatedSpeaker {
   /// Whether all members probe the kernels of silent nodes.
   var watchesNodes = false
   /// Whether the members or their metadata may have changed since `lastView`.
-  var hasMemberNews = true
+  var hasMembershipChanges = true
   var nextWake: ContinuousClock.Instant?
 
-  init(name: String, address: MemberAddress, hardwareAddress: MACAddress) {
+  init(name: String, address: MemberAddress, macAddress: MACAddress) {
     self.name = name
     self.address = address
-    self.hardwareAddress = hardwareAddress
-    ownership = Layer2Ownership(rules: Layer2Rules(node: name))
+    self.macAddress = macAddress
+    ownership = Layer2Ownership(policy: Layer2Policy(node: name))
   }
 
   /// Whether the speaker answers for an address. Only a running speaker does.
-  func answers(_ address: IPAddress) -> Bool {
+  func owns(_ address: IPAddress) -> Bool {
     switch power {
-    case .running: responder.answers(address)
+    case .running: responder.owns(address)
     case .paused, .stopped, .off: false
     }
   }

@@ -8,57 +8,61 @@ extension SpeakerSimulation {
   // MARK: Power
 
   /// Starts the process of a node.
-  package mutating func boot(_ index: Int) throws(Memberlist.ConfigurationError) {
+  package mutating func boot(_ index: Int) throws(MembershipStateMachine.ConfigurationError) {
     // The first process of a node represents a speaker that has been running for a long time.
-    let isRestart = isGraceful && speakers[index].process > 0
+    let isRestart = usesGracefulRestart && speakers[index].process > 0
     speakers[index].tenure = isRestart ? .starting : .settled
     let node = speakers[index]
-    var configuration = Memberlist.Configuration(name: node.name, address: node.address)
+    var configuration = MembershipStateMachine.Configuration(name: node.name, address: node.address)
     configuration.parameters = parameters
     configuration.metadata = metadata(of: index)
-    let core = try Memberlist(configuration)
+    let membership = try MembershipStateMachine(configuration)
     var fresh = SimulatedSpeaker(
-      name: node.name, address: node.address, hardwareAddress: node.hardwareAddress)
+      name: node.name, address: node.address, macAddress: node.macAddress)
     fresh.process = node.process + 1
     fresh.power = .running
     fresh.tenure = node.tenure
-    fresh.core = core
+    fresh.membership = membership
     fresh.version = version
     fresh.services = services
-    fresh.responder.setOwnHardwareAddresses([node.hardwareAddress])
+    fresh.responder.setLocalMACAddresses([node.macAddress])
     fresh.readyNodes = readyNodes
     let peers = speakers.map(\.address).filter { $0 != node.address }
-    fresh.unansweredPeers = Set(peers.filter { $0.isOfSameFamily(as: node.address) })
-    fresh.isSettled = fresh.unansweredPeers.isEmpty
+    fresh.pendingPeers = Set(peers.filter { $0.isOfSameFamily(as: node.address) })
+    fresh.hasJoined = fresh.pendingPeers.isEmpty
     speakers[index] = fresh
     updateInterface(index)
     updatePeers(index, metadata: [:])
-    if peerKnowledge == .nodeAddresses {
+    if peerIdentification == .nodeAddresses {
       for other in speakers.indices where other != index {
         speakers[index].responder.learn(
-          speakers[other].hardwareAddress, has: Self.nodeAddress(other))
+          speakers[other].macAddress, for: Self.nodeAddress(other))
       }
     }
-    if isRestart { schedule(.tenure, at: index, after: TenureClock.start) }
-    schedule(.joinIsOver, at: index, after: Self.joinTimeout)
+    if isRestart { schedule(.tenureSettled, at: index, after: TenureTracker.startupPeriod) }
+    schedule(.joinTimedOut, at: index, after: Self.joinTimeout)
     if workloads != nil { schedule(.serving(.checkProxy), at: index, after: .zero) }
-    plan(.readiness(index), after: .seconds(1))
-    tell(index) { core, now, generator in core.start(now: now, using: &generator) }
-    tell(index) { core, now, generator in core.setPeers(peers, now: now, using: &generator) }
+    enqueue(.readiness(index), after: .seconds(1))
+    updateMembership(index) { membership, now, generator in
+      membership.start(now: now, using: &generator)
+    }
+    updateMembership(index) { membership, now, generator in
+      membership.setPeers(peers, now: now, using: &generator)
+    }
     settle(index)
   }
 
   mutating func updatePeers(_ index: Int, metadata: [String: [UInt8]]) {
     let addresses = speakers.indices.map { other in
-      (speakers[other].name, peerKnowledge == .gossip ? [] : [Self.nodeAddress(other)])
+      (speakers[other].name, peerIdentification == .gossip ? [] : [Self.nodeAddress(other)])
     }
-    speakers[index].memory.note(
+    speakers[index].metadataCache.update(
       metadata, nodes: Set(speakers.map(\.name)),
       running: Set(speakers[index].readyNodes.map { speakers[$0].name }),
       absentees: absentees(of: index))
-    var peers = speakers[index].memory.peers(
+    var peers = speakers[index].metadataCache.peers(
       of: speakers[index].name, nodes: Dictionary(uniqueKeysWithValues: addresses))
-    if peerKnowledge != .gossip { peers.hardwareAddresses = [:] }
+    if peerIdentification != .gossip { peers.macAddresses = [:] }
     speakers[index].responder.setPeers(peers)
   }
 
@@ -74,10 +78,10 @@ extension SpeakerSimulation {
 
   private mutating func drop(_ index: Int, power: SimulatedSpeaker.Power) {
     revision += 1
-    speakers[index].core = nil
+    speakers[index].membership = nil
     speakers[index].process += 1
     speakers[index].power = power
-    plan(.readiness(index), after: power == .off ? .seconds(5) : .seconds(2))
+    enqueue(.readiness(index), after: power == .off ? .seconds(5) : .seconds(2))
     let ends = links.keys.filter { $0.node == index }
     for end in ends.sorted(by: { "\($0.stream)" < "\($1.stream)" }) {
       guard let link = links.removeValue(forKey: end) else { continue }
@@ -93,20 +97,23 @@ extension SpeakerSimulation {
   package mutating func resume(_ index: Int) {
     guard speakers[index].power == .paused else { return }
     speakers[index].power = .running
-    plan(.readiness(index), after: .seconds(1))
-    let waiting = speakers[index].waiting
-    speakers[index].waiting = []
-    for occurrence in waiting { deliver(occurrence, to: index) }
+    enqueue(.readiness(index), after: .seconds(1))
+    let waiting = speakers[index].queuedEvents
+    speakers[index].queuedEvents = []
+    for event in waiting { deliver(event, to: index) }
   }
 
   /// Shuts down the process gracefully. It leaves the gossip cluster and answers until other nodes have taken over.
   package mutating func terminate(_ index: Int, after grace: Duration = .seconds(2)) {
     guard speakers[index].power == .running else { return }
     perform(
-      speakers[index].ownership.beginShutdown(within: grace, isRestarting: isGraceful), at: index)
-    tell(index) { core, now, generator in core.leave(now: now, using: &generator) }
+      speakers[index].ownership.beginShutdown(within: grace, isRestarting: usesGracefulRestart),
+      at: index)
+    updateMembership(index) { membership, now, generator in
+      membership.leave(now: now, using: &generator)
+    }
     schedule(.terminate, at: index, after: grace + .milliseconds(100))
-    plan(.readiness(index), after: .zero)
+    enqueue(.readiness(index), after: .zero)
     settle(index)
   }
 
@@ -114,36 +121,36 @@ extension SpeakerSimulation {
 
   package mutating func setLink(of index: Int, isUp: Bool) {
     if isUp { network.downLinks.remove(index) } else { network.downLinks.insert(index) }
-    noteInterfaceChange(index)
+    handleInterfaceChange(index)
   }
 
   /// Removes the interface, or adds it with a new MAC address.
   package mutating func setInterface(of index: Int, isPresent: Bool) {
     if isPresent {
       network.missingInterfaces.remove(index)
-      let next = speakers[index].hardwareAddress.number + 0x100
-      speakers[index].hardwareAddress = MACAddress(number: next) ?? .broadcast
-      speakers[index].responder.setOwnHardwareAddresses([speakers[index].hardwareAddress])
+      let next = speakers[index].macAddress.number + 0x100
+      speakers[index].macAddress = MACAddress(number: next) ?? .broadcast
+      speakers[index].responder.setLocalMACAddresses([speakers[index].macAddress])
     } else {
       network.missingInterfaces.insert(index)
     }
-    noteInterfaceChange(index)
+    handleInterfaceChange(index)
   }
 
   /// Fails a node's NIC, which carries all of its traffic, including gossip.
   package mutating func unplug(_ index: Int) {
-    network.part([index], from: Set(speakers.indices))
+    network.partition([index], from: Set(speakers.indices))
     setLink(of: index, isUp: false)
   }
 
   /// Sends frames from a host outside the cluster that impersonates a node and claims an address.
   ///
-  /// - Parameter borrowsHardwareAddress: Whether the host also uses that node's MAC address.
+  /// - Parameter spoofsMACAddress: Whether the host also uses that node's MAC address.
   package mutating func forge(
-    _ address: IPAddress, as node: Int, borrowsHardwareAddress: Bool
+    _ address: IPAddress, as node: Int, spoofsMACAddress: Bool
   ) {
     let own = MACAddress(number: 0x0200_0000_bad0) ?? .broadcast
-    let host = borrowsHardwareAddress ? speakers[node].hardwareAddress : own
+    let host = spoofsMACAddress ? speakers[node].macAddress : own
     for case .v4(let claimed) in [Self.nodeAddress(node), address] {
       for operation in [ARPPacket.Operation.request, .reply] {
         var frame: [UInt8] = []
@@ -154,20 +161,20 @@ extension SpeakerSimulation {
     }
   }
 
-  private mutating func noteInterfaceChange(_ index: Int) {
-    guard speakers[index].core != nil else { return }
+  private mutating func handleInterfaceChange(_ index: Int) {
+    guard speakers[index].membership != nil else { return }
     updateInterface(index)
-    speakers[index].hasMemberNews = true
+    speakers[index].hasMembershipChanges = true
     let metadata = metadata(of: index)
-    tell(index) { core, now, generator in
-      (try? core.setMetadata(metadata, now: now, using: &generator)) ?? []
+    updateMembership(index) { membership, now, generator in
+      (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
     }
     settle(index)
   }
 
   package mutating func heal() {
     let (down, missing) = (network.downLinks, network.missingInterfaces)
-    for index in network.notReadyNodes.sorted() { plan(.readiness(index), after: .seconds(1)) }
+    for index in network.notReadyNodes.sorted() { enqueue(.readiness(index), after: .seconds(1)) }
     network.heal()
     for index in down.sorted() { setLink(of: index, isUp: true) }
     for index in missing.sorted() { setInterface(of: index, isPresent: true) }
@@ -180,7 +187,7 @@ extension SpeakerSimulation {
     }
     speakers[index].responder.update(
       ResponderInterface(
-        index: 1, name: "eth0", hardwareAddress: speakers[index].hardwareAddress,
+        index: 1, name: "eth0", macAddress: speakers[index].macAddress,
         hasCarrier: !network.downLinks.contains(index)), now: now)
   }
 
@@ -188,11 +195,12 @@ extension SpeakerSimulation {
   func metadata(of index: Int) -> [UInt8] {
     var metadata = SpeakerMetadata(
       version: "simulated",
-      capabilities: isGraceful ? .known : .known.subtracting([.nodeQuestions, .gracefulRestart]),
+      capabilities: usesGracefulRestart
+        ? .supported : .supported.subtracting([.kernelProbes, .gracefulRestart]),
       interfaces: network.isOnLink(index) ? ["eth0": [.ipv4]] : [:],
-      hardwareAddresses: [speakers[index].hardwareAddress])
-    metadata.links = LinkAddresses(
-      network.isOnLink(index) ? ["eth0": speakers[index].hardwareAddress] : [:])
+      macAddresses: [speakers[index].macAddress])
+    metadata.interfaceMACAddresses = NodeMACAddresses(
+      network.isOnLink(index) ? ["eth0": speakers[index].macAddress] : [:])
     metadata.serving = speakers[index].checks.status
     metadata.tenure = speakers[index].tenure
     metadata.linkAddresses = announcedLinks(of: index).addresses

@@ -3,32 +3,34 @@ import SeededRandomness
 
 /// Carries datagrams and streams between members, and performs the actions of each member's state machine.
 extension SpeakerSimulation {
-  mutating func tell(
+  mutating func updateMembership(
     _ index: Int,
-    _ event: (inout Memberlist, ContinuousClock.Instant, inout SeededGenerator) -> [Memberlist
+    _ event: (inout MembershipStateMachine, ContinuousClock.Instant, inout SeededGenerator) ->
+      [MembershipStateMachine
       .Action]
   ) {
-    guard var core = speakers[index].core else { return }
-    speakers[index].core = nil
-    let actions = event(&core, now, &generator)
-    speakers[index].core = core
+    guard var membership = speakers[index].membership else { return }
+    speakers[index].membership = nil
+    let actions = event(&membership, now, &generator)
+    speakers[index].membership = membership
     for action in actions { perform(action, for: index) }
   }
 
-  private mutating func perform(_ action: Memberlist.Action, for index: Int) {
+  private mutating func perform(_ action: MembershipStateMachine.Action, for index: Int) {
     switch action {
     case .send(let bytes, let address):
-      guard !network.refusingNodes.contains(index), let target = reachable(address, from: index),
+      guard !network.sendRejectingNodes.contains(index),
+        let target = reachable(address, from: index),
         !isLost()
       else { return }
       schedule(.datagram(bytes, from: speakers[index].address), at: target)
-    case .openStream(let id, _, _) where network.refusingNodes.contains(index):
+    case .openStream(let id, _, _) where network.sendRejectingNodes.contains(index):
       schedule(.closed(id), at: index, after: .microseconds(10))
     case .openStream(let id, let address, let bytes):
       guard let target = reachable(address, from: index) else { return }
-      let dialler = StreamEnd(node: index, process: speakers[index].process, stream: id)
-      firstBytes[dialler] = bytes
-      schedule(.accept(dialler), at: target)
+      let initiator = StreamEnd(node: index, process: speakers[index].process, stream: id)
+      initialBytes[initiator] = bytes
+      schedule(.accept(initiator), at: target)
     case .finishStream(let id, let bytes):
       let end = StreamEnd(node: index, process: speakers[index].process, stream: id)
       transmit(bytes, from: end, thenClose: true)
@@ -38,33 +40,33 @@ extension SpeakerSimulation {
       if let link = links.removeValue(forKey: end) {
         schedule(.closed(link.other.stream), at: link.other)
       }
-    case .askKernel(let question, let address) where respondsOnLink(address, to: index):
-      schedule(.answer(.refused, question), at: index)
-    case .askKernel(let question, let address):
+    case .probeKernel(let probeID, let address) where respondsOnLink(address, to: index):
+      schedule(.kernelProbeResult(.refused, probeID), at: index)
+    case .probeKernel(let probeID, let address):
       guard let target = reachable(address, from: index),
         reachable(speakers[index].address, from: target) != nil,
-        !network.refusingNodes.contains(index)
+        !network.sendRejectingNodes.contains(index)
       else { return }
-      let answer: KernelAnswer
+      let response: KernelProbeResult
       switch speakers[target].power {
-      case .running, .paused: answer = .accepted
-      case .stopped: answer = .refused
+      case .running, .paused: response = .accepted
+      case .stopped: response = .refused
       case .off: return
       }
-      schedule(.answer(answer, question), at: index)
+      schedule(.kernelProbeResult(response, probeID), at: index)
     case .setTimer(let timer, let delay):
-      lastSetting += 1
-      speakers[index].timers[timer] = lastSetting
-      schedule(.timer(timer, setting: lastSetting), at: index, after: delay)
+      lastTimerGeneration += 1
+      speakers[index].timers[timer] = lastTimerGeneration
+      schedule(.timer(timer, generation: lastTimerGeneration), at: index, after: delay)
     case .cancelTimer(let timer):
       speakers[index].timers[timer] = nil
     case .report(.peerJoined(let peer)), .report(.peerFailed(let peer, _)):
-      speakers[index].hasMemberNews = true
-      speakers[index].unansweredPeers.remove(peer)
-      if case .report(.peerJoined) = action { speakers[index].isSettled = true }
-      if speakers[index].unansweredPeers.isEmpty { speakers[index].isSettled = true }
-    case .report(.joined), .report(.updated), .report(.left), .report(.judged):
-      speakers[index].hasMemberNews = true
+      speakers[index].hasMembershipChanges = true
+      speakers[index].pendingPeers.remove(peer)
+      if case .report(.peerJoined) = action { speakers[index].hasJoined = true }
+      if speakers[index].pendingPeers.isEmpty { speakers[index].hasJoined = true }
+    case .report(.joined), .report(.updated), .report(.left), .report(.verdictChanged):
+      speakers[index].hasMembershipChanges = true
     case .report:
       break
     }
@@ -72,29 +74,29 @@ extension SpeakerSimulation {
 
   private func reachable(_ address: MemberAddress, from index: Int) -> Int? {
     guard let target = nodesByAddress[address],
-      !network.cutGossip.contains(SimulatedNetwork.Pair(from: index, to: target))
+      !network.blockedGossip.contains(SimulatedNetwork.Pair(from: index, to: target))
     else { return nil }
     return target
   }
 
-  mutating func accept(_ dialler: StreamEnd, at index: Int) {
+  mutating func accept(_ initiator: StreamEnd, at index: Int) {
     var accepted: StreamID?
-    tell(index) { core, now, generator in
-      let (id, actions) = core.acceptStream(now: now, using: &generator)
+    updateMembership(index) { membership, now, generator in
+      let (id, actions) = membership.acceptStream(now: now, using: &generator)
       accepted = id
       return actions
     }
-    guard let accepted else { return refuse(dialler, at: index) }
+    guard let accepted else { return refuse(initiator, at: index) }
     let end = StreamEnd(node: index, process: speakers[index].process, stream: accepted)
-    links[end] = (dialler, now)
-    links[dialler] = (end, now)
-    transmit(firstBytes.removeValue(forKey: dialler) ?? [], from: dialler)
+    links[end] = (initiator, now)
+    links[initiator] = (end, now)
+    transmit(initialBytes.removeValue(forKey: initiator) ?? [], from: initiator)
   }
 
-  mutating func refuse(_ dialler: StreamEnd, at index: Int) {
-    firstBytes[dialler] = nil
+  mutating func refuse(_ initiator: StreamEnd, at index: Int) {
+    initialBytes[initiator] = nil
     guard speakers[index].power != .off else { return }
-    schedule(.closed(dialler.stream), at: dialler)
+    schedule(.closed(initiator.stream), at: initiator)
   }
 
   /// Bytes of a stream arrive in order.
@@ -102,15 +104,16 @@ extension SpeakerSimulation {
     _ bytes: [UInt8], from end: StreamEnd, thenClose: Bool = false
   ) {
     guard let link = links[end],
-      !network.cutGossip.contains(SimulatedNetwork.Pair(from: end.node, to: link.other.node))
+      !network.blockedGossip.contains(SimulatedNetwork.Pair(from: end.node, to: link.other.node))
     else { return }
     let time = max(now + network.delay.upperBound, link.busyUntil)
     links[end]?.busyUntil = time
     let target = link.other
-    plan(
+    enqueue(
       .node(target.node, process: target.process, .bytes(bytes, target.stream)), after: time - now)
     if thenClose {
-      plan(.node(target.node, process: target.process, .closed(target.stream)), after: time - now)
+      enqueue(
+        .node(target.node, process: target.process, .closed(target.stream)), after: time - now)
     }
   }
 }

@@ -25,19 +25,19 @@ extension SpeakerSimulation {
     let all = Set(speakers.indices)
     switch outage {
     case .bothDirections:
-      network.part([node], from: all)
-      network.mutedNodes.insert(node)
-      network.deafNodes.insert(node)
+      network.partition([node], from: all)
+      network.outboundBlockedNodes.insert(node)
+      network.inboundBlockedNodes.insert(node)
     case .outbound:
-      network.cutGossip.formUnion(all.map { SimulatedNetwork.Pair(from: node, to: $0) })
-      network.mutedNodes.insert(node)
+      network.blockedGossip.formUnion(all.map { SimulatedNetwork.Pair(from: node, to: $0) })
+      network.outboundBlockedNodes.insert(node)
     case .inbound:
-      network.cutGossip(to: node)
-      network.deafNodes.insert(node)
-    case .pair: network.part([node], from: [(node + 1) % nodeCount])
+      network.blockGossip(to: node)
+      network.inboundBlockedNodes.insert(node)
+    case .pair: network.partition([node], from: [(node + 1) % nodeCount])
     case .wholeSwitch:
-      network.part(all, from: all)
-      network.mutedNodes = all
+      network.partition(all, from: all)
+      network.outboundBlockedNodes = all
     }
     run(for: duration)
     network = before
@@ -46,7 +46,7 @@ extension SpeakerSimulation {
   /// Marks a Node as not ready, as the node controller does when the kubelet cannot reach the API server.
   package mutating func markNotReady(_ node: Int) {
     network.notReadyNodes.insert(node)
-    plan(.readiness(node), after: .zero)
+    enqueue(.readiness(node), after: .zero)
   }
 
   // MARK: Probes on the announced link
@@ -72,7 +72,7 @@ extension SpeakerSimulation {
       let targets = links.probeTargets(among: SpeakerMetadata(decoding: bytes)?.linkAddresses ?? [])
       return Set(targets.compactMap { MemberAddress(bytes: $0.bytes, port: 7946) })
     }
-    speakers[index].core?.setLinkAddresses(addresses)
+    speakers[index].membership?.setLinkAddresses(addresses)
   }
 
   /// Returns whether a kernel responds to a probe if the address is a node's address on the announced link.
@@ -86,6 +86,6 @@ extension SpeakerSimulation {
 
   /// Returns the members that gossip cannot reach but whose kernels respond on the announced link.
   func partitioned(from index: Int) -> Set<String> {
-    Set((speakers[index].core?.verdicts ?? [:]).filter { $0.value == .partitioned }.keys)
+    Set((speakers[index].membership?.verdicts ?? [:]).filter { $0.value == .partitioned }.keys)
   }
 }

@@ -24,17 +24,17 @@ package struct SimulatedWorkloads: Sendable {
 struct SimulatedServingChecks {
   enum Step {
     /// A probe is due. The step is ignored if the probe has been scheduled again since, with a higher number.
-    case send(ServingProbes.Probe, number: Int)
-    case receive(ProbeResult, ServingProbes.Probe)
+    case send(ServingProbePolicy.Probe, number: Int)
+    case receive(ProbeResult, ServingProbePolicy.Probe)
     case checkProxy
   }
 
-  var probes = ServingProbes()
-  var health = ProxyHealth()
+  var probes = ServingProbePolicy()
+  var health = KubeProxyHealth()
   var status = ServingStatus()
   var suspects: Set<String> = []
-  var numbers: [ServingProbes.Probe: Int] = [:]
-  var inFlight: Set<ServingProbes.Probe> = []
+  var numbers: [ServingProbePolicy.Probe: Int] = [:]
+  var inFlight: Set<ServingProbePolicy.Probe> = []
 }
 
 /// Runs the real probe logic against ``SimulatedWorkloads``. Nothing happens unless `workloads` is set before the nodes
@@ -61,18 +61,18 @@ extension SpeakerSimulation {
   package var isEverythingServed: Bool {
     let broken = workloads.map { $0.stoppedPods.union($0.hungNodes).union($0.missingRules) } ?? []
     return services.values.allSatisfy { service in
-      nodeKnownToClient(for: service.address).map { !broken.contains($0) } ?? false
+      nodeCachedByClient(for: service.address).map { !broken.contains($0) } ?? false
     }
   }
 
   /// Records the members that a speaker suspects. Gossip reports no event when a suspicion is refuted.
   mutating func updateSuspects(_ index: Int) {
     guard workloads != nil else { return }
-    let members = speakers[index].core?.members ?? []
+    let members = speakers[index].membership?.members ?? []
     let suspects = Set(members.filter { $0.state == .suspect }.map(\.name))
     guard suspects != speakers[index].checks.suspects else { return }
     speakers[index].checks.suspects = suspects
-    speakers[index].hasMemberNews = true
+    speakers[index].hasMembershipChanges = true
   }
 
   mutating func updateAbsences(_ index: Int, metadata: [String: [UInt8]]) {
@@ -83,14 +83,14 @@ extension SpeakerSimulation {
     let due = speakers[index].checks.probes.setAbsences(summary.absences)
     for probe in due { send(probe, from: index, after: .zero) }
     // Publish a recovery in a separate step, because the caller is in the middle of an update.
-    schedule(.look([]), at: index, after: .zero)
+    schedule(.reconcile([]), at: index, after: .zero)
   }
 
-  mutating func updateTarget(_ situation: ServiceSituation, _ view: ClusterView, _ index: Int) {
+  mutating func updateTarget(_ snapshot: ServiceSnapshot, _ view: ClusterView, _ index: Int) {
     guard workloads != nil else { return }
-    let owner = speakers[index].ownership.ownerToMonitor(of: situation, cluster: view, now: now)
-    let target = owner.flatMap { ServingProbes.Target(situation, owner: $0) }
-    let due = speakers[index].checks.probes.setTarget(target, of: situation.key)
+    let owner = speakers[index].ownership.ownerToMonitor(of: snapshot, cluster: view, now: now)
+    let target = owner.flatMap { ServingProbePolicy.Target(snapshot, owner: $0) }
+    let due = speakers[index].checks.probes.setTarget(target, of: snapshot.key)
     for probe in due { send(probe, from: index, after: .zero) }
   }
 
@@ -102,10 +102,10 @@ extension SpeakerSimulation {
     status.proxyFailure = speakers[index].checks.health.failure
     guard status != speakers[index].checks.status else { return }
     speakers[index].checks.status = status
-    speakers[index].hasMemberNews = true
+    speakers[index].hasMembershipChanges = true
     let metadata = metadata(of: index)
-    tell(index) { core, now, generator in
-      (try? core.setMetadata(metadata, now: now, using: &generator)) ?? []
+    updateMembership(index) { membership, now, generator in
+      (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
     }
   }
 
@@ -133,7 +133,7 @@ extension SpeakerSimulation {
       }
       send(probe, from: index, after: delay)
     case .checkProxy:
-      let isDown = workloads.isAPIServerDown || network.cutAPI.contains(index)
+      let isDown = workloads.isAPIServerDown || network.apiDisconnectedNodes.contains(index)
       speakers[index].checks.health.recordClusterIP(
         isDown || workloads.missingRules.contains(index) ? .timedOut : .success,
         direct: [isDown ? .timedOut : .success], now: now)
@@ -141,19 +141,21 @@ extension SpeakerSimulation {
     }
   }
 
-  private mutating func send(_ probe: ServingProbes.Probe, from index: Int, after delay: Duration) {
+  private mutating func send(
+    _ probe: ServingProbePolicy.Probe, from index: Int, after delay: Duration
+  ) {
     let number = speakers[index].checks.numbers[probe, default: 0] + 1
     speakers[index].checks.numbers[probe] = number
     schedule(.serving(.send(probe, number: number)), at: index, after: delay)
   }
 
   private func result(
-    of probe: ServingProbes.Probe, from index: Int, _ workloads: SimulatedWorkloads
+    of probe: ServingProbePolicy.Probe, from index: Int, _ workloads: SimulatedWorkloads
   ) -> ProbeResult {
     guard let owner = speakers.firstIndex(where: { $0.name == probe.target.owner }),
       speakers[owner].power != .off,
-      !network.cutGossip.contains(SimulatedNetwork.Pair(from: index, to: owner)),
-      !network.cutGossip.contains(SimulatedNetwork.Pair(from: owner, to: index))
+      !network.blockedGossip.contains(SimulatedNetwork.Pair(from: index, to: owner)),
+      !network.blockedGossip.contains(SimulatedNetwork.Pair(from: owner, to: index))
     else { return .timedOut }
     guard !workloads.rejectsProbes else { return .refused }
     switch probe.kind {

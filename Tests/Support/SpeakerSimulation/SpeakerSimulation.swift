@@ -21,7 +21,7 @@ package struct SpeakerSimulation {
   package internal(set) var gratuitousFrames = 0
   /// The number of claims that were attributed to a host outside the cluster. No such host exists unless a test forges
   /// frames.
-  package internal(set) var strangers = 0
+  package internal(set) var conflictCount = 0
   /// The number of addresses that were abandoned because of such claims.
   package private(set) var lostAddresses = 0
   /// Increases whenever the addresses that a node answers for may have changed.
@@ -30,25 +30,25 @@ package struct SpeakerSimulation {
   var client = SimulatedClient()
   let parameters: MemberlistParameters
   let configuration: ValidatedConfiguration
-  let peerKnowledge: PeerKnowledge
+  let peerIdentification: PeerIdentification
   /// Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
-  let isGraceful: Bool
+  let usesGracefulRestart: Bool
   /// Whether nodes have addresses on the announced link, at which their kernels are probed. Set it before they boot.
   package var hasLinkAddresses = false
-  private var agenda = Agenda<Planned>()
-  var lastSetting = 0
+  private var eventQueue = EventQueue<ScheduledEvent>()
+  var lastTimerGeneration = 0
   var version = 0
   /// The nodes whose speaker is ready according to the API server.
   var readyNodes: Set<Int> = []
   /// The other end of each open stream, and the time at which the last bytes in flight arrive there.
   var links: [StreamEnd: (other: StreamEnd, busyUntil: ContinuousClock.Instant)] = [:]
-  var firstBytes: [StreamEnd: [UInt8]] = [:]
+  var initialBytes: [StreamEnd: [UInt8]] = [:]
   var nodesByAddress: [MemberAddress: Int] = [:]
   /// The election order of all nodes for each address. The leader of any subset is its first node in this order.
   private var orders: [IPAddress: [Int]] = [:]
 
   /// How nodes identify each other's frames.
-  package enum PeerKnowledge: Sendable, Hashable, CaseIterable {
+  package enum PeerIdentification: Sendable, Hashable, CaseIterable {
     /// By their Node addresses, which they also use on this link.
     case nodeAddresses
     /// By gossip metadata only. This is a secondary link on which their kernels answer no requests.
@@ -63,10 +63,10 @@ package struct SpeakerSimulation {
     package var node: Int
   }
 
-  enum Planned {
-    case node(Int, process: Int, SimulatedSpeaker.Occurrence)
+  enum ScheduledEvent {
+    case node(Int, process: Int, SimulatedSpeaker.Event)
     case clientFrame([UInt8])
-    case clientTurn
+    case clientTick
     /// The kubelet checks a speaker's readiness.
     case readiness(Int)
   }
@@ -77,15 +77,15 @@ package struct SpeakerSimulation {
 
   /// - Parameters:
   ///   - mixesFamilies: Whether every second node gossips over IPv6.
-  ///   - isGraceful: Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
+  ///   - usesGracefulRestart: Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   package init(
     nodes count: Int, services serviceCount: Int, parameters: MemberlistParameters = .fast,
-    peerKnowledge: PeerKnowledge = .nodeAddresses, mixesFamilies: Bool = false,
-    isGraceful: Bool = false, seed: UInt64
-  ) throws(Memberlist.ConfigurationError) {
+    peerIdentification: PeerIdentification = .nodeAddresses, mixesFamilies: Bool = false,
+    usesGracefulRestart: Bool = false, seed: UInt64
+  ) throws(MembershipStateMachine.ConfigurationError) {
     now = start
-    self.isGraceful = isGraceful
-    self.peerKnowledge = peerKnowledge
+    self.usesGracefulRestart = usesGracefulRestart
+    self.peerIdentification = peerIdentification
     generator = SeededGenerator(seed: seed)
     var parameters = parameters
     // Compression would dominate the run time and is tested separately.
@@ -108,10 +108,10 @@ package struct SpeakerSimulation {
       speakers.append(
         SimulatedSpeaker(
           name: "node\(index)", address: address,
-          hardwareAddress: MACAddress(number: 0x0200_0000_0100 + UInt64(index)) ?? .broadcast))
+          macAddress: MACAddress(number: 0x0200_0000_0100 + UInt64(index)) ?? .broadcast))
     }
     for _ in 0..<serviceCount { makeService() }
-    plan(.clientTurn, after: Self.clientInterval)
+    enqueue(.clientTick, after: Self.clientInterval)
   }
 
   private mutating func makeService() {
@@ -137,14 +137,14 @@ package struct SpeakerSimulation {
 
   /// The nodes that answer for an address on the link.
   package func owners(of address: IPAddress) -> [Int] {
-    speakers.indices.filter { network.isOnLink($0) && speakers[$0].answers(address) }
+    speakers.indices.filter { network.isOnLink($0) && speakers[$0].owns(address) }
   }
 
   /// Returns the names of the nodes that replies for an address point to and that can forward its traffic.
-  func nodesInAnswers(for address: IPAddress) -> Set<String> {
+  func nodesInReplies(for address: IPAddress) -> Set<String> {
     var names: Set<String> = []
     for index in speakers.indices where network.isOnLink(index) && isRunning(index) {
-      if speakers[index].answers(address) {
+      if speakers[index].owns(address) {
         names.insert(speakers[index].name)
       } else if speakers[index].responder.assists(address),
         let owner = speakers[index].ownership.assistedAddresses[address],
@@ -156,7 +156,7 @@ package struct SpeakerSimulation {
     return names
   }
 
-  package func isAnswered(_ address: IPAddress) -> Bool { !nodesInAnswers(for: address).isEmpty }
+  package func isAnswered(_ address: IPAddress) -> Bool { !nodesInReplies(for: address).isEmpty }
 
   package func isRunning(_ node: Int) -> Bool { speakers[node].power == .running }
 
@@ -176,47 +176,47 @@ package struct SpeakerSimulation {
   }
 
   /// Which node the client sends to.
-  package func nodeKnownToClient(for address: IPAddress) -> Int? {
+  package func nodeCachedByClient(for address: IPAddress) -> Int? {
     guard let known = client.cache[address] else { return nil }
-    return speakers.firstIndex { $0.hardwareAddress == known }
+    return speakers.firstIndex { $0.macAddress == known }
   }
 
   // MARK: Time
 
   package mutating func run(for duration: Duration) {
     let end = now + duration
-    while let time = agenda.nextTime, time <= end { step() }
+    while let time = eventQueue.nextTime, time <= end { step() }
     now = end
   }
 
   /// Runs until the condition holds. Returns false if the time limit is reached first.
-  package mutating func run(until holds: (SpeakerSimulation) -> Bool, within limit: Duration)
+  package mutating func run(until condition: (SpeakerSimulation) -> Bool, within limit: Duration)
     -> Bool
   {
     let end = now + limit
-    while !holds(self) {
+    while !condition(self) {
       guard now < end else { return false }
       run(for: .milliseconds(10))
     }
     return true
   }
 
-  mutating func plan(_ planned: Planned, after delay: Duration) {
-    agenda.insert(planned, at: now + delay)
+  mutating func enqueue(_ scheduled: ScheduledEvent, after delay: Duration) {
+    eventQueue.insert(scheduled, at: now + delay)
   }
 
-  mutating func schedule(_ occurrence: SimulatedSpeaker.Occurrence, at index: Int) {
-    schedule(occurrence, at: index, after: randomDelay())
+  mutating func schedule(_ event: SimulatedSpeaker.Event, at index: Int) {
+    schedule(event, at: index, after: randomDelay())
   }
 
-  mutating func schedule(_ occurrence: SimulatedSpeaker.Occurrence, at end: StreamEnd) {
-    plan(.node(end.node, process: end.process, occurrence), after: randomDelay())
+  mutating func schedule(_ event: SimulatedSpeaker.Event, at end: StreamEnd) {
+    enqueue(.node(end.node, process: end.process, event), after: randomDelay())
   }
 
   mutating func schedule(
-    _ occurrence: SimulatedSpeaker.Occurrence, at index: Int, after delay: Duration
+    _ event: SimulatedSpeaker.Event, at index: Int, after delay: Duration
   ) {
-    plan(.node(index, process: speakers[index].process, occurrence), after: delay)
+    enqueue(.node(index, process: speakers[index].process, event), after: delay)
   }
 
   private mutating func randomDelay() -> Duration {
@@ -232,23 +232,23 @@ package struct SpeakerSimulation {
   }
 
   private mutating func step() {
-    guard let (time, planned) = agenda.popFirst() else { return }
+    guard let (time, scheduled) = eventQueue.popFirst() else { return }
     now = max(now, time)
-    switch planned {
-    case .clientTurn:
-      takeClientTurn()
-      plan(.clientTurn, after: Self.clientInterval)
+    switch scheduled {
+    case .clientTick:
+      runClient()
+      enqueue(.clientTick, after: Self.clientInterval)
     case .clientFrame(let frame):
       client.receive(frame)
-    case .node(let index, let process, let occurrence):
-      if case .frame(let frame) = occurrence { answerAsKernel(frame, at: index) }
+    case .node(let index, let process, let event):
+      if case .frame(let frame) = event { replyAsKernel(frame, at: index) }
       guard speakers[index].process == process else {
-        if case .accept(let dialler) = occurrence { refuse(dialler, at: index) }
+        if case .accept(let initiator) = event { refuse(initiator, at: index) }
         return
       }
       switch speakers[index].power {
-      case .paused: speakers[index].waiting.append(occurrence)
-      case .running, .stopped, .off: deliver(occurrence, to: index)
+      case .paused: speakers[index].queuedEvents.append(event)
+      case .running, .stopped, .off: deliver(event, to: index)
       }
     case .readiness(let index):
       let isReady =
@@ -273,7 +273,7 @@ package struct SpeakerSimulation {
   }
 
   /// Models the controller, which assigns a new address when a speaker reports a conflict.
-  mutating func giveAnotherAddress(insteadOf address: IPAddress) {
+  mutating func reassignAddress(replacing address: IPAddress) {
     guard let service = services.first(where: { $0.value.address == address })?.key else { return }
     lostAddresses += 1
     let other = makeAddress()
@@ -283,7 +283,7 @@ package struct SpeakerSimulation {
 
   mutating func publish() {
     version += 1
-    for index in speakers.indices where !network.cutAPI.contains(index) {
+    for index in speakers.indices where !network.apiDisconnectedNodes.contains(index) {
       schedule(
         .services(version: version), at: index,
         after: .milliseconds(Int64.random(in: 1...50, using: &generator)))
@@ -292,9 +292,9 @@ package struct SpeakerSimulation {
 
   // MARK: The client
 
-  private mutating func takeClientTurn() {
+  private mutating func runClient() {
     for service in services.values.sorted(by: { $0.address < $1.address }) {
-      let known = nodeKnownToClient(for: service.address)
+      let known = nodeCachedByClient(for: service.address)
       // Resolve the address again if the cached neighbor no longer answers for it.
       if let known, !owners(of: service.address).contains(known) { client.forget(service.address) }
       if client.cache[service.address] == nil {
@@ -310,17 +310,17 @@ package struct SpeakerSimulation {
     for index in speakers.indices where index != sender && network.canReceive(index) {
       if !isLost() { schedule(.frame(frame), at: index) }
     }
-    if sender != nil, !isLost() { plan(.clientFrame(frame), after: randomDelay()) }
+    if sender != nil, !isLost() { enqueue(.clientFrame(frame), after: randomDelay()) }
   }
 
   /// Delivers a frame to its destination.
   mutating func send(_ frame: [UInt8], from sender: Int) {
     guard let header = EthernetHeader(decoding: frame.span.bytes) else { return }
-    if header.destination.isGroup { return broadcast(frame, from: sender) }
+    if header.destination.isMulticast { return broadcast(frame, from: sender) }
     guard network.canSend(sender), !isLost() else { return }
-    if header.destination == SimulatedClient.hardwareAddress {
-      plan(.clientFrame(frame), after: randomDelay())
-    } else if let target = speakers.firstIndex(where: { $0.hardwareAddress == header.destination }),
+    if header.destination == SimulatedClient.macAddress {
+      enqueue(.clientFrame(frame), after: randomDelay())
+    } else if let target = speakers.firstIndex(where: { $0.macAddress == header.destination }),
       network.canReceive(target)
     {
       schedule(.frame(frame), at: target)

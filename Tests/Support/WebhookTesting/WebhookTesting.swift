@@ -18,7 +18,7 @@ package func withRegisteredWebhooks<Result: Sendable>(
   namespaces: [String] = [], converts: Bool = false, _ body: () async throws -> Result
 ) async throws -> Result {
   let registration = InjectionTarget.validatingWebhooks(cluster.uniqueName("webhooks"))
-  let definitions = converts ? names.convertedDefinitions : []
+  let definitions = converts ? names.convertedCRDs : []
   let (ports, port) = AsyncStream<Int>.makeStream()
   let readiness = Readiness(WebhookService.Check.all)
   let logger = Logger(label: "webhooks") { _ in SwiftLogNoOpLogHandler() }
@@ -26,7 +26,7 @@ package func withRegisteredWebhooks<Result: Sendable>(
     options: WebhookOptions(
       certificates: .issued(
         secret: NamespacedName(namespace: cluster.namespace, name: names.secret),
-        targets: [registration] + definitions.map { .conversion(ofDefinition: $0) }),
+        targets: [registration] + definitions.map { .conversion(ofCRD: $0) }),
       dnsName: "localhost", address: .loopback(port: 0)),
     handlers: handlers, client: cluster.client, readiness: readiness, logger: logger,
     onListening: { port.yield($0) })
@@ -45,7 +45,7 @@ package func withRegisteredWebhooks<Result: Sendable>(
       registration.resource)
     for definition in definitions {
       _ = try await cluster.client.patch(
-        InjectionTarget.conversion(ofDefinition: definition).resource, definition,
+        InjectionTarget.conversion(ofCRD: definition).resource, definition,
         .merge([
           "spec": [
             "conversion": [
@@ -65,7 +65,7 @@ package func withRegisteredWebhooks<Result: Sendable>(
     ) { $0?["webhooks"]?[0]?[path: ["clientConfig", "caBundle"]] != nil }
     for definition in definitions {
       try await cluster.eventually(
-        InjectionTarget.conversion(ofDefinition: definition).resource, definition,
+        InjectionTarget.conversion(ofCRD: definition).resource, definition,
         "the authority is injected"
       ) {
         $0?[path: ["spec", "conversion", "webhook", "clientConfig", "caBundle"]] != nil
@@ -84,7 +84,7 @@ package func withRegisteredWebhooks<Result: Sendable>(
 }
 
 /// The error thrown when the API server has not started calling a registered webhook within 30 s.
-private struct UnheardRegistrations: Error {}
+private struct RegistrationTimeoutError: Error {}
 
 extension TestCluster {
   /// Waits until the API server uses the current registrations. It processes them in order, shortly after they are
@@ -114,13 +114,13 @@ extension TestCluster {
     let probe = ConfigMap(
       metadata: ObjectMeta(
         name: "registration", namespace: namespace, labels: ["registration": last.name]))
-    let isHeard = try await TimeSource.system.limit(.seconds(30)) { [client] in
+    let isActive = try await TimeSource.system.withTimeout(.seconds(30)) { [client] in
       // Poll, because there is no event to wait for until the first rejection.
       while await client.accepts(probe) { try await Task.sleep(for: .milliseconds(20)) }
       return true
     }
     try await client.delete(last.resource, last.name)
-    guard isHeard == true else { throw UnheardRegistrations() }
+    guard isActive == true else { throw RegistrationTimeoutError() }
   }
 }
 

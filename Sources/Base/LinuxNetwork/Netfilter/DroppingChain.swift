@@ -8,7 +8,7 @@ package struct DroppingChain: Hashable, Sendable {
   package var name: String
   /// For a rule that drops or rejects packets, the values that it matches against, such as an address, in network byte
   /// order. Nil if it is the chain's policy that drops packets.
-  package var compared: [[UInt8]]?
+  package var matchedValues: [[UInt8]]?
 
   /// Returns nil for families that do not forward IP packets.
   private init?(
@@ -20,55 +20,58 @@ package struct DroppingChain: Hashable, Sendable {
       let table = payload.attribute(table, from: 4),
       let chain = payload.attribute(chain, from: 4)
     else { return nil }
-    self.table = payload.extracting(table).nulTerminatedText
-    name = payload.extracting(chain).nulTerminatedText
+    self.table = payload.extracting(table).nulTerminatedString
+    name = payload.extracting(chain).nulTerminatedString
     description = "\(family) \(self.table) \(name)"
   }
 
   /// Decodes a chain. Returns nil unless it hooks into prerouting or forward and its policy is drop.
   init?(chain payload: RawSpan) {
-    guard let policy = payload.number(NFTA_CHAIN_POLICY), policy == 0,
-      let hook = payload.number(NFTA_CHAIN_HOOK, NFTA_HOOK_HOOKNUM), hook == 0 || hook == 2
+    guard let policy = payload.uint32(NFTA_CHAIN_POLICY), policy == 0,
+      let hook = payload.uint32(NFTA_CHAIN_HOOK, NFTA_HOOK_HOOKNUM), hook == 0 || hook == 2
     else { return nil }
     self.init(payload, table: NFTA_CHAIN_TABLE, chain: NFTA_CHAIN_NAME)
   }
 
   /// Reads a rule. Nil unless it drops or rejects packets.
   init?(rule payload: RawSpan) {
-    guard let place = payload.attribute(NFTA_RULE_EXPRESSIONS, from: 4) else { return nil }
-    let list = payload.extracting(place)
-    var compared: [[UInt8]] = []
+    guard let range = payload.attribute(NFTA_RULE_EXPRESSIONS, from: 4) else { return nil }
+    let list = payload.extracting(range)
+    var matchedValues: [[UInt8]] = []
     var drops = false
-    for place in NetlinkAttributes(list, from: 0).all(Int(NFTA_LIST_ELEM.rawValue)) {
-      let step = list.extracting(place)
-      guard let name = step.attribute(NFTA_EXPR_NAME) else { continue }
-      switch step.extracting(name).nulTerminatedText {
+    for range in NetlinkAttributes(list, from: 0).all(Int(NFTA_LIST_ELEM.rawValue)) {
+      let expression = list.extracting(range)
+      guard let name = expression.attribute(NFTA_EXPR_NAME) else { continue }
+      switch expression.extracting(name).nulTerminatedString {
       case "cmp":
-        guard let value = step.attribute(NFTA_EXPR_DATA, NFTA_CMP_DATA, NFTA_DATA_VALUE) else {
+        guard let value = expression.attribute(NFTA_EXPR_DATA, NFTA_CMP_DATA, NFTA_DATA_VALUE)
+        else {
           continue
         }
-        compared.append(step.extracting(value).byteArray)
+        matchedValues.append(expression.extracting(value).byteArray)
       case "immediate":
-        let verdict = step.number(
+        let verdict = expression.uint32(
           NFTA_EXPR_DATA, NFTA_IMMEDIATE_DATA, NFTA_DATA_VERDICT, NFTA_VERDICT_CODE, from: 0)
         if verdict == 0 { drops = true }
       case "reject": drops = true
       case "target":
         // An iptables target.
-        let target = step.attribute(NFTA_EXPR_DATA, NFTA_TARGET_NAME)
-        if let target, step.extracting(target).nulTerminatedText == "REJECT" { drops = true }
+        let target = expression.attribute(NFTA_EXPR_DATA, NFTA_TARGET_NAME)
+        if let target, expression.extracting(target).nulTerminatedString == "REJECT" {
+          drops = true
+        }
       default: continue
       }
     }
     guard drops else { return nil }
     self.init(payload, table: NFTA_RULE_TABLE, chain: NFTA_RULE_CHAIN)
-    self.compared = compared
+    self.matchedValues = matchedValues
   }
 }
 
 extension RawSpan {
   /// Returns the big-endian 32-bit value at a path of nested attributes.
-  fileprivate func number(_ path: any RawRepresentable<UInt32>..., from offset: Int = 4) -> UInt32?
+  fileprivate func uint32(_ path: any RawRepresentable<UInt32>..., from offset: Int = 4) -> UInt32?
   {
     attribute(path, from: offset).flatMap { extracting($0).hostUInt32(at: 0) }
       .map { UInt32(bigEndian: $0) }

@@ -37,13 +37,13 @@ package enum NetfilterExpression: Hashable, Sendable {
     /// The IP protocol number, such as TCP or UDP; one byte.
     case transportProtocol
     /// Bytes of the IPv4 or IPv6 header.
-    case network(offset: UInt32, length: UInt32)
+    case networkHeader(offset: UInt32, length: UInt32)
     /// Bytes of the transport header.
-    case transport(offset: UInt32, length: UInt32)
+    case transportHeader(offset: UInt32, length: UInt32)
     /// The state in connection tracking: 4 bytes in host order.
     case connectionState
     /// The kind of the route to the destination (RTN_LOCAL…): 4 bytes in host order.
-    case destinationKind
+    case destinationAddressType
   }
 
   package enum Verdict: Hashable, Sendable {
@@ -56,125 +56,128 @@ package enum NetfilterExpression: Hashable, Sendable {
   }
 
   package enum Rejection: Hashable, Sendable {
-    case reset
+    case tcpReset
     case portUnreachable
   }
 }
 
 extension NetfilterExpression {
   /// Returns expressions that match packets of one family.
-  package static func isFamily(_ family: AddressFamily) -> [NetfilterExpression] {
+  package static func matchFamily(_ family: AddressFamily) -> [NetfilterExpression] {
     [.load(.networkProtocol), .compare([family == .ipv4 ? 2 : 10])]
   }
 }
 
 extension NetfilterExpression.Property {
   package static func source(_ family: AddressFamily) -> Self {
-    family == .ipv4 ? .network(offset: 12, length: 4) : .network(offset: 8, length: 16)
+    family == .ipv4 ? .networkHeader(offset: 12, length: 4) : .networkHeader(offset: 8, length: 16)
   }
 
   package static func hopLimit(_ family: AddressFamily) -> Self {
-    .network(offset: family == .ipv4 ? 8 : 7, length: 1)
+    .networkHeader(offset: family == .ipv4 ? 8 : 7, length: 1)
   }
 
   package static func destination(_ family: AddressFamily) -> Self {
-    family == .ipv4 ? .network(offset: 16, length: 4) : .network(offset: 24, length: 16)
+    family == .ipv4 ? .networkHeader(offset: 16, length: 4) : .networkHeader(offset: 24, length: 16)
   }
 }
 
 extension NetfilterWriter {
-  mutating func expression(_ expression: NetfilterExpression) {
+  mutating func writeExpression(_ expression: NetfilterExpression) {
     switch expression {
-    case .load(let property, let offset): load(property, at: offset)
+    case .load(let property, let offset): writeLoad(property, at: offset)
     case .compare(let bytes, let isEqual):
-      named("cmp") {
-        $0.number(NFTA_CMP_SREG, Self.register(0))
-        $0.number(NFTA_CMP_OP, isEqual ? NFT_CMP_EQ.rawValue : NFT_CMP_NEQ.rawValue)
-        $0.data(NFTA_CMP_DATA, bytes)
+      writeNamedExpression("cmp") {
+        $0.writeInteger(NFTA_CMP_SREG, Self.register(0))
+        $0.writeInteger(NFTA_CMP_OP, isEqual ? NFT_CMP_EQ.rawValue : NFT_CMP_NEQ.rawValue)
+        $0.writeData(NFTA_CMP_DATA, bytes)
       }
     case .range(let range, let isContained):
-      named("range") {
-        $0.number(NFTA_RANGE_SREG, Self.register(0))
-        $0.number(NFTA_RANGE_OP, isContained ? NFT_RANGE_EQ.rawValue : NFT_RANGE_NEQ.rawValue)
-        $0.data(NFTA_RANGE_FROM_DATA, [range.lowerBound])
-        $0.data(NFTA_RANGE_TO_DATA, [range.upperBound])
+      writeNamedExpression("range") {
+        $0.writeInteger(NFTA_RANGE_SREG, Self.register(0))
+        $0.writeInteger(NFTA_RANGE_OP, isContained ? NFT_RANGE_EQ.rawValue : NFT_RANGE_NEQ.rawValue)
+        $0.writeData(NFTA_RANGE_FROM_DATA, [range.lowerBound])
+        $0.writeData(NFTA_RANGE_TO_DATA, [range.upperBound])
       }
     case .dispatch(let map):
-      named("lookup") {
-        $0.text(NFTA_LOOKUP_SET, map)
-        $0.number(NFTA_LOOKUP_SREG, Self.register(0))
-        $0.number(NFTA_LOOKUP_DREG, NFT_REG_VERDICT.rawValue)
+      writeNamedExpression("lookup") {
+        $0.writeString(NFTA_LOOKUP_SET, map)
+        $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(0))
+        $0.writeInteger(NFTA_LOOKUP_DREG, NFT_REG_VERDICT.rawValue)
       }
     case .setHopLimit(let value, let family): setHopLimit(value, family)
     case .count(let counter):
-      named("objref") {
-        $0.number(NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER)
-        $0.text(NFTA_OBJREF_IMM_NAME, counter)
+      writeNamedExpression("objref") {
+        $0.writeInteger(NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER)
+        $0.writeString(NFTA_OBJREF_IMM_NAME, counter)
       }
     case .duplicate(let address):
       immediate(address.bytes)
-      named("dup") { $0.number(NFTA_DUP_SREG_ADDR, Self.register(0)) }
+      writeNamedExpression("dup") { $0.writeInteger(NFTA_DUP_SREG_ADDR, Self.register(0)) }
     case .mask(let bits): bitwise(mask: bits, xor: Array(repeating: 0, count: bits.count))
     case .lookup(let set, let isContained):
-      named("lookup") {
-        $0.text(NFTA_LOOKUP_SET, set)
-        $0.number(NFTA_LOOKUP_SREG, Self.register(0))
-        if !isContained { $0.number(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV.rawValue) }
+      writeNamedExpression("lookup") {
+        $0.writeString(NFTA_LOOKUP_SET, set)
+        $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(0))
+        if !isContained { $0.writeInteger(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV.rawValue) }
       }
     case .verdict(let verdict):
-      named("immediate") {
-        $0.number(NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT.rawValue)
-        $0.nested(NFTA_IMMEDIATE_DATA) { $0.nested(NFTA_DATA_VERDICT) { $0.verdict(verdict) } }
+      writeNamedExpression("immediate") {
+        $0.writeInteger(NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT.rawValue)
+        $0.writeNested(NFTA_IMMEDIATE_DATA) {
+          $0.writeNested(NFTA_DATA_VERDICT) { $0.writeVerdict(verdict) }
+        }
       }
-    case .redirect: named("redir") { _ in }
-    case .reject(.reset): reject(NFT_REJECT_TCP_RST, code: 0)
+    case .redirect: writeNamedExpression("redir") { _ in }
+    case .reject(.tcpReset): writeReject(NFT_REJECT_TCP_RST, code: 0)
     case .reject(.portUnreachable):
       // The kernel sends ICMP or ICMPv6, depending on the packet's family.
-      reject(
+      writeReject(
         NFT_REJECT_ICMPX_UNREACH,
         code: UInt8(truncatingIfNeeded: NFT_REJECT_ICMPX_PORT_UNREACH.rawValue))
     }
   }
 
-  private mutating func load(_ property: NetfilterExpression.Property, at offset: Int) {
+  private mutating func writeLoad(_ property: NetfilterExpression.Property, at offset: Int) {
     let register = Self.register(offset)
     func meta(_ key: nft_meta_keys) {
-      named("meta") {
-        $0.number(NFTA_META_KEY, key.rawValue)
-        $0.number(NFTA_META_DREG, register)
+      writeNamedExpression("meta") {
+        $0.writeInteger(NFTA_META_KEY, key.rawValue)
+        $0.writeInteger(NFTA_META_DREG, register)
       }
     }
     func payload(_ base: nft_payload_bases, _ offset: UInt32, _ length: UInt32) {
-      named("payload") {
-        $0.number(NFTA_PAYLOAD_DREG, register)
-        $0.number(NFTA_PAYLOAD_BASE, base.rawValue)
-        $0.number(NFTA_PAYLOAD_OFFSET, offset)
-        $0.number(NFTA_PAYLOAD_LEN, length)
+      writeNamedExpression("payload") {
+        $0.writeInteger(NFTA_PAYLOAD_DREG, register)
+        $0.writeInteger(NFTA_PAYLOAD_BASE, base.rawValue)
+        $0.writeInteger(NFTA_PAYLOAD_OFFSET, offset)
+        $0.writeInteger(NFTA_PAYLOAD_LEN, length)
       }
     }
     switch property {
     case .networkProtocol: meta(NFT_META_NFPROTO)
     case .transportProtocol: meta(NFT_META_L4PROTO)
-    case .network(let offset, let length): payload(NFT_PAYLOAD_NETWORK_HEADER, offset, length)
-    case .transport(let offset, let length): payload(NFT_PAYLOAD_TRANSPORT_HEADER, offset, length)
+    case .networkHeader(let offset, let length): payload(NFT_PAYLOAD_NETWORK_HEADER, offset, length)
+    case .transportHeader(let offset, let length):
+      payload(NFT_PAYLOAD_TRANSPORT_HEADER, offset, length)
     case .connectionState:
-      named("ct") {
-        $0.number(NFTA_CT_KEY, NFT_CT_STATE.rawValue)
-        $0.number(NFTA_CT_DREG, register)
+      writeNamedExpression("ct") {
+        $0.writeInteger(NFTA_CT_KEY, NFT_CT_STATE.rawValue)
+        $0.writeInteger(NFTA_CT_DREG, register)
       }
-    case .destinationKind:
-      named("fib") {
-        $0.number(NFTA_FIB_DREG, register)
-        $0.number(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
-        $0.number(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue)
+    case .destinationAddressType:
+      writeNamedExpression("fib") {
+        $0.writeInteger(NFTA_FIB_DREG, register)
+        $0.writeInteger(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
+        $0.writeInteger(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue)
       }
     }
   }
 
   private mutating func immediate(_ bytes: [UInt8]) {
-    named("immediate") {
-      $0.number(NFTA_IMMEDIATE_DREG, Self.register(0))
-      $0.data(NFTA_IMMEDIATE_DATA, bytes)
+    writeNamedExpression("immediate") {
+      $0.writeInteger(NFTA_IMMEDIATE_DREG, Self.register(0))
+      $0.writeData(NFTA_IMMEDIATE_DATA, bytes)
     }
   }
 
@@ -182,40 +185,40 @@ extension NetfilterWriter {
     let isIPv4 = family == .ipv4
     if isIPv4 {
       // The kernel updates the checksum in 16-bit words, so the protocol number is rewritten along with the TTL.
-      load(.network(offset: 8, length: 2), at: 0)
+      writeLoad(.networkHeader(offset: 8, length: 2), at: 0)
       bitwise(mask: [0, 0xff], xor: [value, 0])
     } else {
       immediate([value])
     }
-    named("payload") {
-      $0.number(NFTA_PAYLOAD_SREG, Self.register(0))
-      $0.number(NFTA_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER.rawValue)
-      $0.number(NFTA_PAYLOAD_OFFSET, UInt32(isIPv4 ? 8 : 7))
-      $0.number(NFTA_PAYLOAD_LEN, UInt32(isIPv4 ? 2 : 1))
+    writeNamedExpression("payload") {
+      $0.writeInteger(NFTA_PAYLOAD_SREG, Self.register(0))
+      $0.writeInteger(NFTA_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER.rawValue)
+      $0.writeInteger(NFTA_PAYLOAD_OFFSET, UInt32(isIPv4 ? 8 : 7))
+      $0.writeInteger(NFTA_PAYLOAD_LEN, UInt32(isIPv4 ? 2 : 1))
       guard isIPv4 else { return }
-      $0.number(NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET.rawValue)
-      $0.number(NFTA_PAYLOAD_CSUM_OFFSET, UInt32(10))
+      $0.writeInteger(NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET.rawValue)
+      $0.writeInteger(NFTA_PAYLOAD_CSUM_OFFSET, UInt32(10))
     }
   }
 
   private mutating func bitwise(mask: [UInt8], xor: [UInt8]) {
-    named("bitwise") {
-      $0.number(NFTA_BITWISE_SREG, Self.register(0))
-      $0.number(NFTA_BITWISE_DREG, Self.register(0))
-      $0.number(NFTA_BITWISE_LEN, UInt32(truncatingIfNeeded: mask.count))
-      $0.data(NFTA_BITWISE_MASK, mask)
-      $0.data(NFTA_BITWISE_XOR, xor)
+    writeNamedExpression("bitwise") {
+      $0.writeInteger(NFTA_BITWISE_SREG, Self.register(0))
+      $0.writeInteger(NFTA_BITWISE_DREG, Self.register(0))
+      $0.writeInteger(NFTA_BITWISE_LEN, UInt32(truncatingIfNeeded: mask.count))
+      $0.writeData(NFTA_BITWISE_MASK, mask)
+      $0.writeData(NFTA_BITWISE_XOR, xor)
     }
   }
 
-  private mutating func reject(_ type: nft_reject_types, code: UInt8) {
-    named("reject") {
-      $0.number(NFTA_REJECT_TYPE, type.rawValue)
-      $0.number(NFTA_REJECT_ICMP_CODE, code)
+  private mutating func writeReject(_ type: nft_reject_types, code: UInt8) {
+    writeNamedExpression("reject") {
+      $0.writeInteger(NFTA_REJECT_TYPE, type.rawValue)
+      $0.writeInteger(NFTA_REJECT_ICMP_CODE, code)
     }
   }
 
-  mutating func verdict(_ verdict: NetfilterExpression.Verdict) {
+  mutating func writeVerdict(_ verdict: NetfilterExpression.Verdict) {
     let (code, chain): (Int32, String?) =
       switch verdict {
       // NF_DROP
@@ -224,14 +227,14 @@ extension NetfilterWriter {
       case .jump(let chain): (NFT_JUMP.rawValue, chain)
       case .goto(let chain): (NFT_GOTO.rawValue, chain)
       }
-    number(NFTA_VERDICT_CODE, code)
-    if let chain { text(NFTA_VERDICT_CHAIN, chain) }
+    writeInteger(NFTA_VERDICT_CODE, code)
+    if let chain { writeString(NFTA_VERDICT_CHAIN, chain) }
   }
 
-  private mutating func named(_ name: String, _ data: (inout Self) -> Void) {
-    nested(NFTA_LIST_ELEM) {
-      $0.text(NFTA_EXPR_NAME, name)
-      $0.nested(NFTA_EXPR_DATA, data)
+  private mutating func writeNamedExpression(_ name: String, _ data: (inout Self) -> Void) {
+    writeNested(NFTA_LIST_ELEM) {
+      $0.writeString(NFTA_EXPR_NAME, name)
+      $0.writeNested(NFTA_EXPR_DATA, data)
     }
   }
 

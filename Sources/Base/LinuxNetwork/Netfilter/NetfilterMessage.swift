@@ -8,7 +8,7 @@ struct NetfilterMessage: Hashable, Sendable {
 
   enum Body: Hashable, Sendable {
     /// The response to a request: an errno, or 0 for an acknowledgment.
-    case answer(code: Int32)
+    case acknowledgment(code: Int32)
     /// The end of a dump.
     case done
     /// The generation of the ruleset, which is incremented by every transaction.
@@ -18,7 +18,7 @@ struct NetfilterMessage: Hashable, Sendable {
     case chain(DroppingChain?)
     /// The keys of elements of a set.
     case elements([[UInt8]])
-    case connection(UnansweredConnection)
+    case connection(UnrepliedConnection)
     case translatedConnection(TranslatedConnection)
     /// The number of packets in a named counter.
     case counter(packets: UInt64)
@@ -45,7 +45,7 @@ extension NetfilterMessage.Body {
     case Int(NLMSG_ERROR):
       // struct nlmsgerr: a negative errno or 0, then the header of the request.
       let code = Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0)
-      self = .answer(code: 0 &- code)
+      self = .acknowledgment(code: 0 &- code)
     case Self.type(NFT_MSG_NEWGEN):
       // A struct nfgenmsg of 4 bytes comes before the attributes.
       let number = payload.attribute(NFTA_GEN_ID, from: 4)
@@ -60,7 +60,7 @@ extension NetfilterMessage.Body {
       self = packets.map { .counter(packets: $0) } ?? .other(type: type)
     case Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(IPCTNL_MSG_CT_NEW.rawValue):
       self =
-        UnansweredConnection(payload).map(Self.connection)
+        UnrepliedConnection(payload).map(Self.connection)
         ?? TranslatedConnection(payload).map(Self.translatedConnection) ?? .other(type: type)
     default: self = .other(type: type)
     }
@@ -68,10 +68,10 @@ extension NetfilterMessage.Body {
 
   /// Returns the keys in an element list. The attributes are nested as list, element, key and value.
   private static func keys(in payload: RawSpan) -> [[UInt8]] {
-    guard let place = payload.attribute(NFTA_SET_ELEM_LIST_ELEMENTS, from: 4) else { return [] }
-    let list = payload.extracting(place)
-    return NetlinkAttributes(list, from: 0).all(Int(NFTA_LIST_ELEM.rawValue)).compactMap { place in
-      let element = list.extracting(place)
+    guard let range = payload.attribute(NFTA_SET_ELEM_LIST_ELEMENTS, from: 4) else { return [] }
+    let list = payload.extracting(range)
+    return NetlinkAttributes(list, from: 0).all(Int(NFTA_LIST_ELEM.rawValue)).compactMap { range in
+      let element = list.extracting(range)
       return element.attribute(NFTA_SET_ELEM_KEY, NFTA_DATA_VALUE)
         .map { element.extracting($0).byteArray }
     }

@@ -1,7 +1,7 @@
 /// A named set in an nftables table, whose elements expire automatically.
 package struct NetfilterSet: Hashable, Sendable {
   /// A field of a key. In a concatenated key, each field is padded to a multiple of 4 bytes.
-  package enum Part: Hashable, Sendable {
+  package enum KeyField: Hashable, Sendable {
     case ipv4Address, ipv6Address
     case transportProtocol
     case port
@@ -16,7 +16,7 @@ package struct NetfilterSet: Hashable, Sendable {
       }
     }
 
-    var room: UInt32 { (length + 3) & ~3 }
+    var paddedLength: UInt32 { (length + 3) & ~3 }
 
     /// The nftables data type (`enum datatypes`). The kernel ignores it, but `nft list` uses it.
     var type: UInt32 {
@@ -30,23 +30,23 @@ package struct NetfilterSet: Hashable, Sendable {
   }
 
   package var name: String
-  package var key: [Part]
+  package var key: [KeyField]
   /// How long an element remains in the set.
   package var timeout: Duration
   /// Whether elements are ranges in each field of a concatenated key. Requires Linux 5.6.
-  package var hasRanges: Bool
+  package var hasIntervals: Bool
   /// Whether each element has a verdict, for ``NetfilterExpression/dispatch(map:)``.
   package var isVerdictMap: Bool
 
   package init(
-    name: String, key: [Part], timeout: Duration, hasRanges: Bool = false,
+    name: String, key: [KeyField], timeout: Duration, hasIntervals: Bool = false,
     isVerdictMap: Bool = false
   ) {
     self.isVerdictMap = isVerdictMap
     self.name = name
     self.key = key
     self.timeout = timeout
-    self.hasRanges = hasRanges
+    self.hasIntervals = hasIntervals
   }
 }
 
@@ -54,16 +54,16 @@ package struct NetfilterSet: Hashable, Sendable {
 package struct NetfilterElement: Hashable, Sendable {
   package var key: [UInt8]
   /// The last key of a range.
-  package var last: [UInt8]?
+  package var keyEnd: [UInt8]?
   /// The value in a verdict map.
   package var verdict: NetfilterExpression.Verdict?
 
   package init(
-    _ key: [UInt8], through last: [UInt8]? = nil, verdict: NetfilterExpression.Verdict? = nil
+    _ key: [UInt8], through keyEnd: [UInt8]? = nil, verdict: NetfilterExpression.Verdict? = nil
   ) {
     self.verdict = verdict
     self.key = key
-    self.last = last
+    self.keyEnd = keyEnd
   }
 }
 
@@ -74,7 +74,7 @@ package struct NetfilterChain: Hashable, Sendable {
     package enum Kind: String, Hashable, Sendable { case filter, nat }
 
     /// enum nf_inet_hooks
-    package enum Place: UInt32, Hashable, Sendable {
+    package enum Point: UInt32, Hashable, Sendable {
       /// Packets that arrive, before they are routed.
       case prerouting = 0
       /// Packets that are routed to another host or to a Pod.
@@ -84,13 +84,13 @@ package struct NetfilterChain: Hashable, Sendable {
     }
 
     package var kind: Kind
-    package var place: Place
+    package var point: Point
     /// The priority; lower values run first. Connection tracking runs at -200 and destination NAT at -100.
     package var priority: Int32
 
-    package init(_ kind: Kind, _ place: Place, priority: Int32) {
+    package init(_ kind: Kind, _ point: Point, priority: Int32) {
       self.kind = kind
-      self.place = place
+      self.point = point
       self.priority = priority
     }
   }

@@ -16,26 +16,27 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   /// - Throws: The kernel's error for the first rejected command. In that case, nothing has changed.
   package func commit(_ transaction: NetfilterTransaction) throws(LinuxError) {
     guard !transaction.isEmpty else { return }
-    var isAnswered = false
+    var isAcknowledged = false
     for message in try exchange(transaction.encode(), "update nftables", isDump: false) {
-      guard case .answer(let code) = message.body else { continue }
-      isAnswered = true
+      guard case .acknowledgment(let code) = message.body else { continue }
+      isAcknowledged = true
       guard code != 0 else { continue }
-      let purposes = transaction.purposes
+      let operations = transaction.operations
       let index = Int(message.sequence)
       throw LinuxError(
-        "nftables: \(purposes.indices.contains(index) ? purposes[index] : "commit")", code: code)
+        "nftables: \(operations.indices.contains(index) ? operations[index] : "commit")", code: code
+      )
     }
-    guard isAnswered else { throw LinuxError("update nftables", code: EBADMSG) }
+    guard isAcknowledged else { throw LinuxError("update nftables", code: EBADMSG) }
   }
 
   /// Returns the ruleset generation, which counts the transactions of all processes. If it is unchanged, so are the
   /// rules.
   package func generation() throws(LinuxError) -> UInt32 {
     var writer = NetfilterWriter()
-    writer.message(NFT_MSG_GETGEN, sequence: 1) { _ in }
+    writer.writeMessage(NFT_MSG_GETGEN, sequence: 1) { _ in }
     for message in try exchange(writer.bytes, "read nftables", isDump: false) {
-      if case .answer(let code) = message.body, code != 0 {
+      if case .acknowledgment(let code) = message.body, code != 0 {
         throw LinuxError("read nftables", code: code)
       }
       if case .generation(let number) = message.body { return number }
@@ -48,8 +49,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     -> Int
   {
     var writer = NetfilterWriter()
-    writer.message(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
-      $0.text(NFTA_RULE_TABLE, table)
+    writer.writeMessage(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
+      $0.writeString(NFTA_RULE_TABLE, table)
     }
     return try exchange(writer.bytes, "list rules", isDump: true).count {
       if case .rule = $0.body { true } else { false }
@@ -61,10 +62,10 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     of counter: String, in table: String, family: NetfilterFamily
   ) throws(LinuxError) -> UInt64? {
     var writer = NetfilterWriter()
-    writer.message(NFT_MSG_GETOBJ, sequence: 1, family: family.rawValue) {
-      $0.text(NFTA_OBJ_TABLE, table)
-      $0.text(NFTA_OBJ_NAME, counter)
-      $0.number(NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER)
+    writer.writeMessage(NFT_MSG_GETOBJ, sequence: 1, family: family.rawValue) {
+      $0.writeString(NFTA_OBJ_TABLE, table)
+      $0.writeString(NFTA_OBJ_NAME, counter)
+      $0.writeInteger(NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER)
     }
     for message in try exchange(writer.bytes, "read counter \(counter)", isDump: false) {
       if case .counter(let packets) = message.body { return packets }
@@ -79,7 +80,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     for type in [NFT_MSG_GETCHAIN, NFT_MSG_GETRULE] {
       var writer = NetfilterWriter()
       // Family 0 selects all families.
-      writer.message(type, flags: NLM_F_DUMP, sequence: 1, family: 0)
+      writer.writeMessage(type, flags: NLM_F_DUMP, sequence: 1, family: 0)
       for message in try exchange(writer.bytes, "list chains and rules", isDump: true) {
         switch message.body {
         case .chain(let chain?), .rule(let chain?): found.append(chain)
@@ -94,9 +95,9 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   /// thousands of elements, the kernel may list some elements twice and omit others.
   package func keys(of set: String, in table: String) throws(LinuxError) -> [[UInt8]] {
     var writer = NetfilterWriter()
-    writer.message(NFT_MSG_GETSETELEM, flags: NLM_F_DUMP, sequence: 1) {
-      $0.text(NFTA_SET_ELEM_LIST_TABLE, table)
-      $0.text(NFTA_SET_ELEM_LIST_SET, set)
+    writer.writeMessage(NFT_MSG_GETSETELEM, flags: NLM_F_DUMP, sequence: 1) {
+      $0.writeString(NFTA_SET_ELEM_LIST_TABLE, table)
+      $0.writeString(NFTA_SET_ELEM_LIST_SET, set)
     }
     return try exchange(writer.bytes, "list set \(set)", isDump: true).flatMap { message in
       guard case .elements(let keys) = message.body else { return [[UInt8]]() }
@@ -105,12 +106,12 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   }
 
   /// Returns the conntrack entries that have seen no reply and have no destination NAT.
-  package func unansweredConnections() throws(LinuxError) -> [UnansweredConnection] {
+  package func unrepliedConnections() throws(LinuxError) -> [UnrepliedConnection] {
     var writer = NetfilterWriter()
-    writer.message(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
+    writer.writeMessage(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
       // Kernels before 5.18 list all connections.
-      $0.number(CTA_STATUS, UInt32(0))
-      $0.number(CTA_STATUS_MASK, UnansweredConnection.excludedStatus)
+      $0.writeInteger(CTA_STATUS, UInt32(0))
+      $0.writeInteger(CTA_STATUS_MASK, UnrepliedConnection.excludedStatus)
     }
     return try exchange(writer.bytes, "list connections", isDump: true).compactMap {
       guard case .connection(let connection) = $0.body else { return nil }
@@ -121,9 +122,9 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   /// Returns the open TCP connections that have destination NAT. The kernel walks its whole conntrack table for this.
   package func translatedConnections() throws(LinuxError) -> [TranslatedConnection] {
     var writer = NetfilterWriter()
-    writer.message(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
-      $0.number(CTA_STATUS, TranslatedConnection.requiredStatus)
-      $0.number(CTA_STATUS_MASK, TranslatedConnection.requiredStatus)
+    writer.writeMessage(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
+      $0.writeInteger(CTA_STATUS, TranslatedConnection.requiredStatus)
+      $0.writeInteger(CTA_STATUS_MASK, TranslatedConnection.requiredStatus)
     }
     return try exchange(writer.bytes, "list connections", isDump: true).compactMap {
       guard case .translatedConnection(let connection) = $0.body else { return nil }
@@ -132,19 +133,21 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   }
 
   /// Deletes conntrack entries, so that the next packet of each connection traverses the rules as a new connection.
-  package func forget(_ connections: [UnansweredConnection]) throws(LinuxError) {
+  package func deleteConnections(_ connections: [UnrepliedConnection]) throws(LinuxError) {
     for connection in connections {
       var writer = NetfilterWriter()
-      writer.message(
+      writer.writeMessage(
         IPCTNL_MSG_CT_DELETE, flags: NLM_F_ACK, sequence: 1, family: connection.family
       ) {
         // Without a tuple, the kernel would remove all connections.
-        $0.value(CTA_TUPLE_ORIG, connection.tuple)
-        $0.value(CTA_ID, connection.identifier)
-        if let zone = connection.zone { $0.value(CTA_ZONE, zone) }
+        $0.writeAttribute(CTA_TUPLE_ORIG, connection.tuple)
+        $0.writeAttribute(CTA_ID, connection.identifier)
+        if let zone = connection.zone { $0.writeAttribute(CTA_ZONE, zone) }
       }
       for message in try exchange(writer.bytes, "delete conntrack entry", isDump: false) {
-        guard case .answer(let code) = message.body, code != 0, code != ENOENT else { continue }
+        guard case .acknowledgment(let code) = message.body, code != 0, code != ENOENT else {
+          continue
+        }
         throw LinuxError("delete conntrack entry", code: code)
       }
     }
@@ -168,7 +171,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       if length == -EAGAIN { return messages }
       let count = min(Int(try LinuxError.check(length, operation)), buffer.count)
       for message in NetfilterMessage.decode(buffer.span.bytes.extracting(0..<count)) {
-        if isDump, case .answer(let code) = message.body, code != 0 {
+        if isDump, case .acknowledgment(let code) = message.body, code != 0 {
           throw LinuxError(operation, code: code)
         }
         if message.body == .done { return messages }

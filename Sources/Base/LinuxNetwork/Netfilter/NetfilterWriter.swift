@@ -7,90 +7,94 @@ struct NetfilterWriter: Sendable {
   static let inet: UInt8 = 1
 
   private(set) var bytes: [UInt8] = []
-  private var lastMessage = 0
+  private var lastMessageOffset = 0
 
   /// Writes a struct nlmsghdr, a struct nfgenmsg (1-byte family, 1-byte version, 2-byte resource ID), and the
   /// attributes.
-  mutating func message(
+  mutating func writeMessage(
     type: UInt16, flags: Int32, sequence: UInt32, family: UInt8 = inet, resource: UInt16 = 0,
     _ attributes: (inout Self) -> Void = { _ in }
   ) {
-    lastMessage = bytes.count
-    host(UInt32(0))
-    host(type)
-    host(UInt16(truncatingIfNeeded: flags | NLM_F_REQUEST))
-    host(sequence)
-    host(UInt32(0))
+    lastMessageOffset = bytes.count
+    appendHostOrder(UInt32(0))
+    appendHostOrder(type)
+    appendHostOrder(UInt16(truncatingIfNeeded: flags | NLM_F_REQUEST))
+    appendHostOrder(sequence)
+    appendHostOrder(UInt32(0))
     bytes += [family, 0]
-    network(resource)
+    appendNetworkOrder(resource)
     attributes(&self)
-    patch(UInt32(truncatingIfNeeded: bytes.count - lastMessage), at: lastMessage)
+    patch(UInt32(truncatingIfNeeded: bytes.count - lastMessageOffset), at: lastMessageOffset)
   }
 
   /// A message of the nftables subsystem.
-  mutating func message(
+  mutating func writeMessage(
     _ type: nf_tables_msg_types, flags: Int32 = 0, sequence: UInt32, family: UInt8 = inet,
     _ attributes: (inout Self) -> Void = { _ in }
   ) {
     let type = UInt16(NFNL_SUBSYS_NFTABLES) << 8 | UInt16(truncatingIfNeeded: type.rawValue)
-    message(type: type, flags: flags, sequence: sequence, family: family, attributes)
+    writeMessage(type: type, flags: flags, sequence: sequence, family: family, attributes)
   }
 
   /// Writes a conntrack message.
-  mutating func message(
+  mutating func writeMessage(
     _ type: cntl_msg_types, flags: Int32, sequence: UInt32, family: UInt8,
     _ attributes: (inout Self) -> Void
   ) {
     let type = UInt16(NFNL_SUBSYS_CTNETLINK) << 8 | UInt16(truncatingIfNeeded: type.rawValue)
-    message(type: type, flags: flags, sequence: sequence, family: family, attributes)
+    writeMessage(type: type, flags: flags, sequence: sequence, family: family, attributes)
   }
 
   /// Requests an acknowledgment for the last message.
-  mutating func requestAnswer() {
-    guard bytes.count > lastMessage + 6 else { return }
+  mutating func requestAcknowledgment() {
+    guard bytes.count > lastMessageOffset + 6 else { return }
     // The flags are in host byte order; NLM_F_ACK is in the lower byte.
-    let index = lastMessage + (UInt16(1).littleEndian == 1 ? 6 : 7)
+    let index = lastMessageOffset + (UInt16(1).littleEndian == 1 ? 6 : 7)
     bytes[index] |= UInt8(truncatingIfNeeded: NLM_F_ACK)
   }
 
   /// Writes an attribute: a 2-byte length that includes the header, a 2-byte type, and the value padded to 4 bytes.
-  mutating func value(_ type: some RawRepresentable<UInt32>, _ value: some Collection<UInt8>) {
-    host(UInt16(truncatingIfNeeded: 4 + value.count))
-    host(UInt16(truncatingIfNeeded: type.rawValue))
+  mutating func writeAttribute(
+    _ type: some RawRepresentable<UInt32>, _ value: some Collection<UInt8>
+  ) {
+    appendHostOrder(UInt16(truncatingIfNeeded: 4 + value.count))
+    appendHostOrder(UInt16(truncatingIfNeeded: type.rawValue))
     bytes += value
     bytes += repeatElement(0, count: -value.count & 3)
   }
 
   /// Writes a NUL-terminated string attribute.
-  mutating func text(_ type: some RawRepresentable<UInt32>, _ text: String) {
-    value(type, Array(text.utf8) + [0])
+  mutating func writeString(_ type: some RawRepresentable<UInt32>, _ text: String) {
+    writeAttribute(type, Array(text.utf8) + [0])
   }
 
-  mutating func number(
+  mutating func writeInteger(
     _ type: some RawRepresentable<UInt32>, _ number: some FixedWidthInteger & Sendable
   ) {
-    value(type, withUnsafeBytes(of: number.bigEndian) { Array($0) })
+    writeAttribute(type, withUnsafeBytes(of: number.bigEndian) { Array($0) })
   }
 
   /// Writes an attribute that contains other attributes.
-  mutating func nested(_ type: some RawRepresentable<UInt32>, _ body: (inout Self) -> Void) {
+  mutating func writeNested(_ type: some RawRepresentable<UInt32>, _ body: (inout Self) -> Void) {
     let start = bytes.count
-    host(UInt16(0))
-    host(UInt16(truncatingIfNeeded: type.rawValue) | UInt16(NLA_F_NESTED))
+    appendHostOrder(UInt16(0))
+    appendHostOrder(UInt16(truncatingIfNeeded: type.rawValue) | UInt16(NLA_F_NESTED))
     body(&self)
     patch(UInt16(truncatingIfNeeded: bytes.count - start), at: start)
   }
 
   /// Writes a struct nft_data that contains a value.
-  mutating func data(_ type: some RawRepresentable<UInt32>, _ value: [UInt8]) {
-    nested(type) { $0.value(NFTA_DATA_VALUE, value) }
+  mutating func writeData(_ type: some RawRepresentable<UInt32>, _ value: [UInt8]) {
+    writeNested(type) { $0.writeAttribute(NFTA_DATA_VALUE, value) }
   }
 
-  private mutating func host(_ value: some FixedWidthInteger) {
+  private mutating func appendHostOrder(_ value: some FixedWidthInteger) {
     withUnsafeBytes(of: value) { bytes.append(contentsOf: $0) }
   }
 
-  private mutating func network(_ value: some FixedWidthInteger) { host(value.bigEndian) }
+  private mutating func appendNetworkOrder(_ value: some FixedWidthInteger) {
+    appendHostOrder(value.bigEndian)
+  }
 
   private mutating func patch(_ value: some FixedWidthInteger, at offset: Int) {
     withUnsafeBytes(of: value) { source in

@@ -8,7 +8,7 @@ struct BGPAnnouncers {
   /// The names of the BGPPeers to which each node announces. Nodes without any are left out.
   private(set) var peers: [String: Set<String>] = [:]
   /// The reasons why other nodes with a speaker announce nothing.
-  private(set) var refusals: [String: BGPWithholdReason] = [:]
+  private(set) var withholdReasons: [String: BGPWithholdReason] = [:]
   /// The announced prefixes of each BGPPeer, by its name.
   private var prefixes: [String: Set<String>] = [:]
 
@@ -16,46 +16,48 @@ struct BGPAnnouncers {
   ///   - endpoints: The Service's endpoints, or nil if the user may not read them.
   ///   - view: The cluster view. It is passed in because it is expensive to compute.
   init(
-    of service: Service, _ endpoints: UsableEndpoints?, in cluster: ClusterKnowledge,
+    of service: Service, _ endpoints: UsableEndpoints?, in cluster: ClusterSnapshot,
     _ view: ClusterView
   ) {
-    var situation = cluster.situation(of: service, endpoints)
-    if endpoints == nil { situation.endpoints.exist = true }
-    guard let eligible = try? situation.eligibility.get() else { return }
+    var snapshot = cluster.snapshot(of: service, endpoints)
+    if endpoints == nil { snapshot.endpoints.exist = true }
+    guard let eligible = try? snapshot.eligibility.get() else { return }
     let advertisements = eligible.pool.bgpAdvertisements.filter {
       $0.selectsService(labels: service.metadata.labels)
     }
     guard !advertisements.isEmpty else { return }
     for node in view.members {
-      let rules = BGPRules(
+      let rules = BGPAnnouncementPolicy(
         node: node, ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel)
-      switch rules.decide(situation, cluster: view) {
-      case .withhold(let reason), .leave(_, let reason): refusals[node] = reason
+      switch rules.decide(snapshot, cluster: view) {
+      case .withhold(let reason), .drain(_, let reason): withholdReasons[node] = reason
       case .announce(let announcement):
         let labels = view.nodes[node]?.labels ?? [:]
         let here = advertisements.filter { $0.selectsNode(labels: labels) }
-        let told = cluster.configuration.peers.filter { peer in
+        let selectedPeers = cluster.configuration.peers.filter { peer in
           peer.selectsNode(labels: labels) && here.contains { $0.selectsPeer(peer.name) }
         }
-        if !told.isEmpty { peers[node] = Set(told.map(\.name)) }
-        for peer in told { note(announcement, to: peer) }
+        if !selectedPeers.isEmpty { peers[node] = Set(selectedPeers.map(\.name)) }
+        for peer in selectedPeers { record(announcement, to: peer) }
       }
     }
   }
 
-  private mutating func note(_ announcement: BGPAnnouncement, to peer: ConfiguredPeer) {
+  private mutating func record(_ announcement: BGPAnnouncement, to peer: ConfiguredPeer) {
     // Whether such an aggregate is announced depends on the node's interfaces, which are visible only to its speaker.
-    let isOpen = announcement.declinedAggregates.contains { $0.reason == .holdsNodes }
+    let isUndetermined = announcement.suppressedAggregates.contains {
+      $0.reason == .containsNodeAddresses
+    }
     for prefix in announcement.prefixes(for: peer.name) where peer.families.contains(prefix.family)
     {
-      prefixes[peer.name, default: []].insert(isOpen ? "\(prefix.address)" : "\(prefix)")
+      prefixes[peer.name, default: []].insert(isUndetermined ? "\(prefix.address)" : "\(prefix)")
     }
   }
 
   /// The prefixes that the nodes announce to one peer.
   func prefixes(to peer: String) -> [String] { prefixes[peer, default: []].sorted() }
 
-  init(of service: ServiceKnowledge, in cluster: ClusterKnowledge) {
+  init(of service: ServiceObjects, in cluster: ClusterSnapshot) {
     self.init(
       of: service.service, service.endpoints.map { UsableEndpoints($0) }, in: cluster,
       cluster.view)
@@ -67,7 +69,7 @@ struct BGPAnnouncers {
   }
 
   /// The nodes that announce to a peer with which no node is known to have an established session.
-  func withoutSession(in cluster: ClusterKnowledge) -> [String] {
+  func nodesWithoutSession(in cluster: ClusterSnapshot) -> [String] {
     let sessions = sessions(in: SessionReport(cluster))
     let reached = Set(sessions.filter(\.isEstablished).map(\.peer))
     return Set(sessions.filter { !reached.contains($0.peer) }.map(\.node)).sorted()
@@ -81,12 +83,12 @@ struct BGPAnnouncers {
 
 extension ConfiguredPool {
   /// Returns whether an L2Advertisement of the pool selects the Service.
-  func isAnnouncedOnLinks(_ service: Service) -> Bool {
+  func usesLayer2(_ service: Service) -> Bool {
     l2Advertisements.contains { $0.selectsService(labels: service.metadata.labels) }
   }
 
   /// Returns whether a BGPAdvertisement of the pool selects the Service.
-  func isAnnouncedToPeers(_ service: Service) -> Bool {
+  func usesBGP(_ service: Service) -> Bool {
     bgpAdvertisements.contains { $0.selectsService(labels: service.metadata.labels) }
   }
 }

@@ -5,13 +5,13 @@ import KubernetesAPI
 package enum CheckState: String, Sendable, Hashable, CaseIterable {
   case ok, warning, failed, unknown
   /// Not checked, because an earlier link failed.
-  case notLookedAt = "-"
+  case skipped = "-"
 }
 
 /// The result of checking one link in the chain.
 package struct Check: Sendable, Hashable {
   /// The links in the chain. Their names appear in text and JSON output.
-  package enum Link: String, Sendable, Hashable {
+  package enum Step: String, Sendable, Hashable {
     case gateway
     case serviceClass = "class"
     case status, address, endpoints, ports, advertised, nodes, owner, moved, interface
@@ -24,7 +24,7 @@ package struct Check: Sendable, Hashable {
     case peer, router
   }
 
-  package var link: Link
+  package var step: Step
   /// The name of the BGPPeer that the check applies to.
   package var peer: String?
   package var state: CheckState
@@ -40,11 +40,11 @@ package struct Check: Sendable, Hashable {
   /// Whether the check found evidence that the Service does not work, without proving it.
   package var isInconclusive: Bool { state == .warning && headline != nil }
   /// The name in JSON output: `address`, `owner`, or the name of a BGP peer.
-  package var name: String { peer ?? link.rawValue }
+  package var name: String { peer ?? step.rawValue }
   package var isSession: Bool { peer != nil }
 
   /// The name in text output. JSON output uses ``name``.
-  var label: String { link == .answer ? "ARP/NDP" : name }
+  var label: String { step == .answer ? "ARP/NDP" : name }
 
   package struct Detail: Sendable, Hashable {
     package var subject: String
@@ -56,18 +56,18 @@ package struct Check: Sendable, Hashable {
     }
   }
 
-  package init(_ link: Link, _ state: CheckState, _ message: String, details: [Detail] = []) {
-    self.link = link
+  package init(_ step: Step, _ state: CheckState, _ message: String, details: [Detail] = []) {
+    self.step = step
     self.state = state
     self.message = message
     self.details = details
   }
 
   package init(
-    _ link: Link, _ state: CheckState, _ reason: FindingReason, _ message: String,
+    _ step: Step, _ state: CheckState, _ reason: FindingReason, _ message: String,
     details: [Detail] = [], advice: [Advice] = [], headline: String? = nil
   ) {
-    self.link = link
+    self.step = step
     self.state = state
     self.reason = reason
     self.message = message
@@ -112,7 +112,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case unknownPool = "UnknownPool"
   case familyMismatch = "FamilyMismatch"
   case invalidRequest = "InvalidRequest"
-  case controllerSilent = "ControllerSilent"
+  case controllerUnresponsive = "ControllerSilent"
   case quarantined = "Quarantined"
   // The endpoints
   case noPodSelected = "NoPodSelected"
@@ -127,7 +127,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case notAdvertised = "NotAdvertised"
   case otherServicesOnly = "OtherServicesOnly"
   case sharedWithSelector = "SharedWithSelector"
-  case advertisementRefused = "AdvertisementRefused"
+  case advertisementRejected = "AdvertisementRefused"
   case noNode = "NoNode"
   case noOwner = "NoOwner"
   case twoOwners = "TwoOwners"
@@ -143,16 +143,16 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case untranslatedFlow = "UntranslatedFlow"
   case strictARPMissing = "StrictARPMissing"
   // Network probes
-  case silent = "Silent"
+  case noNeighborReply = "Silent"
   case otherHost = "OtherHost"
-  case severalAnswers = "SeveralAnswers"
-  case nobodyToAsk = "NobodyToAsk"
-  case mayNotAsk = "MayNotAsk"
+  case multipleResponders = "SeveralAnswers"
+  case noSpeakerToQuery = "NobodyToAsk"
+  case queryForbidden = "MayNotAsk"
   /// The speaker has received too many queries recently, or did not respond in time.
-  case speakerSilent = "SpeakerSilent"
-  case refused = "Refused"
+  case speakerUnresponsive = "SpeakerSilent"
+  case connectionRefused = "Refused"
   case noReply = "NoReply"
-  case notFromHere = "NotFromHere"
+  case unreachableFromLocalHost = "NotFromHere"
   /// `loadBalancerSourceRanges` does not include the machine that runs the command.
   case outsideSourceRanges = "OutsideSourceRanges"
   /// The command runs on a node or in a Pod, so its connections do not use the announcement.
@@ -173,31 +173,31 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case routeNotAccepted = "RouteNotAccepted"
   /// The session is established or was shut down deliberately, but it needs attention.
   case sessionImpaired = "SessionImpaired"
-  case onlyTheRouterKnows = "OnlyTheRouterKnows"
+  case routeUnverified = "OnlyTheRouterKnows"
   // The installation
   case notInstalled = "NotInstalled"
-  case partNotReady = "PartNotReady"
+  case componentNotReady = "PartNotReady"
   case operatorMissing = "OperatorMissing"
   /// The MetalLB resource is `Degraded` or `Stalled`.
   case degraded = "Degraded"
   case nodesWithoutSpeaker = "NodesWithoutSpeaker"
-  case objectRefused = "ObjectRefused"
+  case objectRejected = "ObjectRefused"
   /// Valid, but most likely a mistake.
   case likelyMistake = "LikelyMistake"
   /// The API server rejects changes to objects because their webhook does not respond.
-  case webhookUnserved = "WebhookUnserved"
+  case webhookUnavailable = "WebhookUnserved"
   /// Configuration changes do not reach the routers.
-  case refusedByFRR = "RefusedByFRR"
+  case rejectedByFRR = "RefusedByFRR"
   /// A node recently lost its addresses because it was up but did not forward traffic.
   case nodeNotServing = "NodeNotServing"
-  case speakersApart = "SpeakersApart"
+  case speakersPartitioned = "SpeakersApart"
   case unevenShare = "UnevenShare"
   case platform = "Platform"
   case poolNearlyFull = "PoolNearlyFull"
   case unreadable = "Unreadable"
 
   /// Creates the reason that corresponds to a rejection by the controller.
-  init(_ word: RefusalWord) {
+  init(_ word: PendingReason) {
     switch word {
     case .noPool: self = .noPool
     case .noPoolFits: self = .noPoolFits
@@ -207,7 +207,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
     case .unknownPool: self = .unknownPool
     case .familyMismatch: self = .familyMismatch
     case .invalidRequest: self = .invalidRequest
-    case .controllerSilent: self = .controllerSilent
+    case .controllerSilent: self = .controllerUnresponsive
     }
   }
 }
@@ -217,7 +217,7 @@ package enum InspectionResult: String, Sendable, Hashable, CaseIterable {
   /// No check failed. For a Service, a connection succeeded and no other probe contradicts it.
   case works
   /// No check failed, but the network was not probed.
-  case looksRight = "looks right"
+  case looksHealthy = "looks right"
   /// The probes contradict each other or could not be run, or too few objects are readable.
   case unclear
   /// At least one check failed.
@@ -225,7 +225,7 @@ package enum InspectionResult: String, Sendable, Hashable, CaseIterable {
 
   package var exitStatus: Int32 {
     switch self {
-    case .works, .looksRight: 0
+    case .works, .looksHealthy: 0
     case .unclear: 1
     case .broken: 2
     }

@@ -6,12 +6,12 @@ package struct MoveHistory: Sendable {
   package struct Entry: Sendable, Hashable {
     /// The node that took over.
     package var node: String
-    package var move: SpeakerAnswer.Move
+    package var move: SpeakerResponse.Move
   }
 
   /// A node failure that caused the node's Pods to be removed from the endpoints.
   package struct NodeFailure: Sendable, Hashable {
-    package var at: Timestamp
+    package var time: Timestamp
     package var message: String
   }
 
@@ -20,37 +20,43 @@ package struct MoveHistory: Sendable {
   /// The node failures in chronological order, limited to the events that the API server still retains.
   package private(set) var failures: [NodeFailure] = []
   /// The speaker whose history starts latest. Moves before that time may be missing.
-  package private(set) var shortest: (node: String, since: Timestamp)?
+  package private(set) var latestStart: (node: String, since: Timestamp)?
   /// The frames captured around the last move.
   package private(set) var capture: PacketCapture?
   /// The reason why no speaker was queried, or nil if at least one was.
-  package let silence: WireProof.Silence?
+  package let queryFailure: ProbeReport.QueryFailure?
   /// The speakers that did not respond. Their moves are missing from the history.
-  package private(set) var silent: [String: WireProof.Silence] = [:]
+  package private(set) var failuresByNode: [String: ProbeReport.QueryFailure] = [:]
 
   /// - Parameters:
-  ///   - answers: The speakers' responses, keyed by node name.
-  ///   - asked: The nodes of all speakers that were queried.
+  ///   - responses: The speakers' responses, keyed by node name.
+  ///   - queriedNodes: The nodes of all speakers that were queried.
   package init(
-    _ answers: [String: SpeakerAnswer], asked: [String] = [], silence: WireProof.Silence? = nil
+    _ responses: [String: SpeakerResponse], queriedNodes: [String] = [],
+    queryFailure: ProbeReport.QueryFailure? = nil
   ) {
-    self.init(SpeakerInquiry.Replies(answers: answers), asked: asked, silence: silence)
+    self.init(
+      SpeakerQueryClient.Responses(responses: responses), queriedNodes: queriedNodes,
+      queryFailure: queryFailure)
   }
 
-  init(_ replies: SpeakerInquiry.Replies, asked: [String], silence: WireProof.Silence? = nil) {
-    let answers = replies.answers
-    self.silence = silence
-    for node in asked { silent[node] = replies.silence(of: node) }
-    for (node, answer) in answers {
-      guard let memory = answer.moves else { continue }
-      entries += memory.moves.map { Entry(node: node, move: $0) }
-      if shortest.map({ $0.since < memory.since.time }) ?? true {
-        shortest = (node, memory.since.time)
+  init(
+    _ replies: SpeakerQueryClient.Responses, queriedNodes: [String],
+    queryFailure: ProbeReport.QueryFailure? = nil
+  ) {
+    let responses = replies.responses
+    self.queryFailure = queryFailure
+    for node in queriedNodes { failuresByNode[node] = replies.queryFailure(of: node) }
+    for (node, response) in responses {
+      guard let recorded = response.moves else { continue }
+      entries += recorded.moves.map { Entry(node: node, move: $0) }
+      if latestStart.map({ $0.since < recorded.since.time }) ?? true {
+        latestStart = (node, recorded.since.time)
       }
     }
     entries.sort { ($0.move.at.time, $0.node) < ($1.move.at.time, $1.node) }
-    let recordings = answers.compactMap { node, answer in
-      answer.frames.flatMap { frames in
+    let recordings = responses.compactMap { node, response in
+      response.frames.flatMap { frames in
         frames.last.map { (node: node, frames: frames, end: $0.at.time) }
       }
     }
@@ -62,12 +68,12 @@ package struct MoveHistory: Sendable {
   }
 
   /// Records the node failures reported in the Service's events. Each controller writes its own event.
-  package mutating func note(_ events: [Event]) {
+  package mutating func recordNodeFailures(from events: [Event]) {
     for event in events.sorted(by: { $0.time < $1.time })
     where event.reason == NodeFailureEvent.reason {
-      let failure = NodeFailure(at: event.time, message: event.message ?? "")
+      let failure = NodeFailure(time: event.time, message: event.message ?? "")
       let isKnown = failures.contains {
-        $0.message == failure.message && failure.at.duration(since: $0.at) < .seconds(10)
+        $0.message == failure.message && failure.time.duration(since: $0.time) < .seconds(10)
       }
       if !isKnown { failures.append(failure) }
     }
@@ -82,28 +88,28 @@ extension MoveHistory.Entry: ReportRow {
     .init(column: "TO", key: "to") { .text($0.node) },
     .init(column: "CAUSE", key: "cause") { .text($0.move.cause) },
     .init(key: "addresses") { .list($0.move.addresses) },
-    .init(column: "DOWNTIME", placeholder: "unknown") { .text($0.gapText) },
+    .init(column: "DOWNTIME", placeholder: "unknown") { .text($0.downtimeText) },
     .init(key: "gapMilliseconds") { .number($0.move.gapMilliseconds) },
   ]
 
-  private var gapText: String? {
-    move.gapMilliseconds.map { $0 == 0 ? "-" : "up to \(Duration.milliseconds($0).gapText)" }
+  private var downtimeText: String? {
+    move.gapMilliseconds.map { $0 == 0 ? "-" : "up to \(Duration.milliseconds($0).downtimeText)" }
   }
 }
 
 /// Frames in a format that Wireshark reads.
 package struct PacketCapture: Sendable, Hashable {
   package var node: String
-  package var frames: [SpeakerAnswer.Frame]
+  package var frames: [SpeakerResponse.Frame]
 
-  package init(node: String, frames: [SpeakerAnswer.Frame]) {
+  package init(node: String, frames: [SpeakerResponse.Frame]) {
     self.node = node
     self.frames = frames
   }
 
   /// The contents of a `.pcapng` file (draft-ietf-opsawg-pcapng): one section, one block for each interface and each frame,
   /// times in microseconds.
-  package var file: [UInt8] {
+  package var pcapngData: [UInt8] {
     var interfaces: [String] = []
     for frame in frames where !interfaces.contains(frame.interface) {
       interfaces.append(frame.interface)

@@ -28,21 +28,22 @@ package struct ServiceExplanation: Sendable {
 
   /// - Parameter address: The controller's decision, or nil if it has not been replayed yet.
   package init(
-    _ service: ServiceKnowledge, in cluster: ClusterKnowledge, _ address: AddressExamination? = nil,
-    wire: WireProof = .none, commands: PastedCommands = PastedCommands()
+    _ service: ServiceObjects, in cluster: ClusterSnapshot, _ address: AddressChecker? = nil,
+    probeReport: ProbeReport = .none, commands: CommandBuilder = CommandBuilder()
   ) {
     let address =
-      address ?? AddressExamination(service.service, in: cluster, rivals: service.rivals)
+      address ?? AddressChecker(service.service, in: cluster, otherServices: service.otherServices)
     self.service = service.name
     addresses = address.addresses
     pools = address.poolVerdicts
-    var examination = ServiceExamination(
-      service: service, cluster: cluster, address: address, wire: wire, commands: commands)
+    var examination = ServiceChecker(
+      service: service, cluster: cluster, address: address, probeReport: probeReport,
+      commands: commands)
     checks = examination.run()
     nodes = examination.nodeVerdicts
     peers = examination.sessions
     isConverging = examination.isConverging
-    result = Self.result(of: checks, wire, service: service)
+    result = Self.result(of: checks, probeReport, service: service)
   }
 
   /// Adds checks at the start of the chain. If one of them failed, the Service is not working.
@@ -52,10 +53,10 @@ package struct ServiceExplanation: Sendable {
   }
 
   /// Whether a network probe detected the failure.
-  var blamesNetwork: Bool {
+  var hasProbeFailure: Bool {
     checks.contains { check in
       (check.state == .failed || check.isInconclusive)
-        && [.answer, .connection, .fromHere].contains(check.link)
+        && [.answer, .connection, .fromHere].contains(check.step)
     }
   }
 
@@ -65,41 +66,41 @@ package struct ServiceExplanation: Sendable {
   }
 
   private static func result(
-    of checks: [Check], _ wire: WireProof, service: ServiceKnowledge
+    of checks: [Check], _ probeReport: ProbeReport, service: ServiceObjects
   ) -> InspectionResult {
     if checks.contains(where: { $0.state == .failed }) { return .broken }
     if checks.contains(where: \.isInconclusive) { return .unclear }
     // An ARP reply or an advertised route does not show that traffic reaches the Pods.
-    if checks.contains(where: { $0.state == .ok && [.connection, .fromHere].contains($0.link) }) {
+    if checks.contains(where: { $0.state == .ok && [.connection, .fromHere].contains($0.step) }) {
       return .works
     }
-    let isKnown = checks.contains { $0.link == .address && $0.state != .unknown }
+    let isKnown = checks.contains { $0.step == .address && $0.state != .unknown }
     guard isKnown, !checks.contains(where: { $0.reason == .unreadable }) else { return .unclear }
-    let hasSomethingToTry =
+    let hasTCPPort =
       service.service.spec?.ports?.contains { $0.transport == .tcp } ?? false
-    return !wire.isWanted || !hasSomethingToTry ? .looksRight : .unclear
+    return !probeReport.isEnabled || !hasTCPPort ? .looksHealthy : .unclear
   }
 }
 
 /// The steps of one ``ServiceExplanation``.
-struct ServiceExamination {
-  let service: ServiceKnowledge
-  let cluster: ClusterKnowledge
-  let address: AddressExamination
-  let wire: WireProof
-  let commands: PastedCommands
+struct ServiceChecker {
+  let service: ServiceObjects
+  let cluster: ClusterSnapshot
+  let address: AddressChecker
+  let probeReport: ProbeReport
+  let commands: CommandBuilder
   var nodeVerdicts: [(name: String, verdict: String)] = []
   var sessions: [SessionReport.Session] = []
   var isConverging = false
 
-  var addressList: String { address.addresses.map(\.description).inWords() }
+  var addressList: String { address.addresses.map(\.description).formattedList() }
   var namespace: String { service.name.namespace }
 
   /// Runs the checks that do not depend on any node, from the class to the advertisements.
-  private func checksBeforeNodes() -> [Check] {
+  private func nodeIndependentChecks() -> [Check] {
     var checks = [classCheck()]
     guard checks[0].state != .failed else { return checks }
-    if let foreign = foreignAddresses() { checks.append(foreign) }
+    if let foreign = unmanagedAddressCheck() { checks.append(foreign) }
     checks.append(address.check(commands, events: service.events))
     guard !address.addresses.isEmpty else { return checks }
     checks += address.externalIPChecks(commands)
@@ -109,31 +110,31 @@ struct ServiceExamination {
   }
 
   /// Whether the problem is in the Service, its Pods or the configuration, regardless of the state of the nodes.
-  var isBrokenBeforeNodes: Bool { checksBeforeNodes().contains { $0.state == .failed } }
+  var hasNodeIndependentFailure: Bool { nodeIndependentChecks().contains { $0.state == .failed } }
 
   mutating func run() -> [Check] {
-    var checks = checksBeforeNodes()
+    var checks = nodeIndependentChecks()
     guard checks[0].state != .failed, !address.addresses.isEmpty else { return checks }
     guard !checks.contains(where: { $0.state == .failed }) else {
-      return checks + [Check(.owner, .notLookedAt, "")] + localConnectionChecks(after: checks)
+      return checks + [Check(.owner, .skipped, "")] + localConnectionChecks(after: checks)
     }
     let pool = address.pool
-    if pool?.isAnnouncedOnLinks(service.service) ?? true { checks += announcedOnLink() }
-    if let pool, pool.isAnnouncedToPeers(service.service) {
-      checks += announcedToPeers(pool)
+    if pool?.usesLayer2(service.service) ?? true { checks += layer2Checks() }
+    if let pool, pool.usesBGP(service.service) {
+      checks += bgpChecks(for: pool)
     }
     if let check = proxyNameCheck(probes: checks) {
-      checks.insert(check, at: checks.firstIndex { $0.link == .answer } ?? checks.endIndex)
+      checks.insert(check, at: checks.firstIndex { $0.step == .answer } ?? checks.endIndex)
     }
     let features = checks.contains { $0.state == .failed } ? [] : [handoverCheck(), pingCheck()]
     return checks + localConnectionChecks(after: checks) + features.compactMap(\.self)
   }
 
-  private mutating func announcedOnLink() -> [Check] {
-    let (nodes, standing) = nodesCheck()
-    guard nodes.state != .failed else { return [nodes, Check(.owner, .notLookedAt, "")] }
+  private mutating func layer2Checks() -> [Check] {
+    let (nodes, eligibility) = nodesCheck()
+    guard nodes.state != .failed else { return [nodes, Check(.owner, .skipped, "")] }
     let owners = cluster.owners(of: service)
-    let owner = ownerCheck(owners, standing)
+    let owner = ownerCheck(owners, eligibility)
     guard owner.state != .failed else { return [nodes, owner] }
     let moved = owners.previous.map { Check(.moved, .ok, $0.text(now: cluster.now)) }
     let checks =
@@ -143,6 +144,6 @@ struct ServiceExamination {
         trafficCheck(by: owners.nodes.map(\.name)),
       ].compactMap(\.self)
     return checks.contains { $0.state == .failed }
-      ? checks : checks + wireChecks(owners) + flowChecks()
+      ? checks : checks + probeChecks(owners) + flowChecks()
   }
 }

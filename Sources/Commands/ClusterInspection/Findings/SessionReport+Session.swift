@@ -11,7 +11,7 @@ extension SessionReport {
     /// The settings from the BGPPeer.
     let settings: ConfiguredPeer
     /// The speaker's response, or otherwise the state from its status object. Nil if the state is unknown.
-    let reported: SpeakerAnswer.Session?
+    let reported: SpeakerResponse.Session?
     /// The time since the last state change, or nil if it is unknown.
     let age: Duration?
     /// Whether the speaker rejects the BGPPeer, for example because of its password Secret.
@@ -27,9 +27,9 @@ extension SessionReport {
 
 extension SessionReport.Session: ReportRow {
   /// To add a field, see `SessionDetail`.
-  static let fields = basics + details + faults
+  static let fields = basicFields + detailFields + errorFields
 
-  private static let basics: [ReportField<Self>] = [
+  private static let basicFields: [ReportField<Self>] = [
     .init(column: "NODE", key: "node") { .text($0.node) },
     .init(column: "PEER", key: "peer") { .text($0.peer) },
     .init(column: "ADDRESS", key: "address") { .text($0.address) },
@@ -46,14 +46,14 @@ extension SessionReport.Session: ReportRow {
     .init(column: "LOCAL ASN", key: "localAS", detail: .wide) { .number($0.localAS) },
   ]
 
-  private static let details = SessionDetail.all.map { detail in
+  private static let detailFields = SessionDetail.all.map { detail in
     ReportField<Self>(column: detail.column, key: detail.isInJSON ? detail.key : nil, detail: .wide)
     {
       $0.reported?.details?[detail.key]
     }
   }
 
-  private static let faults: [ReportField<Self>] = [
+  private static let errorFields: [ReportField<Self>] = [
     .init(column: "LAST ERROR", placeholder: "") { .text($0.lastError) },
     .init(key: "error") { $0.reported?.error.flatMap { try? JSONValue(encoding: $0) } },
     .init(key: "nextStep") { .text($0.nextStep) },
@@ -78,22 +78,22 @@ extension SessionReport.Session: ReportRow {
 extension SessionReport.Session {
   /// - Parameters:
   ///   - status: The status of the object that the speaker writes.
-  ///   - answer: The speaker's response, or nil if the speaker was not queried or did not respond.
-  ///   - outage: The reason why `status` may be outdated, or nil if the speaker keeps it up to date.
+  ///   - response: The speaker's response, or nil if the speaker was not queried or did not respond.
+  ///   - staleReason: The reason why `status` may be outdated, or nil if the speaker keeps it up to date.
   ///   - rejection: The speaker's error for the BGPPeer, or nil if the speaker accepts it.
   init(
     _ peer: ConfiguredPeer, on node: Node, status: BGPSessionState.Status?,
-    answer: SpeakerAnswer.Session?, outage: String?, rejection: String?,
+    response: SpeakerResponse.Session?, staleReason: String?, rejection: String?,
     advertisements: [ConfiguredBGPAdvertisement], now: Timestamp
   ) {
     self.node = node.metadata.name
     settings = peer
     isRejected = rejection != nil
-    let isOutdated = answer == nil && outage != nil
+    let isOutdated = response == nil && staleReason != nil
     reported =
-      isOutdated ? nil : answer ?? status.flatMap { SpeakerAnswer.Session($0, of: peer.name) }
+      isOutdated ? nil : response ?? status.flatMap { SpeakerResponse.Session($0, of: peer.name) }
     age = reported?.since.map { now.duration(since: $0) }
-    lastError = isOutdated ? outage : status?.extensions?.lastError
+    lastError = isOutdated ? staleReason : status?.extensions?.lastError
     if let rejection {
       (lastError, nextStep) = (rejection, "correct BGPPeer \(peer.name) or its password Secret")
       return
@@ -126,13 +126,17 @@ extension SessionReport.Session {
   var isDown: Bool { isMissing && age.map { $0 > Self.establishmentTimeout } ?? true }
 
   /// Whether the session started so recently that it is not yet expected to be established.
-  var isBeginning: Bool { isMissing && !isDown }
+  var isStarting: Bool { isMissing && !isDown }
 
-  private var isMissing: Bool { (reported != nil || isRejected) && !isEstablished && !isWish }
+  private var isMissing: Bool {
+    (reported != nil || isRejected) && !isEstablished && !isAdministrativelyDown
+  }
 
   /// Whether the router's administrator closed the session deliberately (Cease with administrative shutdown or reset,
   /// RFC 8203).
-  var isWish: Bool { reported?.error?.code == 6 && [2, 4].contains(reported?.error?.subcode) }
+  var isAdministrativelyDown: Bool {
+    reported?.error?.code == 6 && [2, 4].contains(reported?.error?.subcode)
+  }
 
   /// Explains what keeps the session down, and which side has to change a setting.
   private mutating func explainFailure(on node: Node) {
@@ -162,10 +166,10 @@ extension SessionReport.Session {
       nextStep =
         "if this was not intended, check that the router still has this node configured as a neighbor"
     case (_?, _): lastError = "the router closed the session: \(error.message)"
-    case (nil, _) where error.message == SpeakerAnswer.SessionError.refused:
+    case (nil, _) where error.message == SpeakerResponse.SessionError.connectionRefused:
       lastError = error.message
       nextStep = "enable BGP on the router, and configure this node as a neighbor"
-    case (nil, _) where error.message != SpeakerAnswer.SessionError.noReply:
+    case (nil, _) where error.message != SpeakerResponse.SessionError.noReply:
       lastError = error.message
     case (nil, _) where settings.passwordSecret != nil || settings.password != nil:
       lastError = "connection timed out (TCP MD5 authentication is enabled)"

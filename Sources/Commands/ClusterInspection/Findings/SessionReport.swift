@@ -6,7 +6,7 @@ import NetworkAddresses
 /// The BGP sessions that nodes should have with routers, and their states.
 package struct SessionReport: Sendable {
   /// The reason why there is no session to show.
-  package enum Absence: Sendable, Hashable {
+  package enum EmptyReason: Sendable, Hashable {
     case noPeer
     /// The user may not read BGPPeers, so some may exist.
     case unreadable(ResourceKind)
@@ -17,32 +17,32 @@ package struct SessionReport: Sendable {
   /// The sessions, sorted by node and then by peer.
   package private(set) var sessions: [Session] = []
   /// The reason why there are no sessions, or nil if there are some.
-  package private(set) var absence: Absence?
+  package private(set) var emptyReason: EmptyReason?
   /// The peers that select no node with a speaker, although others do.
   package private(set) var idlePeers: [String] = []
   /// The nodes that a peer does not select.
-  package private(set) var omissions: [(node: String, peer: String)] = []
+  package private(set) var unselectedNodes: [(node: String, peer: String)] = []
   /// The errors of the BGPPeers that are invalid, keyed by name.
   package private(set) var invalidPeers: [String: String] = [:]
   /// Whether no peer selects any of the nodes that match the filter.
   private var isFilteredOut = false
   /// Whether any source reports session states. Upstream's native and FRR modes do not.
-  package let isTold: Bool
+  package let hasSessionState: Bool
   private let nodes: [String]
   private let peers: [String]
 
   /// - Parameters:
-  ///   - answers: The speakers' reports about their sessions, keyed by node name.
-  ///   - silences: The reason for each queried speaker that sent no report, keyed by node name.
+  ///   - responses: The speakers' reports about their sessions, keyed by node name.
+  ///   - queryFailures: The reason for each queried speaker that sent no report, keyed by node name.
   package init(
-    _ cluster: ClusterKnowledge, answers: [String: SpeakerAnswer] = [:],
-    silences: [String: WireProof.Silence] = [:]
+    _ cluster: ClusterSnapshot, responses: [String: SpeakerResponse] = [:],
+    queryFailures: [String: ProbeReport.QueryFailure] = [:]
   ) {
     let states = cluster.sessions.items
     nodes = (cluster.nodes ?? []).map(\.metadata.name).sorted()
     peers = cluster.configuration.peers.map(\.name).sorted()
     let advertisements = cluster.configuration.pools.flatMap(\.bgpAdvertisements)
-    isTold = !states.isEmpty || answers.values.contains { $0.peers != nil }
+    hasSessionState = !states.isEmpty || responses.values.contains { $0.peers != nil }
     for problem in cluster.invalidPeers {
       invalidPeers[problem.object.reference.name ?? ""] = "\(problem)"
     }
@@ -50,23 +50,24 @@ package struct SessionReport: Sendable {
     for node in (cluster.nodes ?? []).sorted(by: { $0.metadata.name < $1.metadata.name })
     where cluster.speakers == nil || cluster.speaker(on: node.metadata.name) != nil {
       let name = node.metadata.name
-      let outage: String? =
+      let staleReason: String? =
         if !node.isReady {
           "the node is not ready"
         } else if let pod = cluster.speaker(on: name), !pod.isReady {
-          "the speaker is not ready\(pod.troubleSuffix)"
+          "the speaker is not ready\(pod.notReadyReasonSuffix)"
         } else {
-          silences[name].map { "cannot query the speaker: \($0.text)" }
+          queryFailures[name].map { "cannot query the speaker: \($0.text)" }
         }
       for peer in cluster.configuration.peers {
         guard peer.selectsNode(labels: node.metadata.labels) else {
-          omissions.append((name, peer.name))
+          unselectedNodes.append((name, peer.name))
           continue
         }
         sessions.append(
           Session(
-            peer, on: node, status: states.first { $0.isAbout(peer, node: name) }?.status,
-            answer: answers[name]?.peers?.first { $0.peer == peer.name }, outage: outage,
+            peer, on: node, status: states.first { $0.matches(peer, node: name) }?.status,
+            response: responses[name]?.peers?.first { $0.peer == peer.name },
+            staleReason: staleReason,
             rejection: errors[StatusLabel.value(ofNode: name)]?
               .first { $0.hasPrefix("\(peer.source): ") },
             advertisements: advertisements, now: cluster.now))
@@ -76,8 +77,8 @@ package struct SessionReport: Sendable {
       idlePeers = Set(peers).subtracting(sessions.map(\.peer)).sorted()
       return
     }
-    absence =
-      if !cluster.knows(BGPPeer.resource) {
+    emptyReason =
+      if !cluster.canRead(BGPPeer.resource) {
         .unreadable(BGPPeer.resource)
       } else if peers.isEmpty {
         .noPeer
@@ -91,47 +92,47 @@ package struct SessionReport: Sendable {
   /// Keeps only the sessions that match a node name, a peer name or a router address.
   ///
   /// - Throws: ``InspectionError`` if no readable object has this name.
-  package mutating func filter(_ word: String) throws(InspectionError) {
-    if case .unreadable = absence { return }
+  package mutating func filter(_ name: String) throws(InspectionError) {
+    if case .unreadable = emptyReason { return }
     let addresses = Set(sessions.map(\.address)).sorted()
-    guard (nodes + peers + addresses).contains(word) || invalidPeers[word] != nil else {
-      let all = (peers + nodes).inWords()
+    guard (nodes + peers + addresses).contains(name) || invalidPeers[name] != nil else {
+      let all = (peers + nodes).formattedList()
       throw InspectionError(
-        "no node, BGPPeer or router address matches \"\(word)\""
+        "no node, BGPPeer or router address matches \"\(name)\""
           + (all.isEmpty ? "" : "; available: \(all)"))
     }
-    sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(word) }
-    omissions.removeAll { ![$0.node, $0.peer].contains(word) }
-    idlePeers.removeAll { $0 != word }
-    invalidPeers = invalidPeers.filter { $0.key == word }
-    isFilteredOut = sessions.isEmpty && nodes.contains(word)
-    if sessions.isEmpty, absence == nil { absence = .notSelected }
+    sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(name) }
+    unselectedNodes.removeAll { ![$0.node, $0.peer].contains(name) }
+    idlePeers.removeAll { $0 != name }
+    invalidPeers = invalidPeers.filter { $0.key == name }
+    isFilteredOut = sessions.isEmpty && nodes.contains(name)
+    if sessions.isEmpty, emptyReason == nil { emptyReason = .notSelected }
   }
 
   /// The peers whose session with a node is down, by node.
-  var lost: [String: Set<String>] {
+  var downPeersByNode: [String: Set<String>] {
     Dictionary(grouping: sessions.filter(\.isDown), by: \.node)
       .mapValues { Set($0.map(\.peer)) }
   }
 
   package var result: InspectionResult {
     guard invalidPeers.isEmpty, !sessions.contains(where: \.isRejected) else { return .broken }
-    switch absence {
+    switch emptyReason {
     case .noPeer: return .works
     // A peer without any session is probably a mistake, but a node does not need a session.
-    case .notSelected: return isFilteredOut ? .looksRight : .unclear
+    case .notSelected: return isFilteredOut ? .looksHealthy : .unclear
     case .unreadable: return .unclear
     case nil: break
     }
     if sessions.contains(where: \.isDown) { return .broken }
-    let isWell = sessions.allSatisfy { $0.isEstablished || $0.isWish }
-    return isWell && sessions.contains(where: \.isEstablished) ? .works : .unclear
+    let isHealthy = sessions.allSatisfy { $0.isEstablished || $0.isAdministrativelyDown }
+    return isHealthy && sessions.contains(where: \.isEstablished) ? .works : .unclear
   }
 }
 
 extension BGPSessionState {
   /// frr-k8s names the peer by its address, with dashes in IPv6 addresses.
-  fileprivate func isAbout(_ peer: ConfiguredPeer, node: String) -> Bool {
+  fileprivate func matches(_ peer: ConfiguredPeer, node: String) -> Bool {
     guard status?.node == node, (status?.vrf ?? "") == peer.vrf, let name = status?.peer else {
       return false
     }

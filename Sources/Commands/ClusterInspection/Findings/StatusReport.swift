@@ -52,73 +52,76 @@ package struct StatusReport: Sendable {
     package var sessionsUp: Int?
     package var sessions: Int
     /// The node-level reasons why the node announces nothing.
-    var refusals: [NodeRefusal] = []
+    var rejections: [NodeRejection] = []
     package var version: String?
-    package var hardwareAddresses: [String] = []
+    package var macAddresses: [String] = []
     package var interfaces: [String] = []
     /// The number of speakers that the node's speaker sees, or nil if it was not queried.
     package var members: Int?
 
     /// The label or condition that prevents the node from announcing, or nil if it is eligible.
-    package var excludedBy: String? { refusals.first?.row.sign?.name }
+    package var excludedBy: String? { rejections.first?.descriptor.nodeMarker?.name }
   }
 
-  package let cluster: ClusterKnowledge
-  package let survey: ServiceSurvey?
+  package let cluster: ClusterSnapshot
+  package let inventory: ServiceInventory?
   package private(set) var pools: [Pool] = []
   package private(set) var nodes: [Node] = []
   package var problems: [Problem] = []
-  package var unreadable: SourceReader.Unreadable
+  package var readIssues: ClusterReader.ReadIssues
   /// The endpoints of the Services whose `externalTrafficPolicy` is `Local`, if they were looked up.
   package var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
   /// The nodes whose speaker is ready according to its Pod, but did not respond to a query.
-  let unresponsive: [String]
+  let unresponsiveNodes: [String]
 
   /// - Parameters:
-  ///   - survey: The Services, or nil if the user may not read them.
-  ///   - answers: The state that each speaker reported, keyed by node name.
-  ///   - silences: The reason for each queried speaker that sent no state, keyed by node name.
+  ///   - inventory: The Services, or nil if the user may not read them.
+  ///   - responses: The state that each speaker reported, keyed by node name.
+  ///   - queryFailures: The reason for each queried speaker that sent no state, keyed by node name.
   ///   - plan: The moves that would give each node an even share, or nil if they are not needed.
   package init(
-    _ cluster: ClusterKnowledge, survey: ServiceSurvey?, answers: [String: SpeakerAnswer] = [:],
-    silences: [String: WireProof.Silence] = [:], plan: RebalancePlan? = nil,
-    unreadable: SourceReader.Unreadable = .init(), commands: PastedCommands = PastedCommands()
+    _ cluster: ClusterSnapshot, inventory: ServiceInventory?,
+    responses: [String: SpeakerResponse] = [:],
+    queryFailures: [String: ProbeReport.QueryFailure] = [:], plan: RebalancePlan? = nil,
+    readIssues: ClusterReader.ReadIssues = .init(), commands: CommandBuilder = CommandBuilder()
   ) {
     self.cluster = cluster
-    self.survey = survey
-    self.unreadable = unreadable
-    let silent = silences.filter { $0.value == .noAnswer }
-    unresponsive = cluster.members.intersection(silent.keys).sorted()
+    self.inventory = inventory
+    self.readIssues = readIssues
+    let timeouts = queryFailures.filter { $0.value == .timedOut }
+    unresponsiveNodes = cluster.members.intersection(timeouts.keys).sorted()
     pools = cluster.configuration.pools.map { pool($0) }
-    let sessions = SessionReport(cluster, answers: answers, silences: silent)
-    nodes = nodeRows(sessions, answers)
-    if let plan, plan.count > 0 {
+    let sessions = SessionReport(cluster, responses: responses, queryFailures: timeouts)
+    nodes = nodeRows(sessions, responses)
+    if let plan, plan.serviceCount > 0 {
       for index in nodes.indices {
         nodes[index].evenShare = nodes[index].addresses + plan.gain(of: nodes[index].name)
       }
     }
-    problems = ProblemSearch(
-      cluster: cluster, survey: survey, pools: pools, sessions: sessions, answers: answers,
+    problems = ProblemDetector(
+      cluster: cluster, inventory: inventory, pools: pools, sessions: sessions,
+      responses: responses,
       commands: commands
     ).run()
-    if let plan, let problem = unevenShare(plan, commands) { problems.append(problem) }
+    if let plan, let problem = imbalanceProblem(plan, commands) { problems.append(problem) }
   }
 
   package var result: InspectionResult {
     if problems.contains(where: { $0.state == .failed }) { return .broken }
-    guard let survey, !survey.isPartial, survey.count(.unknown) == 0, cluster.knowsPools,
-      cluster.knowsNamespaces || survey.count(.waiting) == 0, cluster.parts?.isComplete == true,
-      cluster.knows(
+    guard let inventory, !inventory.isPartial, inventory.count(.unknown) == 0, cluster.canReadPools,
+      cluster.canResolveNamespaces || inventory.count(.waiting) == 0,
+      cluster.components?.isComplete == true,
+      cluster.canRead(
         KubernetesAPI.Node.resource, Pod.resource, L2Advertisement.resource,
         BGPAdvertisement.resource,
         BGPPeer.resource, ConfigurationState.resource)
     else { return .unclear }
-    guard unresponsive.isEmpty else { return .unclear }
-    return nodes.contains { $0.sessionsUp == nil } ? .looksRight : .works
+    guard unresponsiveNodes.isEmpty else { return .unclear }
+    return nodes.contains { $0.sessionsUp == nil } ? .looksHealthy : .works
   }
 
   /// Reports the node that would hand over the most addresses, and a node that has rejoined and has no addresses.
-  private func unevenShare(_ plan: RebalancePlan, _ commands: PastedCommands) -> Problem? {
+  private func imbalanceProblem(_ plan: RebalancePlan, _ commands: CommandBuilder) -> Problem? {
     guard !plan.moves.isEmpty,
       let full = nodes.min(by: {
         (plan.gain(of: $0.name), $0.name) < (plan.gain(of: $1.name), $1.name)
@@ -146,7 +149,7 @@ package struct StatusReport: Sendable {
   }
 
   private func pool(_ pool: ConfiguredPool) -> Pool {
-    let counters = survey?.counters(ofPool: pool.name)
+    let counters = inventory?.counters(ofPool: pool.name)
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == pool.name }?.status
     func sum(_ left: Int64?, _ right: Int64?) -> Int64 {
       let (sum, overflow) = (left ?? 0).addingReportingOverflow(right ?? 0)
@@ -165,10 +168,10 @@ package struct StatusReport: Sendable {
   }
 
   private func nodeRows(
-    _ report: SessionReport, _ answers: [String: SpeakerAnswer]
+    _ report: SessionReport, _ responses: [String: SpeakerResponse]
   ) -> [Node] {
     var addresses: [String: Set<IPAddress>] = [:]
-    for row in survey?.rows ?? [] where !row.isBGP {
+    for row in inventory?.rows ?? [] where !row.isBGP {
       for owner in row.owners { addresses[owner, default: []].formUnion(row.addresses) }
     }
     let sessions = Dictionary(grouping: report.sessions, by: \.node)
@@ -176,20 +179,20 @@ package struct StatusReport: Sendable {
     return (cluster.nodes ?? []).sorted { $0.metadata.name < $1.metadata.name }.map { node in
       let name = node.metadata.name
       let pod = cluster.speaker(on: name)
-      let state = answers[name]?.state
+      let state = responses[name]?.state
       let own = sessions[name] ?? []
       return Node(
         name: name,
         speaker: cluster.speakers == nil
-          ? .unknown : pod.map { $0.isReady ? .ready : .notReady($0.trouble) } ?? .missing,
+          ? .unknown : pod.map { $0.isReady ? .ready : .notReady($0.notReadyReason) } ?? .missing,
         addresses: addresses[name]?.count ?? 0,
         sessionsUp: own.isEmpty || own.contains { $0.reported != nil }
           ? own.count(where: \.isEstablished) : nil,
         sessions: own.count,
-        refusals: view.refusals(
-          of: NodeFacts(node), ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel),
-        version: answers[name]?.version ?? pod?.imageVersion,
-        hardwareAddresses: (state?.links ?? []).map(\.hardwareAddress),
+        rejections: view.rejections(
+          of: NodeInfo(node), ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel),
+        version: responses[name]?.version ?? pod?.imageVersion,
+        macAddresses: (state?.links ?? []).map(\.hardwareAddress),
         interfaces: state?.interfaces ?? [], members: state?.members)
     }
   }
@@ -217,7 +220,7 @@ extension StatusReport.Node: ReportRow {
     .init(column: "INTERFACES", key: "interfaces", detail: .list) { .list($0.interfaces) },
     .init(column: "MEMBERS", key: "members", detail: .list) { .number($0.members) },
     .init(column: "VERSION", key: "version", detail: .wide) { .text($0.version) },
-    .init(column: "MAC", detail: .wide) { .list($0.hardwareAddresses) },
+    .init(column: "MAC", detail: .wide) { .list($0.macAddresses) },
     .init(column: "EXCLUDED BY", key: "excludedBy", detail: .wide) { .text($0.excludedBy) },
   ]
 

@@ -9,60 +9,65 @@ extension Inspector {
   ///
   /// - Parameter limit: The maximum total size of all files, in bytes.
   /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
-  package func gather(limit: Int) async throws -> CaseFiles {
-    var files = CaseFiles(limit: limit)
-    let reader = SourceReader(client: client)
+  package func gather(limit: Int) async throws -> SupportBundle {
+    var files = SupportBundle(limit: limit)
+    let reader = ClusterReader(client: client)
     let cluster = try await cluster(reader)
     let namespace = cluster.location.namespace
 
-    let status = try await self.status(asksSpeakers: true)
+    let status = try await self.status(queriesSpeakers: true)
     files.add(status.text(.plain, commands: commands), path: "status.txt")
     files.add(status.allProblemsText(.plain, commands: commands), path: "problems.txt")
-    files.add(status.json(.nodes, name: nil, namespace: nil).prettyText(), path: "speakers.json")
-    files.add(status.json(.services, name: nil, namespace: nil).prettyText(), path: "services.json")
+    files.add(status.json(.nodes, name: nil, namespace: nil).prettyPrinted(), path: "speakers.json")
+    files.add(
+      status.json(.services, name: nil, namespace: nil).prettyPrinted(), path: "services.json")
     let (sessions, _) = try await self.sessions()
     files.add(sessions.text(.plain, isWide: true), path: "peers.txt")
     files.add(sessions.routesText(.plain, namespace: nil), path: "routes.txt")
-    if let version = try? await client.json("/version") {
-      files.add(version.prettyText(), path: "kubernetes-version.json")
+    if let version = try? await client.getJSON("/version") {
+      files.add(version.prettyPrinted(), path: "kubernetes-version.json")
     }
 
-    var gaps: [String] = []
+    var omissions: [String] = []
     for kind in try Self.gatheredKinds(namespace: namespace) {
-      let place = kind.isInstallations ? namespace : nil
+      let place = kind.isInstallationScoped ? namespace : nil
       do {
         let objects = try await client.list(kind.resource, namespace: place, options: .init()) {
           var object = try $0.value()
           object[path: ["metadata", "managedFields"]] = JSONValue?.none
           return object
-        }.items.filter(kind.isWanted)
-        let texts = try objects.map { try "---\n" + kind.resource.whole($0).yamlText() }
+        }.items.filter(kind.isIncluded)
+        let texts = try objects.map {
+          try "---\n" + kind.resource.sanitizedObject(from: $0).yamlText()
+        }
         files.add(texts.joined(), path: "objects/\(kind.resource.plural).yaml")
-      } catch let error as KubernetesError where !error.concernsAllRequests {
-        if !error.isNotFound { gaps.append("objects/\(kind.resource.plural).yaml: \(error.words)") }
+      } catch let error as KubernetesError where !error.affectsAllRequests {
+        if !error.isNotFound {
+          omissions.append("objects/\(kind.resource.plural).yaml: \(error.summary)")
+        }
       }
     }
     // Without host rules, the speakers lack the capability that is needed to read nftables.
     if cluster.metalLB?.spec?.extensions?.hostRules == .enabled {
-      let answers = try await ask(.rules, in: cluster, reader).answers
-      for node in SpeakerInquiry.speakers(cluster.states.items).keys.sorted() {
-        if let rules = answers[node]?.rules {
+      let responses = try await query(.rules, in: cluster, reader).responses
+      for node in SpeakerQueryClient.speakers(cluster.states.items).keys.sorted() {
+        if let rules = responses[node]?.rules {
           files.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
         } else {
-          gaps.append("rules/\(node).txt: the speaker did not report its nftables rules")
+          omissions.append("rules/\(node).txt: the speaker did not report its nftables rules")
         }
       }
     }
-    gaps += try await addLogs(of: namespace, to: &files)
-    files.close(gaps: gaps)
+    omissions += try await addLogs(of: namespace, to: &files)
+    files.finish(omissions: omissions)
     return files
   }
 
   private struct GatheredKind {
     var resource: ResourceKind
     /// Whether only the objects in MetalLB's namespace are collected.
-    var isInstallations = false
-    var isWanted: @Sendable (JSONValue) -> Bool = { _ in true }
+    var isInstallationScoped = false
+    var isIncluded: @Sendable (JSONValue) -> Bool = { _ in true }
   }
 
   /// MetalLB's own kinds come first.
@@ -87,18 +92,19 @@ extension Inspector {
           || about?["apiVersion"]?.stringValue?.contains("metallb.io") == true
           || about?["namespace"] == .string(namespace)
       },
-      GatheredKind(resource: Pod.resource, isInstallations: true),
-      GatheredKind(resource: Deployment.resource, isInstallations: true),
-      GatheredKind(resource: DaemonSet.resource, isInstallations: true),
-      GatheredKind(resource: ConfigMap.resource, isInstallations: true),
-      GatheredKind(resource: NetworkPolicy.resource, isInstallations: true),
-      GatheredKind(resource: Lease.resource, isInstallations: true),
+      GatheredKind(resource: Pod.resource, isInstallationScoped: true),
+      GatheredKind(resource: Deployment.resource, isInstallationScoped: true),
+      GatheredKind(resource: DaemonSet.resource, isInstallationScoped: true),
+      GatheredKind(resource: ConfigMap.resource, isInstallationScoped: true),
+      GatheredKind(resource: NetworkPolicy.resource, isInstallationScoped: true),
+      GatheredKind(resource: Lease.resource, isInstallationScoped: true),
     ]
   }
 
   /// - Returns: the logs that could not be read.
-  private func addLogs(of namespace: String, to files: inout CaseFiles) async throws -> [String] {
-    var gaps: [String] = []
+  private func addLogs(of namespace: String, to files: inout SupportBundle) async throws -> [String]
+  {
+    var omissions: [String] = []
     var logs: [(pod: String, container: String, isPrevious: Bool)] = []
     do {
       for pod in try await client.list(Pod.resource, namespace: namespace).items {
@@ -109,31 +115,31 @@ extension Inspector {
           if status["restartCount"]?.integerValue ?? 0 > 0 { logs.append((name, container, true)) }
         }
       }
-    } catch let error as KubernetesError where !error.concernsAllRequests {
-      return ["logs: \(error.words)"]
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      return ["logs: \(error.summary)"]
     }
     for (index, log) in logs.enumerated() {
       // Each log gets an equal share of the remaining space, so that a verbose log does not crowd out the others.
-      let share = files.rest / (logs.count - index)
+      let share = files.remainingBytes / (logs.count - index)
       let path = Pod.resource.path(namespace: namespace, name: log.pod, subresource: "log")
       let query = "container=\(log.container)&previous=\(log.isPrevious)&tailLines=50000"
       let file = "logs/\(log.pod)/\(log.container)\(log.isPrevious ? "-before" : "").log"
       do {
-        let text = try await client.text("\(path)?\(query)")
-        files.add(SecretRemoval.clean(text: text), path: file, share: share)
-      } catch let error as KubernetesError where !error.concernsAllRequests {
-        gaps.append("\(file): \(error.words)")
+        let text = try await client.getText("\(path)?\(query)")
+        files.add(SecretRedactor.redact(text: text), path: file, maximumSize: share)
+      } catch let error as KubernetesError where !error.affectsAllRequests {
+        omissions.append("\(file): \(error.summary)")
       }
     }
-    return gaps
+    return omissions
   }
 }
 
 extension ResourceKind {
   /// Returns a list item with the fields that lists omit restored, and with passwords removed.
-  fileprivate func whole(_ item: JSONValue) -> JSONValue {
+  fileprivate func sanitizedObject(from item: JSONValue) -> JSONValue {
     var object: JSONObject = ["apiVersion": .string(apiVersion), "kind": .string(kind)]
-    for (name, value) in SecretRemoval.clean(item).objectValue ?? [:] { object[name] = value }
+    for (name, value) in SecretRedactor.redact(item).objectValue ?? [:] { object[name] = value }
     return .object(object)
   }
 }

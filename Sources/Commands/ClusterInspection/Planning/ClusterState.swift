@@ -48,8 +48,8 @@ package struct ClusterState: Sendable {
     }
     // Without the operator, only the controller's arguments specify the class.
     if loadBalancerClass.isEmpty {
-      let parts = try await SourceReader(client: client).parts(in: namespace)
-      loadBalancerClass = parts?.loadBalancerClass ?? ""
+      let components = try await ClusterReader(client: client).components(in: namespace)
+      loadBalancerClass = components?.loadBalancerClass ?? ""
     }
   }
 }
@@ -71,13 +71,13 @@ extension ClusterState {
     do {
       metalLB = try object.decode(MetalLB.self)
     } catch {
-      throw .unreadable(kind: "MetalLB", name: name, reason: error.plainText)
+      throw .invalidSchema(kind: "MetalLB", name: name, reason: error.plainText)
     }
     guard metalLB.metadata.namespace ?? namespace == namespace else {
-      throw .otherNamespace(
+      throw .wrongNamespace(
         kind: "MetalLB", name: name, namespace: metalLB.metadata.namespace ?? "")
     }
-    guard name == MetalLB.singletonName else { throw .otherName(name) }
+    guard name == MetalLB.singletonName else { throw .wrongName(name) }
     loadBalancerClass = metalLB.spec?.loadBalancerClass ?? ""
   }
 }

@@ -17,7 +17,7 @@ extension ConfigurationChange {
   /// Returns the changes that a manifest makes to the configuration. Objects of other kinds are skipped, because tools
   /// print entire installations.
   ///
-  /// - Throws: `YAMLReadingError`, or ``ConfigurationChangeError/unreadable(kind:name:reason:)`` if an object does
+  /// - Throws: `YAMLError`, or ``ConfigurationChangeError/invalidSchema(kind:name:reason:)`` if an object does
   ///   not match the schema of its kind.
   package static func changes(manifest text: String) throws -> [ConfigurationChange] {
     let objects = try JSONValue.objects(manifest: text).filter(\.mayConfigure)
@@ -27,7 +27,7 @@ extension ConfigurationChange {
       do throws(ConfigurationChangeError) {
         try sources.apply(.put(object), namespace: "")
       } catch {
-        if case .unreadable = error { throw error }
+        if case .invalidSchema = error { throw error }
       }
     }
     return objects.map { .put($0) }
@@ -54,15 +54,15 @@ extension JSONValue {
 package enum ConfigurationChangeError: Error, Hashable {
   case missingKind
   /// The files contain no object that configures MetalLB.
-  case nothing
+  case noConfiguration
   case unknownKind(String)
-  case unreadable(kind: String, name: String, reason: String)
+  case invalidSchema(kind: String, name: String, reason: String)
   /// The object to delete does not exist.
   case notFound(kind: String, name: String)
   /// Objects outside MetalLB's namespace have no effect.
-  case otherNamespace(kind: String, name: String, namespace: String)
+  case wrongNamespace(kind: String, name: String, namespace: String)
   /// MetalLB objects with any other name have no effect.
-  case otherName(String)
+  case wrongName(String)
 }
 
 extension ConfigurationSources {
@@ -79,19 +79,20 @@ extension ConfigurationSources {
         throw .unknownKind(name)
       }
       try put(object, namespace, kind)
-    case .delete(let word, let name):
-      let lowercased = word.lowercased()
+    case .delete(let kindName, let name):
+      let lowercased = kindName.lowercased()
       let kind = Self.changeableKinds.first {
         [$0.resource.kind.lowercased(), $0.resource.plural].contains(lowercased)
       }
-      guard let kind else { throw .unknownKind(word) }
-      try delete(word, name, namespace, kind)
+      guard let kind else { throw .unknownKind(kindName) }
+      try delete(kindName, name, namespace, kind)
     }
   }
 
-  private static let changeableKinds: [any AnyConfiguringKind] =
+  private static let changeableKinds: [any AnyConfigurationKind] =
     currentKinds + [
-      ConfiguringKind(\.addressPools), ConfiguringKind(\.namespaces), ConfiguringKind(\.configMaps),
+      ConfigurationKind(\.addressPools), ConfigurationKind(\.namespaces),
+      ConfigurationKind(\.configMaps),
     ]
 
   /// The single ConfigMap as a list.
@@ -100,7 +101,7 @@ extension ConfigurationSources {
     set { legacy = newValue.last }
   }
 
-  private mutating func put<Kind: AnyConfiguringKind>(
+  private mutating func put<Kind: AnyConfigurationKind>(
     _ object: JSONValue, _ namespace: String, _ kind: Kind
   ) throws(ConfigurationChangeError) {
     typealias R = Kind.Object
@@ -109,28 +110,28 @@ extension ConfigurationSources {
     do {
       decoded = try object.decode(R.self)
     } catch {
-      throw .unreadable(kind: R.resource.kind, name: name, reason: error.plainText)
+      throw .invalidSchema(kind: R.resource.kind, name: name, reason: error.plainText)
     }
     if R.resource.isNamespaced {
       let written = decoded.metadata.namespace ?? namespace
       guard written == namespace else {
-        throw .otherNamespace(kind: R.resource.kind, name: name, namespace: written)
+        throw .wrongNamespace(kind: R.resource.kind, name: name, namespace: written)
       }
       decoded.metadata.namespace = namespace
     }
     let stored = self[keyPath: kind.objects].first { $0.namespacedName == decoded.namespacedName }
     decoded.metadata.creationTimestamp = stored?.metadata.creationTimestamp
     decoded.metadata.uid = stored?.metadata.uid
-    put(decoded, in: kind.objects)
+    upsert(decoded, in: kind.objects)
   }
 
-  private mutating func delete<Kind: AnyConfiguringKind>(
-    _ word: String, _ name: String, _ namespace: String, _ kind: Kind
+  private mutating func delete<Kind: AnyConfigurationKind>(
+    _ kindName: String, _ name: String, _ namespace: String, _ kind: Kind
   ) throws(ConfigurationChangeError) {
     let key = NamespacedName(
       namespace: kind.resource.isNamespaced ? namespace : "", name: name)
     guard self[keyPath: kind.objects].contains(where: { $0.namespacedName == key }) else {
-      throw .notFound(kind: word, name: name)
+      throw .notFound(kind: kindName, name: name)
     }
     remove(key, from: kind.objects)
   }
@@ -140,15 +141,15 @@ extension ConfigurationChangeError: CustomStringConvertible {
   package var description: String {
     switch self {
     case .missingKind: "an object in the input has no kind"
-    case .nothing:
+    case .noConfiguration:
       "the input contains no MetalLB configuration; provide IPAddressPools, advertisements, the MetalLB resource or the legacy ConfigMap"
     case .unknownKind(let kind):
       "unsupported kind \"\(kind)\"; supported kinds are IPAddressPool, AddressPool, L2Advertisement, BGPAdvertisement, BGPPeer, BFDProfile, Community, Namespace, MetalLB and ConfigMap"
-    case .unreadable(let kind, let name, let reason): "\(kind) \(name): \(reason)"
+    case .invalidSchema(let kind, let name, let reason): "\(kind) \(name): \(reason)"
     case .notFound(let kind, let name): "cannot delete \(kind) \"\(name)\": not found"
-    case .otherNamespace(let kind, let name, let namespace):
+    case .wrongNamespace(let kind, let name, let namespace):
       "\(kind) \(name) is in namespace \(namespace), where it has no effect; move it to the namespace in which MetalLB is installed"
-    case .otherName(let name):
+    case .wrongName(let name):
       "MetalLB resource \(name) has no effect: metadata.name must be \"\(MetalLB.singletonName)\""
     }
   }

@@ -49,8 +49,8 @@ package struct ConversionInput: Sendable {
   /// Reads from a live cluster the ConfigMap (unless the operator rendered it), the AddressPools, the existing BGPPeers
   /// and all Services.
   package init(reading client: APIClient, namespace: String) async throws {
-    addressPools = try await client.listIfKnown(AddressPool.self, namespace)
-    bgpPeers = try await client.listIfKnown(BGPPeer.self, namespace)
+    addressPools = try await client.listIfServed(AddressPool.self, namespace)
+    bgpPeers = try await client.listIfServed(BGPPeer.self, namespace)
     services = try await client.list(Service.self).items
     let configMaps: [ConfigMap]
     do {
@@ -76,11 +76,11 @@ package struct ConversionInput: Sendable {
     _ configMaps: [ConfigMap], hasAddressPools: Bool
   ) throws(ConversionError) -> ConfigMap? {
     let own = configMaps.filter { !$0.isRendered || !hasAddressPools }
-    let documents = own.filter(\.holdsLegacyDocument)
+    let documents = own.filter(\.containsLegacyDocument)
     // A lone ConfigMap is used regardless of its contents, so that its errors are reported.
     let candidates = documents.isEmpty ? own.filter { $0.legacyText != nil } : documents
     guard candidates.count <= 1 else {
-      throw .severalConfigMaps(candidates.map { "\($0.namespacedName)" }.sorted())
+      throw .multipleConfigMaps(candidates.map { "\($0.namespacedName)" }.sorted())
     }
     if let chosen = candidates.first { return chosen }
     if let single = own.first, own.count == 1 {
@@ -97,7 +97,7 @@ package struct ConversionInput: Sendable {
       return try object.decode(R.self)
     } catch {
       let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-      throw .faults(["\(R.resource.kind) \(name): \(error.plainText)"])
+      throw .invalid(["\(R.resource.kind) \(name): \(error.plainText)"])
     }
   }
 
@@ -108,7 +108,7 @@ package struct ConversionInput: Sendable {
 
 extension APIClient {
   /// Lists the objects, or returns an empty array if the API server does not serve the kind.
-  fileprivate func listIfKnown<R: KubernetesResource>(
+  fileprivate func listIfServed<R: KubernetesResource>(
     _ type: R.Type, _ namespace: String
   ) async throws -> [R] {
     do {

@@ -10,28 +10,28 @@ extension ConversionInput {
   package func convert(_ options: LegacyConversion.Options) throws -> ConversionResult {
     let reading =
       configMap?.legacyText.map { LegacyDocument.read($0, skipsUnknownKeys: true) }
-      ?? LegacyReading(document: LegacyDocument())
+      ?? LegacyParseResult(document: LegacyDocument())
     guard reading.problems.isEmpty else {
-      throw ConversionError.faults(reading.problems.map(\.description))
+      throw ConversionError.invalid(reading.problems.map(\.description))
     }
     // If the text is not a MetalLB configuration, all of its keys are unknown.
     guard reading.document != LegacyDocument() || !self.addressPools.isEmpty else {
       throw reading.skippedKeys.isEmpty
         ? ConversionError.nothingToConvert
-        : .faults(
+        : .invalid(
           ["the input contains no MetalLB configuration"] + reading.skippedKeys.map { "\($0)" })
     }
-    let (document, addressPools, omissions) = try rest(of: reading.document)
+    let (document, addressPools, omissions) = try unconvertedEntries(of: reading.document)
     let conversion: LegacyConversion
     do {
       conversion = try LegacyConversion(document, addressPools: addressPools, options: options)
     } catch {
-      throw ConversionError.faults([error.plainText])
+      throw ConversionError.invalid([error.plainText])
     }
     let taken = Set(bgpPeers.map(\.metadata.name))
     for (peer, object) in zip(document.peers, conversion.peers)
     where taken.contains(object.metadata.name) {
-      throw ConversionError.faults([
+      throw ConversionError.invalid([
         "cannot convert \(peer): a different BGPPeer named \(object.metadata.name) already exists; rename that BGPPeer first"
       ])
     }
@@ -53,7 +53,7 @@ extension ConversionInput {
 
   /// The entries that still need an object. An AddressPool that equals an entry is converted only once, and an entry that
   /// equals an existing BGPPeer needs no other object.
-  private func rest(
+  private func unconvertedEntries(
     of document: LegacyDocument
   ) throws(ConversionError) -> (LegacyDocument, [AddressPool], notes: [String]) {
     // Unknown keys are left out here as well.
@@ -64,24 +64,24 @@ extension ConversionInput {
           metadata: $0.metadata, data: [LegacyDocument.dataKey: try document.yamlText()])
       }
     } catch {
-      throw .faults(["the configuration contains characters that cannot be written as YAML"])
+      throw .invalid(["the configuration contains characters that cannot be written as YAML"])
     }
     var assembler = ConfigurationAssembler()
     let assessment = assembler.assemble(
       ConfigurationSources(bgpPeers: bgpPeers, legacy: readable, addressPools: addressPools))
     // Errors in the cluster's existing BGPPeers do not affect the conversion.
-    let faults = assessment.problems.filter { $0.object.reference.kind != BGPPeer.resource.kind }
-    guard faults.isEmpty else {
-      throw .faults(faults.map { "\($0.object): \($0.fault)" })
+    let errors = assessment.problems.filter { $0.object.reference.kind != BGPPeer.resource.kind }
+    guard errors.isEmpty else {
+      throw .invalid(errors.map { "\($0.object): \($0.error)" })
     }
-    let twice = assessment.warnings.filter { $0.reason == .saidTwice }.map(\.object.reference)
+    let duplicates = assessment.warnings.filter { $0.reason == .saidTwice }.map(\.object.reference)
     let needed = Set(assessment.configuration.peers.compactMap(\.source.entry))
     var rest = document
     rest.peers.removeAll { !needed.contains("peers[\($0.index)]") }
     let notes = document.peers.filter { !rest.peers.contains($0) }
       .map { "skipping \($0): an equivalent BGPPeer already exists" }
     let pools = addressPools.filter { pool in
-      !twice.contains { $0.kind == "AddressPool" && $0.name == pool.metadata.name }
+      !duplicates.contains { $0.kind == "AddressPool" && $0.name == pool.metadata.name }
     }
     return (rest, pools, notes)
   }
@@ -100,20 +100,20 @@ package enum ConversionError: Error, Hashable, CustomStringConvertible {
   /// The text is not a manifest.
   case noObject
   /// Several ConfigMaps match. The payload lists their names.
-  case severalConfigMaps([String])
+  case multipleConfigMaps([String])
   case missingKey(configMap: String)
-  case faults([String])
+  case invalid([String])
 
   package var description: String {
     switch self {
     case .nothingToConvert: "found no MetalLB ConfigMap or AddressPool to convert"
     case .noObject:
       "the input contains no Kubernetes objects; if it is the value of the ConfigMap's \"\(LegacyDocument.dataKey)\" key, use --only-data"
-    case .severalConfigMaps(let names):
+    case .multipleConfigMaps(let names):
       "found more than one MetalLB ConfigMap (\(names.joined(separator: ", "))); use -f with a file that contains only one"
     case .missingKey(let name):
       "ConfigMap \(name) has no data key \"\(LegacyDocument.dataKey)\""
-    case .faults(let faults): faults.joined(separator: "\n")
+    case .invalid(let errors): errors.joined(separator: "\n")
     }
   }
 }

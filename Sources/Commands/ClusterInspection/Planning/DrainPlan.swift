@@ -6,17 +6,17 @@ package import NetworkAddresses
 
 /// The output of `metallb plan --drain NODE`: the next node of each address, and the connections that the node holds.
 package struct DrainPlan: Sendable {
-  package enum Way: String, Sendable, Hashable {
+  package enum AnnouncementProtocol: String, Sendable, Hashable {
     case layer2, bgp
   }
 
   package struct Row: Sendable, Hashable {
     package var service: NamespacedName
     package var addresses: [IPAddress]
-    package var way: Way
+    package var announcementProtocol: AnnouncementProtocol
     /// The nodes that announce the addresses after the drain: the next owner on layer 2, or all remaining nodes with
     /// BGP. If empty, the drained node is the last one and keeps announcing until it is gone.
-    package var next: [String]
+    package var nextNodes: [String]
     /// Whether the addresses move when the node is cordoned, instead of when its Pods leave.
     package var movesOnCordon: Bool
   }
@@ -53,41 +53,42 @@ package struct DrainPlan: Sendable {
   ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
   package init(
     _ node: String, services: [Service], endpoints: [NamespacedName: UsableEndpoints],
-    in cluster: ClusterKnowledge
+    in cluster: ClusterSnapshot
   ) {
     self.node = node
     var view = cluster.view
     view.members.remove(node)
-    let now = cluster.rememberedOwners(of: services, endpoints, in: cluster.view)
-    let then = cluster.rememberedOwners(of: services, endpoints, in: view)
-    let told = Dictionary(grouping: cluster.layer2Statuses.items.inForce) { $0.service }
+    let now = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
+    let then = cluster.recordedOwners(of: services, endpoints, in: view)
+    let statuses = Dictionary(grouping: cluster.layer2Statuses.items.effective) { $0.service }
     let routes = Dictionary(grouping: cluster.bgpStatuses.items) { $0.service }
     for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
       let name = service.namespacedName
-      let situation = cluster.situation(of: service, endpoints[name])
-      guard let eligible = try? situation.eligibility.get() else { continue }
+      let snapshot = cluster.snapshot(of: service, endpoints[name])
+      guard let eligible = try? snapshot.eligibility.get() else { continue }
       let labels = service.metadata.labels
       let links = eligible.pool.l2Advertisements.filter { $0.selectsService(labels: labels) }
-      if now.remembers(name) {
-        let present = now.placement(of: name, in: cluster.view, rules: cluster.rules)
-        let next = then.placement(of: name, in: view, rules: cluster.rules)
-        for part in present where part.node == node {
-          let successor = next.first { $0.addresses == part.addresses }?.node
+      if now.recordsOwners(name) {
+        let present = now.placement(of: name, in: cluster.view, policy: cluster.rules)
+        let next = then.placement(of: name, in: view, policy: cluster.rules)
+        for placement in present where placement.node == node {
+          let successor = next.first { $0.addresses == placement.addresses }?.node
           rows.append(
             Row(
-              service: name, addresses: part.addresses, way: .layer2,
-              next: successor.map { [$0] } ?? [], movesOnCordon: links.drainOnCordon))
+              service: name, addresses: placement.addresses, announcementProtocol: .layer2,
+              nextNodes: successor.map { [$0] } ?? [], movesOnCordon: links.drainOnCordon))
         }
       } else if !links.isEmpty {
-        let present = told[name]?.compactMap { $0.status?.node }
-        let expected = try? cluster.standing(of: service, endpoints[name]).order.first
+        let present = statuses[name]?.compactMap { $0.status?.node }
+        let expected = try? cluster.eligibility(of: service, endpoints[name]).order.first
         let owners = present ?? (cluster.layer2Statuses.value == nil ? [expected ?? ""] : [])
         if owners.contains(node) {
-          let successor = try? cluster.standing(of: service, endpoints[name], in: view).order.first
+          let successor = try? cluster.eligibility(of: service, endpoints[name], in: view).order
+            .first
           rows.append(
             Row(
-              service: name, addresses: eligible.addresses, way: .layer2,
-              next: successor.map { [$0] } ?? [], movesOnCordon: links.drainOnCordon))
+              service: name, addresses: eligible.addresses, announcementProtocol: .layer2,
+              nextNodes: successor.map { [$0] } ?? [], movesOnCordon: links.drainOnCordon))
         }
       }
       // Older installations have no status objects for BGP. Then the rules determine the announcing nodes.
@@ -104,14 +105,15 @@ package struct DrainPlan: Sendable {
       }
       rows.append(
         Row(
-          service: name, addresses: eligible.addresses, way: .bgp, next: next.sorted(),
+          service: name, addresses: eligible.addresses, announcementProtocol: .bgp,
+          nextNodes: next.sorted(),
           movesOnCordon: !peers.isEmpty && peers.allSatisfy { $0.drainTriggers.contains(.cordoned) }
         ))
     }
   }
 
   /// Whether the drain leaves an address without a node.
-  package var isDisruptive: Bool { rows.contains { $0.next.isEmpty } }
+  package var isDisruptive: Bool { rows.contains { $0.nextNodes.isEmpty } }
 
   package var progress: Progress {
     if isDisruptive { return .blocked }
@@ -135,8 +137,8 @@ package struct DrainPlan: Sendable {
   private func movesText(_ style: TerminalStyle) -> String {
     guard !rows.isEmpty else { return "Node \(node) does not announce any addresses.\n" }
     var text = TextTable(rows).text(style)
-    let late = rows.contains { !$0.movesOnCordon && !$0.next.isEmpty }
-    if rows.contains(where: { !$0.next.isEmpty }) {
+    let late = rows.contains { !$0.movesOnCordon && !$0.nextNodes.isEmpty }
+    if rows.contains(where: { !$0.nextNodes.isEmpty }) {
       let outlook =
         heldConnections == .notCounted
         ? "may break" : "continue while the node runs, if connection handover covers their Service"
@@ -173,11 +175,11 @@ extension DrainPlan.Row: ReportRow {
     .init(column: "NAMESPACE", key: "namespace") { .text($0.service.namespace) },
     .init(column: "SERVICE", key: "name") { .text($0.service.name) },
     .init(column: "ADDRESS", key: "addresses") { .list($0.addresses) },
-    .init(column: "PROTOCOL", key: "protocol") { .text($0.way.rawValue) },
-    .init(column: "NEXT NODE", placeholder: "none") { .text($0.next.inWords(limit: 3)) },
-    .init(key: "next") { .list($0.next) },
+    .init(column: "PROTOCOL", key: "protocol") { .text($0.announcementProtocol.rawValue) },
+    .init(column: "NEXT NODE", placeholder: "none") { .text($0.nextNodes.formattedList(limit: 3)) },
+    .init(key: "next") { .list($0.nextNodes) },
     .init(column: "MOVES") {
-      .text($0.next.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "on shutdown")
+      .text($0.nextNodes.isEmpty ? "never" : $0.movesOnCordon ? "on cordon" : "on shutdown")
     },
     .init(key: "onCordon") { .bool($0.movesOnCordon) },
   ]

@@ -9,15 +9,15 @@ package enum HeldConnections: Sendable, Hashable {
   case unknown(reason: String)
 
   /// The user may not query the speaker.
-  static let forbidden = unknown(reason: WireProof.Silence.forbidden.text)
+  static let forbidden = unknown(reason: ProbeReport.QueryFailure.forbidden.text)
 
-  /// - Parameter answer: The speaker's response, or nil if it did not respond.
-  package init(_ answer: SpeakerAnswer?) {
-    if let silence = WireProof.Silence(answer) {
-      self = .unknown(reason: silence.text)
-    } else if let count = answer?.handover?.connections {
+  /// - Parameter response: The speaker's response, or nil if it did not respond.
+  package init(_ response: SpeakerResponse?) {
+    if let queryFailure = ProbeReport.QueryFailure(response) {
+      self = .unknown(reason: queryFailure.text)
+    } else if let count = response?.handover?.connections {
       self = .counted(count)
-    } else if answer?.handover == nil {
+    } else if response?.handover == nil {
       self = .unknown(reason: "connection handover is not active in the speaker")
     } else {
       self = .unknown(reason: "the speaker is starting or cannot read the conntrack table")

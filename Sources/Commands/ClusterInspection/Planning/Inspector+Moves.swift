@@ -7,8 +7,8 @@ import Timekeeping
 /// Plans for moving addresses between nodes.
 extension Inspector {
   /// - Throws: ``InspectionError`` when there is no such node, or Services may not be read.
-  package func drain(_ node: String) async throws -> DrainPlan {
-    let (cluster, services, endpoints) = try await everything()
+  package func drainPlan(for node: String) async throws -> DrainPlan {
+    let (cluster, services, endpoints) = try await readPlanInputs()
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
       throw InspectionError("node \"\(node)\" not found")
     }
@@ -29,7 +29,7 @@ extension Inspector {
     let deadline = time.now.advanced(by: timeout)
     while true {
       do {
-        let plan = try await drain(node)
+        let plan = try await drainPlan(for: node)
         switch plan.heldConnections {
         case .notCounted:
           throw InspectionError(
@@ -47,7 +47,7 @@ extension Inspector {
   }
 
   private func heldConnections(
-    on node: String, in cluster: ClusterKnowledge
+    on node: String, in cluster: ClusterSnapshot
   ) async throws -> HeldConnections {
     if case .forbidden = cluster.states { return .forbidden }
     let state = cluster.states.items.first { $0.speakerNode == node && $0.acceptsQueries }
@@ -55,21 +55,21 @@ extension Inspector {
       return .unknown(reason: "the node has no speaker that responds to queries")
     }
     do {
-      let replies = try await SpeakerInquiry(
+      let replies = try await SpeakerQueryClient(
         client: client, namespace: cluster.location.namespace, time: time
-      ).ask([.init(speaker: state, want: [.handover])], about: nil)
-      return replies.silence(of: key).map { .unknown(reason: $0.text) }
-        ?? HeldConnections(replies.answers[key])
-    } catch let error as KubernetesError where error.isMissingRight {
+      ).send([.init(speaker: state, topics: [.handover])], about: nil)
+      return replies.queryFailure(of: key).map { .unknown(reason: $0.text) }
+        ?? HeldConnections(replies.responses[key])
+    } catch let error as KubernetesError where error.isRBACDenied {
       return .forbidden
     }
   }
 
-  /// - Parameter isWanted: A closure that receives the plan and returns whether to execute it.
+  /// - Parameter shouldExecute: A closure that receives the plan and returns whether to execute it.
   /// - Throws: ``InspectionError`` if an object that the plan depends on cannot be read, or if the user may not move
   ///   addresses.
-  package func rebalance(if isWanted: (RebalancePlan) throws -> Bool) async throws {
-    let (cluster, services, endpoints) = try await everything()
+  package func rebalance(if shouldExecute: (RebalancePlan) throws -> Bool) async throws {
+    let (cluster, services, endpoints) = try await readPlanInputs()
     try cluster.require(ServiceL2Status.resource)
     guard cluster.layer2Statuses.value != nil else {
       throw InspectionError(
@@ -77,25 +77,25 @@ extension Inspector {
       )
     }
     let plan = RebalancePlan(services: services, endpoints: endpoints, in: cluster)
-    guard try isWanted(plan), !plan.moves.isEmpty else { return }
+    guard try shouldExecute(plan), !plan.moves.isEmpty else { return }
     let namespace = cluster.location.namespace
     do {
-      try await plan.carryOut(client, namespace: namespace)
-    } catch let error as KubernetesError where error.isMissingRight {
+      try await plan.execute(client, namespace: namespace)
+    } catch let error as KubernetesError where error.isRBACDenied {
       throw InspectionError(
         "you do not have permission to move addresses; an administrator can grant it with: \(commands.grant("metallb-tools-rebalance", in: namespace))"
       )
     }
   }
 
-  private func everything() async throws -> (
-    ClusterKnowledge, [Service], [NamespacedName: UsableEndpoints]
+  private func readPlanInputs() async throws -> (
+    ClusterSnapshot, [Service], [NamespacedName: UsableEndpoints]
   ) {
-    let reader = SourceReader(client: client)
+    let reader = ClusterReader(client: client)
     async let found = reader.loadBalancers()
     var cluster = try await cluster(reader)
     let all = try await found.items
-    cluster.note(reader)
+    cluster.copyReadFailures(from: reader)
     // Unreadable objects would count as absent, and the plan would be wrong.
     try cluster.require(
       Service.resource, Node.resource, Pod.resource, IPAddressPool.resource,

@@ -40,9 +40,9 @@ struct MigrationPreview: Sendable {
   }
 
   /// Returns the cluster with the settings and the speakers that it would have after the migration.
-  func applied(to cluster: ClusterKnowledge) throws -> ClusterKnowledge {
+  func applied(to cluster: ClusterSnapshot) throws -> ClusterSnapshot {
     var result = cluster
-    result.parts?.migrate(
+    result.components?.migrate(
       loadBalancerClass: input.metalLB.spec?.loadBalancerClass ?? "",
       ignoresExclusionLabel: input.ignoresExclusionLabel)
     let rendered = try Workloads.render(input).first {
@@ -106,7 +106,7 @@ extension MigrationPreview {
   ///
   /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
   /// - Throws: ``InspectionError`` if the user may not read the workloads.
-  init(_ reader: SourceReader, cluster: ClusterKnowledge, proposed: MetalLB?) async throws {
+  init(_ reader: ClusterReader, cluster: ClusterSnapshot, proposed: MetalLB?) async throws {
     let namespace = cluster.location.namespace
     func list(_ kind: ResourceKind) async throws -> [JSONValue] {
       try await reader.read(kind, in: namespace) {
@@ -116,7 +116,7 @@ extension MigrationPreview {
     let deployments = try await list(Deployment.resource)
     let daemonSets = try await list(DaemonSet.resource)
     var cluster = cluster
-    cluster.note(reader)
+    cluster.copyReadFailures(from: reader)
     try cluster.require(Deployment.resource, DaemonSet.resource)
     var configMap: ConfigMap?
     if let speaker = Self.workload(ComponentName.speaker, in: daemonSets), !speaker.isManaged,
@@ -124,7 +124,7 @@ extension MigrationPreview {
     {
       configMap = try await reader.client.find(ConfigMap.self, name, namespace: namespace)
     }
-    let groups = try await reader.client.json("/apis")["groups"]?.arrayValue ?? []
+    let groups = try await reader.client.getJSON("/apis")["groups"]?.arrayValue ?? []
     var metalLB =
       proposed ?? cluster.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
     metalLB.metadata.namespace = namespace

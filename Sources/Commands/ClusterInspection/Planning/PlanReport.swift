@@ -27,8 +27,8 @@ package struct PlanReport: Sendable {
       services: state.services, before: old, after: new,
       loadBalancerClass: state.loadBalancerClass, newLoadBalancerClass: after.loadBalancerClass
     ) { service, configuration in
-      configuration.obstacle(
-        to: service, nodes: state.sources.nodes, knowsPeers: state.sources.bgpPeers != nil)
+      configuration.unannouncedReason(
+        for: service, nodes: state.sources.nodes, canReadPeers: state.sources.bgpPeers != nil)
     }
     problems = new.problems.filter { !old.problems.contains($0) }.map(\.description)
     warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
@@ -64,9 +64,9 @@ extension ValidatedConfiguration {
   ///
   /// - Parameters:
   ///   - nodes: The labels of each node, or nil if they are unknown.
-  ///   - knowsPeers: Whether the BGPPeers could be read.
-  fileprivate func obstacle(
-    to service: Service, nodes: [[String: String]]?, knowsPeers: Bool
+  ///   - canReadPeers: Whether the BGPPeers could be read.
+  fileprivate func unannouncedReason(
+    for service: Service, nodes: [[String: String]]?, canReadPeers: Bool
   ) -> String? {
     let addresses = service.ingressIPs.compactMap { IPAddress($0) }
     guard let pool = addresses.compactMap({ self.pool(containing: $0) }).first else { return nil }
@@ -89,7 +89,7 @@ extension ValidatedConfiguration {
           && anyNode { advertisement.selectsNode(labels: $0) && peer.selectsNode(labels: $0) }
       }
     }
-    return reachesPeer || !knowsPeers ? nil : "no node would advertise it to a BGP peer"
+    return reachesPeer || !canReadPeers ? nil : "no node would advertise it to a BGP peer"
   }
 }
 

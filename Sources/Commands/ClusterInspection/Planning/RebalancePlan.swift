@@ -17,7 +17,7 @@ package struct RebalancePlan: Sendable {
 
   package private(set) var moves: [Move] = []
   /// The number of Services whose owners are remembered.
-  package private(set) var count = 0
+  package private(set) var serviceCount = 0
   /// The next owner of each address to hand over, keyed by the name of the current owner's status object.
   private var successors: [String: [IPAddress: String]] = [:]
 
@@ -26,11 +26,11 @@ package struct RebalancePlan: Sendable {
   ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
   package init(
     services: [Service], endpoints: [NamespacedName: UsableEndpoints],
-    in cluster: ClusterKnowledge
+    in cluster: ClusterSnapshot
   ) {
-    let owners = cluster.rememberedOwners(of: services, endpoints, in: cluster.view)
-    count = services.count { owners.remembers($0.namespacedName) }
-    moves = owners.evening(cluster.view, rules: cluster.rules).map { move in
+    let owners = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
+    serviceCount = services.count { owners.recordsOwners($0.namespacedName) }
+    moves = owners.rebalancingMoves(cluster.view, policy: cluster.rules).map { move in
       Move(services: move.services, addresses: move.addresses, from: move.from, to: move.to)
     }
     for move in moves {
@@ -55,9 +55,9 @@ package struct RebalancePlan: Sendable {
   /// owner's announcement on the link.
   ///
   /// - Parameter namespace: MetalLB's namespace.
-  package func carryOut(_ client: APIClient, namespace: String) async throws {
+  package func execute(_ client: APIClient, namespace: String) async throws {
     for (name, successors) in successors.sorted(by: { $0.key < $1.key }) {
-      let text = AddressOwners.Record.text(successors: successors)
+      let text = AddressOwners.Record.annotationValue(successors: successors)
       do {
         _ = try await client.patch(
           ServiceL2Status.self, name, namespace: namespace,
@@ -74,7 +74,7 @@ package struct RebalancePlan: Sendable {
   package var text: String { text(.plain) }
 
   package func text(_ style: TerminalStyle) -> String {
-    guard count > 0 else {
+    guard serviceCount > 0 else {
       return style.wrapped(
         "No Services use Balanced ownership. To enable it, set spec.extensions.ownership to Balanced in an L2Advertisement."
       ) + "\n"

@@ -16,17 +16,17 @@ package struct ShadowReport: Sendable {
     /// The node that this version would elect, or nil if no node is eligible.
     package var expected: String?
     /// The reason why no node is eligible.
-    package var reason: ReasonRow?
+    package var reason: ReasonDescriptor?
   }
 
   /// The number of Services that have an address from this MetalLB installation.
-  package private(set) var services = 0
+  package private(set) var serviceCount = 0
   /// The number of those Services that exactly one known node announces on layer 2.
-  package private(set) var announced = 0
-  package private(set) var addresses: [AssignmentPlan.Change] = []
+  package private(set) var announcedCount = 0
+  package private(set) var addressChanges: [AssignmentPlan.Change] = []
   package private(set) var moves: [Move] = []
   /// The objects that would be rejected, with the reason.
-  package private(set) var refused: [String] = []
+  package private(set) var rejected: [String] = []
   /// The Services that MetalLB would no longer handle, because their class would no longer match.
   package private(set) var abandoned: [NamespacedName] = []
   /// The settings of the existing workloads that the operator would not keep.
@@ -34,28 +34,28 @@ package struct ShadowReport: Sendable {
   /// The MetalLB resource that keeps those settings.
   private(set) var preservingResource: JSONValue?
   /// The most recent moves of Service addresses that were observed on a link.
-  private var heard: [(service: NamespacedName, move: HeardMove)] = []
+  private var observedMoves: [(service: NamespacedName, move: ObservedMove)] = []
   private var servicesByAddress: [IPAddress: NamespacedName] = [:]
 
   /// - Parameters:
-  ///   - services: All LoadBalancer Services, and all Services with external IPs.
+  ///   - serviceCount: All LoadBalancer Services, and all Services with external IPs.
   ///   - endpoints: The endpoints of the announced Services.
   ///   - cluster: The cluster as it is now.
   ///   - migrated: The cluster with the settings and the speakers that it would have after the migration.
   init(
-    _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
-    in cluster: ClusterKnowledge, migrated: ClusterKnowledge
+    _ serviceCount: [Service], endpoints: [NamespacedName: UsableEndpoints],
+    in cluster: ClusterSnapshot, migrated: ClusterSnapshot
   ) {
-    refused = cluster.assessment.problems.map(\.description)
+    rejected = cluster.assessment.problems.map(\.description)
     let plan = AssignmentPlan(
-      takingOver: services, by: cluster.assessment,
+      takingOver: serviceCount, by: cluster.assessment,
       loadBalancerClass: migrated.loadBalancerClass ?? "")
-    addresses = plan.changes
-    let survey = ServiceSurvey(services, in: cluster)
-    let owners = Dictionary(grouping: cluster.layer2Statuses.items.inForce) { $0.service }
-    let handled = Set(ServiceSurvey(services, in: migrated).rows.map(\.name))
-    for row in survey.rows where !row.addresses.isEmpty {
-      self.services += 1
+    addressChanges = plan.changes
+    let inventory = ServiceInventory(serviceCount, in: cluster)
+    let owners = Dictionary(grouping: cluster.layer2Statuses.items.effective) { $0.service }
+    let handled = Set(ServiceInventory(serviceCount, in: migrated).rows.map(\.name))
+    for row in inventory.rows where !row.addresses.isEmpty {
+      self.serviceCount += 1
       for address in row.addresses { servicesByAddress[address] = row.name }
       guard handled.contains(row.name) else {
         abandoned.append(row.name)
@@ -64,13 +64,13 @@ package struct ShadowReport: Sendable {
       let nodes = Set((owners[row.name] ?? []).compactMap { $0.status?.node ?? $0.node })
       // While an address is moving, two nodes report it.
       guard nodes.count == 1, let node = nodes.first else { continue }
-      announced += 1
+      announcedCount += 1
       var move = Move(service: row.name, node: node)
       do throws(Ineligibility) {
-        let standing = try migrated.standing(of: row.service, endpoints[row.name])
-        move.expected = standing.order.first
+        let eligibility = try migrated.eligibility(of: row.service, endpoints[row.name])
+        move.expected = eligibility.order.first
       } catch {
-        move.reason = error.row
+        move.reason = error.descriptor
       }
       if move.expected != node { moves.append(move) }
     }
@@ -78,48 +78,48 @@ package struct ShadowReport: Sendable {
 
   /// Compares the running MetalLB with the workloads that the operator would run.
   init(
-    _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
-    in cluster: ClusterKnowledge, preview: MigrationPreview
+    _ serviceCount: [Service], endpoints: [NamespacedName: UsableEndpoints],
+    in cluster: ClusterSnapshot, preview: MigrationPreview
   ) throws {
     self.init(
-      services, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
+      serviceCount, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
     lostSettings = preview.takeover.lostSettings
     preservingResource = preview.preservingResource
   }
 
-  package var isDifferent: Bool {
-    !addresses.isEmpty || !moves.isEmpty || !refused.isEmpty || !abandoned.isEmpty
+  package var hasDifferences: Bool {
+    !addressChanges.isEmpty || !moves.isEmpty || !rejected.isEmpty || !abandoned.isEmpty
       || !lostSettings.isEmpty
   }
 
   /// Records the moves observed on a link that concern Service addresses.
-  package mutating func hear(_ moves: [HeardMove]) {
-    heard = moves.compactMap { heard in
-      servicesByAddress[heard.address].map { ($0, heard) }
+  package mutating func record(_ moves: [ObservedMove]) {
+    observedMoves = moves.compactMap { observed in
+      servicesByAddress[observed.address].map { ($0, observed) }
     }
   }
 
   package func text(_ style: TerminalStyle) -> String {
-    let kept = services - abandoned.count - addresses.count { !$0.before.isEmpty }
+    let kept = serviceCount - abandoned.count - addressChanges.count { !$0.before.isEmpty }
     var lines = [
-      "\(kept) of \(services.counted("Service")) would keep the same address.",
-      "\(announced - moves.count) of \(announced.counted("layer 2 Service")) would stay on the same node.",
+      "\(kept) of \(serviceCount.counted("Service")) would keep the same address.",
+      "\(announcedCount - moves.count) of \(announcedCount.counted("layer 2 Service")) would stay on the same node.",
     ]
-    lines += addresses.map(\.description)
+    lines += addressChanges.map(\.description)
     lines += abandoned.map {
       "Service \($0) would no longer be handled, because its class differs from spec.loadBalancerClass"
     }
     lines += moves.map { move in
       let what =
         move.expected.map { "would move from \(move.node) to \($0)" }
-        ?? "is announced by \(move.node), but would no longer be announced\(move.reason.map { ": \($0.sentence)" } ?? "")"
+        ?? "is announced by \(move.node), but would no longer be announced\(move.reason.map { ": \($0.message)" } ?? "")"
       return "Service \(move.service) \(what)"
     }
-    if !refused.isEmpty {
-      lines.append("\(refused.count.counted("object")) would be fully or partially rejected:")
-      lines += refused.map { "  \($0)" }
+    if !rejected.isEmpty {
+      lines.append("\(rejected.count.counted("object")) would be fully or partially rejected:")
+      lines += rejected.map { "  \($0)" }
     }
-    lines += heard.suffix(20).map { "\($1.time.rfc3339)  Service \($0): \($1)" }
+    lines += observedMoves.suffix(20).map { "\($1.time.rfc3339)  Service \($0): \($1)" }
     if !lostSettings.isEmpty {
       lines.append(
         "\(lostSettings.count.counted("setting")) of the running workloads would be lost:")
@@ -134,18 +134,18 @@ package struct ShadowReport: Sendable {
 
   package var json: JSONValue {
     [
-      "services": .integer(Int64(services)), "announced": .integer(Int64(announced)),
-      "addresses": addresses.json, "refused": .strings(refused),
+      "services": .integer(Int64(serviceCount)), "announced": .integer(Int64(announcedCount)),
+      "addresses": addressChanges.json, "refused": .strings(rejected),
       "abandoned": .strings(abandoned.map(\.description)),
       "lostSettings": .strings(lostSettings.map(\.description)),
       "metalLB": preservingResource ?? .null,
-      "heard": .array(heard.map { $1.json(of: $0) }),
+      "heard": .array(observedMoves.map { $1.json(of: $0) }),
       "nodes": .array(
         moves.map { move in
           [
             "namespace": .string(move.service.namespace), "name": .string(move.service.name),
             "node": .string(move.node), "expected": move.expected.map { .string($0) } ?? .null,
-            "reason": move.reason.map { .string($0.word) } ?? .null,
+            "reason": move.reason.map { .string($0.code) } ?? .null,
           ]
         }),
     ]
@@ -158,14 +158,14 @@ extension Inspector {
   /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
   /// - Throws: ``InspectionError`` if the user may not read the objects that determine addresses and nodes.
   package func shadow(with proposed: MetalLB? = nil) async throws -> ShadowReport {
-    let reader = SourceReader(client: client)
-    async let found = reader.addressUsers()
+    let reader = ClusterReader(client: client)
+    async let found = reader.servicesUsingAddresses()
     var cluster = try await cluster(reader)
     let services = try await found.items
     let announced = Set(cluster.layer2Statuses.items.compactMap(\.service))
     let endpoints = try await reader.endpoints(
       of: services.map(\.namespacedName).filter { announced.contains($0) })
-    cluster.note(reader)
+    cluster.copyReadFailures(from: reader)
     try cluster.require(
       Service.resource, Node.resource, Namespace.resource, EndpointSlice.resource,
       IPAddressPool.resource, L2Advertisement.resource, ServiceL2Status.resource)

@@ -9,12 +9,12 @@ package import NetworkAddresses
   import Darwin
 #endif
 
-extension WireProof.Attempt {
+extension ProbeReport.ConnectionAttempt {
   /// The timeout for a single connection attempt.
   private static let timeout = TimeAmount.seconds(2)
 
   /// Connects to the TCP ports from this machine concurrently, and closes the connections.
-  package static func all(to addresses: [IPAddress], ports: [Int]) async -> [Self] {
+  package static func connectAll(to addresses: [IPAddress], ports: [Int]) async -> [Self] {
     await withTaskGroup(of: Self.self) { group in
       for address in addresses {
         for port in ports { group.addTask { await connect(to: address, port: port) } }
@@ -35,11 +35,11 @@ extension WireProof.Attempt {
       outcome = .open(after: ContinuousClock.now - begin)
       try? await channel.close()
     } catch is ChannelError {
-      outcome = .silent
+      outcome = .timedOut
     } catch let error as IOError {
       switch error.errnoCode {
       case ECONNREFUSED: outcome = .refused
-      case ETIMEDOUT: outcome = .silent
+      case ETIMEDOUT: outcome = .timedOut
       case EHOSTUNREACH: outcome = .unreachable("no route to host")
       case ENETUNREACH: outcome = .unreachable("network is unreachable")
       default: outcome = .unreachable(error.plainText)

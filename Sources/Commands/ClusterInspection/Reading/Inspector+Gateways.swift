@@ -6,11 +6,11 @@ extension Inspector {
   ///
   /// - Throws: ``InspectionError`` if there is no such Gateway, or if it has no Service.
   package func explain(gateway name: NamespacedName) async throws -> [Explanation] {
-    let gateway: GatewayExamination
+    let gateway: GatewayChecker
     do {
-      gateway = GatewayExamination(
+      gateway = GatewayChecker(
         name,
-        try await client.get(GatewayExamination.resource, name.name, namespace: name.namespace))
+        try await client.get(GatewayChecker.resource, name.name, namespace: name.namespace))
     } catch let error as KubernetesError where error.isNotFound {
       throw InspectionError(
         "Gateway \"\(name.name)\" not found in namespace \(name.namespace); for a Service in the namespace \"gateway\", use svc/NAME -n gateway"
@@ -30,7 +30,7 @@ extension Inspector {
     let loadBalancers = services.filter { $0.spec?.type == .loadBalancer }
     guard !services.isEmpty else {
       throw InspectionError(
-        "no readable Service is labeled as belonging to Gateway \(name); check the Gateway's status with: \(commands.kubectl("describe gateways.\(GatewayExamination.resource.group) \(name.name)", in: name.namespace))"
+        "no readable Service is labeled as belonging to Gateway \(name); check the Gateway's status with: \(commands.kubectl("describe gateways.\(GatewayChecker.resource.group) \(name.name)", in: name.namespace))"
       )
     }
     var explanations: [Explanation] = []

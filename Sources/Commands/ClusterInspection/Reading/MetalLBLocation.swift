@@ -13,16 +13,16 @@ package struct MetalLBLocation: Sendable, Hashable {
 
   package var namespace: String
   /// Other namespaces that contain speakers.
-  package var others: [String] = []
+  package var otherNamespaces: [String] = []
   /// False if neither the user nor any object names the namespace.
   package var isKnown = true
 
   package init(namespace: String) { self.namespace = namespace }
 
   /// - Parameter name: The namespace that the user specified, or empty or nil if none was specified.
-  package init(named name: String?, reader: SourceReader) async throws {
+  package init(named name: String?, reader: ClusterReader) async throws {
     // The speakers may be missing, so the pools' namespace is looked up as well.
-    async let pools = reader.list(IPAddressPool.self, isNoted: false)
+    async let pools = reader.list(IPAddressPool.self, reportsFailure: false)
     let namespaces = try await Self.namespacesWithSpeakers(reader)
     let usual = namespaces.contains(Self.defaultNamespace) ? Self.defaultNamespace : nil
     let named = name.flatMap { $0.isEmpty ? nil : $0 }
@@ -30,17 +30,17 @@ package struct MetalLBLocation: Sendable, Hashable {
     if found == nil { found = try await pools.items.compactMap(\.metadata.namespace).min() }
     self.init(namespace: found ?? Self.defaultNamespace)
     isKnown = found != nil
-    others = namespaces.subtracting([namespace]).sorted()
+    otherNamespaces = namespaces.subtracting([namespace]).sorted()
   }
 
-  private static func namespacesWithSpeakers(_ reader: SourceReader) async throws -> Set<String> {
+  private static func namespacesWithSpeakers(_ reader: ClusterReader) async throws -> Set<String> {
     var found: Set<String> = []
     for selector in speakerSelectors {
       let options = ListOptions(labelSelector: selector)
-      var speakers = try await reader.list(DaemonSet.self, options: options, isNoted: false)
+      var speakers = try await reader.list(DaemonSet.self, options: options, reportsFailure: false)
       if speakers.isUnreadable {
         speakers = try await reader.list(
-          DaemonSet.self, in: defaultNamespace, options: options, isNoted: false)
+          DaemonSet.self, in: defaultNamespace, options: options, reportsFailure: false)
       }
       found.formUnion(speakers.items.compactMap(\.metadata.namespace))
     }

@@ -1,12 +1,12 @@
 /// Wraps lines for terminals. Other outputs are not wrapped, so that line-oriented tools can process them.
 extension TerminalStyle {
   /// The minimum number of columns. If fewer remain, the text starts on the next line.
-  static let narrowest = 28
+  static let minimumWidth = 28
 
   /// Returns whether the text fits between the column and the right margin, on several lines if necessary.
   func hasRoom(for text: String, at column: Int) -> Bool {
-    let longest = text.breakable(width - column).map(\.visibleCount).max() ?? 0
-    return width - column >= max(Self.narrowest, longest)
+    let longest = text.words(maximumWidth: width - column).map(\.visibleCount).max() ?? 0
+    return width - column >= max(Self.minimumWidth, longest)
   }
 
   /// Wraps text at word boundaries and aligns all lines at the same column. If the text does not fit there, it starts
@@ -19,7 +19,7 @@ extension TerminalStyle {
     }
     var lines: [String] = []
     var length = 0
-    for word in text.breakable(width - column) {
+    for word in text.words(maximumWidth: width - column) {
       let count = word.visibleCount
       if let last = lines.last, length + 1 + count <= width - column || last.isEmpty {
         lines[lines.count - 1] += last.isEmpty ? word : " \(word)"
@@ -40,12 +40,12 @@ extension TerminalStyle {
 
 extension String {
   /// Splits the text into words. Long lists without spaces are also split after their commas.
-  fileprivate func breakable(_ width: Int) -> [String] {
+  fileprivate func words(maximumWidth width: Int) -> [String] {
     split(separator: " ", omittingEmptySubsequences: false).flatMap { word -> [String] in
       guard word.count > width, word.contains(",") else { return [String(word)] }
-      let parts = word.split(separator: ",", omittingEmptySubsequences: false)
-      return parts.enumerated().map {
-        $0.offset == parts.count - 1 ? "\($0.element)" : "\($0.element),"
+      let components = word.split(separator: ",", omittingEmptySubsequences: false)
+      return components.enumerated().map {
+        $0.offset == components.count - 1 ? "\($0.element)" : "\($0.element),"
       }
     }
   }

@@ -4,19 +4,21 @@ import MetalLBAPI
 extension MoveHistory {
   /// The moves as a table below an explanation.
   package func text(_ style: TerminalStyle = .plain, now: Timestamp) -> String {
-    let failures = failures.map { "\($0.at.rfc3339)  \($0.message)\n" }.joined()
-    if let silence { return "\nHISTORY\nNot available: \(silence.historyText).\n\(failures)" }
+    let failures = failures.map { "\($0.time.rfc3339)  \($0.message)\n" }.joined()
+    if let queryFailure {
+      return "\nHISTORY\nNot available: \(queryFailure.historyText).\n\(failures)"
+    }
     var text = "\nHISTORY\n"
     if entries.isEmpty {
-      text += silent.isEmpty ? "No moves were recorded.\n" : ""
+      text += failuresByNode.isEmpty ? "No moves were recorded.\n" : ""
     } else {
       text += TextTable(entries).text(style)
     }
     text += failures
-    for (node, silence) in silent.sorted(by: { $0.key < $1.key }) {
-      text += "warning: moves to \(node) are not shown: \(silence.text)\n"
+    for (node, queryFailure) in failuresByNode.sorted(by: { $0.key < $1.key }) {
+      text += "warning: moves to \(node) are not shown: \(queryFailure.text)\n"
     }
-    if let (node, since) = shortest {
+    if let (node, since) = latestStart {
       text +=
         "The history is complete for the last \(now.duration(since: since).ageText), since the speaker on \(node) started.\n"
     }
@@ -28,27 +30,27 @@ extension MoveHistory {
       (entries.json.arrayValue ?? [])
         + failures.map {
           [
-            "at": .string($0.at.rfc3339Micro), "cause": .string(NodeFailureEvent.reason),
+            "at": .string($0.time.rfc3339Micro), "cause": .string(NodeFailureEvent.reason),
             "message": .string($0.message),
           ]
         })
   }
 }
 
-extension WireProof.Silence {
+extension ProbeReport.QueryFailure {
   /// The reason why no history is available.
   package var historyText: String {
     switch self {
     case .upstream: "upstream MetalLB speakers do not record moves"
-    case .nobody: "there is no speaker to query"
-    case .notWanted, .forbidden, .busy, .noAnswer, .undelivered, .notServed: text
+    case .noSpeaker: "there is no speaker to query"
+    case .disabled, .forbidden, .busy, .timedOut, .undelivered, .notServed: text
     }
   }
 }
 
 extension Duration {
   /// The time during which the address had no owner, for example `0.74 s`.
-  package var gapText: String {
+  package var downtimeText: String {
     let hundredths =
       components.seconds * 100 + (components.attoseconds + 5_000_000_000_000_000)
       / 10_000_000_000_000_000
@@ -57,7 +59,7 @@ extension Duration {
   }
 }
 
-extension ServiceL2Status.Previous {
+extension ServiceL2Status.PreviousOwner {
   /// The last move of a Service: `3d ago from worker-1 because that node failed (up to 0.74 s of downtime)`.
   func text(now: Timestamp) -> String {
     let reason =
@@ -72,7 +74,7 @@ extension ServiceL2Status.Previous {
       }
     let gap = gapMilliseconds.flatMap { milliseconds in
       milliseconds < 5
-        ? nil : " (up to \(Duration.milliseconds(milliseconds).gapText) of downtime)"
+        ? nil : " (up to \(Duration.milliseconds(milliseconds).downtimeText) of downtime)"
     }
     return "\(now.duration(since: at).ageText) ago from \(node) \(reason)\(gap ?? "")"
   }

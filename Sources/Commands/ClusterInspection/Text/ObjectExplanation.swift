@@ -14,17 +14,17 @@ package struct ObjectExplanation: Sendable {
 extension StatusReport {
   /// Explains an address that is not assigned to any Service by showing the pool that may assign it.
   package func explanation(
-    ofUnused address: IPAddress, _ style: TerminalStyle = .plain, _ commands: PastedCommands
+    ofUnused address: IPAddress, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
   ) -> ObjectExplanation {
     let pool = cluster.configuration.pool(containing: address)?.name
-    let knowsAll = survey?.isPartial == false
-    let result: InspectionResult = cluster.knowsPools && knowsAll ? .looksRight : .unclear
-    let scope = knowsAll ? "" : " that could be read"
+    let canReadAll = inventory?.isPartial == false
+    let result: InspectionResult = cluster.canReadPools && canReadAll ? .looksHealthy : .unclear
+    let scope = canReadAll ? "" : " that could be read"
     let origin =
       pool.map { " It belongs to pool \($0)." }
-      ?? (cluster.knowsPools ? " It does not belong to any pool." : "")
+      ?? (cluster.canReadPools ? " It does not belong to any pool." : "")
     var text = "Address \(address) is not assigned to any Service\(scope).\(origin)"
-    let retained = (survey?.retained ?? []).filter { $0.address == address }
+    let retained = (inventory?.retainedAddresses ?? []).filter { $0.address == address }
     for entry in retained {
       let patch: JSONValue = ["data": .object([RetainedAddresses.key(of: entry.service): .null])]
       let release = commands.kubectl(
@@ -39,67 +39,69 @@ extension StatusReport {
     json["pool"] = pool.map { .string($0) }
     if !retained.isEmpty { json["retainedFor"] = .strings(retained.map { "\($0.service)" }) }
     return ObjectExplanation(
-      result: result, text: "\(text)\n\(unreadable.text(commands, style))", json: .object(json))
+      result: result, text: "\(text)\n\(readIssues.text(commands, style))", json: .object(json))
   }
 
   /// Explains a pool by listing the Services that have its addresses, the pending Services, and the reasons.
   package func explanation(
-    ofPool name: String, _ style: TerminalStyle = .plain, _ commands: PastedCommands
+    ofPool name: String, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
   ) throws(InspectionError) -> ObjectExplanation {
     let objects = ["pool", "IPAddressPool", "AddressPool"].map { "\($0) \(name)" }
     let own = problems.filter { objects.contains($0.object) }
-    let refusals = own.filter { $0.reason == .objectRefused }
+    let rejections = own.filter { $0.reason == .objectRejected }
     guard let pool = pools.first(where: { $0.name == name }) else {
-      guard !refusals.isEmpty else {
-        throw missing(name, in: .pools)
+      guard !rejections.isEmpty else {
+        throw notFoundError(name, in: .pools)
       }
       return ObjectExplanation(
         result: .broken,
-        text: refusals.map {
-          "Pool \(name) is \(style.alarming("not working")): \($0.message)\n\($0.advice.text(style))"
+        text: rejections.map {
+          "Pool \(name) is \(style.error("not working")): \($0.message)\n\($0.advice.text(style))"
         }
-        .joined(), json: json(ofObject: name, .broken, refusals))
+        .joined(), json: json(ofObject: name, .broken, rejections))
     }
-    let knowsAdvertisements = cluster.knows(L2Advertisement.resource, BGPAdvertisement.resource)
+    let canReadAdvertisements = cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
     let rest = "has \(pool.free) of \(pool.total) addresses available"
-    var result = InspectionResult.looksRight
+    var result = InspectionResult.looksHealthy
     var text: String
     if !pool.advertisedBy.isEmpty {
-      text = "Pool \(name) \(rest) and is advertised via \(pool.advertisedBy.inWords())\n\n"
-    } else if knowsAdvertisements {
+      text = "Pool \(name) \(rest) and is advertised via \(pool.advertisedBy.formattedList())\n\n"
+    } else if canReadAdvertisements {
       result = .broken
       text =
-        "Pool \(name) is \(style.alarming("not working")): no L2Advertisement or BGPAdvertisement selects it\n\n"
+        "Pool \(name) is \(style.error("not working")): no L2Advertisement or BGPAdvertisement selects it\n\n"
     } else {
       result = .unclear
-      let gap = cluster.gap("advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
+      let gap = cluster.readFailureMessage(
+        "advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
       text = "Pool \(name) \(rest); \(gap)\n\n"
     }
-    if !knowsServices, result == .looksRight { result = .unclear }
+    if !canReadServices, result == .looksHealthy { result = .unclear }
     if own.contains(where: { $0.state == .failed }) { result = .broken }
     text += self.text(.pools, name: name, namespace: nil, isWide: false, style: style)
-    let waiting = (survey?.rows ?? []).filter { $0.state == .waiting }.map { "\($0.name)" }
+    let waiting = (inventory?.rows ?? []).filter { $0.state == .waiting }.map { "\($0.name)" }
     if !waiting.isEmpty {
-      text += "Services waiting for an address (from any pool): \(waiting.inWords(limit: 10))\n"
+      text +=
+        "Services waiting for an address (from any pool): \(waiting.formattedList(limit: 10))\n"
     }
     for problem in own { text += "\(problem.message)\n\(problem.advice.text(style))" }
-    text += unreadable.text(commands, style)
+    text += readIssues.text(commands, style)
     return ObjectExplanation(result: result, text: text, json: json(ofObject: name, result, own))
   }
 
   /// Explains which Services a node announces, and why it does not announce others.
   package func explanation(
-    ofNode name: String, _ style: TerminalStyle = .plain, _ commands: PastedCommands
+    ofNode name: String, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
   ) throws(InspectionError) -> ObjectExplanation {
     guard let node = nodes.first(where: { $0.name == name }) else {
-      throw missing(name, in: .nodes)
+      throw notFoundError(name, in: .nodes)
     }
-    let rows = (survey?.rows ?? []).filter { $0.owners.contains(name) }
+    let rows = (inventory?.rows ?? []).filter { $0.owners.contains(name) }
     let reasons = restrictions(of: node)
     let own = problems.filter { $0.nodes.contains(name) }
     var text =
-      "Node \(name) announces \(rows.count.counted("Service"))\(knowsServices ? "" : " (some objects could not be read)")"
-    text += rows.isEmpty ? "" : ": \(rows.map { "\($0.name)" }.inWords(limit: 10))"
+      "Node \(name) announces \(rows.count.counted("Service"))\(canReadServices ? "" : " (some objects could not be read)")"
+    text += rows.isEmpty ? "" : ": \(rows.map { "\($0.name)" }.formattedList(limit: 10))"
     text += "\n\n" + self.text(.nodes, name: name, namespace: nil, isWide: true, style: style)
     if !reasons.isEmpty {
       text += "\nRestrictions:\n" + reasons.map { "  \(style.wrapped($0.text, at: 2))\n" }.joined()
@@ -109,44 +111,45 @@ extension StatusReport {
         "\nThe node has no restrictions. In layer 2 mode, it announces the Services for which it wins the election.\n"
     }
     for problem in own { text += "\(problem.message)\n\(problem.advice.text(style))" }
-    text += unreadable.text(commands, style)
+    text += readIssues.text(commands, style)
     let isBroken =
-      own.contains { $0.state == .failed } || node.refusals.contains { $0.row.weight == .fault }
+      own.contains { $0.state == .failed }
+      || node.rejections.contains { $0.descriptor.severity == .warning }
     let isKnown =
-      knowsServices && cluster.speakers != nil && !unresponsive.contains(name)
-      && cluster.knows(L2Advertisement.resource, BGPAdvertisement.resource)
-    let result: InspectionResult = isBroken ? .broken : isKnown ? .looksRight : .unclear
+      canReadServices && cluster.speakers != nil && !unresponsiveNodes.contains(name)
+      && cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
+    let result: InspectionResult = isBroken ? .broken : isKnown ? .looksHealthy : .unclear
     var json = json(ofObject: name, result, own)
     json["restrictions"] = .array(
-      reasons.map { ["reason": .string($0.reason.row.word), "message": .string($0.text)] })
+      reasons.map { ["reason": .string($0.reason.descriptor.code), "message": .string($0.text)] })
     return ObjectExplanation(result: result, text: text, json: json)
   }
 
   /// Returns the reasons why the node does not announce some or all Services.
-  private func restrictions(of node: Node) -> [(reason: NodeRefusal, text: String)] {
-    var found = node.refusals.map { (reason: $0, text: $0.row.sentence) }
+  private func restrictions(of node: Node) -> [(reason: NodeRejection, text: String)] {
+    var found = node.rejections.map { (reason: $0, text: $0.descriptor.message) }
     if node.speaker == .missing {
-      found.insert((.noSpeaker, NodeRefusal.noSpeaker.row.sentence), at: 0)
+      found.insert((.noSpeaker, NodeRejection.noSpeaker.descriptor.message), at: 0)
     } else if let pod = cluster.speaker(on: node.name), !pod.isReady {
-      found.insert((.noSpeaker, "the speaker is not ready\(pod.troubleSuffix)"), at: 0)
+      found.insert((.noSpeaker, "the speaker is not ready\(pod.notReadyReasonSuffix)"), at: 0)
     }
-    let facts = cluster.view.nodes[node.name] ?? NodeFacts()
+    let info = cluster.view.nodes[node.name] ?? NodeInfo()
     for pool in cluster.configuration.pools {
-      let layer2 = pool.l2Advertisements.filter { $0.selectsNode(labels: facts.labels) }
-      let bgp = pool.bgpAdvertisements.filter { $0.selectsNode(labels: facts.labels) }
+      let layer2 = pool.l2Advertisements.filter { $0.selectsNode(labels: info.labels) }
+      let bgp = pool.bgpAdvertisements.filter { $0.selectsNode(labels: info.labels) }
       if layer2.isEmpty, !pool.l2Advertisements.isEmpty {
         found.append((.notSelected, "no L2Advertisement for pool \(pool.name) selects the node"))
       }
       if bgp.isEmpty, !pool.bgpAdvertisements.isEmpty {
         found.append((.notSelected, "no BGPAdvertisement for pool \(pool.name) selects the node"))
       }
-      let triggers = facts.drainTriggers
+      let triggers = info.drainTriggers
         .intersection(layer2.flatMap(\.drainTriggers) + bgp.flatMap(\.drainTriggers))
       guard !triggers.isEmpty else { continue }
       found.append(
         (
           .draining,
-          "the node is being drained (\(triggers.map(\.rawValue).sorted().inWords())), so it announces an address of pool \(pool.name) only if no other node can"
+          "the node is being drained (\(triggers.map(\.rawValue).sorted().formattedList())), so it announces an address of pool \(pool.name) only if no other node can"
         ))
     }
     let elsewhere = localEndpoints.filter { $0.value.count(on: node.name) == 0 }.keys.sorted()
@@ -154,15 +157,15 @@ extension StatusReport {
       found.append(
         (
           .noLocalEndpoint,
-          "the node has no ready endpoint for these Services, whose externalTrafficPolicy is Local: \(elsewhere.map { "\($0)" }.inWords(limit: 10))"
+          "the node has no ready endpoint for these Services, whose externalTrafficPolicy is Local: \(elsewhere.map { "\($0)" }.formattedList(limit: 10))"
         ))
     }
     return found
   }
 
   /// Whether all Services, and the nodes that announce them, can be read.
-  private var knowsServices: Bool {
-    survey.map { !$0.isPartial && $0.count(.unknown) == 0 } ?? false
+  private var canReadServices: Bool {
+    inventory.map { !$0.isPartial && $0.count(.unknown) == 0 } ?? false
   }
 
   private func json(

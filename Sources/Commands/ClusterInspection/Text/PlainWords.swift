@@ -3,7 +3,7 @@ package import KubernetesAPI
 /// Human-readable formatting of lists and durations.
 extension BidirectionalCollection where Element == String {
   /// Formats the list as `a`, `a and b` or `a, b and c`. Long lists show the first elements and a count of the rest.
-  package func inWords(limit: Int = 5) -> String {
+  package func formattedList(limit: Int = 5) -> String {
     guard count > limit + 1 else {
       let head = dropLast().joined(separator: ", ")
       return head.isEmpty ? last ?? "" : "\(head) and \(suffix(1).joined())"
@@ -12,10 +12,12 @@ extension BidirectionalCollection where Element == String {
   }
 
   /// The node names for use within a sentence, or only their number if there are many.
-  package var asNodes: String { count <= 6 ? inWords() : "\(count) nodes" }
+  package var nodeSummary: String { count <= 6 ? formattedList() : "\(count) nodes" }
 
   /// The node names for use at the start of a sentence, for example `worker-1, worker-2, worker-3`.
-  package var asList: String { count <= 6 ? joined(separator: ", ") : "\(count) nodes" }
+  package var commaSeparatedNodes: String {
+    count <= 6 ? joined(separator: ", ") : "\(count) nodes"
+  }
 }
 
 extension Duration {
@@ -46,15 +48,15 @@ extension Int {
 }
 
 /// Builds commands for the user to paste, including the cluster options that the user specified.
-package struct PastedCommands: Sendable, Hashable {
+package struct CommandBuilder: Sendable, Hashable {
   /// The `--context NAME` and `--kubeconfig FILE` options, as specified.
-  package var cluster: [String]
+  package var clusterOptions: [String]
   /// The `--metallb-namespace NAME` option, as specified. Only this project's commands accept it.
-  private var installation: [String]
+  private var namespaceOption: [String]
   /// The user's name as reported by the API server, or nil if it is unknown.
   package var user: String?
   /// The command that runs this tool: `kubectl metallb`, or the path of the binary.
-  private var program: String
+  private var programName: String
 
   /// - Parameter invokedAs: The first argument of the process.
   package init(
@@ -62,16 +64,16 @@ package struct PastedCommands: Sendable, Hashable {
     metalLBNamespace: String? = nil
   ) {
     let isPlugin = invokedAs.split(separator: "/").last?.hasPrefix("kubectl") ?? true
-    program = isPlugin ? "kubectl metallb" : invokedAs.quotedForShell
-    installation = metalLBNamespace.map { ["--metallb-namespace", $0] } ?? []
-    cluster =
+    programName = isPlugin ? "kubectl metallb" : invokedAs.quotedForShell
+    namespaceOption = metalLBNamespace.map { ["--metallb-namespace", $0] } ?? []
+    clusterOptions =
       (context.map { ["--context", $0.quotedForShell] } ?? [])
       + (kubeconfig.map { ["--kubeconfig", $0.quotedForShell] } ?? [])
   }
 
   /// `kubectl --context lab -n shop get pods`
   package func kubectl(_ command: String, in namespace: String? = nil) -> String {
-    (["kubectl"] + cluster + (namespace.map { ["-n", $0] } ?? []) + [command])
+    (["kubectl"] + clusterOptions + (namespace.map { ["-n", $0] } ?? []) + [command])
       .joined(separator: " ")
   }
 
@@ -89,23 +91,23 @@ package struct PastedCommands: Sendable, Hashable {
       }
       name = "\(role)-\(String(plain))"
     }
-    return PastedCommands().kubectl(
+    return CommandBuilder().kubectl(
       "create \(kind) \(name) --clusterrole=\(role) \(subject)", in: namespace)
   }
 
   /// Returns a command such as `kubectl metallb explain web -n shop --context lab`. The options come last because
   /// kubectl does not accept options before a plugin name.
   package func metallb(_ command: String) -> String {
-    ([program, command] + installation + cluster).joined(separator: " ")
+    ([programName, command] + namespaceOption + clusterOptions).joined(separator: " ")
   }
 
   /// The command that installs the operator.
-  var install: String { "\(program) render install | \(kubectl("apply --server-side -f -"))" }
+  var install: String { "\(programName) render install | \(kubectl("apply --server-side -f -"))" }
 
   /// Returns a command of this tool for another installation.
   package func metallb(_ command: String, installation namespace: String) -> String {
     var commands = self
-    commands.installation = ["--metallb-namespace", namespace]
+    commands.namespaceOption = ["--metallb-namespace", namespace]
     return commands.metallb(command)
   }
 

@@ -7,7 +7,7 @@ extension ServiceExplanation {
   /// - Parameter isWide: Whether to also explain why earlier pools were skipped.
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
     var text = style.wrapped(headline(style)) + "\n\n"
-    let names = ([Check.Link.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
+    let names = ([Check.Step.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
     let states = checks.map(\.state.rawValue.count).max() ?? 0
     for check in checks {
       let name = check.label.padded(to: names)
@@ -38,13 +38,13 @@ extension ServiceExplanation {
     let subject = "Service \(service)" + (list.isEmpty ? "" : " (\(list))")
     switch result {
     case .works: return "\(subject) is working"
-    case .looksRight: return "\(subject) looks correct, but connectivity was not verified"
+    case .looksHealthy: return "\(subject) looks correct, but connectivity was not verified"
     case .unclear:
       return "\(subject) \(style.warning("could not be verified"))"
         + (cause?.headline.map { ": \($0)" } ?? "")
     case .broken:
       return
-        "Service \(service) is \(style.alarming("not working")): \(cause?.headline ?? cause?.message ?? "")"
+        "Service \(service) is \(style.error("not working")): \(cause?.headline ?? cause?.message ?? "")"
     }
   }
 
@@ -68,8 +68,8 @@ extension CheckState {
       switch self {
       case .ok, .unknown: rawValue
       case .warning: style.warning(rawValue)
-      case .failed: style.alarming(rawValue)
-      case .notLookedAt: style.faint(rawValue)
+      case .failed: style.error(rawValue)
+      case .skipped: style.faint(rawValue)
       }
     return word + space
   }
@@ -87,19 +87,19 @@ extension String {
   }
 }
 
-extension SourceReader.Unreadable {
+extension ClusterReader.ReadIssues {
   /// Returns the footer of a command that could not read everything.
-  package func text(_ commands: PastedCommands, _ style: TerminalStyle = .plain) -> String {
+  package func text(_ commands: CommandBuilder, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
     var lines = failed.sorted().map { style.wrapped("warning: failed to query \($0)") + "\n" }
       .joined()
     if !otherInstallations.isEmpty {
       lines += style.line(
-        "MetalLB is also installed in \(otherInstallations.inWords()). To inspect another installation, run:",
+        "MetalLB is also installed in \(otherInstallations.formattedList()). To inspect another installation, run:",
         commands.metallb("status", installation: otherInstallations[0]))
     }
-    if let namespace = mayNotAskIn {
+    if let namespace = queriesForbiddenIn {
       lines += style.line(
         "You do not have permission to query the speakers. An administrator can grant it with:",
         commands.grant("metallb-tools-probe", in: namespace))

@@ -6,12 +6,12 @@ extension SessionReport {
   private static let shortListLimit = 20
 
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
-    if let absence { return text(of: absence, style) + (isWide ? omissionText : "") }
+    if let emptyReason { return text(of: emptyReason, style) + (isWide ? omissionText : "") }
     let up = sessions.count(where: \.isEstablished)
     let total = sessions.count.counted("BGP session")
     let unknown = sessions.count { $0.reported == nil && !$0.isRejected }
     var text =
-      isTold
+      hasSessionState
       ? "\(up) of \(total) established\(unknown > 0 ? ", \(unknown) in an unknown state" : "")\n\n"
       : "\(total) configured; no speaker reports session state\n\n"
     let shown =
@@ -29,7 +29,7 @@ extension SessionReport {
     return text + (isWide ? omissionText : "")
   }
 
-  private func text(of absence: Absence, _ style: TerminalStyle) -> String {
+  private func text(of absence: EmptyReason, _ style: TerminalStyle) -> String {
     invalidPeers.isEmpty ? absence.text + "\n" : invalidPeerText(style)
   }
 
@@ -38,7 +38,7 @@ extension SessionReport {
   }
 
   private var omissionText: String {
-    omissions.map { "BGPPeer \($0.peer) does not select node \($0.node)\n" }.joined()
+    unselectedNodes.map { "BGPPeer \($0.peer) does not select node \($0.node)\n" }.joined()
   }
 
   /// Formats one line per prefix and peer.
@@ -47,7 +47,7 @@ extension SessionReport {
   package func routesText(
     _ style: TerminalStyle = .plain, namespace: String? = nil
   ) -> String {
-    if let absence { return text(of: absence, style) }
+    if let emptyReason { return text(of: emptyReason, style) }
     var table = TextTable(
       header: [
         "NODE", "PEER", "PREFIX", "NEXT HOP", "LOCALPREF", "COMMUNITIES", "SERVICES",
@@ -71,7 +71,7 @@ extension SessionReport {
     }
     let unknown = Set(sessions.filter { $0.reported == nil }.map(\.node)).sorted()
     return table.text(style) + omissions.joined()
-      + (unknown.isEmpty ? "" : "The routes of \(unknown.inWords()) are unknown.\n")
+      + (unknown.isEmpty ? "" : "The routes of \(unknown.formattedList()) are unknown.\n")
   }
 
   package var json: JSONValue {
@@ -82,7 +82,7 @@ extension SessionReport {
   }
 }
 
-extension SessionReport.Absence {
+extension SessionReport.EmptyReason {
   fileprivate var text: String {
     switch self {
     case .noPeer: "No BGP peers are configured."
@@ -93,7 +93,7 @@ extension SessionReport.Absence {
   }
 }
 
-extension SpeakerAnswer.Route {
+extension SpeakerResponse.Route {
   fileprivate func isOfService(in namespace: String) -> Bool {
     (services ?? []).contains { $0.hasPrefix("\(namespace)/") }
   }

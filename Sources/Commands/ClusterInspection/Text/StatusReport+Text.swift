@@ -15,53 +15,56 @@ extension StatusReport {
   private static let lineLimit = 59
 
   /// The overview, which stays below 60 lines whatever the size of the cluster.
-  package func text(_ style: TerminalStyle = .plain, commands: PastedCommands) -> String {
+  package func text(_ style: TerminalStyle = .plain, commands: CommandBuilder) -> String {
     var text = style.wrapped(headline(style)) + "\n\n"
-    if let parts = cluster.parts?.parts, !parts.isEmpty {
-      text += TextTable(parts).text(style) + "\n"
+    if let components = cluster.components?.all, !components.isEmpty {
+      text += TextTable(components).text(style) + "\n"
     }
     if !pools.isEmpty {
       let fullest = pools.sorted { ($1.usage, $0.name) < ($0.usage, $1.name) }
       text += TextTable(Array(fullest.prefix(Self.rowLimit))).text(style)
-      text += more(pools.count, .pools, commands) + "\n"
+      text += truncationNotice(pools.count, .pools, commands) + "\n"
     }
     if !nodes.isEmpty {
-      let worst = nodes.filter(\.isTrouble) + nodes.filter { !$0.isTrouble }
+      let worst = nodes.filter(\.isUnhealthy) + nodes.filter { !$0.isUnhealthy }
       text += TextTable(Array(worst.prefix(Self.rowLimit))).text(style)
-      text += more(nodes.count, .nodes, commands) + "\n"
+      text += truncationNotice(nodes.count, .nodes, commands) + "\n"
     }
-    if let survey {
+    if let inventory {
       var table = TextTable(
         header: ["SERVICES", "ANNOUNCED", "WAITING", "WITHOUT ENDPOINTS", "NOT ANNOUNCED"])
-      let states: [ServiceSurvey.State] = [.announced, .waiting, .withoutEndpoints, .notAnnounced]
-      table.add(["\(survey.rows.count)"] + states.map { "\(survey.count($0))" })
+      let states: [ServiceInventory.State] = [
+        .announced, .waiting, .withoutEndpoints, .notAnnounced,
+      ]
+      table.add(["\(inventory.rows.count)"] + states.map { "\(inventory.count($0))" })
       text += table.text(style)
-      let unknown = survey.count(.unknown)
+      let unknown = inventory.count(.unknown)
       if unknown > 0 {
         text += "Cannot determine the announcing node of \(unknown.counted("Service")).\n"
       }
     }
-    let rest = unreadable.text(commands, style)
+    let rest = readIssues.text(commands, style)
     let lines = Self.lineLimit - (text + rest).count { $0 == "\n" }
     return text + problemText(style, limit: Self.rowLimit, lines: lines, commands: commands) + rest
   }
 
   private func headline(_ style: TerminalStyle) -> String {
     guard problems.first?.reason != .notInstalled else {
-      return style.alarming("MetalLB is not installed")
+      return style.error("MetalLB is not installed")
     }
-    let name = "MetalLB" + (cluster.parts?.version.map { " \($0)" } ?? "")
+    let name = "MetalLB" + (cluster.components?.version.map { " \($0)" } ?? "")
     let place = "\(name) in namespace \(cluster.location.namespace)"
     switch result {
     case .works:
       return "\(place) is healthy"
         + (problems.isEmpty ? "" : ", with \(style.warning(problems.count.counted("warning")))")
-    case .looksRight: return "\(place) looks healthy, but the state of some BGP sessions is unknown"
+    case .looksHealthy:
+      return "\(place) looks healthy, but the state of some BGP sessions is unknown"
     case .unclear:
       let reason =
-        if !unresponsive.isEmpty {
-          "no response from the speaker on \(unresponsive.inWords())"
-        } else if cluster.unanswered.isEmpty {
+        if !unresponsiveNodes.isEmpty {
+          "no response from the speaker on \(unresponsiveNodes.formattedList())"
+        } else if cluster.failedKinds.isEmpty {
           "some resources could not be read"
         } else {
           "some API requests failed"
@@ -69,22 +72,24 @@ extension StatusReport {
       return "\(place) \(style.warning("could not be fully checked")): \(reason)"
     case .broken:
       let count = problems.count { $0.state == .failed }
-      return "\(place) is \(style.alarming("unhealthy")): \(count.counted("problem")) found"
+      return "\(place) is \(style.error("unhealthy")): \(count.counted("problem")) found"
     }
   }
 
   /// All problems and nothing else.
   package func allProblemsText(
-    _ style: TerminalStyle = .plain, commands: PastedCommands
+    _ style: TerminalStyle = .plain, commands: CommandBuilder
   ) -> String {
     let text = problemText(style, commands: commands)
     let none =
       result == .unclear
       ? "No problems found in the resources that could be read.\n" : "No problems found.\n"
-    return (text.isEmpty ? none : String(text.dropFirst())) + unreadable.text(commands, style)
+    return (text.isEmpty ? none : String(text.dropFirst())) + readIssues.text(commands, style)
   }
 
-  private func more(_ count: Int, _ view: StatusView, _ commands: PastedCommands) -> String {
+  private func truncationNotice(_ count: Int, _ view: StatusView, _ commands: CommandBuilder)
+    -> String
+  {
     count > Self.rowLimit
       ? "… and \(count - Self.rowLimit) more: \(commands.metallb("status \(view.rawValue)"))\n" : ""
   }
@@ -93,7 +98,7 @@ extension StatusReport {
   ///   - limit: The maximum number of problems, or nil for no limit.
   ///   - lines: The maximum number of lines, or nil for no limit.
   package func problemText(
-    _ style: TerminalStyle = .plain, limit: Int? = nil, lines: Int? = nil, commands: PastedCommands
+    _ style: TerminalStyle = .plain, limit: Int? = nil, lines: Int? = nil, commands: CommandBuilder
   ) -> String {
     guard !problems.isEmpty else { return "" }
     let width = problems.map(\.state.rawValue.count).max() ?? 0
@@ -124,31 +129,31 @@ extension StatusReport {
   /// - Throws: ``InspectionError`` if no object has this name.
   package func page(
     _ view: StatusView, name: String?, namespace: String?, isWide: Bool,
-    _ style: TerminalStyle = .plain, commands: PastedCommands
+    _ style: TerminalStyle = .plain, commands: CommandBuilder
   ) throws(InspectionError) -> String {
     if let name, names(in: view, namespace)?.contains(name) != true {
-      throw missing(name, in: view, namespace)
+      throw notFoundError(name, in: view, namespace)
     }
     return style.wrapped(headline(style)) + "\n\n"
       + text(view, name: name, namespace: namespace, isWide: isWide, style: style)
       + problemText(style, limit: Self.rowLimit, commands: commands)
-      + unreadable.text(commands, style)
+      + readIssues.text(commands, style)
   }
 
   /// The names in a view; nil if they cannot be read.
   private func names(in view: StatusView, _ namespace: String?) -> [String]? {
     switch view {
-    case .services: survey == nil ? nil : rows(nil, namespace).map(\.name.name)
+    case .services: inventory == nil ? nil : rows(nil, namespace).map(\.name.name)
     // An invalid pool is only listed with the problems.
     case .pools:
-      cluster.knowsPools
+      cluster.canReadPools
         ? pools.map(\.name) + cluster.sources.ipAddressPools.map(\.metadata.name) : nil
     case .nodes: cluster.nodes == nil ? nil : nodes.map(\.name)
     }
   }
 
   /// The error for a name that does not exist, or that cannot be looked up.
-  func missing(
+  func notFoundError(
     _ name: String, in view: StatusView, _ namespace: String? = nil
   ) -> InspectionError {
     let object = "\(view == .services ? "Service" : String(view.rawValue.dropLast())) \"\(name)\""
@@ -159,13 +164,13 @@ extension StatusReport {
         case .pools: IPAddressPool.resource
         case .nodes: KubernetesAPI.Node.resource
         }
-      return InspectionError(cluster.gap(object, kind))
+      return InspectionError(cluster.readFailureMessage(object, kind))
     }
     let others = Set(names).sorted()
     return InspectionError(
       "\(object) not found"
         + (view == .services ? namespace.map { " in namespace \($0)" } ?? "" : "")
-        + (others.isEmpty ? "" : "; available: \(others.inWords())"))
+        + (others.isEmpty ? "" : "; available: \(others.formattedList())"))
   }
 
   /// - Parameters:
@@ -183,8 +188,8 @@ extension StatusReport {
     }
   }
 
-  private func rows(_ name: String?, _ namespace: String?) -> [ServiceSurvey.Row] {
-    (survey?.rows ?? []).filter { row in
+  private func rows(_ name: String?, _ namespace: String?) -> [ServiceInventory.Row] {
+    (inventory?.rows ?? []).filter { row in
       (namespace == nil || row.name.namespace == namespace)
         && (name == nil || row.name.name == name)
     }
@@ -193,7 +198,9 @@ extension StatusReport {
   private func serviceText(
     _ name: String?, _ namespace: String?, isWide: Bool, _ style: TerminalStyle
   ) -> String {
-    guard survey != nil else { return cluster.gap("Services", Service.resource) + "\n" }
+    guard inventory != nil else {
+      return cluster.readFailureMessage("Services", Service.resource) + "\n"
+    }
     let table = TextTable(rows(name, namespace), isWide ? .wide : .list)
     guard table.isEmpty else { return table.text(style) }
     return "No Services of type LoadBalancer found"
@@ -203,8 +210,8 @@ extension StatusReport {
   /// A line for each address in use, then the free ranges.
   private func poolText(_ name: String?, _ style: TerminalStyle) -> String {
     cluster.configuration.pools.filter { name == nil || $0.name == name }.map { pool in
-      let rows = (survey?.rows ?? []).filter { $0.pool == pool.name }
-      var held: [IPAddress: [ServiceSurvey.Row]] = [:]
+      let rows = (inventory?.rows ?? []).filter { $0.pool == pool.name }
+      var held: [IPAddress: [ServiceInventory.Row]] = [:]
       for row in rows { for address in row.addresses { held[address, default: []].append(row) } }
       var table = TextTable(header: ["POOL", "ADDRESS", "SERVICES", "NODE"])
       for (address, rows) in held.sorted(by: { $0.key < $1.key }) {
@@ -213,7 +220,7 @@ extension StatusReport {
           Set(rows.map(\.ownerText)).sorted().cell,
         ])
       }
-      guard survey?.isPartial == false else {
+      guard inventory?.isPartial == false else {
         return (table.isEmpty ? "" : table.text(style))
           + "Cannot list the available addresses of pool \(pool.name), because not all Services could be read.\n"
       }
@@ -228,7 +235,7 @@ extension StatusReport {
   private func retained(in pool: String) -> [(
     address: IPAddress, service: NamespacedName, until: Timestamp
   )] {
-    (survey?.retained ?? []).filter {
+    (inventory?.retainedAddresses ?? []).filter {
       cluster.configuration.pool(containing: $0.address)?.name == pool
     }
   }
@@ -252,13 +259,13 @@ extension StatusReport {
 
   /// Lists the first ranges from which the controller can still assign addresses.
   private func availableText(of pool: ConfiguredPool, assigned: [IPAddress]) -> String {
-    let taken = assigned + (survey?.withheld ?? [])
+    let taken = assigned + (inventory?.withheldAddresses ?? [])
     var free: [AddressRange] = []
     for range in pool.ranges.flatMap({ $0.subtracting(taken) }) where free.count <= Self.rowLimit {
       free += pool.avoidBuggyIPs ? range.withoutBuggyAddresses(limit: Self.rowLimit + 1) : [range]
     }
     guard free.count > Self.rowLimit else {
-      return free.isEmpty ? "none" : free.map(\.notation).inWords(limit: Self.rowLimit)
+      return free.isEmpty ? "none" : free.map(\.notation).formattedList(limit: Self.rowLimit)
     }
     return free.prefix(Self.rowLimit).map(\.notation).joined(separator: ", ") + " and more"
   }
@@ -271,28 +278,30 @@ extension StatusReport {
     case .services: rows(name, namespace).json
     case .pools: poolsJSON(name)
     case .nodes: nodes.filter { name == nil || $0.name == name }.json
-    case nil: wholeJSON
+    case nil: overviewJSON
     }
   }
 
-  private var wholeJSON: JSONValue {
+  private var overviewJSON: JSONValue {
     var object: JSONObject = ["result": .string(result.rawValue)]
-    object["version"] = cluster.parts?.version.map { .string($0) }
+    object["version"] = cluster.components?.version.map { .string($0) }
     object["namespace"] = .string(cluster.location.namespace)
-    object["make"] = cluster.parts?.make.map { .string($0.rawValue) }
-    object["parts"] = (cluster.parts?.parts ?? []).json
+    object["make"] = cluster.components?.distribution.map { .string($0.rawValue) }
+    object["parts"] = (cluster.components?.all ?? []).json
     object["pools"] = poolsJSON(nil)
     object["nodes"] = nodes.json
-    if let survey {
-      func count(_ state: ServiceSurvey.State) -> JSONValue { .integer(Int64(survey.count(state))) }
+    if let inventory {
+      func count(_ state: ServiceInventory.State) -> JSONValue {
+        .integer(Int64(inventory.count(state)))
+      }
       object["services"] = [
-        "total": .integer(Int64(survey.rows.count)), "announced": count(.announced),
+        "total": .integer(Int64(inventory.rows.count)), "announced": count(.announced),
         "waiting": count(.waiting), "withoutEndpoints": count(.withoutEndpoints),
         "notAnnounced": count(.notAnnounced),
       ]
     }
     object["problems"] = problems.json
-    object["unreadable"] = unreadable.json
+    object["unreadable"] = readIssues.json
     return .object(object)
   }
 }
@@ -302,5 +311,5 @@ extension StatusReport.Pool {
 }
 
 extension StatusReport.Node {
-  fileprivate var isTrouble: Bool { speaker != .ready || (sessionsUp ?? sessions) < sessions }
+  fileprivate var isUnhealthy: Bool { speaker != .ready || (sessionsUp ?? sessions) < sessions }
 }

@@ -26,23 +26,23 @@ package struct TerminalStyle: Sendable, Hashable {
   /// Respects `NO_COLOR` (no-color.org) and `TERM=dumb`.
   private init(descriptor: Int32) {
     isTerminal = isatty(descriptor) == 1
-    let isUnwanted = getenv("NO_COLOR").map { $0.pointee != 0 } ?? false
+    let isColorDisabled = getenv("NO_COLOR").map { $0.pointee != 0 } ?? false
     let isDumb = getenv("TERM").map { String(cString: $0) == "dumb" } ?? false
-    hasColor = isTerminal && !isUnwanted && !isDumb
+    hasColor = isTerminal && !isColorDisabled && !isDumb
     var size = winsize()
     let hasSize = ioctl(descriptor, UInt(TIOCGWINSZ), &size) == 0 && size.ws_col > 20
     width = hasSize ? Int(size.ws_col) : 80
   }
 
   /// Returns text that overwrites the current line.
-  package func movingLine(_ text: String) -> String {
+  package func progressLine(_ text: String) -> String {
     "\r\u{1B}[K" + faint(String(text.prefix(width - 1)))
   }
 
   package var clearLine: String { isTerminal ? "\r\u{1B}[K" : "" }
   package func faint(_ text: String) -> String { colored("2", text) }
-  package func strong(_ text: String) -> String { colored("1", text) }
-  package func alarming(_ text: String) -> String { colored("31", text) }
+  package func bold(_ text: String) -> String { colored("1", text) }
+  package func error(_ text: String) -> String { colored("31", text) }
   package func warning(_ text: String) -> String { colored("33", text) }
 
   private func colored(_ code: String, _ text: String) -> String {

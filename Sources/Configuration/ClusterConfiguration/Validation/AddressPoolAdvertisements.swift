@@ -7,7 +7,7 @@ enum AddressPoolAdvertisements {
   /// - Throws: The first error, in field order.
   static func check(
     _ advertisements: LegacyPool.Advertisements, ranges: [AddressRange]
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     guard case .listed(let entries) = advertisements else { return }
     // A length that is shorter than that of every block would announce addresses outside of the pool.
     let blocks = ranges.flatMap(\.blocks)
@@ -18,7 +18,7 @@ enum AddressPoolAdvertisements {
       let field = "spec.bgpAdvertisements[\(index)]"
       if let first = entries[..<index].firstIndex(where: { $0.withDefaults == entry.withDefaults })
       {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidAdvertisement, field: field,
           "duplicates spec.bgpAdvertisements[\(first)]: remove one of them")
       }
@@ -31,15 +31,15 @@ enum AddressPoolAdvertisements {
 
   private static func check(
     _ length: Int32, _ family: AddressFamily, shortest: Int?, field: String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     let field = field + (family == .ipv4 ? ".aggregationLength" : ".aggregationLengthV6")
     guard 0...family.bitWidth ~= Int(length) else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidAdvertisement, field: field,
         "\(length) is not a valid \(family) prefix length: must be at most \(family.bitWidth)")
     }
     if let shortest, length < shortest {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidAdvertisement, field: field,
         "a prefix of length \(length) includes addresses outside the pool: must be at least \(shortest)"
       )
@@ -49,16 +49,16 @@ enum AddressPoolAdvertisements {
   /// Checks that each community consists of two 16-bit numbers (RFC 1997).
   private static func check(
     communities: [String], field: String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     for (index, text) in communities.enumerated() {
       let parts = text.split(separator: ":", omittingEmptySubsequences: false)
       guard parts.count == 2, parts.allSatisfy({ UInt16($0) != nil }) else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidAdvertisement, field: "\(field)[\(index)]",
           "\"\(text)\" is not a valid community: use two numbers from 0 to 65535, such as 64512:7")
       }
       guard !communities[..<index].contains(text) else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidAdvertisement, field: "\(field)[\(index)]",
           "\"\(text)\" is listed twice: remove the duplicate")
       }

@@ -5,7 +5,7 @@ import MetalLBAPI
 extension ConfiguredBFDProfile {
   /// Checks the same value ranges as the CRD schema.
   /// - Throws: The first error, in field order.
-  init(_ profile: BFDProfile) throws(ConfigurationFault) {
+  init(_ profile: BFDProfile) throws(FieldError) {
     let spec = profile.spec ?? BFDProfile.Spec()
     name = profile.metadata.name
     source = ConfigurationObject(profile)
@@ -26,20 +26,20 @@ extension ConfiguredBFDProfile {
   /// An entry of the ConfigMap.
   init(
     _ profile: BFDProfileEntry, source: ConfigurationObject
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     do {
       try self.init(profile.bfdProfile(namespace: ""))
     } catch {
-      throw ConfigurationFault(error.reason, field: error.field.legacyKeys, error.message)
+      throw FieldError(error.reason, field: error.field.legacyKeyPath, error.message)
     }
     self.source = source
   }
 
   private static func check(
     _ value: UInt32?, _ range: ClosedRange<UInt32>, field: String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     guard let value, !range.contains(value) else { return }
-    throw ConfigurationFault(
+    throw FieldError(
       .invalidBFDProfile, field: field,
       "\(value) is out of range: must be between \(range.lowerBound) and \(range.upperBound)")
   }

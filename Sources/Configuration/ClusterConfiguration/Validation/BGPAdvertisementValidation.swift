@@ -11,7 +11,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
   /// - Throws: The first error, in field order.
   init(
     _ advertisement: BGPAdvertisement, communities: [String: BGPCommunity]
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     let spec = advertisement.spec ?? BGPAdvertisement.Spec()
     let lengths = (spec.aggregationLength ?? 32, spec.aggregationLengthV6 ?? 128)
     try AggregationLength.check(lengths.0, .ipv4, field: "spec.aggregationLength")
@@ -25,7 +25,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     try Self.checkUnique(spec.peers ?? [], "peer", field: "spec.peers")
     try SelectorValidation.check(spec.serviceSelectors, field: "spec.serviceSelectors")
     guard (spec.serviceSelectors ?? []).isEmpty || lengths == (32, 128) else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidAggregationLength, field: "spec.serviceSelectors",
         "serviceSelectors and aggregationLength are mutually exclusive: remove one of them")
     }
@@ -42,7 +42,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
   /// - Throws: An error for the first string that is neither a name nor a literal.
   static func resolve(
     _ texts: [String], among names: [String: BGPCommunity], field: String
-  ) throws(ConfigurationFault) -> [BGPCommunity] {
+  ) throws(FieldError) -> [BGPCommunity] {
     var communities: [BGPCommunity] = []
     for (index, text) in texts.enumerated() {
       if let community = names[text] {
@@ -51,13 +51,13 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
       }
       do {
         communities.append(try BGPCommunity(text))
-      } catch .format where !text.contains(":") {
-        throw ConfigurationFault(
+      } catch .invalidFormat where !text.contains(":") {
+        throw FieldError(
           .unknownCommunity, field: "\(field)[\(index)]",
           "\"\(text)\" is not a community value or a known community name: correct it, or define the name in a Community resource"
         )
       } catch {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidCommunity, field: "\(field)[\(index)]", "\"\(text)\": \(error)")
       }
     }
@@ -66,10 +66,10 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
 
   fileprivate static func checkUnique(
     _ items: [String], _ what: String, field: String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     var seen: Set<String> = []
     for (index, item) in items.enumerated() where !seen.insert(item).inserted {
-      throw ConfigurationFault(
+      throw FieldError(
         .duplicateEntry, field: "\(field)[\(index)]",
         "duplicate definition of \(what) \"\(item)\": remove the duplicate")
     }
@@ -81,11 +81,11 @@ extension ConfiguredBGPAdvertisement {
   /// - Throws: The first error, in field order.
   fileprivate mutating func apply(
     _ extensions: BGPAdvertisement.Extensions
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     let field = "spec.extensions"
     if let count = extensions.asPathPrepend {
       guard 1...10 ~= count else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidExtension, field: "\(field).asPathPrepend",
           "\(count) is out of range: must be between 1 and 10")
       }
@@ -96,13 +96,13 @@ extension ConfiguredBGPAdvertisement {
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)
     if let count = extensions.maxNextHops {
       guard count > 0 else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidExtension, field: "\(field).maxNextHops",
           "\(count) is out of range: must be at least 1")
       }
       maxNextHops = Int(count)
     }
-    drainTriggers = DrainTrigger.triggers(extensions.drainOn)
+    drainTriggers = DrainTrigger.parse(extensions.drainOn)
     extendedCommunities = try Self.resolve(
       extensions.extendedCommunities ?? [], field: "\(field).extendedCommunities")
     // An aggregate covers several Services, each with its own endpoints and next hops.
@@ -110,7 +110,7 @@ extension ConfiguredBGPAdvertisement {
     for (name, isSet) in [
       ("linkBandwidth", attributes.linkBandwidth != nil), ("maxNextHops", maxNextHops != nil),
     ] where isSet {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidAggregationLength, field: "\(field).\(name)",
         "\(name) and aggregationLength are mutually exclusive: remove one of them")
     }
@@ -118,14 +118,14 @@ extension ConfiguredBGPAdvertisement {
 
   private static func resolve(
     _ texts: [String], field: String
-  ) throws(ConfigurationFault) -> [BGPExtendedCommunity] {
+  ) throws(FieldError) -> [BGPExtendedCommunity] {
     try ParsedBGPAdvertisement.checkUnique(texts, "community", field: field)
     var communities: Set<BGPExtendedCommunity> = []
     for (index, text) in texts.enumerated() {
       do {
         communities.insert(try BGPExtendedCommunity(text))
       } catch {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidCommunity, field: "\(field)[\(index)]", "\"\(text)\": \(error)")
       }
     }
@@ -140,10 +140,10 @@ package struct PoolSelection: Sendable, Hashable {
   var selectors: [LabelSelector]
 
   /// - Throws: for a duplicate name or selector, and for a malformed selector.
-  init(names: [String], selectors: [LabelSelector]) throws(ConfigurationFault) {
+  init(names: [String], selectors: [LabelSelector]) throws(FieldError) {
     var seen: Set<String> = []
     for (index, name) in names.enumerated() where !seen.insert(name).inserted {
-      throw ConfigurationFault(
+      throw FieldError(
         .duplicatePool, field: "spec.ipAddressPools[\(index)]",
         "duplicate definition of pool \"\(name)\": remove the duplicate")
     }
@@ -153,10 +153,10 @@ package struct PoolSelection: Sendable, Hashable {
   }
 
   /// Whether all pools are selected, because there are neither names nor selectors.
-  var isAll: Bool { names.isEmpty && selectors.isEmpty }
+  var selectsAllPools: Bool { names.isEmpty && selectors.isEmpty }
 
   func selects(name: String, labels: [String: String]) -> Bool {
-    isAll || names.contains(name) || selectors.contains { $0.matches(labels) }
+    selectsAllPools || names.contains(name) || selectors.contains { $0.matches(labels) }
   }
 }
 
@@ -164,9 +164,9 @@ package struct PoolSelection: Sendable, Hashable {
 enum AggregationLength {
   static func check(
     _ length: Int32, _ family: AddressFamily, field: String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     guard 1...family.bitWidth ~= Int(length) else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidAggregationLength, field: field,
         "invalid aggregation length \(length) for \(family): must be between 1 and \(family.bitWidth)"
       )
@@ -175,9 +175,9 @@ enum AggregationLength {
 
   /// Returns an error if an aggregation length is shorter than the prefix of an entry's largest block, because the
   /// aggregate would cover addresses outside the pool.
-  static func fault(
+  static func validationError(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ParsedPool
-  ) -> ConfigurationFault? {
+  ) -> FieldError? {
     guard advertisement.aggregationLength < 32 || advertisement.aggregationLengthV6 < 128 else {
       return nil
     }
@@ -187,7 +187,7 @@ enum AggregationLength {
         continue
       }
       // The message starts with upstream's wording, which scripts and tests match.
-      return ConfigurationFault(
+      return FieldError(
         .invalidAggregationLength,
         field: range.family == .ipv4 ? "spec.aggregationLength" : "spec.aggregationLengthV6",
         "invalid aggregation length \(length): prefix \(shortest) in this pool is more specific than the aggregation length for addresses \(notation) (pool \"\(pool.name)\"): use a length of at least \(shortest)"

@@ -10,14 +10,14 @@ struct CommunityNames: Sendable, Hashable {
   var values: [String: BGPCommunity] = [:]
 
   /// - Throws: The error of the first invalid entry.
-  init(_ community: Community) throws(ConfigurationFault) {
+  init(_ community: Community) throws(FieldError) {
     try self.init(
       (community.spec?.communities ?? []).map { ($0.name ?? "", $0.value ?? "") },
       field: { "spec.communities[\($0)]" })
   }
 
   /// - Throws: The error of the first invalid entry.
-  init(_ communities: [LegacyCommunity]) throws(ConfigurationFault) {
+  init(_ communities: [LegacyCommunity]) throws(FieldError) {
     try self.init(
       communities.map { ($0.name, $0.value) },
       field: { "bgp-communities.\(communities[$0].name)" })
@@ -25,25 +25,25 @@ struct CommunityNames: Sendable, Hashable {
 
   private init(
     _ entries: [(name: String, value: String)], field: (Int) -> String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     for (index, entry) in entries.enumerated() {
       let value: BGPCommunity
       do {
         value = try BGPCommunity(entry.value)
       } catch {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidCommunity, field: field(index),
           "community \"\(entry.name)\" has the value \"\(entry.value)\": \(error)")
       }
       guard values.updateValue(value, forKey: entry.name) == nil else {
-        throw Self.duplicate(entry.name, field: field(index), of: "")
+        throw Self.duplicateError(entry.name, field: field(index), of: "")
       }
       names.append(entry.name)
     }
   }
 
-  static func duplicate(_ name: String, field: String, of owner: String) -> ConfigurationFault {
-    ConfigurationFault(
+  static func duplicateError(_ name: String, field: String, of owner: String) -> FieldError {
+    FieldError(
       .duplicateCommunity, field: field,
       "duplicate definition of community \"\(name)\"\(owner): remove one of them")
   }

@@ -3,10 +3,13 @@ import NetworkAddresses
 /// Allowed addresses of a pool that are most likely a mistake.
 extension ParsedPool {
   /// A message for each suspicious entry, with the entry's index in the address list.
-  package var doubtfulAddresses: [(index: Int, message: String)] {
+  package var suspiciousAddresses: [(index: Int, message: String)] {
     zip(ranges, notations).enumerated().compactMap { index, entry in
       let (range, notation) = entry
-      guard let message = Self.reachability(of: range) ?? Self.hostBits(of: range, notation) else {
+      guard
+        let message = Self.reachabilityWarning(of: range)
+          ?? Self.hostBitsWarning(of: range, notation)
+      else {
         return nil
       }
       return (index, "\"\(notation)\" \(message)")
@@ -14,15 +17,15 @@ extension ParsedPool {
   }
 
   /// Blocks of the IANA special-purpose registries that no router forwards to a node.
-  private static let unreachable: [(block: AddressRange, name: String)] = [
+  private static let unreachableRanges: [(block: AddressRange, name: String)] = [
     ("0.0.0.0/8", "\"this network\" addresses"), ("127.0.0.0/8", "loopback addresses"),
     ("169.254.0.0/16", "link-local addresses"), ("224.0.0.0/4", "multicast addresses"),
     ("255.255.255.255/32", "the broadcast address"), ("::/127", "the loopback address"),
     ("fe80::/10", "link-local addresses"), ("ff00::/8", "multicast addresses"),
   ].compactMap { text, name in AddressRange(text).map { ($0, name) } }
 
-  private static func reachability(of range: AddressRange) -> String? {
-    guard let (block, name) = unreachable.first(where: { $0.block.overlaps(range) }) else {
+  private static func reachabilityWarning(of range: AddressRange) -> String? {
+    guard let (block, name) = unreachableRanges.first(where: { $0.block.overlaps(range) }) else {
       return nil
     }
     let isInside = block.contains(range.first) && block.contains(range.last)
@@ -31,12 +34,12 @@ extension ParsedPool {
   }
 
   /// Warns about a prefix with host bits set, which still covers its whole block.
-  private static func hostBits(of range: AddressRange, _ notation: String) -> String? {
-    guard let slash = notation.firstIndex(of: "/"), let written = IPAddress(notation[..<slash]),
-      written != range.first
+  private static func hostBitsWarning(of range: AddressRange, _ notation: String) -> String? {
+    guard let slash = notation.firstIndex(of: "/"), let specified = IPAddress(notation[..<slash]),
+      specified != range.first
     else { return nil }
     let length = notation[slash...]
     return
-      "has host bits set and covers all of \(range.first)-\(range.last): use \(range.first)\(length) if that is intended, or a range such as \(written)-\(range.last)"
+      "has host bits set and covers all of \(range.first)-\(range.last): use \(range.first)\(length) if that is intended, or a range such as \(specified)-\(range.last)"
   }
 }

@@ -14,12 +14,12 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
   package var isBalanced: Bool
   package var needsCamelCaseSupport: Bool
   package var staysOnRestart: Bool
-  package var resolvesAddresses: Bool
-  package var hook: L2Advertisement.FloatingIPHook?
+  package var respondsToAddressResolution: Bool
+  package var floatingIPHook: L2Advertisement.FloatingIPHook?
 
   /// Runs all checks of an advertisement that do not depend on other objects.
   /// - Throws: The first error, in field order.
-  package init(_ advertisement: L2Advertisement) throws(ConfigurationFault) {
+  package init(_ advertisement: L2Advertisement) throws(FieldError) {
     let spec = advertisement.spec ?? L2Advertisement.Spec()
     selection = try PoolSelection(
       names: spec.ipAddressPools ?? [], selectors: spec.ipAddressPoolSelectors ?? [])
@@ -31,29 +31,29 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     let extensions = spec.extensions
     detectsDuplicates = extensions?.duplicateAddressDetection != .disabled
     refreshInterval = extensions?.gratuitousRefreshSeconds.map { .seconds(max(10, Int64($0))) }
-    drainTriggers = DrainTrigger.triggers(extensions?.drainOn)
+    drainTriggers = DrainTrigger.parse(extensions?.drainOn)
     isBalanced = extensions?.ownership?.value == .balanced
     needsCamelCaseSupport = extensions?.ownership == AnySpelling(.balanced)
     staysOnRestart = extensions?.onRestart != .move
-    resolvesAddresses = extensions?.addressResolution != .disabled
-    hook = extensions?.floatingIPHook
+    respondsToAddressResolution = extensions?.addressResolution != .disabled
+    floatingIPHook = extensions?.floatingIPHook
 
     try SelectorValidation.check(nodeSelectors, field: "spec.nodeSelectors")
     try SelectorValidation.check(serviceSelectors, field: "spec.serviceSelectors")
     for (index, preferred) in (spec.preferredNodeSelectors ?? []).enumerated() {
       let field = "spec.preferredNodeSelectors[\(index)]"
       guard 1...100 ~= preferred.weight else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidWeight, field: "\(field).weight",
           "\(preferred.weight) is out of range: must be between 1 and 100")
       }
       try SelectorValidation.check(preferred.preference, field: "\(field).preference")
       preferredNodes.append(.init(weight: Int(preferred.weight), selector: preferred.preference))
     }
-    if let hook, !hook.hasUsableURL {
-      throw ConfigurationFault(
+    if let floatingIPHook, !floatingIPHook.hasUsableURL {
+      throw FieldError(
         .invalidExtension, field: "spec.extensions.floatingIPHook.url",
-        "\"\(hook.url)\" is not a valid hook URL: use an https:// URL with a host and a path, and without a username or password"
+        "\"\(floatingIPHook.url)\" is not a valid hook URL: use an https:// URL with a host and a path, and without a username or password"
       )
     }
   }
@@ -68,8 +68,8 @@ package struct ParsedL2Advertisement: Sendable, Hashable {
     configured.isBalanced = isBalanced
     configured.needsCamelCaseSupport = needsCamelCaseSupport
     configured.staysOnRestart = staysOnRestart
-    configured.resolvesAddresses = resolvesAddresses
-    configured.hook = hook
+    configured.respondsToAddressResolution = respondsToAddressResolution
+    configured.floatingIPHook = floatingIPHook
     return configured
   }
 }

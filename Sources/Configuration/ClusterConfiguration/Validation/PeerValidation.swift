@@ -13,18 +13,18 @@ extension ConfiguredPeer {
 
   /// Runs all checks of a peer that do not depend on other peers, and resolves its references.
   /// - Throws: The error of the first rule that fails.
-  init(_ peer: BGPPeer, _ references: References) throws(ConfigurationFault) {
+  init(_ peer: BGPPeer, _ references: References) throws(FieldError) {
     let spec = peer.spec
     name = peer.metadata.name
     source = ConfigurationObject(peer)
     guard spec.myASN > 0 else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidASN, field: "spec.myASN", "the local ASN is required: set it to 1 or higher")
     }
     myASN = spec.myASN
     peerASN = try Self.peerASN(of: spec)
     if peerASN == .number(spec.myASN), spec.ebgpMultiHop == true {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidASN, field: "spec.ebgpMultiHop",
         "ebgpMultiHop applies only to eBGP sessions, but the peer is in the local AS: remove ebgpMultiHop"
       )
@@ -36,7 +36,7 @@ extension ConfiguredPeer {
     routerID = nil
     if let text = spec.routerID, !text.isEmpty {
       guard case .v4(let id)? = IPAddress(text) else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidRouterID, field: "spec.routerID",
           "invalid router ID \"\(text)\": must be an IPv4 address\(text.strayCharacterHint)")
       }
@@ -45,7 +45,7 @@ extension ConfiguredPeer {
     sourceAddress = nil
     if let text = spec.sourceAddress, !text.isEmpty {
       guard let address = IPAddress(text) else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidPeerAddress, field: "spec.sourceAddress",
           "invalid source address \"\(text)\": must be an IP address\(text.strayCharacterHint)")
       }
@@ -61,7 +61,7 @@ extension ConfiguredPeer {
     bfdProfile = nil
     if let name = spec.bfdProfile, !name.isEmpty {
       guard let profile = references.profiles[name] else {
-        throw ConfigurationFault(
+        throw FieldError(
           .unknownBFDProfile, field: "spec.bfdProfile",
           "BFDProfile \"\(name)\" does not exist: correct the name, or create the profile")
       }
@@ -78,50 +78,50 @@ extension ConfiguredPeer {
   /// An entry of the ConfigMap, which has default timers.
   init(
     _ peer: LegacyPeer, name: String, source: ConfigurationObject, _ references: References
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     do {
       try self.init(
         BGPPeer(metadata: ObjectMeta(name: name), spec: BGPPeer.Spec(peer)), references)
     } catch {
-      throw ConfigurationFault(error.reason, field: error.field.legacyKeys, error.message)
+      throw FieldError(error.reason, field: error.field.legacyKeyPath, error.message)
     }
     self.source = source
   }
 
-  private static func peerASN(of spec: BGPPeer.Spec) throws(ConfigurationFault) -> PeerASN {
+  private static func peerASN(of spec: BGPPeer.Spec) throws(FieldError) -> PeerASN {
     let number = spec.peerASN ?? 0
     switch spec.dynamicASN ?? "" {
     case "":
       guard number > 0 else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidASN, field: "spec.peerASN",
           "the peer's ASN is required: set peerASN or dynamicASN")
       }
       return .number(number)
-    case let word where number > 0:
-      throw ConfigurationFault(
+    case let value where number > 0:
+      throw FieldError(
         .invalidASN, field: "spec.dynamicASN",
-        "peerASN \(number) and dynamicASN \"\(word)\" are mutually exclusive: remove one of them")
+        "peerASN \(number) and dynamicASN \"\(value)\" are mutually exclusive: remove one of them")
     case "internal": return .internal
     case "external": return .external
-    case let word:
-      throw ConfigurationFault(
+    case let value:
+      throw FieldError(
         .invalidASN, field: "spec.dynamicASN",
-        "unsupported value \"\(word)\": must be 'internal' or 'external'")
+        "unsupported value \"\(value)\": must be 'internal' or 'external'")
     }
   }
 
-  private static func endpoint(of spec: BGPPeer.Spec) throws(ConfigurationFault) -> Endpoint {
+  private static func endpoint(of spec: BGPPeer.Spec) throws(FieldError) -> Endpoint {
     switch (spec.peerAddress ?? "", spec.interface ?? "") {
     case ("", ""):
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidPeerAddress, field: "spec.peerAddress",
         "invalid BGPPeer address: no address is specified: set peerAddress, or set the interface field for an unnumbered session"
       )
     case ("", let interface): return .interface(interface)
     case (let text, ""):
       guard let address = IPAddress(text) else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidPeerAddress, field: "spec.peerAddress",
           "invalid BGPPeer address \"\(text)\": must be an IP address, not a hostname\(text.strayCharacterHint)"
         )
@@ -129,7 +129,7 @@ extension ConfiguredPeer {
       // An IPv4-mapped address means the same router.
       return .address(address.unmapped)
     case (_, _):
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidPeerAddress, field: "spec.interface",
         "invalid BGPPeer address: peerAddress and interface are mutually exclusive: remove one of them"
       )
@@ -137,36 +137,36 @@ extension ConfiguredPeer {
   }
 
   /// Rejects names and addresses that no backend supports and that FRR would misinterpret in its configuration.
-  private func checkNames() throws(ConfigurationFault) {
+  private func checkNames() throws(FieldError) {
     if case .interface(let name) = endpoint, !name.isInterfaceName {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidPeerAddress, field: "spec.interface",
         "\"\(name)\" is not a valid interface name: use a name from the output of 'ip link'")
     }
     if !vrf.isEmpty, !vrf.isInterfaceName {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidPeerAddress, field: "spec.vrf",
         "\"\(vrf)\" is not a valid VRF name: use a name from the output of 'ip link'")
     }
     if case .address(let address) = endpoint, let sourceAddress,
       sourceAddress.family != address.family
     {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidPeerAddress, field: "spec.sourceAddress",
         "source address \(sourceAddress) and peer address \(address) are in different IP families: use addresses of the same family"
       )
     }
   }
 
-  private static func ttlSecurityHops(of spec: BGPPeer.Spec) throws(ConfigurationFault) -> Int? {
+  private static func ttlSecurityHops(of spec: BGPPeer.Spec) throws(FieldError) -> Int? {
     guard let hops = spec.extensions?.ttlSecurityHops else { return nil }
     let field = "spec.extensions.ttlSecurityHops"
     guard 1...254 ~= hops else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidExtension, field: field, "\(hops) is out of range: must be between 1 and 254")
     }
     guard hops > 1 || spec.ebgpMultiHop != true else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidExtension, field: field,
         "a value of 1 requires a directly connected peer, which conflicts with ebgpMultiHop: use at least 2, or remove ebgpMultiHop"
       )
@@ -176,31 +176,31 @@ extension ConfiguredPeer {
 
   private static func password(
     of spec: BGPPeer.Spec, _ secrets: [String: Secret]?
-  ) throws(ConfigurationFault) -> (BGPPassword?, String?) {
+  ) throws(FieldError) -> (BGPPassword?, String?) {
     let inline = try BGPPassword(
       reading: spec.password.map { Array($0.utf8) }, field: "spec.password")
     guard let name = spec.passwordSecret?.name, !name.isEmpty else { return (inline, nil) }
     let field = "spec.passwordSecret"
     guard inline == nil else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidPassword, field: field,
         "password and passwordSecret are mutually exclusive: remove one of them")
     }
     guard let secrets else { return (nil, name) }
     guard let secret = secrets[name] else {
-      throw ConfigurationFault(
+      throw FieldError(
         .secretNotFound, field: field,
         "Secret \"\(name)\" does not exist in the MetalLB namespace: correct the name, or create the Secret"
       )
     }
     guard secret.type == "kubernetes.io/basic-auth" else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidSecret, field: field,
         "Secret \"\(name)\" has type \(secret.type ?? "Opaque"): recreate it with type kubernetes.io/basic-auth"
       )
     }
     guard let value = secret.value("password") else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidSecret, field: field,
         "Secret \"\(name)\" has no 'password' key: add the password under that key")
     }
@@ -209,39 +209,39 @@ extension ConfiguredPeer {
 }
 
 extension ConfiguredPeer.Timers {
-  fileprivate init(_ spec: BGPPeer.Spec) throws(ConfigurationFault) {
+  fileprivate init(_ spec: BGPPeer.Spec) throws(FieldError) {
     hold = try Self.seconds(spec.holdTime, field: "spec.holdTime")
     keepalive = try Self.seconds(spec.keepaliveTime, field: "spec.keepaliveTime")
     // RFC 4271 §4.2: zero or at least three seconds, in 16 bits.
     if let hold, hold != .zero, !(.seconds(3) ... .seconds(65_535) ~= hold) {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidTimer, field: "spec.holdTime",
-        "invalid hold time \(hold.goText): must be 0s or between 3s and 65535s")
+        "invalid hold time \(hold.goDurationString): must be 0s or between 3s and 65535s")
     }
     if let hold, let keepalive, keepalive > hold {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidTimer, field: "spec.keepaliveTime",
-        "invalid keepalive time \(keepalive.goText): must not exceed the hold time of \(hold.goText)"
+        "invalid keepalive time \(keepalive.goDurationString): must not exceed the hold time of \(hold.goDurationString)"
       )
     }
     if let hold, keepalive == nil { keepalive = .seconds(hold.components.seconds / 3) }
     if let keepalive, hold == nil {
       guard keepalive <= .seconds(21_845) else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidTimer, field: "spec.keepaliveTime",
-          "invalid keepalive time \(keepalive.goText): must be at most 21845s")
+          "invalid keepalive time \(keepalive.goDurationString): must be at most 21845s")
       }
       hold = keepalive * 3
     }
     connect = try Self.connectTime(spec.connectTime)
   }
 
-  private static func connectTime(_ text: String?) throws(ConfigurationFault) -> Duration? {
+  private static func connectTime(_ text: String?) throws(FieldError) -> Duration? {
     guard let text, !text.isEmpty else { return nil }
-    guard let duration = Duration(goText: text), .seconds(1) ... .seconds(65_535) ~= duration,
+    guard let duration = Duration(goDuration: text), .seconds(1) ... .seconds(65_535) ~= duration,
       duration.components.attoseconds == 0
     else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidTimer, field: "spec.connectTime",
         "invalid connect time \"\(text)\": must be a whole number of seconds between 1s and 65535s")
     }
@@ -251,10 +251,10 @@ extension ConfiguredPeer.Timers {
   /// Truncated to whole seconds.
   private static func seconds(
     _ text: String?, field: String
-  ) throws(ConfigurationFault) -> Duration? {
+  ) throws(FieldError) -> Duration? {
     guard let text, !text.isEmpty else { return nil }
-    guard let duration = Duration(goText: text), duration >= .zero else {
-      throw ConfigurationFault(
+    guard let duration = Duration(goDuration: text), duration >= .zero else {
+      throw FieldError(
         .invalidTimer, field: field, "\"\(text)\" is not a valid duration: use a value such as 90s")
     }
     return .seconds(duration.components.seconds)

@@ -16,13 +16,13 @@ package struct ParsedPool: Sendable, Hashable {
 
   /// Runs all checks of a pool that do not depend on other objects.
   /// - Throws: The first error, in field order.
-  package init(_ pool: IPAddressPool) throws(ConfigurationFault) {
+  package init(_ pool: IPAddressPool) throws(FieldError) {
     guard !pool.metadata.name.isEmpty else {
-      throw ConfigurationFault(
+      throw FieldError(
         .missingName, field: "metadata.name", "the pool has no name: specify a name")
     }
     guard !pool.spec.addresses.isEmpty else {
-      throw ConfigurationFault(
+      throw FieldError(
         .noAddresses, field: "spec.addresses",
         "the pool has no addresses: add a CIDR such as 192.0.2.0/24, or an address range")
     }
@@ -41,12 +41,12 @@ package struct ParsedPool: Sendable, Hashable {
       do {
         range = try AddressRange(notation: text)
       } catch {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidAddress, field: field,
           "invalid CIDR or range \"\(text)\": \(error)")
       }
-      if let other = space.overlap(with: range) {
-        throw ConfigurationFault(
+      if let other = space.claim(overlapping: range) {
+        throw FieldError(
           .overlappingAddresses, field: field,
           "CIDR \"\(text)\" in pool \"\(name)\" overlaps with already defined CIDR \"\(other.notation)\" of the same pool: remove one of them"
         )
@@ -55,35 +55,35 @@ package struct ParsedPool: Sendable, Hashable {
       ranges.append(range)
     }
     if let serviceAllocation { try Self.check(serviceAllocation) }
-    if let written = pool.spec.extensions { extensions = try Self.parse(written) }
+    if let specified = pool.spec.extensions { extensions = try Self.parse(specified) }
   }
 
   private static func parse(
-    _ written: IPAddressPool.Extensions
-  ) throws(ConfigurationFault) -> ConfiguredPool.Extensions {
+    _ specified: IPAddressPool.Extensions
+  ) throws(FieldError) -> ConfiguredPool.Extensions {
     var extensions = ConfiguredPool.Extensions()
-    if let text = written.retainFor {
-      guard let duration = Duration(goText: text), duration >= .zero else {
-        throw ConfigurationFault(
+    if let text = specified.retainFor {
+      guard let duration = Duration(goDuration: text), duration >= .zero else {
+        throw FieldError(
           .invalidTimer, field: "spec.extensions.retainFor",
           "\"\(text)\" is not a valid duration: use hours, minutes or seconds, such as 24h or 30m")
       }
       extensions.retainFor = duration > .zero ? duration : nil
     }
     // The CRD rejects other values.
-    extensions.externalIPs = written.externalIPs.flatMap { .init(rawValue: $0) } ?? .ignore
-    extensions.announceForClasses = Set(written.announceForClasses ?? [])
+    extensions.externalIPs = specified.externalIPs.flatMap { .init(rawValue: $0) } ?? .ignore
+    extensions.announceForClasses = Set(specified.announceForClasses ?? [])
     return extensions
   }
 
   private static func check(
     _ allocation: IPAddressPool.ServiceAllocation
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     let field = "spec.serviceAllocation"
     var namespaces: Set<String> = []
     for (index, namespace) in (allocation.namespaces ?? []).enumerated() {
       guard namespaces.insert(namespace).inserted else {
-        throw ConfigurationFault(
+        throw FieldError(
           .duplicateNamespace, field: "\(field).namespaces[\(index)]",
           "duplicate definition of namespace \"\(namespace)\": remove the duplicate")
       }

@@ -6,31 +6,31 @@ enum SelectorValidation {
   /// - Throws: `invalidSelector` for a selector that cannot be evaluated, `duplicateSelector` for a repeated one.
   static func check(
     _ selectors: [LabelSelector]?, field: String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     var seen: Set<LabelSelector> = []
     for (index, selector) in (selectors ?? []).enumerated() {
-      let place = "\(field)[\(index)]"
-      try check(selector, field: place)
+      let fieldPath = "\(field)[\(index)]"
+      try check(selector, field: fieldPath)
       guard seen.insert(selector.normalized).inserted else {
-        throw ConfigurationFault(
-          .duplicateSelector, field: place,
+        throw FieldError(
+          .duplicateSelector, field: fieldPath,
           "duplicate definition of the label selector: remove the duplicate")
       }
     }
   }
 
-  static func check(_ selector: LabelSelector, field: String) throws(ConfigurationFault) {
+  static func check(_ selector: LabelSelector, field: String) throws(FieldError) {
     for (key, value) in (selector.matchLabels ?? [:]).sorted(by: { $0.key < $1.key }) {
       try checkKey(key, field: "\(field).matchLabels")
       try checkValue(value, field: "\(field).matchLabels[\(key)]")
     }
     var seen: Set<LabelSelector.Requirement> = []
     for (index, requirement) in (selector.matchExpressions ?? []).enumerated() {
-      let place = "\(field).matchExpressions[\(index)]"
-      try check(requirement, field: place)
+      let fieldPath = "\(field).matchExpressions[\(index)]"
+      try check(requirement, field: fieldPath)
       guard seen.insert(requirement.normalized).inserted else {
-        throw ConfigurationFault(
-          .duplicateSelector, field: place,
+        throw FieldError(
+          .duplicateSelector, field: fieldPath,
           "duplicate definition of the match expression for \"\(requirement.key)\": remove the duplicate"
         )
       }
@@ -39,24 +39,24 @@ enum SelectorValidation {
 
   private static func check(
     _ requirement: LabelSelector.Requirement, field: String
-  ) throws(ConfigurationFault) {
+  ) throws(FieldError) {
     try checkKey(requirement.key, field: "\(field).key")
     let values = requirement.values ?? []
     switch requirement.operator {
     case .in, .notIn:
       guard !values.isEmpty else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidSelector, field: "\(field).values",
           "operator \(requirement.operator) requires values: add at least one value")
       }
     case .exists, .doesNotExist:
       guard values.isEmpty else {
-        throw ConfigurationFault(
+        throw FieldError(
           .invalidSelector, field: "\(field).values",
           "operator \(requirement.operator) does not accept values: remove them")
       }
     default:
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidSelector, field: "\(field).operator",
         "unsupported operator \"\(requirement.operator)\": must be In, NotIn, Exists or DoesNotExist"
       )
@@ -65,14 +65,14 @@ enum SelectorValidation {
       try checkValue(value, field: "\(field).values[\(index)]")
     }
     guard Set(values).count == values.count else {
-      throw ConfigurationFault(
+      throw FieldError(
         .duplicateSelector, field: "\(field).values",
         "duplicate definition of a value for \"\(requirement.key)\": remove the duplicate")
     }
   }
 
   /// A qualified name: `name` or `prefix/name`.
-  private static func checkKey(_ key: String, field: String) throws(ConfigurationFault) {
+  private static func checkKey(_ key: String, field: String) throws(FieldError) {
     let parts = key.split(separator: "/", omittingEmptySubsequences: false)
     let isValid =
       switch parts.count {
@@ -81,16 +81,16 @@ enum SelectorValidation {
       default: false
       }
     guard isValid else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidSelector, field: field,
         "\"\(key)\" is not a valid label key: must be at most 63 letters, digits, '-', '_' or '.', starting and ending with a letter or digit, optionally preceded by a DNS prefix and '/'"
       )
     }
   }
 
-  private static func checkValue(_ value: String, field: String) throws(ConfigurationFault) {
+  private static func checkValue(_ value: String, field: String) throws(FieldError) {
     guard value.isEmpty || isName(value[...]) else {
-      throw ConfigurationFault(
+      throw FieldError(
         .invalidSelector, field: field,
         "\"\(value)\" is not a valid label value: must be at most 63 letters, digits, '-', '_' or '.', starting and ending with a letter or digit"
       )

@@ -24,7 +24,7 @@ import Timekeeping
 /// address is in flight. Each call uses the current owner, so a newer change supersedes a pending call.
 final class FloatingIPReconciler: Reconciler {
   /// The maximum number of concurrent calls, so that one hung endpoint does not block the others.
-  private static let workers = 8
+  private static let workerCount = 8
   private static let maximumRetryDelay = Duration.seconds(60)
 
   /// An address with a hook.
@@ -40,18 +40,18 @@ final class FloatingIPReconciler: Reconciler {
     var assignments: [IPAddress: Assignment] = [:]
     var addresses: [NamespacedName: Set<IPAddress>] = [:]
     /// The last status written for each address, which may be newer than the store.
-    var known: [IPAddress: L2Advertisement.FloatingIP] = [:]
-    var failures: [IPAddress: Int] = [:]
+    var lastWritten: [IPAddress: L2Advertisement.FloatingIP] = [:]
+    var failureCounts: [IPAddress: Int] = [:]
   }
 
   let queue: WorkQueue<IPAddress>
-  let concurrency = ReconcileConcurrency(workers: workers)
-  private let informers: Informers
+  let concurrency = ReconcileConcurrency(workers: workerCount)
+  private let informers: ControllerInformers
   private let configuration: ConfigurationReconciler
   private let client: APIClient
   private let namespace: String
   private let loadBalancerClass: String
-  private let endpoint: any FloatingIPClient
+  private let hookClient: any FloatingIPClient
   private let recorder: EventRecorder
   private let metrics: ControllerMetrics
   private let time: TimeSource
@@ -59,8 +59,9 @@ final class FloatingIPReconciler: Reconciler {
   private let state = Mutex(State())
 
   init(
-    _ options: ControllerOptions, informers: Informers, configuration: ConfigurationReconciler,
-    client: APIClient, endpoint: any FloatingIPClient, recorder: EventRecorder,
+    _ options: ControllerOptions, informers: ControllerInformers,
+    configuration: ConfigurationReconciler,
+    client: APIClient, hookClient: any FloatingIPClient, recorder: EventRecorder,
     metrics: ControllerMetrics, manager: Manager
   ) {
     self.informers = informers
@@ -68,7 +69,7 @@ final class FloatingIPReconciler: Reconciler {
     self.client = client
     namespace = options.namespace
     loadBalancerClass = options.loadBalancerClass
-    self.endpoint = endpoint
+    self.hookClient = hookClient
     self.recorder = recorder
     self.metrics = metrics
     (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
@@ -93,7 +94,7 @@ final class FloatingIPReconciler: Reconciler {
 
   private func configure(_ configuration: ValidatedConfiguration) {
     let hasHooks = configuration.pools.contains { pool in
-      pool.l2Advertisements.contains { $0.hook != nil }
+      pool.l2Advertisements.contains { $0.floatingIPHook != nil }
     }
     let hadHooks = state.withLock { state in
       defer { (state.configuration, state.hasHooks) = (configuration, hasHooks) }
@@ -106,7 +107,7 @@ final class FloatingIPReconciler: Reconciler {
   /// Queues the addresses of a Service after the Service or its owning node changes.
   private func queueAddresses(of name: NamespacedName) {
     let service = informers.services.store[name]
-    let (isOwn, labels) = (
+    let (isOwnClass, labels) = (
       service?.hasClass(loadBalancerClass) ?? false, service?.metadata.labels ?? [:]
     )
     let addresses = state.withLock { state -> Set<IPAddress> in
@@ -114,7 +115,7 @@ final class FloatingIPReconciler: Reconciler {
       var found: [IPAddress: Assignment] = [:]
       for address in (service?.ingressIPs ?? []).compactMap({ IPAddress($0) }) {
         guard let pool = state.configuration.pool(containing: address) else { continue }
-        if !isOwn {
+        if !isOwnClass {
           // Another load balancer may use the same addresses on a different network.
           guard
             pool.announces(
@@ -124,9 +125,9 @@ final class FloatingIPReconciler: Reconciler {
           else { continue }
         }
         let advertisement = pool.l2Advertisements.first {
-          $0.hook != nil && $0.selectsService(labels: labels)
+          $0.floatingIPHook != nil && $0.selectsService(labels: labels)
         }
-        guard let advertisement, let hook = advertisement.hook else { continue }
+        guard let advertisement, let hook = advertisement.floatingIPHook else { continue }
         let reference = advertisement.source.reference
         found[address] = Assignment(
           service: name,
@@ -148,34 +149,36 @@ final class FloatingIPReconciler: Reconciler {
   func reconcile(_ address: IPAddress) async throws -> ReconcileResult {
     guard let assignment = state.withLock({ $0.assignments[address] }) else { return .done }
     let text = "\(address)"
-    let stored = informers.configuration.current.l2Advertisements.store[assignment.advertisement]?
+    let stored = informers.configuration.customResources.l2Advertisements.store[
+      assignment.advertisement]?
       .status?.extensions?.floatingIPs?.first { $0.address == text }
-    let known = state.withLock { $0.known[address] } ?? stored
+    let known = state.withLock { $0.lastWritten[address] } ?? stored
     let owner = informers.layer2Statuses.store.values.filter {
       $0.announcedService == assignment.service
     }
     .owner(of: text)
     let step = FloatingIPStep(
-      known, address: text, owner: owner, milliseconds: time.wall.microseconds / 1000)
+      known, address: text, owner: owner, milliseconds: time.wallClock.microseconds / 1000)
     guard case .call(let entry) = step else { return .done }
     // Persist the entry before the call so that the next leader continues with a higher number.
     try await write(entry, address, assignment)
-    let response = await endpoint.call(
-      FloatingIPCall(
+    let response = await hookClient.call(
+      FloatingIPRequest(
         address: text, node: entry.node, providerID: providerID(of: entry.node),
         previousNode: entry.previousNode, number: entry.number),
       try await target(assignment.hook))
     metrics.countFloatingIPCall(response)
-    try await write(entry.after(response), address, assignment)
-    report(response, entry, assignment, hasChanged: known?.message != entry.after(response).message)
+    try await write(entry.applying(response), address, assignment)
+    report(
+      response, entry, assignment, hasChanged: known?.message != entry.applying(response).message)
     guard response != .accepted else {
-      state.withLock { $0.failures[address] = nil }
+      state.withLock { $0.failureCounts[address] = nil }
       // If the owner changed during the call, the address has already been requeued.
       return .done
     }
     let failures = state.withLock { state in
-      state.failures[address, default: 0] += 1
-      return state.failures[address, default: 1]
+      state.failureCounts[address, default: 0] += 1
+      return state.failureCounts[address, default: 1]
     }
     return .requeue(after: min(Self.maximumRetryDelay, .seconds(1 << min(failures - 1, 6))))
   }
@@ -194,7 +197,7 @@ final class FloatingIPReconciler: Reconciler {
         continue
       }
       if key == "ca.crt" {
-        target.authorities = value
+        target.caBundle = value
       } else {
         target.headers[key] = value.filter { !$0.isNewline }
       }
@@ -205,9 +208,9 @@ final class FloatingIPReconciler: Reconciler {
   private func write(
     _ entry: L2Advertisement.FloatingIP, _ address: IPAddress, _ assignment: Assignment
   ) async throws {
-    guard state.withLock({ $0.known[address] }) != entry else { return }
+    guard state.withLock({ $0.lastWritten[address] }) != entry else { return }
     do {
-      try await retryOnConflict(attempts: 2 * Self.workers) {
+      try await retryOnConflict(attempts: 2 * Self.workerCount) {
         guard
           var object = try await client.find(
             L2Advertisement.self, assignment.advertisement.name,
@@ -226,7 +229,7 @@ final class FloatingIPReconciler: Reconciler {
       // The call can proceed anyway, because request numbers also increase with time.
       logger.debug("not permitted to update the L2Advertisement status")
     }
-    state.withLock { $0.known[address] = entry }
+    state.withLock { $0.lastWritten[address] = entry }
   }
 
   private func report(
@@ -247,7 +250,7 @@ final class FloatingIPReconciler: Reconciler {
         "the floating IP hook of L2Advertisement \(assignment.advertisement.name) moved \(entry.address) to node \"\(entry.node)\"",
         on: service)
     case .outdated, .failed:
-      let reason = entry.after(response).message ?? ""
+      let reason = entry.applying(response).message ?? ""
       logger.warning(
         "failed to move the floating IP", metadata: metadata.merging(["reason": "\(reason)"]) { $1 }
       )

@@ -13,26 +13,26 @@ enum FloatingIPStep: Hashable {
   /// Determines the next step.
   ///
   /// - Parameters:
-  ///   - known: The last recorded call.
+  ///   - lastStatus: The last recorded call.
   ///   - owner: The node that currently owns the address.
   ///   - milliseconds: The current Unix time in milliseconds.
   init(
-    _ known: L2Advertisement.FloatingIP?, address: String, owner: String?, milliseconds: Int64
+    _ lastStatus: L2Advertisement.FloatingIP?, address: String, owner: String?, milliseconds: Int64
   ) {
     guard let owner else {
       self = .done
       return
     }
-    guard let known, known.node == owner else {
+    guard let lastStatus, lastStatus.node == owner else {
       self = .call(
         L2Advertisement.FloatingIP(
           address: address, node: owner,
-          previousNode: known.flatMap { $0.state == .accepted ? $0.node : $0.previousNode },
-          number: max((known?.number ?? 0) + 1, milliseconds), state: .calling))
+          previousNode: lastStatus.flatMap { $0.state == .accepted ? $0.node : $0.previousNode },
+          number: max((lastStatus?.number ?? 0) + 1, milliseconds), state: .calling))
       return
     }
     // Repeat the call, unless the endpoint has accepted it.
-    self = known.state == .accepted ? .done : .call(known)
+    self = lastStatus.state == .accepted ? .done : .call(lastStatus)
   }
 }
 
@@ -46,7 +46,7 @@ enum FloatingIPResponse: Hashable, Sendable {
 
 extension L2Advertisement.FloatingIP {
   /// Returns the entry updated with the result of a call.
-  func after(_ response: FloatingIPResponse) -> Self {
+  func applying(_ response: FloatingIPResponse) -> Self {
     var next = self
     switch response {
     case .accepted: (next.state, next.message) = (.accepted, nil)

@@ -15,7 +15,7 @@ struct DeadEndpoints: Hashable {
   }
 
   /// The endpoints to remove, sorted by Pod name.
-  private(set) var leaving: [Endpoint] = []
+  private(set) var removable: [Endpoint] = []
   /// The number of Pods that are kept because one of their Services has no healthy alternative.
   private(set) var keptCount = 0
 
@@ -48,7 +48,7 @@ struct DeadEndpoints: Hashable {
       }
     }
     keptCount = kept.count
-    leaving = pods.values.filter { !kept.contains($0.uid) }.sorted { $0.pod < $1.pod }
+    removable = pods.values.filter { !kept.contains($0.uid) }.sorted { $0.pod < $1.pod }
   }
 }
 
@@ -65,7 +65,7 @@ struct KubeletLivenessTracker: Sendable {
 
   /// Returns the nodes with a live kubelet.
   mutating func update(_ slices: some Sequence<EndpointSlice>, dead: Set<String>) -> Set<String> {
-    var (present, alive): (Set<Key>, Set<String>) = ([], [])
+    var (existing, alive): (Set<Key>, Set<String>) = ([], [])
     for slice in slices {
       guard let group = EndpointGroup(slice) else { continue }
       for endpoint in slice.endpoints ?? [] {
@@ -74,13 +74,13 @@ struct KubeletLivenessTracker: Sendable {
         }
         let key = Key(group: group, uid: uid)
         if endpoint.conditions?.ready == false {
-          present.insert(key)
+          existing.insert(key)
         } else if unready.contains(key) {
           alive.insert(node)
         }
       }
     }
-    unready = present
+    unready = existing
     return alive
   }
 }

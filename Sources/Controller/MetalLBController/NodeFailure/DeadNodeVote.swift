@@ -21,7 +21,7 @@ struct DeadNodeVote: Sendable {
     /// Whether so many nodes are reported as dead that a network failure is the more likely cause.
     var isWidespread = false
     /// When to reevaluate if no new reports arrive.
-    var next: Instant?
+    var nextDeadline: Instant?
   }
 
   private struct Claim: Hashable {
@@ -30,20 +30,20 @@ struct DeadNodeVote: Sendable {
   }
 
   /// How long a claim is counted. After this time, Kubernetes detects the failure itself.
-  static let validity = Duration.seconds(30)
+  static let claimLifetime = Duration.seconds(30)
   /// How long a majority must persist before a node is declared dead. Speakers detect simultaneous node failures one at
   /// a time.
-  static let agreementTime = Duration.milliseconds(800)
+  static let confirmationDelay = Duration.milliseconds(800)
   /// How long a recovered node is exempt from being declared dead, so that a flapping link does not make endpoints
   /// flap.
   static let exemptionPeriod = Duration.seconds(60)
 
   /// The number of speakers.
-  private var speakers = 0
+  private var speakerCount = 0
   /// When each claim arrived.
   private var claims: [Claim: Instant] = [:]
   /// For each node, the time since which a majority of speakers has reported it as dead.
-  private var agreed: [String: Instant] = [:]
+  private var majoritySince: [String: Instant] = [:]
   private var dead: Set<String> = []
   /// The nodes that are exempt from being declared dead, with the time at which each was last reported as dead.
   private var exempt: [String: Instant] = [:]
@@ -51,7 +51,7 @@ struct DeadNodeVote: Sendable {
   /// - Parameter reports: The reports that exist at startup. Their age is unknown, so their claims are not counted.
   init(_ reports: [String: Set<String>], now: Instant) {
     update(reports, now: now)
-    for claim in claims.keys { claims[claim] = now - Self.validity }
+    for claim in claims.keys { claims[claim] = now - Self.claimLifetime }
   }
 
   /// Whether no speaker reports any node as dead.
@@ -62,19 +62,19 @@ struct DeadNodeVote: Sendable {
   /// - Parameter reports: The nodes that each speaker considers dead, keyed by the speaker's node. Include speakers
   ///   with an empty set, because they count toward the total.
   mutating func update(_ reports: [String: Set<String>], now: Instant) {
-    speakers = reports.count
+    speakerCount = reports.count
     // A node's exemption period starts when the last speaker stops reporting it as dead.
     for node in Set(claims.keys.map(\.node)) where exempt[node] != nil { exempt[node] = now }
     exempt = exempt.filter { now - $0.value < Self.exemptionPeriod }
-    var present: [Claim: Instant] = [:]
+    var existing: [Claim: Instant] = [:]
     for (speaker, nodes) in reports {
       // A node without a speaker has left the cluster.
       for node in nodes where node != speaker && reports[node] != nil {
         let claim = Claim(speaker: speaker, node: node)
-        present[claim] = claims[claim] ?? now
+        existing[claim] = claims[claim] ?? now
       }
     }
-    claims = present
+    claims = existing
   }
 
   /// Records that a node is alive because its kubelet has written a Pod's status.
@@ -84,30 +84,30 @@ struct DeadNodeVote: Sendable {
   }
 
   mutating func decide(now: Instant) -> Decision {
-    let valid = claims.filter { now - $0.value < Self.validity }.map(\.key)
+    let valid = claims.filter { now - $0.value < Self.claimLifetime }.map(\.key)
     // Ignore the claims of speakers that a majority reports as dead.
     let reportedDead = majority(valid)
     let credible = valid.filter { !reportedDead.contains($0.speaker) }
     let (confirmed, suspected) = (majority(credible), Set(credible.map(\.node)))
     for node in dead.subtracting(confirmed) { exempt[node] = now }
     dead.formIntersection(confirmed)
-    var decision = Decision(suspected: suspected, isWidespread: 3 * suspected.count > speakers)
+    var decision = Decision(suspected: suspected, isWidespread: 3 * suspected.count > speakerCount)
     guard !decision.isWidespread else {
       // Nodes that were partitioned together recover one at a time, and the last one must not be declared dead.
       for node in suspected { exempt[node] = now }
-      (agreed, dead) = ([:], [])
+      (majoritySince, dead) = ([:], [])
       return decision
     }
     let candidates = confirmed.subtracting(dead).filter { exempt[$0] == nil }
-    agreed = agreed.filter { candidates.contains($0.key) }
+    majoritySince = majoritySince.filter { candidates.contains($0.key) }
     for node in candidates {
-      let due = agreed[node, default: now] + Self.agreementTime
+      let due = majoritySince[node, default: now] + Self.confirmationDelay
       if due <= now {
-        agreed[node] = nil
+        majoritySince[node] = nil
         dead.insert(node)
       } else {
-        agreed[node] = due - Self.agreementTime
-        decision.next = min(decision.next ?? due, due)
+        majoritySince[node] = due - Self.confirmationDelay
+        decision.nextDeadline = min(decision.nextDeadline ?? due, due)
       }
     }
     decision.dead = dead
@@ -118,6 +118,6 @@ struct DeadNodeVote: Sendable {
   private func majority(_ claims: [Claim]) -> Set<String> {
     var votes: [String: Int] = [:]
     for claim in claims { votes[claim.node, default: 0] += 1 }
-    return Set(votes.filter { 2 * $0.value > speakers }.keys)
+    return Set(votes.filter { 2 * $0.value > speakerCount }.keys)
   }
 }

@@ -24,7 +24,7 @@ import Timekeeping
 /// corrects it.
 final class NodeFailureReconciler: SingletonReconciler {
   /// The maximum number of concurrent Pod writes.
-  private static let writers = 16
+  private static let maximumConcurrentWrites = 16
 
   let trigger: Trigger
   private let states: Informer<ConfigurationState>
@@ -43,14 +43,14 @@ final class NodeFailureReconciler: SingletonReconciler {
     var decision = DeadNodeVote.Decision()
     /// The UIDs of the marked Pods. This ensures that a Pod that remains an endpoint while not ready is written only
     /// once.
-    var marked: Set<String> = []
+    var markedPodUIDs: Set<String> = []
   }
 
   /// - Parameter client: A client without a lease guard, because every replica writes with it.
   init(
     client: APIClient, namespace: String, metrics: ControllerMetrics, manager: Manager
   ) {
-    self.client = client.timeout(.seconds(4))
+    self.client = client.withTimeout(.seconds(4))
     self.metrics = metrics
     (time, logger) = (manager.time, manager.logger)
     trigger = manager.makeTrigger(maximumDelay: .seconds(5))
@@ -60,8 +60,8 @@ final class NodeFailureReconciler: SingletonReconciler {
       client: client, namespace: namespace,
       labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
       logger: logger
-    ) { $0.dropUnread() }
-    endpointSlices = Informer(client: client, time: time, logger: logger) { $0.dropUnread() }
+    ) { $0.dropUnusedFields() }
+    endpointSlices = Informer(client: client, time: time, logger: logger) { $0.dropUnusedFields() }
   }
 
   /// The services that must run alongside the reconciler.
@@ -86,14 +86,15 @@ final class NodeFailureReconciler: SingletonReconciler {
   }
 
   func reconcile() async throws -> ReconcileResult {
-    let (before, decision, leaving) = decide()
+    let (before, decision, removable) = decide()
     if decision.isWidespread, !before.isWidespread {
       logger.warning(
         "speakers report more than a third of the nodes as failed; not removing their Pods from endpoints",
         metadata: ["nodes": "\(decision.suspected.sorted().joined(separator: ","))"])
     }
-    if !leaving.isEmpty { try await mark(leaving) }
-    return decision.next.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) } ?? .done
+    if !removable.isEmpty { try await markNotReady(removable) }
+    return decision.nextDeadline.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) }
+      ?? .done
   }
 
   private func decide() -> (
@@ -114,39 +115,41 @@ final class NodeFailureReconciler: SingletonReconciler {
       }
       let decision = vote.decide(now: now)
       (state.vote, state.decision) = (vote, decision)
-      if decision.suspected.isEmpty { state.marked = [] }
+      if decision.suspected.isEmpty { state.markedPodUIDs = [] }
       guard !decision.dead.isEmpty else { return (before, decision, []) }
       let endpoints = DeadEndpoints(slices, dead: decision.dead, suspected: decision.suspected)
-      return (before, decision, endpoints.leaving.filter { !state.marked.contains($0.uid) })
+      return (
+        before, decision, endpoints.removable.filter { !state.markedPodUIDs.contains($0.uid) }
+      )
     }
   }
 
   // MARK: Writing
 
   /// Marks all Pods, then throws the first error, if any.
-  private func mark(_ endpoints: [DeadEndpoints.Endpoint]) async throws {
+  private func markNotReady(_ endpoints: [DeadEndpoints.Endpoint]) async throws {
     var marked: [DeadEndpoints.Endpoint] = []
     var failure: (any Error)?
     await withTaskGroup(of: (DeadEndpoints.Endpoint, Result<Bool, any Error>).self) { group in
-      var rest = endpoints[...]
-      func begin() {
-        guard let endpoint = rest.popFirst() else { return }
+      var remaining = endpoints[...]
+      func startNextWrite() {
+        guard let endpoint = remaining.popFirst() else { return }
         group.addTask {
           do {
-            return (endpoint, .success(try await self.mark(endpoint)))
+            return (endpoint, .success(try await self.markNotReady(endpoint)))
           } catch {
             return (endpoint, .failure(error))
           }
         }
       }
-      for _ in 0..<Self.writers { begin() }
+      for _ in 0..<Self.maximumConcurrentWrites { startNextWrite() }
       for await (endpoint, result) in group {
         switch result {
         case .success(true): marked.append(endpoint)
         case .success(false): break
         case .failure(let error): failure = failure ?? error
         }
-        begin()
+        startNextWrite()
       }
     }
     report(marked)
@@ -154,9 +157,9 @@ final class NodeFailureReconciler: SingletonReconciler {
   }
 
   /// Marks a Pod as not ready. Returns `false` if the Pod no longer exists.
-  private func mark(_ endpoint: DeadEndpoints.Endpoint) async throws -> Bool {
+  private func markNotReady(_ endpoint: DeadEndpoints.Endpoint) async throws -> Bool {
     let condition: JSONValue = [
-      "type": "Ready", "status": "False", "lastTransitionTime": .string(time.wall.rfc3339),
+      "type": "Ready", "status": "False", "lastTransitionTime": .string(time.wallClock.rfc3339),
       "reason": "NodeFailure",
       "message": .string("The MetalLB speakers detected that node \(endpoint.node) has failed"),
     ]
@@ -170,14 +173,14 @@ final class NodeFailureReconciler: SingletonReconciler {
     } catch let error as KubernetesError where error.isNotFound || error.isConflict {
       return false
     }
-    _ = state.withLock { $0.marked.insert(endpoint.uid) }
+    _ = state.withLock { $0.markedPodUIDs.insert(endpoint.uid) }
     return true
   }
 
   /// Reports marked Pods in metrics and logs, and records one event per Service and node.
   private func report(_ endpoints: [DeadEndpoints.Endpoint]) {
     guard !endpoints.isEmpty else { return }
-    metrics.podsOfDeadNodes.increment(by: endpoints.count)
+    metrics.deadNodePods.increment(by: endpoints.count)
     for (node, endpoints) in Dictionary(grouping: endpoints, by: \.node) {
       logger.notice(
         "node failed; removing its Pods from Service endpoints",
@@ -198,7 +201,7 @@ extension ConfigurationState {
     speakerNode.map { ($0, Set(status?.extensions?.deadNodes ?? [])) }
   }
 
-  fileprivate mutating func dropUnread() {
+  fileprivate mutating func dropUnusedFields() {
     metadata.annotations = [:]
     metadata.ownerReferences = []
     let deadNodes = status?.extensions?.deadNodes
@@ -208,7 +211,7 @@ extension ConfigurationState {
 }
 
 extension EndpointSlice {
-  fileprivate mutating func dropUnread() {
+  fileprivate mutating func dropUnusedFields() {
     metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
     metadata.annotations = [:]
     ports = nil

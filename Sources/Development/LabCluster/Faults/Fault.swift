@@ -12,7 +12,7 @@ package struct Fault: Sendable, Hashable {
 
   package enum Effect: Sendable, Hashable {
     /// Delays the request before it is processed or, with `afterwards`, delays the response.
-    case latency(Duration, afterwards: Bool = false)
+    case latency(Duration, afterProcessing: Bool = false)
     /// Rejects the request with a `Status` without processing it. `retryAfter` is in seconds.
     case status(Int, retryAfter: Int? = nil)
     /// Returns 409, as if another write had intervened. Applies to `update` and `patch` unless the match specifies
@@ -22,9 +22,9 @@ package struct Fault: Sendable, Hashable {
     /// Applies to `watch` and `list` unless the match specifies verbs.
     case gone
     /// Closes the connection without a response, either before or after the request is processed.
-    case reset(afterwards: Bool = false)
+    case reset(afterProcessing: Bool = false)
     /// Closes a watch connection in midstream, after the given number of events.
-    case cutWatch(afterEvents: Int = 0)
+    case closeWatch(afterEvents: Int = 0)
   }
 
   /// Selects the requests that a fault applies to. An empty list matches everything.

@@ -10,18 +10,18 @@ final class FaultInjector: Sendable {
     let fault: Fault
     /// The numbers of matching and affected requests.
     var counts = FaultCounts()
-    var generator: FaultGenerator
+    var generator: SplitMix64Generator
 
     /// Counts one matching request and returns whether it is affected.
-    mutating func isHit() -> Bool {
-      counts.seen += 1
+    mutating func recordMatch() -> Bool {
+      counts.matched += 1
       let schedule = fault.schedule
-      let number = counts.seen - schedule.after
-      guard number > 0, number.isMultiple(of: schedule.every), counts.hits < schedule.count,
+      let number = counts.matched - schedule.after
+      guard number > 0, number.isMultiple(of: schedule.every), counts.affected < schedule.count,
         schedule.probability == 1
           || Double.random(in: 0..<1, using: &generator) < schedule.probability
       else { return false }
-      counts.hits += 1
+      counts.affected += 1
       return true
     }
   }
@@ -34,13 +34,14 @@ final class FaultInjector: Sendable {
       entries.last += 1
       entries.inForce.append(
         Entry(
-          id: entries.last, fault: fault, generator: FaultGenerator(state: fault.schedule.seed)))
+          id: entries.last, fault: fault, generator: SplitMix64Generator(state: fault.schedule.seed)
+        ))
       return entries.last
     }
   }
 
   /// Deactivates a fault and returns its counters.
-  func end(_ id: Int) -> FaultCounts {
+  func remove(_ id: Int) -> FaultCounts {
     entries.withLock { entries in
       guard let index = entries.inForce.firstIndex(where: { $0.id == id }) else { return .init() }
       return entries.inForce.remove(at: index).counts
@@ -48,26 +49,28 @@ final class FaultInjector: Sendable {
   }
 
   /// Returns the combined effect of the active faults on a request.
-  func strike(_ request: RequestAttributes) -> FaultStrike {
+  func outcome(for request: RequestAttributes) -> FaultOutcome {
     entries.withLock { entries in
-      var strike = FaultStrike()
+      var outcome = FaultOutcome()
       for index in entries.inForce.indices
-      where entries.inForce[index].fault.means(request) && entries.inForce[index].isHit() {
-        strike.add(entries.inForce[index].fault.effect)
+      where entries.inForce[index].fault.applies(to: request)
+        && entries.inForce[index].recordMatch()
+      {
+        outcome.add(entries.inForce[index].fault.effect)
       }
-      return strike
+      return outcome
     }
   }
 }
 
 /// The number of requests that matched a fault, and the number that it affected.
 package struct FaultCounts: Sendable, Hashable {
-  package var seen = 0
-  package var hits = 0
+  package var matched = 0
+  package var affected = 0
 }
 
 /// A SplitMix64 generator, so that the same seed produces the same faults.
-private struct FaultGenerator: RandomNumberGenerator {
+private struct SplitMix64Generator: RandomNumberGenerator {
   var state: UInt64
 
   mutating func next() -> UInt64 {
@@ -80,28 +83,28 @@ private struct FaultGenerator: RandomNumberGenerator {
 }
 
 /// The combined effect of all faults on one request.
-struct FaultStrike: Sendable {
+struct FaultOutcome: Sendable {
   enum Decision: Sendable, Hashable {
-    case refusal(code: Int, retryAfter: Int?)
+    case rejection(code: Int, retryAfter: Int?)
     case gone
-    case reset(afterwards: Bool)
+    case reset(afterProcessing: Bool)
     /// Closes the watch after the given number of events.
-    case cut(Int)
+    case closeWatch(Int)
   }
 
   private(set) var delay = Duration.zero
-  private(set) var answerDelay = Duration.zero
+  private(set) var responseDelay = Duration.zero
   private(set) var decision: Decision?
 
   mutating func add(_ effect: Fault.Effect) {
     switch effect {
-    case .latency(let duration, afterwards: false): delay += duration
-    case .latency(let duration, afterwards: true): answerDelay += duration
-    case .status(let code, let seconds): decide(.refusal(code: code, retryAfter: seconds))
-    case .conflict: decide(.refusal(code: 409, retryAfter: nil))
+    case .latency(let duration, afterProcessing: false): delay += duration
+    case .latency(let duration, afterProcessing: true): responseDelay += duration
+    case .status(let code, let seconds): decide(.rejection(code: code, retryAfter: seconds))
+    case .conflict: decide(.rejection(code: 409, retryAfter: nil))
     case .gone: decide(.gone)
-    case .reset(let afterwards): decide(.reset(afterwards: afterwards))
-    case .cutWatch(let events): decide(.cut(events))
+    case .reset(let afterProcessing): decide(.reset(afterProcessing: afterProcessing))
+    case .closeWatch(let events): decide(.closeWatch(events))
     }
   }
 

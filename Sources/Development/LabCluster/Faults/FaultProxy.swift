@@ -35,13 +35,13 @@ package final class FaultProxy: Sendable {
     }
 
     /// Closes the connections of all open watches.
-    package func cutWatches() {
+    package func closeWatches() {
       for watch in watches.withLock({ Array($0.values) }) { watch.close(promise: nil) }
     }
   }
 
-  private static let bodyLimit = 16 << 20
-  private static let started = Task { try await start() }
+  private static let maximumBodySize = 16 << 20
+  private static let startTask = Task { try await start() }
 
   private let port: Int
   private let http: HTTPClient
@@ -62,7 +62,7 @@ package final class FaultProxy: Sendable {
 
   /// Opens a route to the API server at a URL. The first one starts the proxy.
   package static func open(to server: String) async throws -> Route {
-    let proxy = try await started.value
+    let proxy = try await startTask.value
     return proxy.routes.withLock { routes in
       let name = "\(routes.count)"
       let route = Route(url: "http://127.0.0.1:\(proxy.port)/\(name)", server: server)
@@ -103,43 +103,43 @@ package final class FaultProxy: Sendable {
   ) async throws {
     let parts = (request.head.path ?? "").split(separator: "/", maxSplits: 1)
     guard parts.count == 2, let route = routes.withLock({ $0[String(parts[0])] }) else {
-      throw ConnectionCut()
+      throw ConnectionAborted()
     }
     let authorization = request.headers[.authorization]?.split(separator: " ") ?? []
     let attributes = RequestAttributes(
       method: request.method.rawValue, target: String(parts[1]),
       token: authorization.last.map(String.init))
-    let strike = route.faults.strike(attributes)
-    if strike.delay > .zero { try await Task.sleep(for: strike.delay) }
+    let outcome = route.faults.outcome(for: attributes)
+    if outcome.delay > .zero { try await Task.sleep(for: outcome.delay) }
     var limit = Int.max
-    switch strike.decision {
-    case .reset(afterwards: false): throw ConnectionCut()
-    case .refusal(let code, let seconds):
+    switch outcome.decision {
+    case .reset(afterProcessing: false): throw ConnectionAborted()
+    case .rejection(let code, let seconds):
       return try await writer.write(Self.status(code), code: code, retryAfter: seconds)
     case .gone where attributes.verb != "watch":
       return try await writer.write(Self.status(410), code: 410)
     case .gone:
       return try await writer.write(["type": "ERROR", "object": Self.status(410)], code: 200)
-    case .cut(let events): limit = events
-    case .reset(afterwards: true), nil: break
+    case .closeWatch(let events): limit = events
+    case .reset(afterProcessing: true), nil: break
     }
 
     var forwarded = HTTPClientRequest(url: "\(route.server)/\(parts[1])")
     forwarded.method = HTTPMethod(rawValue: request.method.rawValue)
-    for field in request.headers where !Self.ownFields.contains(field.name) {
+    for field in request.headers where !Self.hopByHopFields.contains(field.name) {
       forwarded.headers.add(name: field.name.rawName, value: field.value)
     }
     if attributes.verb != "watch" {
-      let body = try await request.body.collect(upTo: Self.bodyLimit)
+      let body = try await request.body.collect(upTo: Self.maximumBodySize)
       if body.readableBytes > 0 { forwarded.body = .bytes(body) }
     }
-    let answer = try await http.execute(forwarded, deadline: .distantFuture)
-    if strike.answerDelay > .zero { try await Task.sleep(for: strike.answerDelay) }
-    if strike.decision == .reset(afterwards: true) { throw ConnectionCut() }
+    let upstreamResponse = try await http.execute(forwarded, deadline: .distantFuture)
+    if outcome.responseDelay > .zero { try await Task.sleep(for: outcome.responseDelay) }
+    if outcome.decision == .reset(afterProcessing: true) { throw ConnectionAborted() }
 
-    var head = HTTPResponse(status: .init(code: Int(answer.status.code)))
-    for (name, value) in answer.headers {
-      guard let name = HTTPField.Name(name), !Self.ownFields.contains(name) else { continue }
+    var head = HTTPResponse(status: .init(code: Int(upstreamResponse.status.code)))
+    for (name, value) in upstreamResponse.headers {
+      guard let name = HTTPField.Name(name), !Self.hopByHopFields.contains(name) else { continue }
       head.headerFields.append(HTTPField(name: name, value: value))
     }
     // Hummingbird closes the connection when a watch ends. Without this header, the client would reuse the connection
@@ -147,23 +147,23 @@ package final class FaultProxy: Sendable {
     if attributes.verb == "watch" { head.headerFields[.connection] = "close" }
     var output = try await writer.writeHead(head)
     guard attributes.verb == "watch" else {
-      for try await chunk in answer.body { try await output.write(chunk) }
+      for try await chunk in upstreamResponse.body { try await output.write(chunk) }
       return try await output.finish(nil)
     }
     route.watches.withLock { $0[ObjectIdentifier(channel)] = channel }
     defer { _ = route.watches.withLock { $0.removeValue(forKey: ObjectIdentifier(channel)) } }
     // Cancel the upstream watch when the client disconnects.
-    let body = answer.body
+    let body = upstreamResponse.body
     let isProtobuf = head.headerFields[.contentType]?.contains("protobuf") == true
     try await request.body.consumeWithCancellationOnInboundClose { [output] _ in
       var (output, left, received) = (output, limit, ByteBuffer())
-      guard left > 0 else { throw ConnectionCut() }
+      guard left > 0 else { throw ConnectionAborted() }
       for try await var chunk in body {
         received.writeBuffer(&chunk)
         while let event = received.readWatchEvent(isProtobuf: isProtobuf) {
           try await output.write(event)
           left -= 1
-          guard left > 0 else { throw ConnectionCut() }
+          guard left > 0 else { throw ConnectionAborted() }
         }
         received.discardReadBytes()
       }
@@ -172,7 +172,7 @@ package final class FaultProxy: Sendable {
   }
 
   /// The hop-by-hop header fields, which are not forwarded.
-  private static let ownFields: Set<HTTPField.Name> = [
+  private static let hopByHopFields: Set<HTTPField.Name> = [
     .connection, .contentLength, .transferEncoding,
   ]
 
@@ -208,11 +208,11 @@ package struct InjectedFault: Sendable {
 
   /// Deactivates the fault and returns its counters.
   @discardableResult
-  package func end() -> FaultCounts { faults.end(id) }
+  package func remove() -> FaultCounts { faults.remove(id) }
 }
 
 /// An error that closes the connection without sending anything more.
-private struct ConnectionCut: Error {}
+private struct ConnectionAborted: Error {}
 
 extension ByteBuffer {
   /// Reads one complete event with its framing: a line of JSON, or a four-byte length followed by a Protobuf message.

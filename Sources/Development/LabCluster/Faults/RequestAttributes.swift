@@ -12,7 +12,7 @@ struct RequestAttributes: Sendable, Hashable {
   /// The user name from a service account token. Empty for all other clients.
   var user = ""
   /// Whether the request continues a paginated list.
-  var isPage = false
+  var isContinuation = false
 
   /// - Parameters:
   ///   - target: The path and query.
@@ -40,7 +40,7 @@ struct RequestAttributes: Sendable, Hashable {
     resource = rest.first ?? ""
     subresource = rest.dropFirst(2).joined(separator: "/")
     let hasName = rest.count > 1
-    isPage = query.contains { $0.hasPrefix("continue=") && $0 != "continue=" }
+    isContinuation = query.contains { $0.hasPrefix("continue=") && $0 != "continue=" }
     switch method {
     case "POST": verb = "create"
     case "PUT": verb = "update"
@@ -65,25 +65,25 @@ struct RequestAttributes: Sendable, Hashable {
 
 extension Fault {
   /// Returns whether the fault applies to the request.
-  func means(_ request: RequestAttributes) -> Bool {
-    if effect == .gone, request.verb == "list", !request.isPage { return false }
+  func applies(to request: RequestAttributes) -> Bool {
+    if effect == .gone, request.verb == "list", !request.isContinuation { return false }
     func allows(_ values: [String], _ value: String) -> Bool {
       values.isEmpty || values.contains(value)
     }
     return !request.verb.isEmpty
-      && allows(match.verbs.isEmpty ? effect.usualVerbs : match.verbs, request.verb)
-      && (match.resources.isEmpty || match.resources.contains(where: request.isFor))
+      && allows(match.verbs.isEmpty ? effect.defaultVerbs : match.verbs, request.verb)
+      && (match.resources.isEmpty || match.resources.contains(where: request.matchesResource))
       && allows(match.namespaces, request.namespace) && allows(match.users, request.user)
   }
 }
 
 extension Fault.Effect {
   /// The default verbs for a match that specifies none. An empty list matches all verbs.
-  fileprivate var usualVerbs: [String] {
+  fileprivate var defaultVerbs: [String] {
     switch self {
     case .conflict: ["update", "patch"]
     case .gone: ["watch", "list"]
-    case .cutWatch: ["watch"]
+    case .closeWatch: ["watch"]
     case .latency, .status, .reset: []
     }
   }
@@ -92,7 +92,7 @@ extension Fault.Effect {
 extension RequestAttributes {
   /// Returns whether the request is for a resource such as `pods`, `pods/status`, `deployments.apps` or
   /// `deployments.apps/scale`.
-  fileprivate func isFor(_ text: String) -> Bool {
+  fileprivate func matchesResource(_ text: String) -> Bool {
     let parts = text.split(separator: "/", maxSplits: 1)
     guard let named = parts.first, parts.dropFirst().first ?? "" == subresource else {
       return false

@@ -6,7 +6,7 @@ struct ChartSetting {
   var name: String
   var description: String
   /// The default. Nil for a group of values.
-  var standard: JSONValue?
+  var defaultValue: JSONValue?
   /// The JSON Schema that the value must satisfy.
   var schema: JSONValue = [:]
   /// Whether the templates require the value.
@@ -22,7 +22,7 @@ struct ChartSetting {
         members: [
           ChartSetting(
             name: "repository", description: "Image repository, without a tag or digest.",
-            standard: .string(repository), schema: ["type": "string", "minLength": 1],
+            defaultValue: .string(repository), schema: ["type": "string", "minLength": 1],
             isRequired: true),
           ChartSetting(
             name: "tag",
@@ -30,13 +30,13 @@ struct ChartSetting {
               Image tag, or a digest that starts with `sha256:`. If empty, the tag is `v` \
               followed by the chart's appVersion.
               """,
-            standard: "", schema: HelmChart.text),
+            defaultValue: "", schema: HelmChart.stringSchema),
         ]),
       ChartSetting(
         name: "imagePullSecrets",
         description:
           "Secrets for pulling the image from a private registry, as a list of `name` entries.",
-        standard: [],
+        defaultValue: [],
         schema: [
           "type": ["array", "null"],
           "items": [
@@ -50,16 +50,16 @@ struct ChartSetting {
           Number of replicas of the operator and of the webhook server. The operator uses \
           leader election, so only one replica is active.
           """,
-        standard: 1, schema: ["type": ["integer", "null"], "minimum": 0]),
+        defaultValue: 1, schema: ["type": ["integer", "null"], "minimum": 0]),
       ChartSetting(
         name: "spec",
         description:
           "Spec of the MetalLB resource. Run `kubectl explain metallb.spec` for its fields.",
-        standard: [:]),
+        defaultValue: [:]),
       ChartSetting(
         name: "environment",
         description: "Additional environment variables for the operator, such as `METRICS_PORT`.",
-        standard: [:],
+        defaultValue: [:],
         schema: [
           "type": ["object", "null"], "propertyNames": ["pattern": "^[A-Za-z_][A-Za-z0-9_]*$"],
           "additionalProperties": ["type": ["string", "number", "boolean", "null"]],
@@ -72,18 +72,19 @@ struct ChartSetting {
         members: [
           ChartSetting(
             name: "enabled", description: "Create NetworkPolicies for the MetalLB Pods.",
-            standard: true,
-            schema: HelmChart.flag)
+            defaultValue: true,
+            schema: HelmChart.booleanSchema)
         ]),
-      pods("operator", "the operator"), pods("webhookServer", "the webhook server"),
-      pods("crdJob", "the Job that updates the CRDs"),
+      podSettings("operator", "the operator"), podSettings("webhookServer", "the webhook server"),
+      podSettings("crdJob", "the Job that updates the CRDs"),
     ]
   }
 
   /// Returns the group of values for the placement and the resources of one workload.
-  private static func pods(_ name: String, _ workload: String) -> ChartSetting {
+  private static func podSettings(_ name: String, _ workload: String) -> ChartSetting {
     func member(_ name: String, _ description: String, schema: JSONValue) -> ChartSetting {
-      ChartSetting(name: name, description: description, standard: JSONValue.null, schema: schema)
+      ChartSetting(
+        name: name, description: description, defaultValue: JSONValue.null, schema: schema)
     }
     func field(_ path: String) -> JSONValue {
       let steps = path.replacing(".", with: "/properties/")
@@ -116,17 +117,17 @@ struct ChartSetting {
   var paths: [String] { [name] + members.flatMap(\.paths).map { "\(name).\($0)" } }
 
   /// The lines of `values.yaml`.
-  func lines(indent: String = "") -> [String] {
-    let value = standard.map { " \($0.jsonText)" } ?? ""
+  func valuesLines(indent: String = "") -> [String] {
+    let value = defaultValue.map { " \($0.jsonText)" } ?? ""
     return ["\(indent)# \(description)", "\(indent)\(name):\(value)"]
-      + members.flatMap { $0.lines(indent: "\(indent)  ") }
+      + members.flatMap { $0.valuesLines(indent: "\(indent)  ") }
   }
 
   /// The rows of a table: path, default and description.
-  func rows(prefix: String = "") -> [String] {
-    let value = standard.map { "`\($0.jsonText)`" } ?? ""
+  func readmeRows(prefix: String = "") -> [String] {
+    let value = defaultValue.map { "`\($0.jsonText)`" } ?? ""
     return ["| `\(prefix)\(name)` | \(value) | \(description) |"]
-      + members.flatMap { $0.rows(prefix: "\(prefix)\(name).") }
+      + members.flatMap { $0.readmeRows(prefix: "\(prefix)\(name).") }
   }
 
   /// The setting with its members as JSON Schema.

@@ -22,7 +22,7 @@ struct ClusterServiceVersion {
         "name": .string(Self.name),
         // Operator Lifecycle Manager (OLM) replaces this value.
         "namespace": "placeholder",
-        "labels": .strings(architectures),
+        "labels": .strings(architectureLabels),
         "annotations": .strings(try annotations()),
       ],
       "spec": [
@@ -45,22 +45,22 @@ struct ClusterServiceVersion {
         "customresourcedefinitions": [
           "owned": .array(try definitions().flatMap(\.descriptions))
         ],
-        "install": ["strategy": "deployment", "spec": try strategy()],
+        "install": ["strategy": "deployment", "spec": try installStrategy()],
         "webhookdefinitions": .array(webhookDefinitions()),
         "relatedImages": .array(relatedImages),
       ],
     ]
   }
 
-  private func definitions() throws -> [OwnedDefinition] {
-    try OwnedDefinition.all(namespace: installation.namespace)
+  private func definitions() throws -> [OwnedCRD] {
+    try OwnedCRD.all(namespace: installation.namespace)
   }
 
   private func annotations() throws -> [String: String] {
-    let internalKinds = try definitions().filter { !$0.isWrittenByPeople }.map(\.name)
+    let internalKinds = try definitions().filter { !$0.isUserFacing }.map(\.name)
     let namespace = installation.namespace
     return [
-      "alm-examples": BundleExamples.all(namespace: namespace).prettyText(),
+      "alm-examples": BundleExamples.all(namespace: namespace).prettyPrinted(),
       "capabilities": "Full Lifecycle",
       "categories": "Networking",
       "certified": "false",
@@ -85,12 +85,12 @@ struct ClusterServiceVersion {
     ]
   }
 
-  private let architectures = [
+  private let architectureLabels = [
     "operatorframework.io/arch.amd64": "supported", "operatorframework.io/arch.arm64": "supported",
     "operatorframework.io/os.linux": "supported",
   ]
 
-  private func strategy() throws -> JSONValue {
+  private func installStrategy() throws -> JSONValue {
     let objects = try installation.objects()
     let permissions = BundlePermissions(objects, namespace: installation.namespace)
     return [
@@ -108,7 +108,7 @@ struct ClusterServiceVersion {
 
   private func webhookDefinitions() -> [JSONValue] {
     let servers = [
-      (WebhookServerNames.operator, OperatorDeployment.nameInBundle),
+      (WebhookServerNames.operator, OperatorDeployment.bundleDeploymentName),
       (.controller, WebhookServerNames.controllerDeployment),
     ]
     return servers.flatMap { names, deployment in
@@ -120,7 +120,7 @@ struct ClusterServiceVersion {
         definition["rules"] = [WebhookRegistrations.rule(webhook)]
         return definition
       }
-        + names.convertedDefinitions.map { converted in
+        + names.convertedCRDs.map { converted in
           let path = WebhookServerNames.conversionPath
           var definition = Self.webhook("c\(converted)", path, deployment)
           definition["type"] = "ConversionWebhook"

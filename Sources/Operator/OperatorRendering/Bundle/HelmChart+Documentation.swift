@@ -3,10 +3,10 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The chart's documentation: `values.yaml` and `README.md`.
+/// The chart's documentation: `valuesYAML.yaml` and `README.md`.
 extension HelmChart {
-  static func values(settings: [ChartSetting]) -> String {
-    let groups = settings.map { $0.lines().joined(separator: "\n") }
+  static func valuesYAML(settings: [ChartSetting]) -> String {
+    let groups = settings.map { $0.valuesLines().joined(separator: "\n") }
     return groups.joined(separator: "\n\n") + """
 
 
@@ -18,7 +18,7 @@ extension HelmChart {
 
   static func readme(settings: [ChartSetting]) throws -> String {
     let own = Set(settings.flatMap(\.paths))
-    let upstreams = DocumentedValue.all.filter { !own.contains($0.path) }
+    let upstreamValues = DocumentedValue.all.filter { !own.contains($0.path) }
     return """
       # MetalLB Helm chart
 
@@ -30,7 +30,7 @@ extension HelmChart {
 
       | Value | Default | Description |
       |---|---|---|
-      \(settings.flatMap { $0.rows() }.joined(separator: "\n"))
+      \(settings.flatMap { $0.readmeRows() }.joined(separator: "\n"))
 
       ## Fields of `spec`
 
@@ -38,7 +38,7 @@ extension HelmChart {
 
       | Field | Description |
       |---|---|
-      \(try describedFields().joined(separator: "\n"))
+      \(try specFieldRows().joined(separator: "\n"))
 
       ## Values from the upstream chart
 
@@ -46,18 +46,18 @@ extension HelmChart {
 
       | Value | Maps to |
       |---|---|
-      \(effects(of: upstreams).joined(separator: "\n"))
+      \(supportedValueRows(for: upstreamValues).joined(separator: "\n"))
 
       The following values are accepted but have no effect.
 
       | Value | Reason |
       |---|---|
-      \(ignored(of: upstreams).joined(separator: "\n"))
+      \(ignoredValueRows(for: upstreamValues).joined(separator: "\n"))
 
       """
   }
 
-  private static func describedFields() throws -> [String] {
+  private static func specFieldRows() throws -> [String] {
     let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
     let schema = versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
@@ -67,7 +67,7 @@ extension HelmChart {
     }
   }
 
-  private static func effects(of values: [DocumentedValue]) -> [String] {
+  private static func supportedValueRows(for values: [DocumentedValue]) -> [String] {
     values.filter { $0.ignored == nil }.map(\.path).sorted().map { path in
       let effect =
         fields[path].map { "`spec.\($0)`" } ?? variables[path].map { "`environment.\($0)`" }
@@ -93,7 +93,7 @@ extension HelmChart {
   }
 
   /// Returns one table row per reason. Large groups of values are summarized instead of listed individually.
-  private static func ignored(of values: [DocumentedValue]) -> [String] {
+  private static func ignoredValueRows(for values: [DocumentedValue]) -> [String] {
     var paths: [String: Set<String>] = [:]
     for value in values {
       guard let reason = value.ignored?.reason else { continue }

@@ -10,28 +10,28 @@ import MetalLBAPI
 /// refer to this schema.
 extension HelmChart {
   /// A string. Integers are also accepted, because `--set image.tag=7` produces one.
-  static let text: JSONValue = ["type": ["string", "integer", "null"]]
-  static let flag: JSONValue = ["type": ["boolean", "null"]]
-  private static let labels: JSONValue = [
+  static let stringSchema: JSONValue = ["type": ["string", "integer", "null"]]
+  static let booleanSchema: JSONValue = ["type": ["boolean", "null"]]
+  private static let labelsSchema: JSONValue = [
     "type": ["object", "null"], "additionalProperties": ["type": ["string", "number", "boolean"]],
   ]
-  private static let texts: JSONValue = [
+  private static let stringListSchema: JSONValue = [
     "type": ["string", "array", "null"], "items": ["type": ["string", "integer"]],
   ]
-  private static let port: JSONValue = [
+  private static let portSchema: JSONValue = [
     "type": ["integer", "string", "null"], "minimum": 1, "maximum": 65535, "pattern": "^[0-9]+$",
   ]
 
   static func schema(settings: [ChartSetting]) throws -> JSONValue {
-    let object = try objectSchema()
+    let object = try specSchema()
     var schema: JSONValue = [:]
     for value in DocumentedValue.all {
       let path = value.path.split(separator: ".").flatMap { ["properties", String($0)] }
       schema[path: path] =
         value.ignored.map { ["description": .string("Has no effect: \($0.reason).")] }
-        ?? form(of: value.path, in: object)
+        ?? valueSchema(for: value.path, in: object)
     }
-    schema = closed(schema, isOpen: false)
+    schema = rejectingUnknownKeys(schema, isOpen: false)
     for setting in settings {
       var own = setting.completeSchema
       // Merge in the members of the upstream chart's group with the same name.
@@ -53,19 +53,19 @@ extension HelmChart {
   }
 
   /// Returns the schema of a supported upstream chart value.
-  private static func form(of path: String, in object: JSONValue) -> JSONValue {
-    if let field = fields[path] { return form(ofField: field, in: object) }
+  private static func valueSchema(for path: String, in object: JSONValue) -> JSONValue {
+    if let field = fields[path] { return fieldSchema(for: field, in: object) }
     if let variable = variables[path] {
-      if variable.hasSuffix("_PORT") { return port }
-      return variable.hasPrefix("TLS_") ? texts : flag
+      if variable.hasSuffix("_PORT") { return portSchema }
+      return variable.hasPrefix("TLS_") ? stringListSchema : booleanSchema
     }
     switch path.split(separator: ".").last {
-    case "enabled", "external": return flag
-    case "repository", "tag": return text
-    case "port", "apiPort": return port
-    case "logLevel": return form(ofField: "logLevel", in: object)
+    case "enabled", "external": return booleanSchema
+    case "repository", "tag": return stringSchema
+    case "port", "apiPort": return portSchema
+    case "logLevel": return fieldSchema(for: "logLevel", in: object)
     case "configInline": return ["type": ["object", "null"]]
-    case "additionalLabels": return labels
+    case "additionalLabels": return labelsSchema
     case "validationFailurePolicy":
       return ["type": ["string", "null"], "enum": ["Fail", "Ignore", .null]]
     case "thresholds": return ["type": ["array", "null"]]
@@ -73,12 +73,12 @@ extension HelmChart {
     }
   }
 
-  private static func form(ofField path: String, in object: JSONValue) -> JSONValue {
+  private static func fieldSchema(for path: String, in object: JSONValue) -> JSONValue {
     // Upstream's chart accepts a comma-separated list here.
-    if path.hasSuffix("alwaysBlock") { return texts }
-    let place = path.split(separator: ".").flatMap { ["properties", String($0)] }
-    guard let pattern = object[path: place + ["pattern"]]?.stringValue else {
-      return ["$ref": .string("#/properties/spec/\(place.joined(separator: "/"))")]
+    if path.hasSuffix("alwaysBlock") { return stringListSchema }
+    let schemaPath = path.split(separator: ".").flatMap { ["properties", String($0)] }
+    guard let pattern = object[path: schemaPath + ["pattern"]]?.stringValue else {
+      return ["$ref": .string("#/properties/spec/\(schemaPath.joined(separator: "/"))")]
     }
     // In upstream's chart, an empty string means unset.
     return ["type": ["string", "null"], "pattern": .string("^$|\(pattern)")]
@@ -86,7 +86,7 @@ extension HelmChart {
 
   /// Turns every group into an object that allows only known keys. The subchart's values stay open, because upstream's
   /// chart passes them through and they have no effect here.
-  private static func closed(_ schema: JSONValue, isOpen: Bool) -> JSONValue {
+  private static func rejectingUnknownKeys(_ schema: JSONValue, isOpen: Bool) -> JSONValue {
     guard let members = schema["properties"]?.objectValue, schema["type"] == nil else {
       return schema
     }
@@ -94,33 +94,34 @@ extension HelmChart {
     result["type"] = ["object", "null"]
     if !isOpen { result["additionalProperties"] = false }
     for (name, member) in members {
-      result[path: ["properties", name]] = closed(member, isOpen: isOpen || name == "frr-k8s")
+      result[path: ["properties", name]] = rejectingUnknownKeys(
+        member, isOpen: isOpen || name == "frr-k8s")
     }
     return result
   }
 
   /// The schema of `spec` in the MetalLB object.
-  private static func objectSchema() throws -> JSONValue {
+  private static func specSchema() throws -> JSONValue {
     let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
     let path = ["schema", "openAPIV3Schema", "properties", "spec"]
-    return orNull(strict(versions?[0]?[path: path] ?? [:]))
+    return nullable(strictSchema(versions?[0]?[path: path] ?? [:]))
   }
 
   /// Converts a CRD schema to JSON Schema. Kubernetes silently prunes unknown fields, but this schema rejects them.
-  private static func strict(_ schema: JSONValue) -> JSONValue {
+  private static func strictSchema(_ schema: JSONValue) -> JSONValue {
     var result: JSONValue = [:]
     for key in ["description", "enum", "maximum", "minimum", "pattern", "required", "type"] {
       result[key] = schema[key]
     }
     if schema["x-kubernetes-int-or-string"] == true { result["type"] = ["integer", "string"] }
-    if let items = schema["items"] { result["items"] = strict(items) }
+    if let items = schema["items"] { result["items"] = strictSchema(items) }
     if let values = schema["additionalProperties"], values.objectValue != nil {
-      result["additionalProperties"] = strict(values)
+      result["additionalProperties"] = strictSchema(values)
     }
     guard let members = schema["properties"]?.objectValue else { return result }
     for (name, member) in members {
-      result[path: ["properties", name]] = orNull(strict(member))
+      result[path: ["properties", name]] = nullable(strictSchema(member))
     }
     if schema["x-kubernetes-preserve-unknown-fields"] != true {
       result["additionalProperties"] = false
@@ -129,7 +130,7 @@ extension HelmChart {
   }
 
   /// Allows null, which both Helm and Kubernetes treat as absent.
-  private static func orNull(_ schema: JSONValue) -> JSONValue {
+  private static func nullable(_ schema: JSONValue) -> JSONValue {
     var result = schema
     if let type = schema["type"] { result["type"] = .array((type.arrayValue ?? [type]) + ["null"]) }
     if let values = schema["enum"]?.arrayValue { result["enum"] = .array(values + [.null]) }

@@ -21,16 +21,16 @@ package enum HelmChart {
       repository: try ImageReference(Installation.defaultImage).repository)
     var files = [
       OperatorBundle.File(path: "Chart.yaml", text: try metadata.yamlText()),
-      OperatorBundle.File(path: "values.yaml", text: values(settings: settings)),
+      OperatorBundle.File(path: "values.yaml", text: valuesYAML(settings: settings)),
       OperatorBundle.File(
-        path: "values.schema.json", text: try schema(settings: settings).prettyText()),
+        path: "values.schema.json", text: try schema(settings: settings).prettyPrinted()),
       OperatorBundle.File(path: "README.md", text: try readme(settings: settings)),
       OperatorBundle.File(
-        path: "files/values.json", text: knownValues(settings: settings).prettyText() + "\n"),
+        path: "files/values.json", text: knownValues(settings: settings).prettyPrinted() + "\n"),
       OperatorBundle.File(path: "templates/operator.yaml", text: try operatorTemplate()),
     ]
     files += templates(substituting: [
-      "@VARIABLES@": dictionary(variables), "@FIELDS@": dictionary(fields),
+      "@VARIABLES@": templateDict(variables), "@FIELDS@": templateDict(fields),
       "@DEFAULT_RESOURCES@": Installation.defaultResources.jsonText,
       "@CRD_NAMES@": JSONValue.array(names).jsonText,
     ])
@@ -114,7 +114,7 @@ package enum HelmChart {
     return .object(known)
   }
 
-  private static func dictionary(_ entries: [String: String]) -> String {
+  private static func templateDict(_ entries: [String: String]) -> String {
     let words = entries.sorted { $0.key < $1.key }.map { "\"\($0.key)\" \"\($0.value)\"" }
     return "(dict \(words.joined(separator: " ")))"
   }

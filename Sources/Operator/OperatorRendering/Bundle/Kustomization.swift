@@ -7,17 +7,17 @@ import KubernetesYAML
 /// declare the remaining references: RBAC rules that name specific webhook configurations and roles, the conversion
 /// webhook's Service, and the images in the operator's environment.
 package enum Kustomization {
-  private static let references = "kustomize-references.yaml"
+  private static let referencesFileName = "kustomize-references.yaml"
 
   /// All files, by path.
   package static func files() throws -> [OperatorBundle.File] {
     let base: JSONValue = [
       "apiVersion": "kustomize.config.k8s.io/v1beta1", "kind": "Kustomization",
-      "resources": ["metallb-operator.yaml"], "configurations": [.string(references)],
+      "resources": ["metallb-operator.yaml"], "configurations": [.string(referencesFileName)],
     ]
     return [
       .init(path: "kustomization.yaml", text: try base.yamlText()),
-      .init(path: references, text: try configuration.yamlText()),
+      .init(path: referencesFileName, text: try configuration.yamlText()),
     ]
   }
 

@@ -16,7 +16,7 @@ enum MetalLBForm {
     var common = visible.compactMap { path in fields.first { $0.path == path } }
     // The CRD has no enum for this field, like upstream's CRD.
     for index in common.indices where common[index].path == "bgpBackend" {
-      common[index].values = BGPBackend.allCases.map(\.rawValue)
+      common[index].enumValues = BGPBackend.allCases.map(\.rawValue)
     }
     let others = fields.filter { !visible.contains($0.path) && !$0.isInKubernetesType }
     return common

@@ -8,7 +8,7 @@ struct SchemaField: Sendable, Hashable {
   /// `string`, `object` …; `nil` if the schema allows several.
   var type: String?
   /// Values of an enumeration.
-  var values: [String]
+  var enumValues: [String]
   /// How a console's form shows the field; `nil` to always show it.
   var visibility: Visibility?
 
@@ -32,7 +32,7 @@ struct SchemaField: Sendable, Hashable {
       let field = SchemaField(
         path: path, description: schema["description"]?.stringValue,
         type: schema["type"]?.stringValue,
-        values: schema["enum"]?.arrayValue?.compactMap(\.stringValue) ?? [])
+        enumValues: schema["enum"]?.arrayValue?.compactMap(\.stringValue) ?? [])
       var inner: [SchemaField] = []
       if let members = schema["properties"] { inner = fields(members, prefix: path) }
       if let members = schema[path: ["items", "properties"]] {
@@ -51,7 +51,7 @@ struct SchemaField: Sendable, Hashable {
   }
 
   /// The controls with which a console shows the field.
-  var controls: [String] {
+  var xDescriptors: [String] {
     if path == "conditions" { return ["urn:alm:descriptor:io.kubernetes.conditions"] }
     return (widgets + [visibility?.rawValue].compactMap(\.self)).map {
       "urn:alm:descriptor:com.tectonic.ui:\($0)"
@@ -65,8 +65,8 @@ struct SchemaField: Sendable, Hashable {
     case "integer": return ["number"]
     case "string":
       // Some CamelCase values also have a lowercase spelling, which is accepted only for compatibility.
-      let choices = values.filter { value in
-        !values.contains { $0 != value && $0.lowercased() == value }
+      let choices = enumValues.filter { value in
+        !enumValues.contains { $0 != value && $0.lowercased() == value }
       }
       return choices.isEmpty ? ["text"] : choices.map { "select:\($0)" }
     default: return []

@@ -27,7 +27,7 @@ package struct ExistingWorkload: Sendable {
   ]
 
   /// The value of a variable that comes from a ConfigMap or a Secret.
-  static let unresolved = "(valueFrom)"
+  static let unresolvedValue = "(valueFrom)"
 
   /// Returns `nil` if the object has no container for the component, and therefore does not belong to MetalLB.
   package init?(_ component: String, _ value: JSONValue) {
@@ -91,7 +91,7 @@ package struct ExistingWorkload: Sendable {
     var variables: [String: String] = [:]
     for variable in container.env ?? [] {
       variables[variable.name] =
-        variable.valueFrom.map { $0.fieldRef?.fieldPath ?? unresolved } ?? variable.value ?? ""
+        variable.valueFrom.map { $0.fieldRef?.fieldPath ?? unresolvedValue } ?? variable.value ?? ""
     }
     var flags: [String: String] = [:]
     var arguments = ((container.command ?? []) + (container.args ?? []))[...]

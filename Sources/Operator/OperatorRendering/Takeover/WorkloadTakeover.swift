@@ -13,7 +13,7 @@ package struct WorkloadTakeover: Sendable {
 
   package struct LostSetting: Sendable, Hashable, CustomStringConvertible {
     /// How to keep a setting.
-    package enum Remedy: Sendable, Hashable {
+    package enum Remediation: Sendable, Hashable {
       /// Set this field of the MetalLB resource.
       case field(String)
       /// Set this variable in the operator's environment.
@@ -28,11 +28,11 @@ package struct WorkloadTakeover: Sendable {
     package var name: String
     /// The value, if it is short and cannot be a credential.
     package var value: String?
-    package var remedy: Remedy
+    package var remediation: Remediation
 
     package var description: String {
       let advice =
-        switch remedy {
+        switch remediation {
         case .field(let path): "set \(path)"
         case .variable(let name, let value): "set \(name)=\(value) in the operator's environment"
         case .unsupported: "the operator has no equivalent"
@@ -118,15 +118,15 @@ package struct WorkloadTakeover: Sendable {
   private mutating func compareOptions(_ old: ExistingWorkload, _ new: ExistingWorkload) {
     for (name, value) in old.options.sorted(by: { $0.key < $1.key })
     where value != new.options[name] && !isDefault(name, value, of: old) {
-      let isKnown = value != ExistingWorkload.unresolved && !value.contains("$(")
-      let remedy = isKnown ? preserve(option: name, value) : .unsupported
+      let isKnown = value != ExistingWorkload.unresolvedValue && !value.contains("$(")
+      let remediation = isKnown ? preserve(option: name, value) : .unsupported
       // An unknown option can hold a credential, such as the password in a proxy URL.
-      record(name, of: old, value: remedy == .unsupported ? nil : value, remedy)
+      record(name, of: old, value: remediation == .unsupported ? nil : value, remediation)
     }
   }
 
   /// Adds an option to ``preservingSpec``. Returns `nil` if the MetalLB resource already sets the option.
-  private mutating func preserve(option name: String, _ value: String) -> LostSetting.Remedy? {
+  private mutating func preserve(option name: String, _ value: String) -> LostSetting.Remediation? {
     if let variable = Self.operatorVariables[name] { return .variable(variable, value: value) }
     switch name {
     case "--lb-class": return set(\.loadBalancerClass, "loadBalancerClass", to: value)
@@ -147,12 +147,12 @@ package struct WorkloadTakeover: Sendable {
     case "--frrk8s-namespace", "--frrk8s-secret-passthrough":
       let external = BGPBackend.frrK8sExternal.rawValue
       guard ["", external].contains(input.spec.bgpBackend ?? "") else { return nil }
-      let remedy =
+      let remediation =
         name == "--frrk8s-namespace"
         ? set(\.frrk8sConfig.orEmpty.namespace, "frrk8sConfig.namespace", to: value)
         : set(\.frrk8sConfig.orEmpty.secretPassthrough, "frrk8sConfig.secretPassthrough", to: true)
-      if remedy != nil { preservingSpec.bgpBackend = external }
-      return remedy
+      if remediation != nil { preservingSpec.bgpBackend = external }
+      return remediation
     default: return .unsupported
     }
   }
@@ -165,19 +165,19 @@ package struct WorkloadTakeover: Sendable {
       !$0.key.hasSuffix("kubernetes.io/os") || $0.value != "linux"
     }
     if selector.contains(where: { rendered.nodeSelector?[$0.key] != $0.value }) {
-      let remedy =
+      let remediation =
         old.isSpeaker
         ? set(\.nodeSelector, "nodeSelector", to: selector)
         : set(\.controllerNodeSelector, "controllerNodeSelector", to: selector)
-      record("nodeSelector", of: old, remedy)
+      record("nodeSelector", of: old, remediation)
     }
     let tolerations = (pod.tolerations ?? []).filter { rendered.tolerations?.contains($0) != true }
     if !tolerations.isEmpty {
-      let remedy =
+      let remediation =
         old.isSpeaker
         ? set(\.speakerTolerations, "speakerTolerations", to: tolerations)
         : set(\.controllerTolerations, "controllerTolerations", to: tolerations)
-      record("tolerations", of: old, remedy)
+      record("tolerations", of: old, remediation)
     }
     if let affinity = pod.affinity, !affinity.isEmpty {
       preserve(\.affinity, "affinity", affinity, of: old)
@@ -209,8 +209,8 @@ package struct WorkloadTakeover: Sendable {
     let configuration: WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig> =
       old.isSpeaker ? \.speakerConfig.orEmpty : \.controllerConfig.orEmpty
     let path = "\(old.component)Config.\(name)"
-    let remedy = set(configuration.appending(path: field), path, to: value)
-    record(name, of: old, remedy)
+    let remediation = set(configuration.appending(path: field), path, to: value)
+    record(name, of: old, remediation)
   }
 
   /// Pod fields that are compared elsewhere, or that the operator always sets itself.
@@ -278,7 +278,7 @@ package struct WorkloadTakeover: Sendable {
   }
 
   /// The earliest upstream release whose manifests are known to exclude interfaces.
-  private static let firstWithExcludedInterfaces = SemanticVersion(0, 13, 12)
+  private static let firstVersionWithExcludedInterfaces = SemanticVersion(0, 13, 12)
 
   /// Finds defaults that the user has removed from the speakers, and that the operator would restore.
   private mutating func findRemovedDefaults(_ old: ExistingWorkload) {
@@ -295,7 +295,7 @@ package struct WorkloadTakeover: Sendable {
     let tag = (try? ImageReference(old.container.image ?? ""))?.tag ?? ""
     if old.excludedInterfacesConfigMap == nil,
       let version = SemanticVersion(String(tag.drop { $0 == "v" })),
-      version >= Self.firstWithExcludedInterfaces
+      version >= Self.firstVersionWithExcludedInterfaces
     {
       record("no ConfigMap of excluded interfaces", of: old, .unsupported)
     }
@@ -307,24 +307,24 @@ package struct WorkloadTakeover: Sendable {
     guard configMap.metadata.labels[Inventory.label] == nil else { return }
     let object = "ConfigMap \(configMap.metadata.name)"
     // A default expression without its anchors still counts as that default.
-    func core(_ pattern: String) -> String { pattern.filter { $0 != "^" && $0 != "$" } }
+    func withoutAnchors(_ pattern: String) -> String { pattern.filter { $0 != "^" && $0 != "$" } }
     let patterns = ExcludedInterfaces.patterns(in: configMap)
     let defaults = ExcludedInterfaces.patterns
-    let added = patterns.filter { !defaults.map(core).contains(core($0)) }
+    let added = patterns.filter { !defaults.map(withoutAnchors).contains(withoutAnchors($0)) }
     if !added.isEmpty,
-      let remedy = set(
+      let remediation = set(
         \.extensions.orEmpty.excludedInterfaces, "extensions.excludedInterfaces", to: added)
     {
       lostSettings.append(
         LostSetting(
           object: object, name: "entries for \(added.joined(separator: ", "))",
-          remedy: remedy))
+          remediation: remediation))
     }
     // Upstream added the expression for lxc in 0.15.
-    for pattern in defaults where pattern != "^lxc.*" && !patterns.map(core).contains(core(pattern))
-    {
+    for pattern in defaults
+    where pattern != "^lxc.*" && !patterns.map(withoutAnchors).contains(withoutAnchors(pattern)) {
       lostSettings.append(
-        LostSetting(object: object, name: "no entry for \(pattern)", remedy: .unsupported))
+        LostSetting(object: object, name: "no entry for \(pattern)", remediation: .unsupported))
     }
   }
 
@@ -334,18 +334,19 @@ package struct WorkloadTakeover: Sendable {
   /// takes precedence.
   private mutating func set<Value>(
     _ field: WritableKeyPath<MetalLB.Spec, Value?>, _ path: String, to value: Value
-  ) -> LostSetting.Remedy? {
+  ) -> LostSetting.Remediation? {
     guard case .none = input.spec[keyPath: field] else { return nil }
     preservingSpec[keyPath: field] = value
     return .field("spec.\(path)")
   }
 
   private mutating func record(
-    _ name: String, of old: ExistingWorkload, value: String? = nil, _ remedy: LostSetting.Remedy?
+    _ name: String, of old: ExistingWorkload, value: String? = nil,
+    _ remediation: LostSetting.Remediation?
   ) {
-    guard let remedy else { return }
+    guard let remediation else { return }
     lostSettings.append(
-      LostSetting(object: old.description, name: name, value: value, remedy: remedy))
+      LostSetting(object: old.description, name: name, value: value, remediation: remediation))
   }
 }
 

@@ -32,7 +32,7 @@ package struct HandoverPlanner: Sendable, Hashable {
     self.node = node
     self.links = links
     nodes = peers.all.merging([node: HandoverPeers.Peer(links: links, addresses: held)]) { $1 }
-    let isSmall = nodes.count <= SpeakerAnswer.Handover.recommendedChainLength
+    let isSmall = nodes.count <= SpeakerResponse.Handover.recommendedChainLength
     contested = peers.mayBeOutdated && isSmall ? held : nil
   }
 
@@ -65,7 +65,8 @@ package struct HandoverPlanner: Sendable, Hashable {
   }
 
   /// Returns whether the connections of a Service survive a move between any two nodes that may announce it.
-  package func coverage(of service: EligibleService, cluster: ClusterView) -> SpeakerAnswer.Coverage
+  package func coverage(of service: EligibleService, cluster: ClusterView)
+    -> SpeakerResponse.Coverage
   {
     if let reason = cluster.handoverLimitation(of: service) { return .notCovered(reason: reason) }
     let chains = service.addresses.map(chain)
@@ -89,7 +90,7 @@ extension ClusterView {
       let subnets = Set(links.map { $0.link(for: address)?.subnet })
       guard subnets.count <= 1, !subnets.contains(nil) else { return .differentSubnets }
     }
-    return service.facts.hasOnlyTCPPorts ? nil : .unsupportedProtocol
+    return service.info.hasOnlyTCPPorts ? nil : .unsupportedProtocol
   }
 
   /// Returns whether connection handover covers every Service that is advertised on layer 2, so that a failover after a
@@ -113,19 +114,19 @@ extension ClusterView {
     var hasOnlyTCPPorts: Bool
 
     init(_ service: EligibleService, _ nodeSubnets: Set<CIDRBlock>) {
-      let labels = service.facts.labels
+      let labels = service.info.labels
       pool = service.pool.name
       advertisements =
         service.pool.l2Advertisements.map { $0.selectsService(labels: labels) }
         + service.pool.bgpAdvertisements.map { $0.selectsService(labels: labels) }
       families = service.addresses.map(\.family)
       subnets = nodeSubnets.filter { subnet in service.addresses.contains { subnet.contains($0) } }
-      hasOnlyTCPPorts = service.facts.hasOnlyTCPPorts
+      hasOnlyTCPPorts = service.info.hasOnlyTCPPorts
     }
   }
 }
 
-extension ServiceSituation {
+extension ServiceSnapshot {
   /// Removes the nodes that have only terminating endpoints of a Service with `externalTrafficPolicy: Local`, so that
   /// its traffic moves before the Pods exit. Their open connections are handed over.
   ///
@@ -133,13 +134,14 @@ extension ServiceSituation {
   package mutating func drainTerminatingEndpoints(cluster: ClusterView) {
     let terminating = endpoints.terminatingNodes
     guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
-      let service = try? eligibility.get(), service.facts.isLocal,
-      cluster.holders(of: service).isEmpty, cluster.handoverLimitation(of: service) == nil
+      let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
+      cluster.nodesWithAddresses(of: service).isEmpty,
+      cluster.handoverLimitation(of: service) == nil
     else { return }
     let ready = endpoints.nodes.subtracting(terminating)
-    let successors = ready.intersection(cluster.members).subtracting(cluster.notServing)
-      .subtracting(cluster.away.keys).compactMap { cluster.nodes[$0] }
-      .filter { cluster.refusals(of: $0, ignoresExclusionLabel: false).isEmpty }
+    let successors = ready.intersection(cluster.members).subtracting(cluster.kubeProxyFailed)
+      .subtracting(cluster.restartingMembers.keys).compactMap { cluster.nodes[$0] }
+      .filter { cluster.rejections(of: $0, ignoresExclusionLabel: false).isEmpty }
     let offered = Set(successors.flatMap { service.protocols(onNodeWith: $0.labels) })
     let needed = terminating.flatMap {
       service.protocols(onNodeWith: cluster.nodes[$0]?.labels ?? [:])
@@ -154,10 +156,10 @@ extension EligibleService {
   /// Returns the protocols for which an advertisement selects both the Service and a node.
   fileprivate func protocols(onNodeWith labels: [String: String]) -> [AnnouncementProtocol] {
     let isLayer2 = pool.l2Advertisements.contains {
-      $0.selectsService(labels: facts.labels) && $0.selectsNode(labels: labels)
+      $0.selectsService(labels: info.labels) && $0.selectsNode(labels: labels)
     }
     let isBGP = pool.bgpAdvertisements.contains {
-      $0.selectsService(labels: facts.labels) && $0.selectsNode(labels: labels)
+      $0.selectsService(labels: info.labels) && $0.selectsNode(labels: labels)
     }
     return (isLayer2 ? [.layer2] : []) + (isBGP ? [.bgp] : [])
   }

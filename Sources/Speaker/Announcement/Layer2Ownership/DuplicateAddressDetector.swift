@@ -25,7 +25,7 @@ package struct DuplicateAddressDetector: Sendable {
   /// When each address that no node has announced yet was assigned.
   private var assignmentTimes: [IPAddress: ContinuousClock.Instant] = [:]
   /// Addresses that are probed before they are announced.
-  package private(set) var probed: Set<IPAddress> = []
+  package private(set) var probingAddresses: Set<IPAddress> = []
   private var conflicts: [IPAddress: Conflict] = [:]
 
   package init() {}
@@ -46,9 +46,9 @@ package struct DuplicateAddressDetector: Sendable {
   /// Records that a Service no longer has the addresses.
   package mutating func recordRelease(of addresses: some Sequence<IPAddress>) {
     for address in addresses {
-      let rest = serviceCounts[address, default: 1] - 1
-      serviceCounts[address] = rest > 0 ? rest : nil
-      if rest <= 0 { assignmentTimes[address] = nil }
+      let remaining = serviceCounts[address, default: 1] - 1
+      serviceCounts[address] = remaining > 0 ? remaining : nil
+      if remaining <= 0 { assignmentTimes[address] = nil }
     }
   }
 
@@ -61,17 +61,17 @@ package struct DuplicateAddressDetector: Sendable {
     assignmentTimes[address].map { now - $0 < Self.newAddressLifetime } ?? false
   }
 
-  package mutating func beginProbing(_ address: IPAddress) { probed.insert(address) }
+  package mutating func beginProbing(_ address: IPAddress) { probingAddresses.insert(address) }
 
   /// Ends probing because the address is now announced or has been abandoned.
   package mutating func endProbing(_ address: IPAddress) {
-    probed.remove(address)
+    probingAddresses.remove(address)
     if conflicts[address]?.isAnnounced == false { conflicts[address] = nil }
   }
 
   /// Discards the state of an address that this node no longer announces.
-  package mutating func forget(_ address: IPAddress) {
-    probed.remove(address)
+  package mutating func remove(_ address: IPAddress) {
+    probingAddresses.remove(address)
     conflicts[address] = nil
   }
 
@@ -91,7 +91,7 @@ package struct DuplicateAddressDetector: Sendable {
       return false
     }
     let new = Conflict(
-      macAddress: claim.hardwareAddress, interface: claim.interface,
+      macAddress: claim.macAddress, interface: claim.interface,
       isAnnounced: claim.stage == .announcing, lastSeen: now)
     conflicts[claim.address] = new
     return old?.macAddress != new.macAddress || old?.isAnnounced != new.isAnnounced

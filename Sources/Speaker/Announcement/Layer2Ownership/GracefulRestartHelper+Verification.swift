@@ -12,9 +12,9 @@ extension GracefulRestartHelper {
   struct Verification: Sendable, Hashable {
     var owner: String
     var service: NamespacedName
-    var start: ContinuousClock.Instant
+    var startTime: ContinuousClock.Instant
     /// Whether a reply arrived, or nil while the check is in progress.
-    var isAnswered: Bool?
+    var hasReply: Bool?
   }
 
   /// How long to wait for a reply. This allows for three requests.
@@ -22,51 +22,54 @@ extension GracefulRestartHelper {
 
   /// Starts and stops the checks for a Service. One address is checked per absent node.
   mutating func verifyReplies(
-    for situation: ServiceSituation, outcome: Outcome, cluster: ClusterView,
+    for snapshot: ServiceSnapshot, outcome: Outcome, cluster: ClusterView,
     table: Layer2AnnouncementTable, now: ContinuousClock.Instant
   ) -> (commands: [Command], hasTimedOut: Bool) {
     var commands: [Command] = []
     var hasTimedOut = false
-    for (address, check) in verifications where check.service == situation.key {
-      if cluster.away[check.owner] == nil || isAnswering(address, table) {
+    for (address, check) in verifications where check.service == snapshot.key {
+      if cluster.restartingMembers[check.owner] == nil || isResponding(address, table) {
         verifications[address] = nil
-      } else if check.isAnswered == nil, now - check.start >= Self.replyTimeout {
-        verifications[address]?.isAnswered = false
+      } else if check.hasReply == nil, now - check.startTime >= Self.replyTimeout {
+        verifications[address]?.hasReply = false
         hasTimedOut = true
       } else {
         continue
       }
-      if check.isAnswered == nil, !isAnswering(address, table) {
+      if check.hasReply == nil, !isResponding(address, table) {
         commands.append(.withdraw(address))
       }
     }
-    guard case .withheld(.otherNodeLeads(let owner)) = outcome, cluster.away[owner] != nil,
-      assistance[situation.key] == nil,
+    guard case .withheld(.ownedByOtherNode(let owner)) = outcome,
+      cluster.restartingMembers[owner] != nil,
+      assistance[snapshot.key] == nil,
       !verifications.values.contains(where: { $0.owner == owner }),
-      let service = try? situation.eligibility.get(),
-      followsHelper(for: service, situation, cluster)
+      let service = try? snapshot.eligibility.get(),
+      followsHelper(for: service, snapshot, cluster)
     else { return (commands, hasTimedOut) }
-    verifications[service.first] = Verification(owner: owner, service: situation.key, start: now)
-    return (commands + [.watch(service.first, service.layer2Interfaces)], hasTimedOut)
+    verifications[service.primaryAddress] = Verification(
+      owner: owner, service: snapshot.key, startTime: now)
+    return (commands + [.watch(service.primaryAddress, service.layer2Interfaces)], hasTimedOut)
   }
 
   /// Whether a check for a Service is in progress.
   func isVerifyingReplies(for service: NamespacedName) -> Bool {
-    verifications.values.contains { $0.service == service && $0.isAnswered == nil }
+    verifications.values.contains { $0.service == service && $0.hasReply == nil }
   }
 
   /// Whether this node follows the assisting node in the election order.
   private mutating func followsHelper(
-    for service: EligibleService, _ situation: ServiceSituation, _ cluster: ClusterView
+    for service: EligibleService, _ snapshot: ServiceSnapshot, _ cluster: ClusterView
   ) -> Bool {
-    let election = electHelper(for: service, situation.endpoints, cluster)
-    guard let helper = election.leader, helper != rules.node else { return false }
+    let election = electHelper(for: service, snapshot.endpoints, cluster)
+    guard let helper = election.leader, helper != policy.node else { return false }
     return Layer2Election.leader(
-      of: service.first, among: election.candidates.filter { $0.node != helper }) == rules.node
+      of: service.primaryAddress, among: election.candidates.filter { $0.node != helper })
+      == policy.node
   }
 
   /// Whether this node answers for an address itself, for example after the assisting node has gone away, too.
-  private func isAnswering(_ address: IPAddress, _ table: Layer2AnnouncementTable) -> Bool {
+  private func isResponding(_ address: IPAddress, _ table: Layer2AnnouncementTable) -> Bool {
     serviceCounts[address] != nil || !table.services(of: address).isEmpty
   }
 
@@ -75,8 +78,8 @@ extension GracefulRestartHelper {
   /// A reply from any node counts, because a speaker that has just started has no record of the absent speaker and
   /// announces the address as its own.
   mutating func recordReply(for address: IPAddress, table: Layer2AnnouncementTable) -> [Command] {
-    guard let check = verifications[address], check.isAnswered == nil else { return [] }
-    verifications[address]?.isAnswered = true
-    return isAnswering(address, table) ? [] : [.withdraw(address)]
+    guard let check = verifications[address], check.hasReply == nil else { return [] }
+    verifications[address]?.hasReply = true
+    return isResponding(address, table) ? [] : [.withdraw(address)]
   }
 }

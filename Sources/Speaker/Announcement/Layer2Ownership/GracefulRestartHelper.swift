@@ -20,7 +20,7 @@ package struct GracefulRestartHelper: Sendable {
   /// How to answer for the address of another node.
   struct Assistance: Sendable, Hashable {
     var owner: String
-    var links: LinkAddresses
+    var macAddresses: NodeMACAddresses
     var interfaces: NameSelection
   }
 
@@ -34,9 +34,9 @@ package struct GracefulRestartHelper: Sendable {
   }
 
   /// The maximum time for which this node keeps assisting after the owner's speaker has returned.
-  package static let overlap = Duration.seconds(3)
+  package static let maximumOverlap = Duration.seconds(3)
 
-  let rules: Layer2Rules
+  let policy: Layer2Policy
   /// The addresses for which this node answers on behalf of other nodes, by Service.
   private(set) var assistance: [NamespacedName: [IPAddress: Assistance]] = [:]
   /// The number of Services in `assistance` that use each address.
@@ -44,16 +44,17 @@ package struct GracefulRestartHelper: Sendable {
   var verifications: [IPAddress: Verification] = [:]
   /// The last view of the cluster, and the same view without its absent members.
   private var views = (all: ClusterView(), present: ClusterView())
-  private var helperElections = ElectionMemory()
+  private var helperElectionCache = ElectionCache()
 
-  init(rules: Layer2Rules) { self.rules = rules }
+  init(policy: Layer2Policy) { self.policy = policy }
 
   /// Elects the assisting node for a Service among the members whose speaker is running.
   mutating func electHelper(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView
-  ) -> ElectionMemory.Result {
-    if cluster != views.all { views = (cluster, cluster.withoutAbsentees) }
-    return helperElections.result(for: service, endpoints, views.present, rules, elects: true)
+  ) -> ElectionCache.Result {
+    if cluster != views.all { views = (cluster, cluster.withoutRestartingMembers) }
+    return helperElectionCache.result(
+      for: service, endpoints, views.present, policy, electsLeader: true)
   }
 
   /// Returns this node's role for a Service.
@@ -63,39 +64,43 @@ package struct GracefulRestartHelper: Sendable {
   ///   - previous: The outcome of the previous reconciliation, if any.
   ///   - elections: The cache of the election among all members.
   mutating func role(
-    for situation: ServiceSituation, outcome: Outcome, previous: Outcome?, cluster: ClusterView,
-    interfaces: LocalInterfaces, owners: AddressOwners, elections: inout ElectionMemory
+    for snapshot: ServiceSnapshot, outcome: Outcome, previous: Outcome?, cluster: ClusterView,
+    interfaces: LocalInterfaces, owners: AddressOwners, elections: inout ElectionCache
   ) -> Role {
-    guard !cluster.away.isEmpty, cluster.cutOff.isEmpty, outcome.hasOtherOwner,
-      let service = try? situation.eligibility.get(), cluster.holders(of: service).isEmpty
+    guard !cluster.restartingMembers.isEmpty, cluster.aliveNonMembers.isEmpty,
+      outcome.hasOtherOwner,
+      let service = try? snapshot.eligibility.get(), cluster.nodesWithAddresses(of: service).isEmpty
     else { return .uninvolved }
-    let election = electHelper(for: service, situation.endpoints, cluster)
-    guard election.leader == rules.node,
-      case .announce(let own) = rules.decide(
-        situation, cluster: views.present, owners: nil, known: election), own.terms != .silent
+    let election = electHelper(for: service, snapshot.endpoints, cluster)
+    guard election.leader == policy.node,
+      case .announce(let own) = policy.decide(
+        snapshot, cluster: views.present, owners: nil, cachedElection: election),
+      own.settings != .routedOnly
     else { return .uninvolved }
-    let usable = interfaces.usable(for: own.addresses, on: own.terms.interfaces)
-    let isRecorded = owners.remembers(situation.key)
-    let all = elections.result(for: service, situation.endpoints, cluster, rules, elects: false)
+    let usable = interfaces.usable(for: own.addresses, on: own.settings.interfaces)
+    let isRecorded = owners.recordsOwners(snapshot.key)
+    let all = elections.result(
+      for: service, snapshot.endpoints, cluster, policy, electsLeader: false)
     var assistance: [IPAddress: Assistance] = [:]
-    for part in isRecorded ? service.parts : [service.addresses] {
-      guard let key = part.first,
+    for group in isRecorded ? service.addressGroups : [service.addresses] {
+      guard let key = group.first,
         let owner = isRecorded
           ? owners.owner(of: key, among: all.nodes)
           : Layer2Election.leader(
-            of: key, among: all.candidates.filter { cluster.away[$0.node] != nil }),
-        let links = cluster.away[owner]
+            of: key, among: all.candidates.filter { cluster.restartingMembers[$0.node] != nil }),
+        let macAddresses = cluster.restartingMembers[owner]
       else { continue }
       if !isRecorded {
-        let isKnown = usable.contains { links.address(onLinkOf: $0) != nil }
+        let isKnown = usable.contains { macAddresses.address(onLinkOf: $0) != nil }
         guard isKnown, previous?.wasOwned(byOtherThan: owner, candidates: all.nodes) != true else {
           return .takeOver(
-            .applying(.announce(own), unserved: situation.unserved, interfaces: interfaces))
+            .applying(
+              .announce(own), pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces))
         }
       }
-      for address in part {
+      for address in group {
         assistance[address] = Assistance(
-          owner: owner, links: links, interfaces: own.terms.interfaces)
+          owner: owner, macAddresses: macAddresses, interfaces: own.settings.interfaces)
       }
     }
     return .assist(assistance)
@@ -116,13 +121,14 @@ package struct GracefulRestartHelper: Sendable {
       serviceCounts[address] = others > 0 ? others : nil
       // Another Service may share the address, and this node may have taken it over.
       guard others == 0, table.services(of: address).isEmpty else { continue }
-      let isBack = cluster.members.contains(last.owner) && cluster.away[last.owner] == nil
+      let isBack =
+        cluster.members.contains(last.owner) && cluster.restartingMembers[last.owner] == nil
       commands.append(
-        isBack ? .endAssistance(address, within: Self.overlap) : .withdraw(address))
+        isBack ? .endAssistance(address, within: Self.maximumOverlap) : .withdraw(address))
     }
     for (address, assistance) in new.sorted(by: { $0.key < $1.key })
     where old[address] != assistance && table.services(of: address).isEmpty {
-      commands.append(.assist(address, assistance.interfaces, as: assistance.links))
+      commands.append(.assist(address, assistance.interfaces, as: assistance.macAddresses))
     }
     return commands
   }
@@ -146,7 +152,7 @@ extension Layer2Ownership.Outcome {
   fileprivate func wasOwned(byOtherThan owner: String, candidates: Set<String>) -> Bool {
     switch self {
     case .announced: true
-    case .withheld(.otherNodeLeads(let last)): last != owner && !candidates.contains(last)
+    case .withheld(.ownedByOtherNode(let last)): last != owner && !candidates.contains(last)
     case .withheld, .interfacesMissing, .yielded: false
     }
   }
@@ -154,8 +160,8 @@ extension Layer2Ownership.Outcome {
   /// Whether another node owns all or some of the addresses.
   fileprivate var hasOtherOwner: Bool {
     switch self {
-    case .withheld(.otherNodeLeads): true
-    case .announced(let announcement): !announcement.elsewhere.isEmpty
+    case .withheld(.ownedByOtherNode): true
+    case .announced(let announcement): !announcement.otherOwners.isEmpty
     case .withheld, .interfacesMissing, .yielded: false
     }
   }
@@ -167,9 +173,9 @@ extension LocalInterfaces {
     for addresses: [IPAddress], on selection: NameSelection
   ) -> [String] {
     let families = Set(addresses.map(\.family))
-    return abilities.compactMap { name, ability in
-      guard case .answers(let answered) = ability, isSelected(name, by: selection),
-        !answered.isDisjoint(with: families)
+    return supportByName.compactMap { name, support in
+      guard case .usable(let supported) = support, isSelected(name, by: selection),
+        !supported.isDisjoint(with: families)
       else { return nil }
       return name
     }

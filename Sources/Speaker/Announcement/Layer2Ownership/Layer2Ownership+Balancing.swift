@@ -6,33 +6,33 @@ extension Layer2Ownership {
   /// Updates the ownership records of all nodes for a Service. Returns whether they changed.
   package mutating func setRecords(
     _ records: [AddressOwners.Record], for service: NamespacedName
-  ) -> Bool { owners.note(records, about: service) }
+  ) -> Bool { owners.setRecords(records, for: service) }
 
   /// Records that every Service has been reconciled at least once, so that the address counts are complete.
-  package mutating func finishInitialSync() { owners.isComplete = true }
+  package mutating func finishInitialSync() { owners.hasSynced = true }
 
   /// Chooses owners for addresses without one. Returns the Services that have to be reconciled.
   package mutating func assignOwners(_ cluster: ClusterView) -> Set<NamespacedName> {
-    isShuttingDown ? [] : owners.settle(cluster, rules: rules)
+    isShuttingDown ? [] : owners.assignOwners(cluster, policy: policy)
   }
 
   /// Records which addresses this node gains and loses. While a Service is not announced, its addresses keep their
   /// owners.
   ///
   /// - Returns: Whether owner recording was turned on or off for the Service since the last call.
-  mutating func recordOwnership(_ outcome: Outcome, of situation: ServiceSituation) -> Bool {
-    guard owners.remembers(situation.key) else {
-      return recordedServices.remove(situation.key) != nil
+  mutating func recordOwnership(_ outcome: Outcome, of snapshot: ServiceSnapshot) -> Bool {
+    guard owners.recordsOwners(snapshot.key) else {
+      return recordedServices.remove(snapshot.key) != nil
     }
     switch outcome {
     case .announced(let announcement):
-      owners.take(announcement.addresses)
-      owners.leave(announcement.elsewhere.keys)
-    case .withheld(.otherNodeLeads), .withheld(.noMatchingAdvertisement), .yielded:
-      owners.leave(situation.facts?.addresses ?? [])
+      owners.acquire(announcement.addresses)
+      owners.release(announcement.otherOwners.keys)
+    case .withheld(.ownedByOtherNode), .withheld(.noMatchingAdvertisement), .yielded:
+      owners.release(snapshot.info?.addresses ?? [])
     case .withheld, .interfacesMissing: break
     }
-    return recordedServices.insert(situation.key).inserted
+    return recordedServices.insert(snapshot.key).inserted
   }
 
   /// The desired state of this node's `ServiceL2Status` for a Service.
@@ -53,7 +53,7 @@ extension Layer2Ownership {
   package func desiredStatus(
     of service: NamespacedName, exists: Bool, now: ContinuousClock.Instant
   ) -> DesiredStatus {
-    let terms = owners.remembers(service) ? owners.terms(of: service) : nil
+    let terms = owners.recordsOwners(service) ? owners.terms(of: service) : nil
     switch self[service] {
     case .announced(let announcement):
       // An address that is being probed is not announced yet and needs no object. If owners are recorded, however, the
@@ -64,7 +64,7 @@ extension Layer2Ownership {
       else { return .absent }
       return .announced(
         announcement, terms: (terms ?? [:]).filter { announcement.addresses.contains($0.key) })
-    case .withheld(.otherNodeLeads), .yielded:
+    case .withheld(.ownedByOtherNode), .yielded:
       // Keep the previous owner's object until the next owner has written its own.
       return terms?.isEmpty == false ? .unchanged : .absent
     case .withheld, .interfacesMissing:

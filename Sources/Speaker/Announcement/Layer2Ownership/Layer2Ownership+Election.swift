@@ -4,42 +4,42 @@ import NetworkAddresses
 extension Layer2Ownership {
   /// Runs the election for a Service. Partitioned nodes that answer for its addresses on the link are candidates, too.
   mutating func elect(
-    _ situation: ServiceSituation, _ cluster: ClusterView, _ interfaces: LocalInterfaces,
+    _ snapshot: ServiceSnapshot, _ cluster: ClusterView, _ interfaces: LocalInterfaces,
     now: ContinuousClock.Instant
   ) -> Outcome {
-    let addresses = situation.facts?.addresses ?? []
-    let hidden = splitBrain.hiddenCandidates(for: addresses, in: cluster, now: now)
-    var cached: ElectionMemory.Result?
+    let addresses = snapshot.info?.addresses ?? []
+    let hidden = splitBrain.partitionedCandidates(for: addresses, in: cluster, now: now)
+    var cached: ElectionCache.Result?
     // The cached election does not include nodes that are seen only on the link.
-    if hidden.isEmpty, let service = try? situation.eligibility.get() {
-      cached = elections.result(
-        for: service, situation.endpoints, cluster, rules,
-        elects: !owners.remembers(situation.key))
+    if hidden.isEmpty, let service = try? snapshot.eligibility.get() {
+      cached = electionCache.result(
+        for: service, snapshot.endpoints, cluster, policy,
+        electsLeader: !owners.recordsOwners(snapshot.key))
     }
     let outcome = Outcome.applying(
-      rules.decide(
-        situation, cluster: cluster, witnessed: hidden, owners: owners, known: cached),
-      unserved: situation.unserved, interfaces: interfaces)
+      policy.decide(
+        snapshot, cluster: cluster, observedOwners: hidden, owners: owners, cachedElection: cached),
+      pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces)
     if let announcement = outcome.announcement,
       let successor = splitBrain.successor(for: announcement.addresses, in: cluster, now: now)
     {
       return .yielded(announcement, to: successor)
     }
     switch outcome {
-    case .withheld(.otherNodeLeads(let leader)):
-      duplicates.markAnnounced(addresses)
+    case .withheld(.ownedByOtherNode(let leader)):
+      duplicateDetector.markAnnounced(addresses)
       guard hidden.contains(leader),
-        case .announce(let own) = rules.decide(
-          situation, cluster: cluster, owners: owners, known: nil)
+        case .announce(let own) = policy.decide(
+          snapshot, cluster: cluster, owners: owners, cachedElection: nil)
       else { return outcome }
       return .yielded(own, to: leader)
-    case .announced(var announcement) where !announcement.elsewhere.isEmpty:
-      duplicates.markAnnounced(announcement.elsewhere.keys)
-      guard !hidden.isDisjoint(with: announcement.elsewhere.values),
-        case .announce(let own) = rules.decide(
-          situation, cluster: cluster, owners: owners, known: nil)
+    case .announced(var announcement) where !announcement.otherOwners.isEmpty:
+      duplicateDetector.markAnnounced(announcement.otherOwners.keys)
+      guard !hidden.isDisjoint(with: announcement.otherOwners.values),
+        case .announce(let own) = policy.decide(
+          snapshot, cluster: cluster, owners: owners, cachedElection: nil)
       else { return outcome }
-      announcement.watched = own.addresses.filter { announcement.elsewhere[$0] != nil }
+      announcement.watchedAddresses = own.addresses.filter { announcement.otherOwners[$0] != nil }
       return .announced(announcement)
     case .announced, .withheld, .interfacesMissing, .yielded:
       return outcome
@@ -51,21 +51,22 @@ extension Layer2Ownership {
   /// In a large cluster, ``reconcile(_:cluster:interfaces:now:)`` may have named a node that is not the leader. This
   /// method completes the election and corrects the stored outcome.
   package mutating func ownerToMonitor(
-    of situation: ServiceSituation, cluster: ClusterView, now: ContinuousClock.Instant
+    of snapshot: ServiceSnapshot, cluster: ClusterView, now: ContinuousClock.Instant
   ) -> String? {
-    let key = situation.key
-    guard case .withheld(.otherNodeLeads(var owner)) = outcomes[key],
-      let service = try? situation.eligibility.get(), cluster.holders(of: service).isEmpty
+    let key = snapshot.key
+    guard case .withheld(.ownedByOtherNode(var owner)) = outcomes[key],
+      let service = try? snapshot.eligibility.get(), cluster.nodesWithAddresses(of: service).isEmpty
     else { return nil }
-    if !owners.remembers(key),
-      splitBrain.hiddenCandidates(for: service.facts.addresses, in: cluster, now: now).isEmpty,
-      let leader = elections.leader(for: service, situation.endpoints, cluster, rules),
-      leader != rules.node
+    if !owners.recordsOwners(key),
+      splitBrain.partitionedCandidates(for: service.info.addresses, in: cluster, now: now).isEmpty,
+      let leader = electionCache.leader(for: service, snapshot.endpoints, cluster, policy),
+      leader != policy.node
     {
       owner = leader
-      outcomes[key] = .withheld(.otherNodeLeads(leader))
+      outcomes[key] = .withheld(.ownedByOtherNode(leader))
     }
-    let isNext = elections.isNext(after: owner, for: service, situation.endpoints, cluster, rules)
+    let isNext = electionCache.isNext(
+      after: owner, for: service, snapshot.endpoints, cluster, policy)
     return isNext ? owner : nil
   }
 }

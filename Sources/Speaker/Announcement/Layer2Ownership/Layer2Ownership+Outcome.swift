@@ -6,9 +6,9 @@ extension Layer2Ownership {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {
     case announced(Layer2Announcement)
-    case withheld(WithholdReason)
+    case withheld(Layer2WithholdReason)
     /// This node is the leader, but has no suitable interface for any of the addresses.
-    case interfacesMissing(InterfaceShortage)
+    case interfacesMissing(MissingInterfaces)
     /// This node would be the leader, but a higher-ranked node that is partitioned from gossip answers on the link.
     case yielded(Layer2Announcement, to: String)
 
@@ -21,21 +21,21 @@ extension Layer2Ownership {
     package static let splitBrain = EventReason.splitBrain.rawValue
 
     /// The reason why this node does not announce the Service, or nil if it does.
-    package var reason: ReasonRow? {
+    package var reason: ReasonDescriptor? {
       switch self {
       case .announced: nil
-      case .withheld(let reason): reason.row
-      case .interfacesMissing(let shortage): shortage.row
+      case .withheld(let reason): reason.descriptor
+      case .interfacesMissing(let missingInterfaces): missingInterfaces.descriptor
       case .yielded(_, let leader):
-        ReasonRow(
+        ReasonDescriptor(
           Self.splitBrain, "node \"\(leader)\" also announces the address and takes precedence")
       }
     }
 
     /// The addresses of other nodes that this node watches on the link.
-    package var watched: [IPAddress] {
+    package var watchedAddresses: [IPAddress] {
       switch self {
-      case .announced(let announcement): announcement.watched
+      case .announced(let announcement): announcement.watchedAddresses
       case .yielded(let announcement, _): announcement.addresses
       case .withheld, .interfacesMissing: []
       }
@@ -50,7 +50,7 @@ extension Layer2Ownership {
     case watch(IPAddress, NameSelection)
     case defend(IPAddress)
     /// Answer on behalf of an owner whose speaker is down, using the owner's MAC addresses.
-    case assist(IPAddress, NameSelection, as: LinkAddresses)
+    case assist(IPAddress, NameSelection, as: NodeMACAddresses)
     /// Stop assisting when the owner announces the address or the timeout expires.
     case endAssistance(IPAddress, within: Duration)
   }
@@ -81,26 +81,26 @@ extension Layer2Ownership {
 extension Layer2Ownership.Outcome {
   /// Restricts a decision to the addresses that this node can serve.
   ///
-  /// - Parameter unserved: The addresses for which kube-proxy has no rules on this node yet.
+  /// - Parameter pendingAddresses: The addresses for which kube-proxy has no rules on this node yet.
   static func applying(
-    _ decision: Layer2Decision, unserved: Set<IPAddress>, interfaces: LocalInterfaces
+    _ decision: Layer2Decision, pendingAddresses: Set<IPAddress>, interfaces: LocalInterfaces
   ) -> Self {
     switch decision {
     case .withhold(let reason): return .withheld(reason)
     case .announce(var announcement):
-      if !unserved.isEmpty {
-        announcement.addresses.removeAll { unserved.contains($0) }
-        guard !announcement.addresses.isEmpty else { return .withheld(.notServedYet) }
+      if !pendingAddresses.isEmpty {
+        announcement.addresses.removeAll { pendingAddresses.contains($0) }
+        guard !announcement.addresses.isEmpty else { return .withheld(.kubeProxyPending) }
       }
-      guard announcement.terms != .silent,
-        let shortage = interfaces.shortage(
-          of: announcement.addresses, on: announcement.terms.interfaces)
+      guard announcement.settings != .routedOnly,
+        let missingInterfaces = interfaces.missingInterfaces(
+          for: announcement.addresses, on: announcement.settings.interfaces)
       else { return .announced(announcement) }
-      guard shortage.addresses != announcement.addresses else {
-        return .interfacesMissing(shortage)
+      guard missingInterfaces.addresses != announcement.addresses else {
+        return .interfacesMissing(missingInterfaces)
       }
-      announcement.addresses.removeAll { shortage.addresses.contains($0) }
-      announcement.shortage = shortage
+      announcement.addresses.removeAll { missingInterfaces.addresses.contains($0) }
+      announcement.missingInterfaces = missingInterfaces
       return .announced(announcement)
     }
   }

@@ -38,12 +38,12 @@ extension Layer2Ownership {
 
   /// Handles a report about an address.
   package mutating func handle(
-    _ report: AddressReport, now: ContinuousClock.Instant
+    _ addressEvent: AddressEvent, now: ContinuousClock.Instant
   ) -> Reaction {
     var reaction = Reaction()
-    switch report {
+    switch addressEvent {
     case .announcedAfterProbing(let address):
-      duplicates.endProbing(address)
+      duplicateDetector.endProbing(address)
       reaction.services = table.services(of: address)
     case .handedOver(let address, _):
       pendingHandovers?.remove(address)
@@ -62,7 +62,7 @@ extension Layer2Ownership {
     of service: NamespacedName, now: ContinuousClock.Instant
   ) -> [(address: IPAddress, conflict: DuplicateAddressDetector.Conflict)] {
     (self[service]?.announcement?.addresses ?? []).compactMap { address in
-      duplicates.conflict(of: address, now: now).map { (address, $0) }
+      duplicateDetector.conflict(of: address, now: now).map { (address, $0) }
     }
   }
 
@@ -70,7 +70,7 @@ extension Layer2Ownership {
     _ claim: AddressClaim, _ reaction: inout Reaction, now: ContinuousClock.Instant
   ) {
     guard claim.stage != .watching else { return }
-    let isNew = duplicates.recordConflict(claim, now: now)
+    let isNew = duplicateDetector.recordConflict(claim, now: now)
     reaction.services = table.services(of: claim.address)
     // Update the status once the conflicting host has been silent for long enough.
     reaction.schedule(

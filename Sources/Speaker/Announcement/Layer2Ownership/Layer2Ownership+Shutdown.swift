@@ -18,8 +18,8 @@ extension Layer2Ownership {
   package mutating func beginShutdown(
     within timeout: Duration, isRestarting: Bool = false
   ) -> [Command] {
-    let addresses = Set(table.addresses).subtracting(duplicates.probed).filter {
-      !isRestarting || table.terms(of: $0)?.staysOnRestart == false
+    let addresses = Set(table.addresses).subtracting(duplicateDetector.probingAddresses).filter {
+      !isRestarting || table.settings(of: $0)?.usesGracefulRestart == false
     }
     pendingHandovers = addresses
     return addresses.sorted().map { .handOver($0, within: timeout) }

@@ -2,7 +2,7 @@ package import KubernetesAPI
 import Layer2
 package import NetworkAddresses
 
-/// Tracks the layer 2 announcements of one node for all Services, across successive decisions of ``Layer2Rules`` and
+/// Tracks the layer 2 announcements of one node for all Services, across successive decisions of ``Layer2Policy`` and
 /// reports from the link.
 ///
 /// ```
@@ -19,7 +19,7 @@ package import NetworkAddresses
 ///
 /// | Job | State | Code |
 /// |---|---|---|
-/// | Election | ``ElectionMemory`` | `Layer2Ownership+Election.swift` |
+/// | Election | ``ElectionCache`` | `Layer2Ownership+Election.swift` |
 /// | Balancing | ``AddressOwners`` | `Layer2Ownership+Balancing.swift` |
 /// | Split brains | ``SplitBrainResolver`` | `Layer2Ownership+Reports.swift` |
 /// | Conflicts with other hosts | ``DuplicateAddressDetector`` | `Layer2Ownership+Reports.swift` |
@@ -35,28 +35,28 @@ package struct Layer2Ownership: Sendable {
   /// is busy or its first frames are lost.
   package static let handoverTimeout = Duration.seconds(3)
 
-  package let rules: Layer2Rules
+  package let policy: Layer2Policy
   /// The last decision about each existing Service.
   package internal(set) var outcomes: [NamespacedName: Outcome] = [:]
   var table = Layer2AnnouncementTable()
   /// The addresses that this node answers for, by Service, as last returned in a ``Change``.
   var activeAddresses: [NamespacedName: [IPAddress]] = [:]
 
-  var elections = ElectionMemory()
+  var electionCache = ElectionCache()
   /// The owner of each address, where owners are recorded.
   package internal(set) var owners: AddressOwners
   /// The Services whose owners were recorded at the last decision.
   var recordedServices: Set<NamespacedName> = []
   var splitBrain = SplitBrainResolver()
-  var duplicates = DuplicateAddressDetector()
+  var duplicateDetector = DuplicateAddressDetector()
   var restartHelper: GracefulRestartHelper
   /// The addresses that are waiting for their next owner during shutdown, or nil if shutdown has not begun.
   var pendingHandovers: Set<IPAddress>?
 
-  package init(rules: Layer2Rules) {
-    self.rules = rules
-    owners = AddressOwners(node: rules.node)
-    restartHelper = GracefulRestartHelper(rules: rules)
+  package init(policy: Layer2Policy) {
+    self.policy = policy
+    owners = AddressOwners(node: policy.node)
+    restartHelper = GracefulRestartHelper(policy: policy)
   }
 
   package subscript(service: NamespacedName) -> Outcome? { outcomes[service] }
@@ -80,8 +80,9 @@ package struct Layer2Ownership: Sendable {
     from old: [IPAddress]?, to new: [IPAddress], now: ContinuousClock.Instant
   ) {
     let (before, after) = (Set(old ?? []), Set(new))
-    duplicates.recordRelease(of: before.subtracting(after))
-    duplicates.recordAssignment(of: after.subtracting(before), isRecent: old != nil, now: now)
+    duplicateDetector.recordRelease(of: before.subtracting(after))
+    duplicateDetector.recordAssignment(
+      of: after.subtracting(before), isRecent: old != nil, now: now)
   }
 
   /// Decides whether this node announces a Service, and returns the commands that apply the decision. Returns nil once
@@ -89,31 +90,31 @@ package struct Layer2Ownership: Sendable {
   ///
   /// - Parameter interfaces: This node's interfaces, with the address families that each supports.
   package mutating func reconcile(
-    _ situation: ServiceSituation, cluster: ClusterView, interfaces: LocalInterfaces,
+    _ snapshot: ServiceSnapshot, cluster: ClusterView, interfaces: LocalInterfaces,
     now: ContinuousClock.Instant
   ) -> Change? {
     guard !isShuttingDown else { return nil }
-    let key = situation.key
+    let key = snapshot.key
     splitBrain.updateMembers(cluster.members)
-    owners.note(situation, extensions: cluster.extensions)
+    owners.update(snapshot, extensions: cluster.extensions)
 
     let previous = outcomes[key]
-    var outcome = elect(situation, cluster, interfaces, now: now)
+    var outcome = elect(snapshot, cluster, interfaces, now: now)
     // An announced address stays announced until its next owner is decided.
-    if outcome == .withheld(.ownerUnsettled), let previous, previous.announcement != nil {
+    if outcome == .withheld(.ownerUndecided), let previous, previous.announcement != nil {
       outcome = previous
     }
     var assistance: [IPAddress: GracefulRestartHelper.Assistance] = [:]
     switch restartHelper.role(
-      for: situation, outcome: outcome, previous: previous, cluster: cluster,
-      interfaces: interfaces, owners: owners, elections: &elections)
+      for: snapshot, outcome: outcome, previous: previous, cluster: cluster,
+      interfaces: interfaces, owners: owners, elections: &electionCache)
     {
     case .uninvolved: break
     case .assist(let addresses): assistance = addresses
     case .takeOver(let own): outcome = own
     }
-    let togglesOwnerRecording = recordOwnership(outcome, of: situation)
-    outcomes[key] = situation.facts == nil ? nil : outcome
+    let togglesOwnerRecording = recordOwnership(outcome, of: snapshot)
+    outcomes[key] = snapshot.info == nil ? nil : outcome
 
     var commands: [Command] = []
     for change in table.set(outcome.announcement, for: key) {
@@ -122,11 +123,13 @@ package struct Layer2Ownership: Sendable {
     commands += stopWatching(previous, outcome)
     commands += restartHelper.setAssistance(assistance, for: key, cluster: cluster, table: table)
     let verification = restartHelper.verifyReplies(
-      for: situation, outcome: outcome, cluster: cluster, table: table, now: now)
+      for: snapshot, outcome: outcome, cluster: cluster, table: table, now: now)
     commands += verification.commands
 
     let previousAddresses = addresses(of: key)
-    let active = (outcome.announcement?.addresses ?? []).filter { !duplicates.probed.contains($0) }
+    let active = (outcome.announcement?.addresses ?? []).filter {
+      !duplicateDetector.probingAddresses.contains($0)
+    }
     activeAddresses[key] = active.isEmpty ? nil : active
     return Change(
       commands: commands, outcome: outcome, previous: previous,
@@ -140,34 +143,37 @@ package struct Layer2Ownership: Sendable {
     for change: Layer2AnnouncementTable.Change, _ outcome: Outcome, now: ContinuousClock.Instant
   ) -> Command {
     switch change {
-    case .announce(let address, let terms):
+    case .announce(let address, let settings):
       // Keep probing an address that is already being probed, unless probing has been disabled.
-      let mayProbe = duplicates.isNew(address, now: now) || duplicates.probed.contains(address)
+      let mayProbe =
+        duplicateDetector.isNew(address, now: now)
+        || duplicateDetector.probingAddresses.contains(address)
       let options = AnnouncementOptions(
-        probesFirst: terms.detectsDuplicates && mayProbe, refreshInterval: terms.refreshInterval)
-      duplicates.markAnnounced([address])
+        probesFirst: settings.detectsDuplicates && mayProbe,
+        refreshInterval: settings.refreshInterval)
+      duplicateDetector.markAnnounced([address])
       // Other nodes are about to learn of the new owner, so only the frames that they send from now on count.
-      splitBrain.forget(address)
-      if options.probesFirst { duplicates.beginProbing(address) }
-      return .announce(address, terms.interfaces, options)
+      splitBrain.remove(address)
+      if options.probesFirst { duplicateDetector.beginProbing(address) }
+      return .announce(address, settings.interfaces, options)
     case .withdraw(let address):
-      let isAnswered = !duplicates.probed.contains(address)
-      duplicates.forget(address)
+      let wasResponding = !duplicateDetector.probingAddresses.contains(address)
+      duplicateDetector.remove(address)
       let hasNextOwner: Bool
       switch outcome {
       case .yielded(let announcement, _):
-        return .watch(address, announcement.terms.interfaces)
+        return .watch(address, announcement.settings.interfaces)
       case .announced(let announcement):
-        if announcement.watched.contains(address) {
-          return .watch(address, announcement.terms.interfaces)
+        if announcement.watchedAddresses.contains(address) {
+          return .watch(address, announcement.settings.interfaces)
         }
-        hasNextOwner = announcement.elsewhere[address] != nil
+        hasNextOwner = announcement.otherOwners[address] != nil
       case .withheld(let reason): hasNextOwner = reason.owner != nil
       case .interfacesMissing: hasNextOwner = false
       }
       // Only the responder sees the order of frames, so it decides whether the next owner has already announced the
       // address. A report may be delayed and refer to an earlier move.
-      return isAnswered && hasNextOwner
+      return wasResponding && hasNextOwner
         ? .handOver(address, within: Self.handoverTimeout) : .withdraw(address)
     }
   }
@@ -175,8 +181,10 @@ package struct Layer2Ownership: Sendable {
   /// Returns the commands for the addresses that this node no longer watches and does not announce either.
   private func stopWatching(_ previous: Outcome?, _ outcome: Outcome) -> [Command] {
     guard let previous else { return [] }
-    let watched = outcome.watched
-    return previous.watched.filter { !watched.contains($0) && table.services(of: $0).isEmpty }
-      .map { .withdraw($0) }
+    let watched = outcome.watchedAddresses
+    return previous.watchedAddresses.filter {
+      !watched.contains($0) && table.services(of: $0).isEmpty
+    }
+    .map { .withdraw($0) }
   }
 }

@@ -5,8 +5,8 @@ package import NetworkAddresses
 package struct SplitBrainResolver: Sendable {
   /// A period in which a node has continuously answered for an address.
   private struct Observation {
-    var first: ContinuousClock.Instant
-    var last: ContinuousClock.Instant
+    var firstSeen: ContinuousClock.Instant
+    var lastSeen: ContinuousClock.Instant
     var isReported = false
   }
 
@@ -31,8 +31,8 @@ package struct SplitBrainResolver: Sendable {
     self.members = members
     guard !departed.isEmpty else { return }
     observations = observations.compactMapValues { byNode in
-      let rest = byNode.filter { !departed.contains($0.key) }
-      return rest.isEmpty ? nil : rest
+      let remaining = byNode.filter { !departed.contains($0.key) }
+      return remaining.isEmpty ? nil : remaining
     }
   }
 
@@ -40,12 +40,14 @@ package struct SplitBrainResolver: Sendable {
   package mutating func recordFrame(
     from node: String, for address: IPAddress, now: ContinuousClock.Instant
   ) -> Duration {
-    var observation = Observation(first: now, last: now)
-    if let known = observations[address]?[node], now - known.last < Self.observationLifetime {
-      (observation.first, observation.isReported) = (known.first, known.isReported)
+    var observation = Observation(firstSeen: now, lastSeen: now)
+    if let existing = observations[address]?[node],
+      now - existing.lastSeen < Self.observationLifetime
+    {
+      (observation.firstSeen, observation.isReported) = (existing.firstSeen, existing.isReported)
     }
     observations[address, default: [:]][node] = observation
-    return now - observation.first
+    return now - observation.firstSeen
   }
 
   /// Marks a split brain as reported to users. Returns true only once until the other node stops answering.
@@ -56,16 +58,16 @@ package struct SplitBrainResolver: Sendable {
   }
 
   /// Discards all observations of an address.
-  mutating func forget(_ address: IPAddress) { observations[address] = nil }
+  mutating func remove(_ address: IPAddress) { observations[address] = nil }
 
   /// Returns the nodes that recently answered for any of the addresses, and discards expired observations.
   package mutating func nodes(
-    answeringFor addresses: [IPAddress], now: ContinuousClock.Instant
+    respondingFor addresses: [IPAddress], now: ContinuousClock.Instant
   ) -> Set<String> {
     var nodes: Set<String> = []
     for address in addresses {
-      guard let known = observations[address] else { continue }
-      let recent = known.filter { now - $0.value.last < Self.observationLifetime }
+      guard let existing = observations[address] else { continue }
+      let recent = existing.filter { now - $0.value.lastSeen < Self.observationLifetime }
       observations[address] = recent.isEmpty ? nil : recent
       nodes.formUnion(recent.keys)
     }
@@ -74,11 +76,11 @@ package struct SplitBrainResolver: Sendable {
 
   /// Returns the nodes that remain candidates although they are missing from gossip. They must also be proven alive,
   /// because any host can forge a frame.
-  mutating func hiddenCandidates(
+  mutating func partitionedCandidates(
     for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
   ) -> Set<String> {
-    guard !cluster.cutOff.isEmpty else { return [] }
-    return nodes(answeringFor: addresses, now: now).intersection(cluster.cutOff)
+    guard !cluster.aliveNonMembers.isEmpty else { return [] }
+    return nodes(respondingFor: addresses, now: now).intersection(cluster.aliveNonMembers)
   }
 
   /// Returns a partitioned member that has taken over any of this node's addresses, or nil if there is none.
@@ -89,6 +91,6 @@ package struct SplitBrainResolver: Sendable {
     for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
   ) -> String? {
     guard !cluster.partitioned.isEmpty else { return nil }
-    return nodes(answeringFor: addresses, now: now).intersection(cluster.partitioned).min()
+    return nodes(respondingFor: addresses, now: now).intersection(cluster.partitioned).min()
   }
 }

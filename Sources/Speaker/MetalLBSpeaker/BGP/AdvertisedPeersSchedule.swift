@@ -15,7 +15,7 @@ struct AdvertisedPeersSchedule {
   /// The time of each change that may not have reached all peers yet.
   private var undelivered: [NamespacedName: ContinuousClock.Instant] = [:]
   /// The time at which to check all Services.
-  private var fullCheck: ContinuousClock.Instant?
+  private var nextFullCheck: ContinuousClock.Instant?
 
   /// Records that the routes of a Service may have changed.
   mutating func recordChange(of service: NamespacedName, now: ContinuousClock.Instant) {
@@ -24,7 +24,7 @@ struct AdvertisedPeersSchedule {
   }
 
   /// Records that a session has changed state, which affects all Services.
-  mutating func recordSessionChange(now: ContinuousClock.Instant) { fullCheck = now }
+  mutating func recordSessionChange(now: ContinuousClock.Instant) { nextFullCheck = now }
 
   /// Records that the routes of some Services have reached every peer.
   mutating func recordDelivery(of services: [NamespacedName]) {
@@ -33,8 +33,8 @@ struct AdvertisedPeersSchedule {
 
   /// Schedules a check of all Services unless one is already scheduled, and returns its time.
   mutating func scheduleFullCheck(now: ContinuousClock.Instant) -> ContinuousClock.Instant {
-    let time = fullCheck ?? now + BGPReach.timeout
-    fullCheck = time
+    let time = nextFullCheck ?? now + AdvertisedPeerTracker.timeout
+    nextFullCheck = time
     return time
   }
 
@@ -44,8 +44,8 @@ struct AdvertisedPeersSchedule {
     if hasPeerCaughtUp {
       undelivered = undelivered.filter { now - $0.value < Self.deliveryTimeout }
     }
-    if let time = fullCheck, time <= now {
-      fullCheck = nil
+    if let time = nextFullCheck, time <= now {
+      nextFullCheck = nil
       return nil
     }
     return hasPeerCaughtUp ? changed.union(undelivered.keys) : changed

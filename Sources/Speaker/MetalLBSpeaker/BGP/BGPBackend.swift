@@ -19,7 +19,7 @@ protocol BGPBackend: Sendable {
   /// - Parameter identifier: The node's BGP identifier, used for peers that do not configure one.
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address)
   /// Sets which addresses belong to this node and which may move, for the choice of next hops.
-  func setAddressMobility(_ mobility: AddressMobility)
+  func setAddressOwnership(_ ownership: AddressOwnership)
   /// Replaces all routes of a Service.
   func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource)
   /// Reports that the path to a peer has failed or recovered.
@@ -31,7 +31,7 @@ protocol BGPBackend: Sendable {
   /// Returns the routes advertised to each peer, keyed by peer name.
   func announcedRoutes() async -> [String: [AnnouncedRoute]]
   /// Closes all sessions, and returns when they have closed or the timeout expires.
-  func end(_ shutdown: BGPShutdown, within duration: Duration) async
+  func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) async
   /// The parts of a valid configuration that are not applied on this node.
   var problems: [ConfigurationProblem] { get }
   /// Whether frr-k8s writes the `BGPSessionState` objects of this node.

@@ -12,28 +12,32 @@ struct BGPEventRecorder: Sendable {
   let services: Store<KubernetesAPI.Service>
 
   /// Records a change of the announcement of a Service.
-  func record(_ change: BGPAnnouncements.Change, of name: NamespacedName) {
+  func record(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {
     let (old, new) = (change.previousAddresses, change.addresses)
     base.updateMetric(of: name, from: old, to: new)
     switch change.outcome {
     case .announced(let announcement):
       if !announcement.ignoredEntries.isEmpty,
-        announcement.ignoredEntries != change.before?.announcement?.ignoredEntries
+        announcement.ignoredEntries != change.previousOutcome?.announcement?.ignoredEntries
       {
         base.recordIgnored(announcement.ignoredEntries, of: name, services[name])
       }
       let removed = old.filter { !new.contains($0) }
       if !removed.isEmpty {
-        base.logWithdrawal(name, removed, reason: AnnouncementEventRecorder.addressChanged)
+        base.logWithdrawal(name, removed, reason: AnnouncementEventRecorder.addressChangedReason)
       }
       if old != new { base.logAnnounced(name, new, pool: announcement.pool) }
-    case .leaving(_, let reason, _):
-      if case .announced = change.before { base.logHandover(name, new, reason: "\(reason)") }
-    case .withheld(.notServedYet) where !old.isEmpty:
-      base.logWithdrawal(name, old, reason: AnnouncementEventRecorder.addressChanged)
+    case .draining(_, let reason, _):
+      if case .announced = change.previousOutcome {
+        base.logHandover(name, new, reason: "\(reason)")
+      }
+    case .withheld(.kubeProxyPending) where !old.isEmpty:
+      base.logWithdrawal(name, old, reason: AnnouncementEventRecorder.addressChangedReason)
     case .withheld(let reason):
       base.logWithdrawal(name, old, reason: "\(reason)")
-      if reason.row.weight == .fault { recordFailure(reason.row.sentence, of: name) }
+      if reason.descriptor.severity == .warning {
+        recordFailure(reason.descriptor.message, of: name)
+      }
     }
   }
 
@@ -50,18 +54,19 @@ struct BGPEventRecorder: Sendable {
   /// Records the aggregates that were replaced by host routes.
   ///
   /// - Parameter isFirstAnnouncer: Returns whether this node records the events on behalf of all announcing nodes.
-  func recordDeclinedAggregates(
-    in change: BGPAnnouncements.Change, of name: NamespacedName, isFirstAnnouncer: () -> Bool
+  func recordSuppressedAggregates(
+    in change: BGPAnnouncementTracker.Change, of name: NamespacedName, isFirstAnnouncer: () -> Bool
   ) {
-    let declined = change.outcome.announcement?.declinedAggregates ?? []
-    guard !declined.isEmpty, declined != change.before?.announcement?.declinedAggregates,
+    let suppressed = change.outcome.announcement?.suppressedAggregates ?? []
+    guard !suppressed.isEmpty,
+      suppressed != change.previousOutcome?.announcement?.suppressedAggregates,
       isFirstAnnouncer()
     else { return }
-    for aggregate in declined {
+    for aggregate in suppressed {
       switch aggregate.reason {
       case .localPolicy:
         base.record(.warning, .notAggregated, aggregate.explanation, on: services[name])
-      case .holdsNodes:
+      case .containsNodeAddresses:
         record(.warning, .notAggregated, aggregate.explanation, on: aggregate.advertisement)
       }
     }

@@ -15,8 +15,8 @@ extension BGPReconciler {
   func runBFD(_ bfd: BFDDaemon) async throws {
     try await withThrowingDiscardingTaskGroup { group in
       group.addTask { try await bfd.run() }
-      group.addTask { for await _ in bfd.problemChanges { self.handleBFDChange() } }
-      for await transition in bfd.reports {
+      group.addTask { for await _ in bfd.socketErrorChanges { self.handleBFDChange() } }
+      for await transition in bfd.transitions {
         // Bypass the queue, because a path failure must close the BGP session immediately.
         if let change = PathChange(transition.event) {
           for session in state.withLock({ $0.bfdSessions })
@@ -56,12 +56,12 @@ extension BGPReconciler {
 
   /// Returns the state of the path to a peer, or nil if the BFD daemon does not monitor it.
   ///
-  /// `problem` is the local reason why the path cannot be monitored.
+  /// `socketError` is the local reason why the path cannot be monitored.
   func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortTaken: Bool)? {
     guard let session = state.withLock({ $0.bfdSessions }).first(where: { $0.peer == peer })
     else { return nil }
-    let status = bfd?.states.first { $0.key == session.settings.key }
-    return (status?.state == .up, status?.problem, status?.takenPort != nil)
+    let status = bfd?.statuses.first { $0.key == session.settings.key }
+    return (status?.state == .up, status?.socketError, status?.conflictingPort != nil)
   }
 }
 
@@ -104,7 +104,7 @@ extension SessionSettings {
     if let multiplier = profile.detectMultiplier {
       detectMultiplier = UInt8(clamping: multiplier)
     }
-    isEchoing = profile.echoMode
+    isEchoEnabled = profile.echoMode
     isPassive = profile.passiveMode
     minimumTimeToLive = profile.minimumTTL.map { UInt8(clamping: $0) }
   }

@@ -17,14 +17,15 @@ extension BGPReconciler {
     let labels = view.cluster.nodes[view.node]?.labels ?? [:]
     let peers = view.configuration.peers.filter { $0.selectsNode(labels: labels) }
     let addresses = view.addresses[view.node] ?? []
-    backend.setAddressMobility(
-      AddressMobility(own: Set(addresses), pools: view.configuration.pools.flatMap(\.ranges)))
+    backend.setAddressOwnership(
+      AddressOwnership(
+        nodeAddresses: Set(addresses), poolRanges: view.configuration.pools.flatMap(\.ranges)))
     let previous = state.withLock { state in
       defer { passPeersToBackend(state) }
       state.identifier = state.identifier ?? RouterIdentifier.of(view.node, addresses: addresses)
       return exchange(&state.peers, with: peers)
     }
-    for subject in Set(previous.map(\.subject)).subtracting(peers.map(\.subject)) {
+    for subject in Set(previous.map(\.sessionKey)).subtracting(peers.map(\.sessionKey)) {
       sessionStateWriter?.schedule(subject)
     }
     // Bypass the queue, because BFD must not wait for the initial sync of all Services.
@@ -61,13 +62,13 @@ extension BGPReconciler {
   /// Updates the BFD sessions and the `BGPSessionState` objects of all peers.
   func reconcileSessions() {
     updateBFDSessions()
-    for peer in peers { sessionStateWriter?.schedule(peer.subject) }
+    for peer in peers { sessionStateWriter?.schedule(peer.sessionKey) }
   }
 
   func warnings(
     about configuration: ValidatedConfiguration, labels: [String: String]
   ) -> [ConfigurationWarning] {
-    let problems = Dictionary(backend.peers.map { ($0.name, $0.listeningProblem) }) { $1 }
+    let problems = Dictionary(backend.peers.map { ($0.name, $0.listenError) }) { $1 }
     let peers = configuration.peers.filter { $0.selectsNode(labels: labels) }
     var warnings: [ConfigurationWarning] = []
     for peer in peers {

@@ -8,11 +8,12 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Passes the routes of each Service to the backend. `BGPAnnouncements` decides which routes a Service has.
+/// Passes the routes of each Service to the backend. `BGPAnnouncementTracker` decides which routes a Service has.
 extension BGPReconciler {
-  func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AnnouncementResult {
+  func reconcile(_ service: ServiceSnapshot, in view: SpeakerView) -> AnnouncementResult {
     let (name, now) = (service.key, time.now)
-    let decision = state.withLock { state -> (BGPAnnouncements.Change, BGPRules)? in
+    let decision = state.withLock {
+      state -> (BGPAnnouncementTracker.Change, BGPAnnouncementPolicy)? in
       guard !state.isShuttingDown else { return nil }
       let change = state.announcements.reconcile(service, cluster: view.cluster, now: now)
       // Hold the lock so that no route is announced after shutdown has started.
@@ -22,19 +23,19 @@ extension BGPReconciler {
       } else if case .announced = change.outcome, change.addresses != change.previousAddresses {
         state.pendingEvents.insert(name)
       }
-      return (change, state.announcements.rules)
+      return (change, state.announcements.policy)
     }
-    guard let (change, rules) = decision else { return .notAnnounced(.shuttingDown) }
-    if change.before != change.outcome {
+    guard let (change, policy) = decision else { return .notAnnounced(.shuttingDown) }
+    if change.previousOutcome != change.outcome {
       events.record(change, of: name)
-      events.recordDeclinedAggregates(in: change, of: name) {
-        rules.isFirstAnnouncer(of: service, cluster: view.cluster)
+      events.recordSuppressedAggregates(in: change, of: name) {
+        policy.isFirstAnnouncer(of: service, cluster: view.cluster)
       }
     }
     scheduleAdvertisedPeers { $0.recordChange(of: name, now: $1) }
     switch change.outcome {
     case .announced: return .announced
-    case .leaving(_, let reason, let deadline):
+    case .draining(_, let reason, let deadline):
       queue.add(.service(name), after: deadline - now, priority: Priority.drainTimer)
       return .notAnnounced(.bgp(reason))
     case .withheld(let reason): return .notAnnounced(.bgp(reason))
@@ -48,7 +49,7 @@ extension BGPReconciler {
     // A node address that is missing for a moment must not change routes.
     guard addresses.contains(where: { address in networks.contains { $0.contains(address) } })
     else { return }
-    state.withLock { $0.announcements.rules.networks = networks }
+    state.withLock { $0.announcements.policy.networks = networks }
   }
 
   /// Returns the networks on this node's links, or an empty array if they cannot be read.
@@ -58,9 +59,9 @@ extension BGPReconciler {
   }
 }
 
-extension BGPAnnouncements.Change {
+extension BGPAnnouncementTracker.Change {
   var addresses: [IPAddress] { outcome.announcement?.addresses ?? [] }
-  var previousAddresses: [IPAddress] { before?.announcement?.addresses ?? [] }
+  var previousAddresses: [IPAddress] { previousOutcome?.announcement?.addresses ?? [] }
 }
 
 extension RouteSource {

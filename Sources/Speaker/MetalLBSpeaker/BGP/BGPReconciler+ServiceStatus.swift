@@ -35,7 +35,8 @@ extension BGPReconciler {
       let due = state.advertisedPeersSchedule.takeDueServices(now: start)
       return (
         due,
-        due?.filter { state.isAnnounced($0) == true }.map(\.self) ?? state.announcements.announced
+        due?.filter { state.isAnnounced($0) == true }.map(\.self)
+          ?? state.announcements.announcedServices
       )
     }
     let found = await backend.peers(announcing: announced.map { RouteSource($0) })
@@ -43,7 +44,7 @@ extension BGPReconciler {
       uniqueKeysWithValues: announced.map { ($0, found[RouteSource($0), default: []]) })
     let (sessions, now) = (backend.peers, time.now)
     let (assigned, changed, next) = state.withLock { state in
-      state.advertisedPeers.note(
+      state.advertisedPeers.updateSessions(
         established: Set(sessions.filter { $0.state == .established }.map(\.name)),
         among: Set(sessions.map(\.name)), now: now)
       let changed = state.advertisedPeers.update(receivers, of: due, now: now)

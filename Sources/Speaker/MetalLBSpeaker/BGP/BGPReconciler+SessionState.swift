@@ -13,10 +13,10 @@ extension BGPReconciler {
   struct SessionStateSource: NodeStatusSource {
     let reconciler: BGPReconciler
 
-    func desiredStatus(of subject: BGPSessionSubject)
+    func desiredStatus(of subject: BGPSessionKey)
       -> NodeStatusWriter<BGPSessionState>.DesiredStatus
     {
-      guard let peer = reconciler.peers.first(where: { $0.subject == subject }) else {
+      guard let peer = reconciler.peers.first(where: { $0.sessionKey == subject }) else {
         return .absent
       }
       guard let status = reconciler.backend.peers.first(where: { $0.name == peer.name }) else {
@@ -33,17 +33,17 @@ extension BGPReconciler {
       extensions.refusedSince = status.failingSince == nil ? nil : session.since
       extensions.lastError =
         status.withheldFamilies.first?.missingNextHopMessage
-        ?? status.explainingFailure.map { "\($0)" }
+        ?? status.mostRelevantFailure.map { "\($0)" }
       contents.extensions = extensions
       return .present(contents)
     }
   }
 
   func respond(
-    to query: SpeakerQuestion, about target: QueryTarget?, in view: SpeakerView,
-    into response: inout SpeakerAnswer
+    to query: SpeakerQuery, about target: QueryTarget?, in view: SpeakerView,
+    into response: inout SpeakerResponse
   ) async {
-    guard query.wants(.peers) else { return }
+    guard query.includes(.peers) else { return }
     let routes = await backend.announcedRoutes()
     response.peers = backend.peers.map { describe($0, routes: routes[$0.name] ?? []) }
   }
@@ -51,13 +51,13 @@ extension BGPReconciler {
   /// Returns the complete user-visible state of a session. The status object contains a subset. To add a field, see
   /// `SessionDetail`.
   private func describe(_ status: PeerStatus, routes: [AnnouncedRoute] = [])
-    -> SpeakerAnswer.Session
+    -> SpeakerResponse.Session
   {
-    var session = SpeakerAnswer.Session(
+    var session = SpeakerResponse.Session(
       peer: status.name, state: .init(rawValue: status.state.rawValue))
-    let (now, wallTime, bfd) = (time.now, time.wall, bfdStatus(of: status.name))
+    let (now, wallTime, bfd) = (time.now, time.wallClock, bfdStatus(of: status.name))
     state.withLock { state in
-      session.since = state.sessionHistory.since(status, now: now, wallTime: wallTime)
+      session.since = state.sessionHistory.transitionTime(status, now: now, wallTime: wallTime)
       guard let peer = state.peers.first(where: { $0.name == status.name }) else { return }
       session.pendingSettings = state.sessionHistory.pendingSettings(status, of: peer)
     }
@@ -68,13 +68,13 @@ extension BGPReconciler {
     session.error =
       status.state == .established
       ? status.withheldFamilies.first.map { .init(message: $0.missingNextHopMessage) }
-      : SpeakerAnswer.SessionError(status)
-    session.routes = routes.isEmpty ? nil : routes.map { SpeakerAnswer.Route($0) }
+      : SpeakerResponse.SessionError(status)
+    session.routes = routes.isEmpty ? nil : routes.map { SpeakerResponse.Route($0) }
     return session
   }
 }
 
-extension SpeakerAnswer.Route {
+extension SpeakerResponse.Route {
   init(_ route: AnnouncedRoute) {
     self.init(
       prefix: route.prefix.description, nextHop: route.nextHop.map { "\($0)" } ?? "")
@@ -86,18 +86,18 @@ extension SpeakerAnswer.Route {
   }
 }
 
-extension SpeakerAnswer.SessionError {
+extension SpeakerResponse.SessionError {
   /// Returns nil if the session has no failure to report.
   init?(_ status: PeerStatus) {
-    guard let failure = status.explainingFailure else { return nil }
+    guard let failure = status.mostRelevantFailure else { return nil }
     switch failure {
     case .notification(let message): self.init(message)
-    case .reported(let text): self.init(message: text)
-    case .notConnected(.refused): self.init(message: Self.refused)
+    case .reportedByFRR(let text): self.init(message: text)
+    case .notConnected(.refused): self.init(message: Self.connectionRefused)
     case .notConnected(.timedOut): self.init(message: Self.noReply)
-    case .notConnected, .rejected, .rejectedSince, .noOpen, .noAnswer, .connectionLost,
-      .invalidMessage, .unexpectedAS, .sameIdentifier, .holdTimerExpired, .sendHoldTimerExpired,
-      .bfdDown, .replacedByPeer, .settingsChanged, .ended:
+    case .notConnected, .rejected, .rejectedAfterCease, .noOpen, .noResponse, .connectionLost,
+      .invalidMessage, .unexpectedAS, .duplicateRouterID, .holdTimerExpired, .sendHoldTimerExpired,
+      .bfdDown, .replacedByPeer, .settingsChanged, .localShutdown:
       self.init(message: "\(failure)")
     }
   }
@@ -109,7 +109,7 @@ extension SpeakerAnswer.SessionError {
     case (6, 1) where notification.data.count >= 7:
       let limit = notification.data[3..<7].reduce(0) { $0 << 8 | UInt32($1) }
       text = "\(limit)"
-    case (6, 2), (6, 4): text = notification.text ?? ""
+    case (6, 2), (6, 4): text = notification.shutdownCommunication ?? ""
     default: text = "\(notification)"
     }
     self.init(
@@ -129,10 +129,10 @@ extension SessionState {
 }
 
 extension ConfiguredPeer {
-  var subject: BGPSessionSubject {
+  var sessionKey: BGPSessionKey {
     switch endpoint {
-    case .address(let address): BGPSessionSubject(address, vrf: vrf)
-    case .interface(let name): BGPSessionSubject(peer: name, vrf: vrf)
+    case .address(let address): BGPSessionKey(address, vrf: vrf)
+    case .interface(let name): BGPSessionKey(peer: name, vrf: vrf)
     }
   }
 

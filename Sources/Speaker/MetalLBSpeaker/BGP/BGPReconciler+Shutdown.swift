@@ -12,7 +12,7 @@ extension BGPReconciler {
   /// The timeout for closing all sessions, including the time that routers need to shift traffic to other nodes.
   private static let closeTimeout = Duration.seconds(3)
   /// The part of `closeTimeout` in which routers shift traffic to other nodes.
-  private static let drainTime = Duration.milliseconds(2500)
+  private static let drainPeriod = Duration.milliseconds(2500)
 
   /// Stops making new announcements. Existing routes remain until the sessions close.
   func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
@@ -21,18 +21,18 @@ extension BGPReconciler {
   }
 
   func finishShutdown(within timeout: Duration, cause: ShutdownCause) async {
-    let shutdown: BGPShutdown =
+    let shutdown: BGPShutdownMode =
       switch cause {
-      case .uninstalled: .goodbye
-      case .departure(.goesAway): .drain
-      case .departure(.comesBack): await mayBeRebooting() ? await drainSharedRoutes() : .restart
-      case .departure(.leaves): await drainSharedRoutes()
+      case .uninstalled: .withdraw
+      case .departure(.nodeShutdown): .drain
+      case .departure(.restart): await mayBeRebooting() ? await drainSharedRoutes() : .restart
+      case .departure(.nodeDrain): await drainSharedRoutes()
       }
-    await backend.end(shutdown, within: Self.closeTimeout)
+    await backend.shutDown(shutdown, within: Self.closeTimeout)
     // BFD stops last. Otherwise, some routers drop the routes that they retain for graceful restart.
-    await bfd?.end(.adminDown)
+    await bfd?.shutDown(.adminDown)
     let announcements = state.withLock { $0.announcements }
-    for service in announcements.announced {
+    for service in announcements.announcedServices {
       events.base.updateMetric(
         of: service, from: announcements[service]?.announcement?.addresses ?? [], to: [])
     }
@@ -45,7 +45,7 @@ extension BGPReconciler {
   /// are withdrawn until the speaker is back, as with upstream's native backend. FRR outlives the speaker process.
   private func mayBeRebooting() async -> Bool {
     guard options.bgpType == .native else { return false }
-    let result = try? await time.limit(.seconds(1)) { [pod] in
+    let result = try? await time.withTimeout(.seconds(1)) { [pod] in
       try await pod.existsAndIsNotTerminating()
     }
     return result == true
@@ -53,13 +53,13 @@ extension BGPReconciler {
 
   /// Withdraws the routes that other nodes also announce, and returns how to close the sessions so that the other
   /// routes remain.
-  private func drainSharedRoutes() async -> BGPShutdown {
+  private func drainSharedRoutes() async -> BGPShutdownMode {
     let (view, announcements) = state.withLock { ($0.finalView, $0.announcements) }
     guard let view else { return .restart }
-    let announced = announcements.announced
+    let announced = announcements.announcedServices
     let shared = announced.filter {
-      announcements.rules.isAnnouncedElsewhere(
-        informers.situation(of: $0, in: view), cluster: view.cluster)
+      announcements.policy.isAnnouncedElsewhere(
+        informers.snapshot(of: $0, in: view), cluster: view.cluster)
     }
     guard !shared.isEmpty else { return .restart }
     guard shared.count < announced.count else { return .drain }
@@ -67,7 +67,7 @@ extension BGPReconciler {
       backend.setRoutes(
         announcements[service]?.announcement?.draining.routes ?? [], of: RouteSource(service))
     }
-    try? await time.sleep(for: Self.drainTime)
+    try? await time.sleep(for: Self.drainPeriod)
     for service in shared { backend.setRoutes([], of: RouteSource(service)) }
     return .restart
   }

@@ -49,10 +49,10 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     var bfdSessions: [(peer: String, settings: SessionSettings)] = []
     var sessionHistory = BGPSessionHistory()
 
-    var announcements: BGPAnnouncements
+    var announcements: BGPAnnouncementTracker
     /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
     var pendingEvents: Set<NamespacedName> = []
-    var advertisedPeers: BGPReach
+    var advertisedPeers: AdvertisedPeerTracker
     var advertisedPeersSchedule = AdvertisedPeersSchedule()
     var statusLimit = ServiceBGPStatusLimit()
 
@@ -73,21 +73,21 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let viewStore: SpeakerViewStore
   let tracker: AnnouncementTracker
   let events: BGPEventRecorder
-  let pod: OwnPod
+  let pod: CurrentPod
   let time: TimeSource
   let serviceStatusWriter: NodeStatusWriter<ServiceBGPStatus>
   /// Nil if the backend writes these objects.
   let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
   private let statusInformers: [any ServiceLifecycle.Service]
   private let takeover: FRRK8sTakeover
-  private let hasPeers = Gate()
+  private let hasPeers = Latch()
 
   /// - Parameter connections: Returns this node's TCP connections.
   init(
     manager: Manager, backend: any BGPBackend, bfd: BFDDaemon?, options: SpeakerOptions,
     client: APIClient, informers: SpeakerInformers, view: SpeakerViewStore,
     tracker: AnnouncementTracker, statuses: StatusReconciler, events: AnnouncementEventRecorder,
-    pod: OwnPod, connections: @escaping @Sendable () -> KernelConnections
+    pod: CurrentPod, connections: @escaping @Sendable () -> KernelConnections
   ) {
     self.backend = backend
     self.bfd = bfd
@@ -116,12 +116,13 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
       statusInformers = [sessionCache.informer, serviceCache.informer]
     }
 
-    var rules = BGPRules(
+    var policy = BGPAnnouncementPolicy(
       node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel)
-    rules.networks = Self.readLinkNetworks()
+    policy.networks = Self.readLinkNetworks()
     state = Mutex(
       State(
-        announcements: BGPAnnouncements(rules: rules), advertisedPeers: BGPReach(start: time.now)))
+        announcements: BGPAnnouncementTracker(policy: policy),
+        advertisedPeers: AdvertisedPeerTracker(start: time.now)))
   }
 
   var services: [any ServiceLifecycle.Service] { backend.services + [self] + statusInformers }

@@ -15,10 +15,12 @@ struct BGPSessionHistory {
   /// repeated conversions do not change the status object.
   ///
   /// - Parameter wallTime: The wall-clock time at `now`.
-  mutating func since(_ status: PeerStatus, now: ContinuousClock.Instant, wallTime: Timestamp)
+  mutating func transitionTime(
+    _ status: PeerStatus, now: ContinuousClock.Instant, wallTime: Timestamp
+  )
     -> Timestamp
   {
-    let instant = status.failingSince ?? status.since
+    let instant = status.failingSince ?? status.stateChangedAt
     if let cached = timestamps[status.name], cached.instant == instant { return cached.timestamp }
     let timestamp = wallTime.advanced(by: instant - now).inWholeSeconds
     timestamps[status.name] = (instant, timestamp)
@@ -31,9 +33,10 @@ struct BGPSessionHistory {
   /// A session keeps its password when the Secret changes, because the router may be updated at a different time.
   mutating func pendingSettings(_ status: PeerStatus, of peer: ConfiguredPeer) -> [String]? {
     let isEstablished = status.state == .established
-    guard isEstablished, let initial = passwords[peer.name], initial.establishedAt == status.since
+    guard isEstablished, let initial = passwords[peer.name],
+      initial.establishedAt == status.stateChangedAt
     else {
-      passwords[peer.name] = isEstablished ? (status.since, peer.password) : nil
+      passwords[peer.name] = isEstablished ? (status.stateChangedAt, peer.password) : nil
       return nil
     }
     return initial.password == peer.password ? nil : ["password"]

@@ -32,7 +32,9 @@ struct FRRK8sTakeover: Sendable {
   ///
   /// - Parameter peers: Returns the peers of this node once they are known.
   func perform(peers: () async throws -> [ConfiguredPeer]) async throws {
-    let didDelete = try await time.limit(Self.requestTimeout) { await deleteOldConfigurations() }
+    let didDelete = try await time.withTimeout(Self.requestTimeout) {
+      await deleteOldConfigurations()
+    }
     if didDelete == true { try await waitForConnectionsToClose(peers: peers) }
   }
 

@@ -6,9 +6,9 @@ import ServiceLifecycle
 
 /// The FRR instance on this node, which is either ``FRRSidecar`` or ``FRRK8sInstance``.
 protocol FRRInstance: Sendable {
-  typealias Outcome = FRRHandover.Outcome
+  typealias Outcome = FRRReloaderClient.Outcome
 
-  var mode: IntegratedConfiguration.Keeper { get }
+  var mode: IntegratedConfiguration.Consumer { get }
   /// The minimum interval between two configurations. Changes in between are batched.
   var minimumInterval: Duration { get }
   /// How long after being accepted a configuration may still be rejected.

@@ -27,10 +27,10 @@ final class FRRK8sInstance: FRRInstance {
     /// The last spec as it was sent and as the API server stored it. The server adds defaults and prunes fields that
     /// are not in its schema.
     var written: (sent: FRRConfiguration.Spec, stored: FRRConfiguration.Spec?)?
-    var choice = FRRK8sChoice()
+    var rollbackPolicy = FRRK8sRollbackPolicy()
   }
 
-  let mode = IntegratedConfiguration.Keeper.frrK8s
+  let mode = IntegratedConfiguration.Consumer.frrK8s
   /// frr-k8s batches changes for 3 seconds, so writing more often would have no effect.
   let minimumInterval = Duration.seconds(1)
   /// frr-k8s takes up to 3 seconds to read an object, and up to 3 more seconds to report an error.
@@ -39,7 +39,7 @@ final class FRRK8sInstance: FRRInstance {
   let problemObject: ConfigurationObject
   private let name: NamespacedName
   private let node: String
-  private let passwords: FRRK8sPasswords
+  private let passwords: FRRK8sPasswordSource
   private let client: APIClient
   private let nodes: Store<Node>
   private let configurations: Informer<FRRConfiguration>
@@ -56,7 +56,7 @@ final class FRRK8sInstance: FRRInstance {
     node = options.nodeName
     name = NamespacedName(namespace: namespace, name: "metallb-\(node)")
     let hasSecrets = namespace == options.namespace || options.frr.passesSecretsThrough
-    passwords = hasSecrets ? .secrets(namespace: namespace) : .written
+    passwords = hasSecrets ? .secrets(namespace: namespace) : .inline
     problemObject = ConfigurationObject(
       reference: ObjectReference(
         apiVersion: FRRConfiguration.resource.apiVersion, kind: FRRConfiguration.resource.kind,
@@ -91,7 +91,7 @@ final class FRRK8sInstance: FRRInstance {
     // Before the informer has synced, the list of sessions may be incomplete.
     try await cancelWhenGracefulShutdown { [sessionStates] in try await sessionStates.waitForSync()
     }
-    guard sessionStates.unavailable == nil else { return nil }
+    guard sessionStates.unavailableError == nil else { return nil }
     return sessionStates.store.values.compactMap { FRRSessionState($0) }
   }
 
@@ -104,14 +104,14 @@ final class FRRK8sInstance: FRRInstance {
     // The error may still refer to the previous content, in which case another update will follow.
     let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
     let choice = state.withLock {
-      $0.choice.choose(spec, held: current, complaint: error, now: now)
+      $0.rollbackPolicy.choose(spec, current: current, errorMessage: error, now: now)
     }
     do {
       if current != choice.spec { try await write(choice.spec, over: live) }
     } catch let error as KubernetesError {
       return try Self.outcome(of: error, namespace: name.namespace)
     }
-    return choice.complaint.map { .refused("frr-k8s reported: \($0)") } ?? .applied
+    return choice.complaint.map { .rejected("frr-k8s reported: \($0)") } ?? .applied
   }
 
   func removeConfiguration() async throws {
@@ -150,10 +150,10 @@ final class FRRK8sInstance: FRRInstance {
     switch error.failure {
     case .forbidden, .invalid, .badRequest:
       let isRejection = error.failure != .forbidden || error.message.contains("admission webhook")
-      return isRejection ? .refused(error.message) : .unheard("\(error)")
-    case .notFound: return .unheard("frr-k8s was not found in namespace \(namespace): \(error)")
+      return isRejection ? .rejected(error.message) : .unavailable("\(error)")
+    case .notFound: return .unavailable("frr-k8s was not found in namespace \(namespace): \(error)")
     // The informer will deliver the newer version.
-    case .conflict, .alreadyExists: return .unheard("\(error)")
+    case .conflict, .alreadyExists: return .unavailable("\(error)")
     case .unauthorized, .methodNotAllowed, .gone, .tooManyRequests, .serverError, .timeout,
       .connection, .malformedResponse, .credentials, .invalidRequest, .writeRefused:
       throw error
@@ -168,7 +168,7 @@ extension FRRNodeState {
       return conversion.replacing("failed: ", with: "")
     }
     if let reload = status?.lastReloadResult, !reload.isEmpty, reload != "success" {
-      return FRRComplaint(output: reload).description
+      return FRRReloadError(output: reload).description
     }
     return nil
   }

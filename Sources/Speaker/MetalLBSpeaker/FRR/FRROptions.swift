@@ -5,7 +5,7 @@ package struct FRROptions: Sendable, Hashable {
   /// `FRR_CONFIG_FILE`: the file that the FRR reloader reads. The reloader writes its results to the same directory.
   package var configurationFile = "/etc/frr_reloader/frr.conf"
   /// `FRR_RELOADER_PID_FILE`: the file that contains the reloader's process ID.
-  package var reloaderFile = "/etc/frr_reloader/reloader.pid"
+  package var reloaderPIDFile = "/etc/frr_reloader/reloader.pid"
   /// `FRR_LOGGING_LEVEL`, or the equivalent of `--log-level`.
   package var logLevel = IntegratedConfiguration.LogLevel.informational
   /// `--frrk8s-namespace`, `FRRK8S_NAMESPACE`: the namespace of frr-k8s. If empty, MetalLB's own namespace is used.

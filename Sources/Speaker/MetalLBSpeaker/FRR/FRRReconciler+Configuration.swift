@@ -20,18 +20,18 @@ extension FRRReconciler {
   /// The retry interval after `startupTimeout`. It is longer because each attempt starts a process.
   private static let outageRetryInterval = Duration.seconds(10)
   /// The maximum number of Services that receive an event with the same message.
-  private static let eventLimit = 20
+  private static let maximumEventsPerError = 20
 
   func reconcileConfiguration() async throws -> ReconcileResult {
     let snapshot = state.withLock { $0 }
     let isShuttingDown = snapshot.shutdown != nil
-    guard isShuttingDown || snapshot.peers != nil && snapshot.hasAllRoutes, !hasShutDown.isOpen
+    guard isShuttingDown || snapshot.peers != nil && snapshot.hasAllRoutes, !shutdownComplete.isOpen
     else { return .done }
     let delay = snapshot.lastAttempt.map { $0 + frr.minimumInterval - time.now } ?? .zero
     if delay > .zero, !isShuttingDown { return .requeue(after: delay) }
-    if snapshot.shutdown == .goodbye {
+    if snapshot.shutdown == .withdraw {
       try await frr.removeConfiguration()
-      hasShutDown.open()
+      shutdownComplete.open()
       return .done
     }
 
@@ -40,7 +40,7 @@ extension FRRReconciler {
     let configuration = IntegratedConfiguration(
       hostname: options.nodeName, logLevel: options.frr.logLevel, peers: peers,
       identifier: snapshot.identifier, announcements: routes.values.flatMap { $0 }, extras: extras,
-      keeper: frr.mode)
+      consumer: frr.mode)
     let isNew = configuration != snapshot.applied
     let outcome = isNew ? try await frr.apply(configuration) : .applied
     let now = time.now
@@ -59,16 +59,16 @@ extension FRRReconciler {
       if snapshot.appliedRoutes.routes != routes, let peer = peers.first {
         reportContinuation.yield(PeerReport(peer: peer.name, event: .synchronized))
       }
-      if isShuttingDown { hasShutDown.open() }
+      if isShuttingDown { shutdownComplete.open() }
       result = .done
-    case .refused(let message):
+    case .rejected(let message):
       state.withLock { state in
         state.appliedRoutes.rollBack(now: now)
         state.unresponsiveSince = nil
       }
       error = "FRR rejected the configuration and is keeping the previous one: \(message)"
       result = .requeue(after: Self.rejectionRetryInterval)
-    case .unheard(let message):
+    case .unavailable(let message):
       let since = snapshot.unresponsiveSince ?? now
       state.withLock { $0.unresponsiveSince = since }
       let isOutage = now - since >= Self.startupTimeout
@@ -97,7 +97,7 @@ extension FRRReconciler {
     let (applied, previous) = state.withLock { ($0.appliedRoutes.routes, $0.reportedError) }
     let reported = previous.flatMap { $0.message == error ? $0.services : nil } ?? []
     let affected = routes.keys.filter { routes[$0] != applied[$0] && !reported.contains($0) }
-      .sorted { $0.service < $1.service }.prefix(Self.eventLimit - reported.count)
+      .sorted { $0.service < $1.service }.prefix(Self.maximumEventsPerError - reported.count)
     state.withLock { $0.reportedError = (error, reported.union(affected)) }
     for source in affected { events.recordFailure(error, of: source.service) }
   }
@@ -118,18 +118,18 @@ extension FRRReconciler {
       problems.append(
         ConfigurationProblem(
           object: frr.mode == .frr && hasExtras ? extras : frr.problemObject,
-          fault: ConfigurationFault(.refusedByFRR, field: "", error),
-          consequence: .lastValidVersion, concernsPools: false))
+          error: FieldError(.refusedByFRR, field: "", error),
+          consequence: .lastValidVersion, affectsPools: false))
     }
     if frr.mode == .frrK8s, hasExtras {
       problems.append(
         ConfigurationProblem(
           object: extras,
-          fault: ConfigurationFault(
+          error: FieldError(
             .refusedByFRR, field: "data.extras",
             "extra FRR configuration is not supported with frr-k8s: move it to spec.raw of your own FRRConfiguration"
           ),
-          consequence: .excluded, concernsPools: false))
+          consequence: .excluded, affectsPools: false))
     }
     if state.withLock({ exchange(&$0.problems, with: problems) }) != problems {
       viewStore.scheduleConfigurationCheck()

@@ -14,7 +14,7 @@ import Timekeeping
 ///
 /// ```
 /// setPeers, setRoutes, extras ─▶ Key.configuration ─▶ IntegratedConfiguration ─▶ FRRInstance ─▶ FRR ─▶ routers
-///              reports, peers ◀─ FRRSessionBook ◀─ Key.sessions ◀─────────────────────┘
+///              reports, peers ◀─ FRRSessionTracker ◀─ Key.sessions ◀─────────────────────┘
 /// ```
 ///
 /// FRR keeps its configuration while no speaker is running. A new speaker therefore waits until its first configuration
@@ -35,7 +35,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
     var identifier: IPv4Address?
     var routes: AppliedRoutes.Routes = [:]
     var hasAllRoutes = false
-    var shutdown: BGPShutdown?
+    var shutdown: BGPShutdownMode?
 
     /// The last configuration that FRR accepted. Nil when FRR may have lost it.
     var applied: IntegratedConfiguration?
@@ -49,10 +49,10 @@ final class FRRReconciler: Reconciler, BGPBackend {
 
     /// The sessions as FRR reports them, or nil if they are unknown.
     var sessions: [FRRSessionState]?
-    var sessionBook = FRRSessionBook()
+    var sessionTracker = FRRSessionTracker()
 
     var establishedPeers: [ConfiguredPeer] {
-      let names = Set(sessionBook.peers.filter { $0.state == .established }.map(\.name))
+      let names = Set(sessionTracker.peers.filter { $0.state == .established }.map(\.name))
       return (peers ?? []).filter { names.contains($0.name) }
     }
   }
@@ -70,7 +70,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   let events: BGPEventRecorder
   let time: TimeSource
   /// Opens when FRR has applied the final configuration at shutdown.
-  let hasShutDown = Gate()
+  let shutdownComplete = Latch()
 
   init(
     manager: Manager, frr: any FRRInstance, options: SpeakerOptions, informers: SpeakerInformers,
@@ -115,7 +115,8 @@ final class FRRReconciler: Reconciler, BGPBackend {
   private func reportSessionChanges() {
     let (now, sinceEpoch) = (time.now, time.sinceEpoch)
     let reports = state.withLock {
-      $0.sessionBook.update($0.sessions ?? [], of: $0.peers ?? [], now: now, sinceEpoch: sinceEpoch)
+      $0.sessionTracker.update(
+        $0.sessions ?? [], of: $0.peers ?? [], now: now, sinceEpoch: sinceEpoch)
     }
     for report in reports { reportContinuation.yield(report) }
   }
@@ -124,7 +125,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
 
   var services: [any ServiceLifecycle.Service] { frr.services }
   var writesSessionStates: Bool { frr.mode == .frrK8s }
-  var peers: [PeerStatus] { state.withLock { $0.sessionBook.peers } }
+  var peers: [PeerStatus] { state.withLock { $0.sessionTracker.peers } }
   var problems: [ConfigurationProblem] { state.withLock { $0.problems } }
 
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
@@ -141,7 +142,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   func completeInitialRoutes() { update { $0.hasAllRoutes = true } }
 
   /// Does nothing, because FRR chooses next hops itself.
-  func setAddressMobility(_ mobility: AddressMobility) {}
+  func setAddressOwnership(_ ownership: AddressOwnership) {}
 
   /// Does nothing, because FRR runs BFD itself.
   func bfdChanged(peer: String, to change: PathChange) {}
@@ -154,7 +155,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
     for peer in peers {
       var routes: [CIDRBlock: AnnouncedRoute] = [:]
       for (source, announcements) in sources {
-        for route in announcements where peer.frrHears(route) {
+        for route in announcements where peer.isAdvertisedByFRR(route) {
           let first = AnnouncedRoute(
             prefix: route.prefix, nextHop: nil, localPref: route.attributes.localPref,
             communities: route.attributes.communities)
@@ -173,14 +174,17 @@ final class FRRReconciler: Reconciler, BGPBackend {
     }
     return sources.reduce(into: [:]) { result, source in
       let routes = applied[source] ?? []
-      result[source] = Set(peers.filter { routes.contains(where: $0.frrHears) }.map(\.name))
+      result[source] = Set(
+        peers.filter { routes.contains(where: $0.isAdvertisedByFRR) }.map(\.name))
     }
   }
 
-  func end(_ shutdown: BGPShutdown, within duration: Duration) async {
+  func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) async {
     // On a restart, FRR keeps announcing and the next speaker takes over its configuration.
     guard shutdown != .restart else { return }
     update { $0.shutdown = shutdown }
-    _ = try? await time.limit(duration) { [hasShutDown] in try await hasShutDown.wait() }
+    _ = try? await time.withTimeout(duration) { [shutdownComplete] in
+      try await shutdownComplete.wait()
+    }
   }
 }

@@ -10,7 +10,7 @@ import Timekeeping
 ///
 /// If FRR starts later than the speaker, the first configurations fail and are retried.
 struct FRRSidecar: FRRInstance {
-  let mode = IntegratedConfiguration.Keeper.frr
+  let mode = IntegratedConfiguration.Consumer.frr
   let minimumInterval = Duration.zero
   let rejectionWindow = Duration.zero
   /// The reloader's report is polled because inotify would require a thread.
@@ -18,29 +18,29 @@ struct FRRSidecar: FRRInstance {
   let services: [any ServiceLifecycle.Service] = []
   let watches: [Watch<FRRReconciler.Key>] = []
   let problemObject: ConfigurationObject
-  private let reloader: FRRHandover
+  private let reloader: FRRReloaderClient
   private let hostname: String
   private let time: TimeSource
 
   init(_ options: SpeakerOptions, time: TimeSource) {
     problemObject = ConfigurationObject(
       reference: ObjectReference(apiVersion: "v1", kind: "Node", name: options.nodeName))
-    reloader = FRRHandover(
-      configuration: options.frr.configurationFile, pidFile: options.frr.reloaderFile)
+    reloader = FRRReloaderClient(
+      configuration: options.frr.configurationFile, pidFile: options.frr.reloaderPIDFile)
     hostname = options.nodeName
     self.time = time
   }
 
   func readSessions() -> [FRRSessionState]? {
-    FRRSessionReport.read(from: reloader.directory, now: time.sinceEpoch.components.seconds)
+    FRRSessionStateFile.read(from: reloader.directory, now: time.sinceEpoch.components.seconds)
   }
 
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
-    try await reloader.hand(over: configuration.text)
+    try await reloader.apply(configuration.text)
   }
 
   func removeConfiguration() async throws {
     let empty = IntegratedConfiguration(hostname: hostname, peers: [], announcements: [])
-    _ = try await reloader.hand(over: empty.text)
+    _ = try await reloader.apply(empty.text)
   }
 }

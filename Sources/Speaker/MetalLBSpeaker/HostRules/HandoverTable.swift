@@ -152,7 +152,7 @@ struct HandoverTable: Sendable {
     transaction.deleteTable()
     transaction.addTable()
     transaction.addCounter(Self.counter)
-    let key: [NetfilterSet.Part] = [family == .ipv4 ? .ipv4Address : .ipv6Address]
+    let key: [NetfilterSet.KeyField] = [family == .ipv4 ? .ipv4Address : .ipv6Address]
     transaction.add(NetfilterSet(name: Self.addressSet, key: key, timeout: lifetime))
     transaction.add(
       NetfilterSet(name: Self.policyMap, key: key, timeout: lifetime, isVerdictMap: true))
@@ -186,12 +186,12 @@ struct HandoverTable: Sendable {
     let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
     func flags(_ mask: UInt8, areClear: Bool) -> Rule {
       [
-        .load(.transportProtocol), .compare([6]), .load(.transport(offset: 13, length: 1)),
+        .load(.transportProtocol), .compare([6]), .load(.transportHeader(offset: 13, length: 1)),
         .mask([mask]), .compare([0], isEqual: areClear),
       ]
     }
     let picksUpConnections =
-      (try? KernelParameter.integer("net/netfilter/nf_conntrack_tcp_loose")) != 0
+      (try? KernelParameter.readInteger("net/netfilter/nf_conntrack_tcp_loose")) != 0
     // "Fragmentation needed" (RFC 1191) or "packet too big" (RFC 4443 section 3.2).
     let (icmp, type): (UInt8, [UInt8]) = family == .ipv4 ? (1, [3, 4]) : (58, [2])
     return [
@@ -200,7 +200,7 @@ struct HandoverTable: Sendable {
         + (picksUpConnections ? flags(fin | rst, areClear: false) : flags(syn, areClear: true)),
       NetfilterExpression.isInvalid + [
         .load(.transportProtocol), .compare([icmp]),
-        .load(.transport(offset: 0, length: UInt32(type.count))), .compare(type),
+        .load(.transportHeader(offset: 0, length: UInt32(type.count))), .compare(type),
       ],
     ]
   }

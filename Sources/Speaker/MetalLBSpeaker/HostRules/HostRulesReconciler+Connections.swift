@@ -93,7 +93,7 @@ extension [TranslatedConnection] {
       busiest.filter { client in
         guard let route = try? RouteLookup(to: client) else { return false }
         return route.isLocal
-          || !route.hasGateway && podInterfaces.contains { $0.index == route.interface }
+          || !route.hasGateway && podInterfaces.contains { $0.index == route.interfaceIndex }
       })
     return filter { !local.contains($0.source) }
   }

@@ -21,7 +21,7 @@ extension HostRulesReconciler {
     var links: [HandoverLink]?
     /// Why this node forwards no packets, or nil if its rules are active.
     var limitation: HandoverLimitation? = .starting
-    var obstacle: HostRulesObstacle?
+    var failure: HostRulesFailure?
     var rules = HandoverRules()
   }
 
@@ -58,7 +58,7 @@ extension HostRulesReconciler {
   func waitForHandoverRules() async throws {
     guard options.hasConnectionHandover else { return }
     queue.add(.handoverTables)
-    _ = try await time.limit(Self.startupTimeout) { [handoverStarted] in
+    _ = try await time.withTimeout(Self.startupTimeout) { [handoverStarted] in
       try await handoverStarted.wait()
     }
   }
@@ -93,14 +93,14 @@ extension HostRulesReconciler {
   /// Updates the tables and this node's gossip metadata. Returns why no packets are forwarded, or nil if they are.
   private func update(_ rules: inout HandoverRules, view: SpeakerView) async -> HandoverLimitation?
   {
-    let (proxy, hasReadConnections, links, obstacle) = state.withLock {
-      ($0.proxy, $0.handover.hasReadConnections, $0.handover.links, $0.handover.obstacle)
+    let (proxy, hasReadConnections, links, failure) = state.withLock {
+      ($0.proxy, $0.handover.hasReadConnections, $0.handover.links, $0.handover.failure)
     }
     let limitation = updatePeers(&rules.peers)
     updateServices(&rules, view: view)
-    if case .unsupported(let obstacle) = proxy { return await disable(&rules, because: obstacle) }
-    if let obstacle, let retryTime = rules.retryTime, time.now < retryTime {
-      return obstacle.handoverLimitation
+    if case .unsupported(let failure) = proxy { return await disable(&rules, because: failure) }
+    if let failure, let retryTime = rules.retryTime, time.now < retryTime {
+      return failure.handoverLimitation
     }
     guard proxy == .supported, hasReadConnections, let links else { return .starting }
     if let limitation {
@@ -122,7 +122,7 @@ extension HostRulesReconciler {
       try await writeHandoverTables(&rules)
     } catch {
       rules.retryTime = time.now + Self.retryInterval
-      return await disable(&rules, because: (error as? LinuxError).map { HostRulesObstacle($0) })
+      return await disable(&rules, because: (error as? LinuxError).map { HostRulesFailure($0) })
     }
     setHandoverObstacle(nil)
     // Other nodes may forward packets through this node from now on.
@@ -158,7 +158,7 @@ extension HostRulesReconciler {
     }
     var hasChanges = view != rules.view
     for key in keys {
-      let service = try? informers.situation(of: key, in: view).eligibility.get()
+      let service = try? informers.snapshot(of: key, in: view).eligibility.get()
       let isAnnounced = service != nil && tracker.isAnnounced(key)
       guard rules.services[key] != service || rules.announced.contains(key) != isAnnounced else {
         continue
@@ -204,12 +204,12 @@ extension HostRulesReconciler {
 
   /// Takes this node out of all chains and removes its rules.
   private func disable(
-    _ rules: inout HandoverRules, because obstacle: HostRulesObstacle?
+    _ rules: inout HandoverRules, because failure: HostRulesFailure?
   ) async -> HandoverLimitation {
     publish(nil, &rules)
     await removeHandoverTables(&rules)
-    setHandoverObstacle(obstacle)
-    return obstacle?.handoverLimitation ?? .kernelUnsupported
+    setHandoverObstacle(failure)
+    return failure?.handoverLimitation ?? .kernelUnsupported
   }
 
   func removeHandoverTables(_ rules: inout HandoverRules) async {
@@ -220,8 +220,8 @@ extension HostRulesReconciler {
     }
   }
 
-  private func setHandoverObstacle(_ obstacle: HostRulesObstacle?) {
-    guard state.withLock({ exchange(&$0.handover.obstacle, with: obstacle) }) != obstacle else {
+  private func setHandoverObstacle(_ failure: HostRulesFailure?) {
+    guard state.withLock({ exchange(&$0.handover.failure, with: failure) }) != failure else {
       return
     }
     view.scheduleConfigurationCheck()
@@ -229,13 +229,13 @@ extension HostRulesReconciler {
 
   /// Returns this node's part of the response to a user's query, or nil if connection handover is disabled.
   func handoverResponse(about service: EligibleService?, in view: SpeakerView) async
-    -> SpeakerAnswer.Handover?
+    -> SpeakerResponse.Handover?
   {
     guard options.hasConnectionHandover else { return nil }
     let (limitation, planner) = state.withLock {
       ($0.handover.limitation, $0.handover.rules.planner)
     }
-    let coverage = service.map { service -> SpeakerAnswer.Coverage in
+    let coverage = service.map { service -> SpeakerResponse.Coverage in
       guard limitation == nil, let planner else {
         return .notCovered(reason: limitation ?? .starting)
       }
@@ -243,6 +243,7 @@ extension HostRulesReconciler {
     }
     // Before the first pass, the Services are unknown.
     let connections = limitation == .starting ? nil : try? await countConnections()
-    return SpeakerAnswer.Handover(coverage: coverage, connections: connections?.values.reduce(0, +))
+    return SpeakerResponse.Handover(
+      coverage: coverage, connections: connections?.values.reduce(0, +))
   }
 }

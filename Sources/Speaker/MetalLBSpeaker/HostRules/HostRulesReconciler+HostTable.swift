@@ -19,7 +19,7 @@ extension HostRulesReconciler {
     var generation: UInt32?
     /// Whether this process or its predecessor may have created the table.
     var mayExist = true
-    var obstacle: HostRulesObstacle?
+    var failure: HostRulesFailure?
   }
 
   /// How long to wait for the advertisers' initial sync, so that an advertiser that hangs does not delay the rules for
@@ -30,7 +30,7 @@ extension HostRulesReconciler {
     guard let view = view.current else { return }
     let service = informers.services.store[key].flatMap { service in
       HostedService(
-        service, informers.situation(of: key, in: view), isAnnounced: tracker.isAnnounced(key),
+        service, informers.snapshot(of: key, in: view), isAnnounced: tracker.isAnnounced(key),
         node: options.nodeName)
     }
     state.withLock { $0.host.rules.update(service, of: key, now: time.now) }
@@ -39,7 +39,7 @@ extension HostRulesReconciler {
 
   func reconcileHostTable() async throws -> ReconcileResult {
     if !state.withLock(\.host.isLoaded) {
-      _ = try await time.limit(Self.initialSyncTimeout) { [tracker] in
+      _ = try await time.withTimeout(Self.initialSyncTimeout) { [tracker] in
         try await cancelWhenGracefulShutdown { try await tracker.waitForInitialSync() }
       }
       for key in informers.services.store.keys { updateHostRules(of: key) }
@@ -47,16 +47,16 @@ extension HostRulesReconciler {
     }
     switch state.withLock(\.proxy) {
     case .unknown: return .done
-    case .unsupported(let obstacle):
+    case .unsupported(let failure):
       await removeHostTable()
-      report(obstacle)
+      report(failure)
       return .done
     case .supported: break
     }
     do {
       try await onNetfilterThread { [self] in try writeHostTable() }
       report(state.withLock(\.host.table.rejectsClosedPorts) ? nil : .pingOnly)
-      return .requeue(after: HostRules.tick)
+      return .requeue(after: HostRules.updateInterval)
     } catch let error as LinuxError {
       return recover(from: error)
     } catch {
@@ -71,7 +71,7 @@ extension HostRulesReconciler {
       return state.host.mayExist
     }
     guard mayExist else { return }
-    try? await onNetfilterThread { try NetfilterSocket().commit(HostTable.removal) }
+    try? await onNetfilterThread { try NetfilterSocket().commit(HostTable.removalTransaction) }
   }
 
   private func writeHostTable() throws(LinuxError) {
@@ -100,13 +100,13 @@ extension HostRulesReconciler {
   /// Deletes stale conntrack entries. Otherwise, clients that started before the rules existed and keep sending would
   /// never get a reply.
   private func deleteStaleConnections(_ socket: borrowing NetfilterSocket) {
-    guard state.withLock({ $0.host.rules.isSearchDue(now: time.now) }) else { return }
+    guard state.withLock({ $0.host.rules.takeDueConntrackScan(now: time.now) }) else { return }
     do {
-      let connections = try socket.unansweredConnections()
+      let connections = try socket.unrepliedConnections()
       let stale = state.withLock { state in
         connections.filter { HostRuleElement($0).map(state.host.rules.contains) ?? false }
       }
-      try socket.forget(stale)
+      try socket.deleteConnections(stale)
     } catch {
       logger.debug(
         "cannot delete stale conntrack entries; clients that connected before the host rules were installed may stall",
@@ -125,17 +125,17 @@ extension HostRulesReconciler {
     }
     // An element may have expired before it was renewed, in which case the whole table is rewritten.
     if !isFirstWrite || error.isUnsupported && couldReject { return .requeue(after: .zero) }
-    report(HostRulesObstacle(error))
+    report(HostRulesFailure(error))
     return .requeue(after: Self.retryInterval)
   }
 
-  private func report(_ obstacle: HostRulesObstacle?) {
-    guard state.withLock({ exchange(&$0.host.obstacle, with: obstacle) }) != obstacle else {
+  private func report(_ failure: HostRulesFailure?) {
+    guard state.withLock({ exchange(&$0.host.failure, with: failure) }) != failure else {
       return
     }
-    if let obstacle {
+    if let failure {
       logger.warning(
-        "host rules are not fully active on this node", metadata: [LogKey.reason: "\(obstacle)"])
+        "host rules are not fully active on this node", metadata: [LogKey.reason: "\(failure)"])
     } else {
       logger.info(
         "host rules are active: announced addresses respond to ping and reject connections to closed ports"
@@ -147,12 +147,12 @@ extension HostRulesReconciler {
 
 extension HostRuleElement {
   /// Creates the element that would allow a reply to the connection.
-  init?(_ connection: UnansweredConnection) {
+  init?(_ connection: UnrepliedConnection) {
     guard let address = IPAddress(bytes: connection.destination) else { return nil }
-    if connection.isEcho {
+    if connection.isEchoRequest {
       self = .echo(address)
     } else if let transport = HostPort.Transport(rawValue: connection.transportProtocol),
-      let port = connection.port
+      let port = connection.destinationPort
     {
       self = .port(address, HostPort(transport, port))
     } else {

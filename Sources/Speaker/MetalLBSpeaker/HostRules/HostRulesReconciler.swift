@@ -34,7 +34,7 @@ final class HostRulesReconciler: Reconciler {
     /// kube-proxy may still be starting.
     case unknown
     case supported
-    case unsupported(HostRulesObstacle)
+    case unsupported(HostRulesFailure)
   }
 
   struct State {
@@ -61,7 +61,7 @@ final class HostRulesReconciler: Reconciler {
   /// Nil if connection handover is disabled.
   let handoverMetrics: HandoverMetrics?
   /// Opens when the first handover rules are installed, or cannot be.
-  let handoverStarted = Gate()
+  let handoverStarted = Latch()
   private let recorder: EventRecorder
   private let shutdown: ShutdownInspector
   private let startTime: ContinuousClock.Instant
@@ -113,7 +113,7 @@ final class HostRulesReconciler: Reconciler {
   private func reconcileProxyMode() async -> ReconcileResult {
     let previous = state.withLock(\.proxy)
     let support: ProxySupport
-    switch await KubeProxy().mode() {
+    switch await KubeProxyClient().mode() {
     case "nftables", "iptables": support = .supported
     case "ipvs": support = .unsupported(.ipvs)
     case nil where previous != .unknown: support = previous
@@ -140,7 +140,7 @@ final class HostRulesReconciler: Reconciler {
 
   /// Warnings about the features that are unavailable on this node.
   var warnings: [ConfigurationWarning] {
-    let (host, handover) = state.withLock { ($0.host.obstacle, $0.handover.obstacle) }
+    let (host, handover) = state.withLock { ($0.host.failure, $0.handover.failure) }
     let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
     return [
       ("hostRules", host?.description), ("connectionHandover", handover?.handoverDescription),
@@ -190,7 +190,7 @@ final class HostRulesReconciler: Reconciler {
     func isKept(variable: String, onDeparture: Bool) async -> Bool {
       switch cause {
       case .uninstalled: false
-      case .departure(.comesBack): await shutdown.successorHas(variable: variable)
+      case .departure(.restart): await shutdown.successorHas(variable: variable)
       case .departure: onDeparture
       }
     }
@@ -206,12 +206,12 @@ final class HostRulesReconciler: Reconciler {
   }
 }
 
-extension KubeProxy {
+extension KubeProxyClient {
   /// Returns `nftables`, `iptables` or `ipvs`, or nil if no kube-proxy responds.
   func mode() async -> String? {
-    for page in pages {
-      let page = page.replacing("/metrics", with: "/proxyMode")
-      if let body = await Self.get(page) { return String(decoding: body, as: UTF8.self) }
+    for url in metricsURLs {
+      let url = url.replacing("/metrics", with: "/proxyMode")
+      if let body = await Self.get(url) { return String(decoding: body, as: UTF8.self) }
     }
     return nil
   }

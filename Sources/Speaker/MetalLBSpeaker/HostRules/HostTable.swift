@@ -44,7 +44,7 @@ package struct HostTable: Sendable {
   }
 
   /// Removes the table, whether or not it exists.
-  package static var removal: NetfilterTransaction {
+  package static var removalTransaction: NetfilterTransaction {
     var transaction = NetfilterTransaction(table: name)
     transaction.addTable()
     transaction.deleteTable()
@@ -93,7 +93,7 @@ package struct HostTable: Sendable {
     var timeout: Duration {
       switch self {
       case .ports, .restricted, .sources: HostRules.exceptionLifetime
-      case .echo, .addresses: HostRules.lifetime
+      case .echo, .addresses: HostRules.elementLifetime
       }
     }
   }
@@ -105,15 +105,15 @@ package struct HostTable: Sendable {
   private var sets: [NetfilterSet] {
     kinds.flatMap { kind in
       AddressFamily.allCases.map { family in
-        let address: NetfilterSet.Part = family == .ipv4 ? .ipv4Address : .ipv6Address
-        let key: [NetfilterSet.Part] =
+        let address: NetfilterSet.KeyField = family == .ipv4 ? .ipv4Address : .ipv6Address
+        let key: [NetfilterSet.KeyField] =
           switch kind {
           case .ports: [address, .transportProtocol, .port]
           case .sources: [address, address]
           case .restricted, .echo, .addresses: [address]
           }
         return NetfilterSet(
-          name: kind.name(family), key: key, timeout: kind.timeout, hasRanges: kind == .sources)
+          name: kind.name(family), key: key, timeout: kind.timeout, hasIntervals: kind == .sources)
       }
     }
   }
@@ -123,7 +123,7 @@ package struct HostTable: Sendable {
   ) -> [(set: String, elements: [NetfilterElement])] {
     var groups: [String: [NetfilterElement]] = [:]
     for element in elements {
-      let (kind, address, value) = Self.place(element)
+      let (kind, address, value) = Self.setElement(for: element)
       groups[kind.name(address.family), default: []].append(value)
     }
     return kinds.flatMap { kind in
@@ -133,8 +133,8 @@ package struct HostTable: Sendable {
     }
   }
 
-  private static func place(
-    _ element: HostRuleElement
+  private static func setElement(
+    for element: HostRuleElement
   ) -> (SetKind, IPAddress, NetfilterElement) {
     switch element {
     case .address(let address): (.addresses, address, NetfilterElement(address.bytes))
@@ -168,23 +168,23 @@ package struct HostTable: Sendable {
     var chains = [
       NetfilterChain(name: Chain.silence.rawValue), NetfilterChain(name: Chain.refusal.rawValue),
     ]
-    for place in Self.places {
+    for hookPoint in Self.hookPoints {
       for (chain, kind, priority) in [
         (Chain.echo, NetfilterChain.Hook.Kind.filter, Int32(-150)), (.answer, .nat, -105),
         (.refuse, .filter, -95),
       ] {
         chains.append(
           NetfilterChain(
-            name: Self.name(chain, place), hook: .init(kind, place, priority: priority)))
+            name: Self.name(chain, hookPoint), hook: .init(kind, hookPoint, priority: priority)))
       }
     }
     return chains
   }
 
-  private static let places: [NetfilterChain.Hook.Place] = [.prerouting, .output]
+  private static let hookPoints: [NetfilterChain.Hook.Point] = [.prerouting, .output]
 
-  private static func name(_ chain: Chain, _ place: NetfilterChain.Hook.Place) -> String {
-    place == .prerouting ? chain.rawValue : "\(chain.rawValue)-own"
+  private static func name(_ chain: Chain, _ hookPoint: NetfilterChain.Hook.Point) -> String {
+    hookPoint == .prerouting ? chain.rawValue : "\(chain.rawValue)-own"
   }
 
   // MARK: Rules
@@ -193,40 +193,40 @@ package struct HostTable: Sendable {
 
   private var rules: [Rule] {
     var rules: [Rule] = []
-    for place in Self.places {
+    for hookPoint in Self.hookPoints {
       for family in AddressFamily.allCases {
         let echo = NetfilterExpression.isEchoRequest(family)
         rules.append(
           (
-            Self.name(.echo, place),
+            Self.name(.echo, hookPoint),
             echo + contains(.addresses, family) + [.verdict(.jump(chain: Chain.silence.rawValue))]
           ))
-        rules.append((Self.name(.answer, place), echo + contains(.echo, family) + [.redirect]))
+        rules.append((Self.name(.answer, hookPoint), echo + contains(.echo, family) + [.redirect]))
         guard rejectsClosedPorts else { continue }
         rules.append(
           (
-            Self.name(.refuse, place),
-            NetfilterExpression.isNewConnection + NetfilterExpression.isFamily(family)
+            Self.name(.refuse, hookPoint),
+            NetfilterExpression.isNewConnection + NetfilterExpression.matchFamily(family)
               + contains(.addresses, family)
               + [
                 .load(.destination(family)),
                 .load(.transportProtocol, at: family.byteWidth),
-                .load(.transport(offset: 2, length: 2), at: family.byteWidth + 4),
+                .load(.transportHeader(offset: 2, length: 2), at: family.byteWidth + 4),
                 .lookup(set: SetKind.ports.name(family), isContained: false),
                 .verdict(.goto(chain: Chain.refusal.rawValue)),
               ]
           ))
       }
     }
-    return rules + silence + (rejectsClosedPorts ? refusal : [])
+    return rules + dropEchoRules + (rejectsClosedPorts ? rejectRules : [])
   }
 
   /// The rules that drop echo requests that must not be answered.
-  private var silence: [Rule] {
+  private var dropEchoRules: [Rule] {
     let chain = Chain.silence.rawValue
     return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
       + AddressFamily.allCases.flatMap { family in
-        let isFamily = NetfilterExpression.isFamily(family)
+        let isFamily = NetfilterExpression.matchFamily(family)
         return [
           (chain, isFamily + contains(.echo, family, false) + [.verdict(.drop)]),
           (chain, isFamily + isExcluded(family) + [.verdict(.drop)]),
@@ -234,13 +234,13 @@ package struct HostTable: Sendable {
       }
   }
 
-  private var refusal: [Rule] {
+  private var rejectRules: [Rule] {
     let chain = Chain.refusal.rawValue
     return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
       + AddressFamily.allCases.map { family in
-        (chain, NetfilterExpression.isFamily(family) + isExcluded(family) + [.verdict(.return)])
+        (chain, NetfilterExpression.matchFamily(family) + isExcluded(family) + [.verdict(.return)])
       } + [
-        (chain, NetfilterExpression.isSYN + [.reject(.reset)]),
+        (chain, NetfilterExpression.isSYN + [.reject(.tcpReset)]),
         (chain, [.load(.transportProtocol), .compare([17]), .reject(.portUnreachable)]),
       ]
   }
@@ -272,9 +272,9 @@ extension AddressFamily {
 extension NetfilterExpression {
   /// Type 8 of ICMP (RFC 792) or 128 of ICMPv6 (RFC 4443 section 4.1).
   fileprivate static func isEchoRequest(_ family: AddressFamily) -> [Self] {
-    isFamily(family) + [
+    matchFamily(family) + [
       .load(.transportProtocol), .compare([family == .ipv4 ? 1 : 58]),
-      .load(.transport(offset: 0, length: 1)), .compare([family == .ipv4 ? 8 : 128]),
+      .load(.transportHeader(offset: 0, length: 1)), .compare([family == .ipv4 ? 8 : 128]),
     ]
   }
 
@@ -290,14 +290,14 @@ extension NetfilterExpression {
 
   /// Matches packets whose destination is a local address (RTN_LOCAL).
   fileprivate static var isLocal: [Self] {
-    [.load(.destinationKind), .compare(hostOrder(2))]
+    [.load(.destinationAddressType), .compare(hostOrder(2))]
   }
 
   /// Matches TCP packets that have SYN set and ACK, RST and FIN clear. The conntrack state is not sufficient, because
   /// conntrack also classifies mid-stream packets of untracked connections as new.
   fileprivate static var isSYN: [Self] {
     [
-      .load(.transportProtocol), .compare([6]), .load(.transport(offset: 13, length: 1)),
+      .load(.transportProtocol), .compare([6]), .load(.transportHeader(offset: 13, length: 1)),
       .mask([0x17]), .compare([0x02]),
     ]
   }

@@ -10,11 +10,11 @@ extension HostedService {
   ///   - isAnnounced: Whether this node announces the Service.
   ///   - node: The name of this node.
   init?(
-    _ service: KubernetesAPI.Service, _ situation: ServiceSituation, isAnnounced: Bool, node: String
+    _ service: KubernetesAPI.Service, _ snapshot: ServiceSnapshot, isAnnounced: Bool, node: String
   ) {
-    guard let facts = situation.facts, let spec = service.spec else { return nil }
+    guard let info = snapshot.info, let spec = service.spec else { return nil }
     let external = (spec.externalIPs ?? []).compactMap { IPAddress($0)?.unmapped }
-    let addresses = Set(facts.addresses + external)
+    let addresses = Set(info.addresses + external)
     guard !addresses.isEmpty else { return nil }
     let ports = (spec.ports ?? []).compactMap { port in
       HostPort.Transport(port.transport).flatMap { transport in
@@ -23,16 +23,17 @@ extension HostedService {
     }
     let ranges = (spec.loadBalancerSourceRanges ?? []).map { CIDRBlock($0.trimmed) }
     // A range that cannot be parsed allows no clients.
-    let sources = Set(ranges.map { $0 ?? Self.nobody })
-    let endpoints = situation.endpoints
+    let sources = Set(ranges.map { $0 ?? Self.unmatchableRange })
+    let endpoints = snapshot.endpoints
     self.init(
       addresses: addresses,
-      announced: isAnnounced ? Set((try? situation.eligibility.get())?.addresses ?? []) : [],
-      ports: Set(ports), sources: sources, hasEndpoints: endpoints.exist,
-      isServed: facts.isLocal ? endpoints.count(on: node) > 0 : endpoints.exist)
+      announced: isAnnounced ? Set((try? snapshot.eligibility.get())?.addresses ?? []) : [],
+      ports: Set(ports), sourceRanges: sources, hasEndpoints: endpoints.exist,
+      hasUsableEndpoint: info.hasLocalTrafficPolicy
+        ? endpoints.count(on: node) > 0 : endpoints.exist)
   }
 
-  private static let nobody = CIDRBlock(.v4(IPv4Address(rawValue: 0)))
+  private static let unmatchableRange = CIDRBlock(.v4(IPv4Address(rawValue: 0)))
 }
 
 extension String {

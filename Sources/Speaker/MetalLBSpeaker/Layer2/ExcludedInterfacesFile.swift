@@ -9,7 +9,7 @@ import KubernetesYAML
 /// interface is excluded if the file is missing.
 struct ExcludedInterfacesFile: Hashable {
   /// The error thrown when the file cannot be read or parsed.
-  struct Invalid: Error, CustomStringConvertible {
+  struct InvalidFileError: Error, CustomStringConvertible {
     var path: String
     var reason: String
 
@@ -23,15 +23,15 @@ struct ExcludedInterfacesFile: Hashable {
   /// Explains why no patterns were found, if the file exists but contains no list.
   var warning: String?
 
-  init(path: String) throws(Invalid) {
+  init(path: String) throws(InvalidFileError) {
     guard FileManager.default.fileExists(atPath: path) else { return }
     do {
       let file = try Self(yaml: String(contentsOf: URL(filePath: path), encoding: .utf8))
       (patterns, warning) = (file.patterns, file.warning)
-    } catch let invalid as Invalid {
-      throw Invalid(path: path, reason: invalid.reason)
+    } catch let invalid as InvalidFileError {
+      throw InvalidFileError(path: path, reason: invalid.reason)
     } catch {
-      throw Invalid(path: path, reason: error.plainText)
+      throw InvalidFileError(path: path, reason: error.plainText)
     }
   }
 
@@ -42,7 +42,7 @@ struct ExcludedInterfacesFile: Hashable {
       return
     }
     guard let members = document.objectValue else {
-      throw Invalid(path: "", reason: "expected a mapping with the key \(Self.key)")
+      throw InvalidFileError(path: "", reason: "expected a mapping with the key \(Self.key)")
     }
     guard let list = members[Self.key] else {
       warning = "the key \(Self.key) is missing"
@@ -51,11 +51,11 @@ struct ExcludedInterfacesFile: Hashable {
     // An empty list in YAML is often written as a missing value.
     if list.isNull { return }
     guard let items = list.arrayValue else {
-      throw Invalid(path: "", reason: "\(Self.key) must be a list")
+      throw InvalidFileError(path: "", reason: "\(Self.key) must be a list")
     }
     patterns = try items.map { item in
       guard let pattern = item.stringValue else {
-        throw Invalid(path: "", reason: "\(Self.key) must contain only strings")
+        throw InvalidFileError(path: "", reason: "\(Self.key) must contain only strings")
       }
       return pattern
     }

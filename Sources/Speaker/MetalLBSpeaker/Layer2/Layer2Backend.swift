@@ -12,7 +12,7 @@ protocol Layer2Backend: Sendable {
   /// The addresses assigned to this node, as read from the kernel. A change also triggers ``interfaceChanges``.
   var kernelAddresses: KernelAddresses { get }
   /// Address events caused by received frames or timers. Supports a single consumer.
-  var reports: AsyncStream<AddressReport> { get }
+  var events: AsyncStream<AddressEvent> { get }
   /// Answers ARP or NDP requests for the address, and sends gratuitous frames where it was not announced before.
   func announce(_ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions)
   /// Stops answering for the address. When this returns, no further answer is sent.
@@ -24,24 +24,24 @@ protocol Layer2Backend: Sendable {
   /// Repeats the gratuitous frames of an announced address.
   func defend(_ address: IPAddress)
   /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
-  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: LinkAddresses)
+  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses)
   /// Stops assisting when the owner announces the address or the timeout expires.
   func endAssistance(_ address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.
-  func setPeers(_ peers: Peers)
+  func setPeers(_ peers: Layer2Peers)
   /// Finds the hosts that answer for addresses on the links, and checks whether their ports accept connections.
-  func inquire(_ question: LinkQuestion) async -> LinkTestimony
+  func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult
   /// Returns the number of frames sent for the addresses since startup.
-  func sentFrames(about addresses: [IPAddress]) -> SentFrameCount
+  func sentFrames(for addresses: [IPAddress]) -> SentFrameCount
   /// Returns the frames recorded around the last move of the addresses to this node.
-  func recordedFrames(about addresses: [IPAddress]) -> [LinkFrame]
+  func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame]
   /// Announces until it is cancelled or stopped.
   func run() async throws
   /// Makes ``run()`` return.
   func stop()
 }
 
-extension Layer2Announcer: Layer2Backend {}
+extension Layer2Daemon: Layer2Backend {}
 
 extension Layer2Backend {
   /// Performs the commands in order.
@@ -73,14 +73,15 @@ extension Layer2Backend {
 
 extension LocalInterfaces {
   init(_ statuses: [InterfaceStatus]) {
-    let abilities = statuses.map { status -> (String, Ability) in
+    let supportByName = statuses.map { status -> (String, FamilySupport) in
       switch status.usability {
-      case .usable(let interface): (status.name, .answers(interface.families))
+      case .usable(let interface): (status.name, .usable(interface.families))
       case .unusable(let reason): (status.name, .unusable(reason, master: status.master))
       }
     }
-    self.init(Dictionary(abilities) { first, _ in first })
-    requiringName = Set(statuses.filter { $0.responderInterface?.requiresName == true }.map(\.name))
+    self.init(Dictionary(supportByName) { first, _ in first })
+    requiringExplicitSelection = Set(
+      statuses.filter { $0.responderInterface?.requiresExplicitSelection == true }.map(\.name))
   }
 }
 
@@ -91,11 +92,11 @@ extension SpeakerMetadata {
     interfaces = Dictionary(usable.filter(\.hasCarrier).map { ($0.name, $0.families) }) {
       first, _ in first
     }
-    hardwareAddresses = Set(usable.map(\.hardwareAddress).filter { !$0.isVirtualRouter })
-    links = LinkAddresses(
+    macAddresses = Set(usable.map(\.macAddress).filter { !$0.isVirtualRouter })
+    interfaceMACAddresses = NodeMACAddresses(
       Dictionary(
-        usable.filter { $0.hasCarrier && $0.hardwareAddress != .zero }
-          .map { ($0.name, $0.hardwareAddress) }
+        usable.filter { $0.hasCarrier && $0.macAddress != .zero }
+          .map { ($0.name, $0.macAddress) }
       ) { first, _ in first })
   }
 }

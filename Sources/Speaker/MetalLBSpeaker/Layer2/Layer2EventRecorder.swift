@@ -49,8 +49,10 @@ struct Layer2EventRecorder: Sendable {
     base.updateMetric(of: key, from: change.previousAddresses, to: change.addresses)
     switch change.outcome {
     case .announced(let announcement):
-      if let shortage = announcement.shortage, shortage != change.previous?.announcement?.shortage {
-        record(shortage, on: service)
+      if let missingInterfaces = announcement.missingInterfaces,
+        missingInterfaces != change.previous?.announcement?.missingInterfaces
+      {
+        record(missingInterfaces, on: service)
       }
       let ignored = announcement.ignoredEntries
       if !ignored.isEmpty, ignored != change.previous?.announcement?.ignoredEntries {
@@ -58,34 +60,36 @@ struct Layer2EventRecorder: Sendable {
       }
       let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
       if !lost.isEmpty {
-        let shortage = announcement.shortage.flatMap { shortage in
-          shortage.addresses.contains { lost.contains($0) } ? shortage : nil
+        let missingInterfaces = announcement.missingInterfaces.flatMap { missingInterfaces in
+          missingInterfaces.addresses.contains { lost.contains($0) } ? missingInterfaces : nil
         }
         base.logWithdrawal(
-          key, lost, reason: shortage?.row.word ?? AnnouncementEventRecorder.addressChanged)
+          key, lost,
+          reason: missingInterfaces?.descriptor.code
+            ?? AnnouncementEventRecorder.addressChangedReason)
       }
       guard change.previousAddresses != change.addresses, !change.addresses.isEmpty else { return }
       base.recordAnnounced(key, change.addresses, pool: announcement.pool, service)
-    case .interfacesMissing(let shortage):
-      base.logWithdrawal(key, change.previousAddresses, reason: shortage.row.word)
-      record(shortage, on: service)
-    case .withheld(.notServedYet) where !change.previousAddresses.isEmpty:
+    case .interfacesMissing(let missingInterfaces):
+      base.logWithdrawal(key, change.previousAddresses, reason: missingInterfaces.descriptor.code)
+      record(missingInterfaces, on: service)
+    case .withheld(.kubeProxyPending) where !change.previousAddresses.isEmpty:
       base.logWithdrawal(
-        key, change.previousAddresses, reason: AnnouncementEventRecorder.addressChanged)
+        key, change.previousAddresses, reason: AnnouncementEventRecorder.addressChangedReason)
     case .withheld(let reason):
-      let row = reason.row
-      base.logWithdrawal(key, change.previousAddresses, reason: row.word)
+      let descriptor = reason.descriptor
+      base.logWithdrawal(key, change.previousAddresses, reason: descriptor.code)
       if case .sharedIPWithServiceSelector(leader: node) = reason {
         base.logger.warning(
           "not announcing a shared address",
-          metadata: [LogKey.service: "\(key)", LogKey.reason: "\(row.sentence)"])
+          metadata: [LogKey.service: "\(key)", LogKey.reason: "\(descriptor.message)"])
         base.record(
-          .warning, .announceFailed, "cannot announce from \(eventSource): \(row.sentence)",
+          .warning, .announceFailed, "cannot announce from \(eventSource): \(descriptor.message)",
           on: service)
       } else if !change.previousAddresses.isEmpty, reason.owner == nil {
         base.record(
-          row.weight == .wanted ? .normal : .warning, .serviceWithdrawn,
-          "no longer announced from node \"\(node)\": \(row.sentence)", on: service)
+          descriptor.severity == .intentional ? .normal : .warning, .serviceWithdrawn,
+          "no longer announced from node \"\(node)\": \(descriptor.message)", on: service)
       }
     case .yielded:
       base.logWithdrawal(
@@ -102,31 +106,32 @@ struct Layer2EventRecorder: Sendable {
   }
 
   /// Counts a move of a Service to this node.
-  func count(_ move: Takeover) {
+  func recordMove(_ move: Takeover) {
     for address in move.addresses {
       increment(
-        "metallb_layer2_takeovers_total", [("ip", "\(address)"), ("cause", move.cause.lowercase)])
+        "metallb_layer2_takeovers_total",
+        [("ip", "\(address)"), ("cause", move.cause.lowercaseValue)])
     }
-    if let gap = move.gap { failoverTimer.record(duration: gap) }
+    if let outage = move.outage { failoverTimer.record(duration: outage) }
   }
 
   private var eventSource: String {
     AnnouncementEvent.source(node: node, protocolName: base.protocolName)
   }
 
-  private func record(_ shortage: InterfaceShortage, on service: KubernetesAPI.Service?) {
-    let addresses = shortage.addresses.map(\.description).joined(separator: ", ")
+  private func record(_ missingInterfaces: MissingInterfaces, on service: KubernetesAPI.Service?) {
+    let addresses = missingInterfaces.addresses.map(\.description).joined(separator: ", ")
     base.record(
       .warning, .announceFailed,
-      "cannot announce \(addresses) from \(eventSource): \(shortage)",
+      "cannot announce \(addresses) from \(eventSource): \(missingInterfaces)",
       on: service)
   }
 
   // MARK: Links
 
   /// Counts a claim by another host, or logs the completion of a handover.
-  func record(_ report: AddressReport) {
-    switch report {
+  func record(_ addressEvent: AddressEvent) {
+    switch addressEvent {
     case .claimed(let claim):
       increment(
         "metallb_layer2_conflicts_total",
@@ -166,7 +171,7 @@ struct Layer2EventRecorder: Sendable {
       "another host is using the address",
       metadata: [
         LogKey.event: "\(reason.rawValue)", LogKey.ips: "\(claim.address)",
-        LogKey.mac: "\(claim.hardwareAddress)", LogKey.interface: "\(claim.interface)",
+        LogKey.mac: "\(claim.macAddress)", LogKey.interface: "\(claim.interface)",
       ])
     for key in keys { base.record(.warning, reason, message, on: services[key]) }
   }
@@ -174,12 +179,12 @@ struct Layer2EventRecorder: Sendable {
   // MARK: Probes
 
   /// Counts a probe that the owner of an address did not answer.
-  func countUnanswered(_ address: IPAddress) {
+  func recordUnansweredProbe(_ address: IPAddress) {
     increment("metallb_layer2_unanswered_total", [("ip", "\(address)")])
   }
 
   /// Reports that a node whose speaker is down has stopped serving traffic.
-  func recordNotServing(_ target: ServingProbes.Target, on owner: Node?) {
+  func recordNotServing(_ target: ServingProbePolicy.Target, on owner: Node?) {
     base.logger.warning(
       "a node whose speaker is down no longer serves traffic; moving its addresses",
       metadata: [LogKey.node: "\(target.owner)", LogKey.service: "\(target.service)"])
@@ -196,12 +201,12 @@ struct Layer2EventRecorder: Sendable {
     on object: Node
   ) {
     let message =
-      "the kernel of node \"\(node)\" responds to ARP requests for \(address) (Service \(service)) on \(exposure.link) because the address is assigned to \(exposure.holder) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
+      "the kernel of node \"\(node)\" responds to ARP requests for \(address) (Service \(service)) on \(exposure.link) because the address is assigned to \(exposure.interface) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
     base.logger.warning(
       "the kernel is responding to ARP requests for Service addresses",
       metadata: [
         LogKey.service: "\(service)", LogKey.ips: "\(address)",
-        LogKey.interface: "\(exposure.holder)",
+        LogKey.interface: "\(exposure.interface)",
       ])
     base.recorder.record(
       .warning, reason: EventReason.kernelAnswersARP.rawValue, message, on: object)
@@ -236,5 +241,5 @@ struct Layer2EventRecorder: Sendable {
 }
 
 extension AddressClaim {
-  fileprivate var host: String { "host \(hardwareAddress) on interface \(interface)" }
+  fileprivate var host: String { "host \(macAddress) on interface \(interface)" }
 }

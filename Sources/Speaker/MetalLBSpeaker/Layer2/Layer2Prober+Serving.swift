@@ -28,7 +28,7 @@ extension Layer2Prober {
   func sendNextProbe(_ kind: Probe.Kind) async -> Bool {
     guard let probe = state.withLock({ $0.backlog.next(kind) }) else { return false }
     defer { state.withLock { $0.backlog.finish(probe) } }
-    guard state.withLock({ $0.serving.contains(probe) }) else { return true }
+    guard state.withLock({ $0.servingProbes.contains(probe) }) else { return true }
     var result = await send(probe)
     // Targets are updated with a delay, and a Service that has just changed is expected to fail.
     if !isCurrent(probe.target) { result = .notSent }
@@ -47,21 +47,23 @@ extension Layer2Prober {
   }
 
   /// Changes the state, and publishes the failed owners if they have changed.
-  private func updateServing<Value: Sendable>(_ change: (inout ServingProbes) -> Value) -> Value {
+  private func updateServing<Value: Sendable>(_ change: (inout ServingProbePolicy) -> Value)
+    -> Value
+  {
     state.withLock { state in
-      let before = state.serving.failedOwners
-      let value = change(&state.serving)
-      let failed = state.serving.failedOwners
+      let before = state.servingProbes.failedOwners
+      let value = change(&state.servingProbes)
+      let failed = state.servingProbes.failedOwners
       // Hold the lock so that changes are published in order.
       if failed != before { gossip.updateMetadata { $0.serving.setFailedOwners(failed) } }
       return value
     }
   }
 
-  private func isCurrent(_ target: ServingProbes.Target) -> Bool {
+  private func isCurrent(_ target: ServingProbePolicy.Target) -> Bool {
     guard let view = view.current else { return false }
-    let situation = informers.situation(of: target.service, in: view)
-    return ServingProbes.Target(situation, owner: target.owner) == target
+    let snapshot = informers.snapshot(of: target.service, in: view)
+    return ServingProbePolicy.Target(snapshot, owner: target.owner) == target
   }
 
   private func send(_ probe: Probe) async -> ProbeResult {
@@ -74,15 +76,17 @@ extension Layer2Prober {
       }
       return await runProbe(TCPProbe(address: address, port: probe.port, path: "/healthz"))
     case .syn:
-      guard let links = gossip.metadata(of: target.owner)?.links else { return .notSent }
-      var request = LinkQuestion(
+      guard let links = gossip.metadata(of: target.owner)?.interfaceMACAddresses else {
+        return .notSent
+      }
+      var request = LinkProbeRequest(
         addresses: [target.address], ports: [probe.port], interfaces: target.interfaces)
       request.node = links
-      let results = await backend.inquire(request).connections.map { connection -> ProbeResult in
+      let results = await backend.probeLinks(request).connections.map { connection -> ProbeResult in
         switch connection.outcome {
         case .open: .success
         case .refused: .refused
-        case .silent: .timedOut
+        case .timedOut: .timedOut
         }
       }
       // There is one result per link.
@@ -93,11 +97,11 @@ extension Layer2Prober {
 
 /// The TCP probes that are due. Urgent probes are sent first, and a probe is never sent concurrently with itself.
 struct ProbeBacklog {
-  private var urgent: [ServingProbes.Probe] = []
-  private var routine: [ServingProbes.Probe] = []
-  private var inFlight: [ServingProbes.Probe] = []
+  private var urgent: [ServingProbePolicy.Probe] = []
+  private var routine: [ServingProbePolicy.Probe] = []
+  private var inFlight: [ServingProbePolicy.Probe] = []
 
-  mutating func add(_ probe: ServingProbes.Probe, isUrgent: Bool) {
+  mutating func add(_ probe: ServingProbePolicy.Probe, isUrgent: Bool) {
     guard !urgent.contains(probe) else { return }
     if isUrgent {
       routine.removeAll { $0 == probe }
@@ -107,9 +111,9 @@ struct ProbeBacklog {
     }
   }
 
-  /// Removes and returns the next probe of a kind. Call ``finish(_:)`` once its result has been recorded.
-  mutating func next(_ kind: ServingProbes.Probe.Kind) -> ServingProbes.Probe? {
-    let isReady = { [inFlight] (probe: ServingProbes.Probe) in
+  /// Removes and returns the next probe of a kind. Call ``foldAndComplement(_:)`` once its result has been recorded.
+  mutating func next(_ kind: ServingProbePolicy.Probe.Kind) -> ServingProbePolicy.Probe? {
+    let isReady = { [inFlight] (probe: ServingProbePolicy.Probe) in
       probe.kind == kind && !inFlight.contains(probe)
     }
     let probe =
@@ -119,5 +123,5 @@ struct ProbeBacklog {
     return probe
   }
 
-  mutating func finish(_ probe: ServingProbes.Probe) { inFlight.removeAll { $0 == probe } }
+  mutating func finish(_ probe: ServingProbePolicy.Probe) { inFlight.removeAll { $0 == probe } }
 }

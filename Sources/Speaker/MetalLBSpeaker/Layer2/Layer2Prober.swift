@@ -11,11 +11,11 @@ import Timekeeping
 
 /// Runs the slow checks for ``Layer2Reconciler``, so that they never delay an announcement.
 ///
-/// This node probes the Services for which it is next in the election order. ``OwnerWatch`` schedules the ARP and NDP
-/// probes of their owners. ``ServingProbes`` schedules the TCP probes that detect when an absent owner no longer serves
+/// This node probes the Services for which it is next in the election order. ``OwnerProbeSchedule`` schedules the ARP and NDP
+/// probes of their owners. ``ServingProbePolicy`` schedules the TCP probes that detect when an absent owner no longer serves
 /// traffic.
 final class Layer2Prober: Reconciler {
-  typealias Probe = ServingProbes.Probe
+  typealias Probe = ServingProbePolicy.Probe
 
   enum Key: Hashable, Sendable {
     /// Send ARP or NDP requests to the owners that are due.
@@ -33,8 +33,8 @@ final class Layer2Prober: Reconciler {
   }
 
   struct State {
-    var owners = OwnerWatch()
-    var serving = ServingProbes()
+    var ownerProbes = OwnerProbeSchedule()
+    var servingProbes = ServingProbePolicy()
     var backlog = ProbeBacklog()
   }
 
@@ -43,10 +43,10 @@ final class Layer2Prober: Reconciler {
   /// The approximate maximum number of addresses in one batch of ARP and NDP probes.
   private static let ownerBatchSize = 32
   /// The interval at which the kernel's addresses are checked, because not every change of them causes an event.
-  private static let kernelInterval = Duration.seconds(60)
+  private static let kernelPollInterval = Duration.seconds(60)
 
   let queue: WorkQueue<Key>
-  /// One worker for each key other than `due`, which does not block, so that no check waits for another.
+  /// One worker for each key other than `dueProbes`, which does not block, so that no check waits for another.
   let concurrency = ReconcileConcurrency(workers: healthCheckWorkers + 5)
   let backend: any Layer2Backend
   let informers: SpeakerInformers
@@ -56,12 +56,12 @@ final class Layer2Prober: Reconciler {
   let runProbe: TCPProbe.Runner
   let time: TimeSource
   let state = Mutex(State())
-  private let interfacesLoaded: Gate
+  private let interfacesLoaded: Latch
   private let node: String
   private let gossipAddress: IPAddress?
 
   init(
-    manager: Manager, backend: any Layer2Backend, interfacesLoaded: Gate, options: SpeakerOptions,
+    manager: Manager, backend: any Layer2Backend, interfacesLoaded: Latch, options: SpeakerOptions,
     informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
     events: Layer2EventRecorder, runProbe: @escaping TCPProbe.Runner
   ) {
@@ -91,19 +91,19 @@ final class Layer2Prober: Reconciler {
   /// Starts, updates or stops the probes of a Service.
   ///
   /// - Parameter owner: The owner of the Service if this node is next in the election order, and nil otherwise.
-  func monitor(_ situation: ServiceSituation, owner: String?, in cluster: ClusterView) {
-    var subject: OwnerWatch.Subject?
-    if let owner, let service = try? situation.eligibility.get() {
-      subject = OwnerWatch.Subject(
+  func monitor(_ snapshot: ServiceSnapshot, owner: String?, in cluster: ClusterView) {
+    var subject: OwnerProbeSchedule.ProbeTarget?
+    if let owner, let service = try? snapshot.eligibility.get() {
+      subject = OwnerProbeSchedule.ProbeTarget(
         owner: owner, addresses: service.addresses, interfaces: service.layer2Interfaces)
     }
     // Without graceful restart, a node never keeps its addresses while its speaker is down.
     let isNeeded = cluster.extensions.isSuperset(of: [.gracefulRestart, .servingChecks])
-    let target = isNeeded ? owner.flatMap { ServingProbes.Target(situation, owner: $0) } : nil
+    let target = isNeeded ? owner.flatMap { ServingProbePolicy.Target(snapshot, owner: $0) } : nil
     let now = time.now
     let probes = state.withLock { state in
-      state.owners.follow(situation.key, subject, now: now)
-      return state.serving.setTarget(target, of: situation.key)
+      state.ownerProbes.setTarget(for: snapshot.key, to: subject, now: now)
+      return state.servingProbes.setTarget(target, of: snapshot.key)
     }
     if subject != nil { queue.add(.owners) }
     enqueue(probes, isUrgent: false)
@@ -123,28 +123,30 @@ final class Layer2Prober: Reconciler {
 
   /// Probes one batch of owners, and counts the addresses that get no reply.
   private func probeOwners() async -> ReconcileResult {
-    let due = state.withLock { $0.owners.due(Self.ownerBatchSize, now: time.now) }
+    let due = state.withLock { $0.ownerProbes.dueProbes(limit: Self.ownerBatchSize, now: time.now) }
     if let interfaces = due.first?.subject.interfaces {
-      var request = LinkQuestion(
+      var request = LinkProbeRequest(
         addresses: due.flatMap { $0.subject.addresses }, ports: [], interfaces: interfaces)
-      request.isSparing = true
+      request.stopsAtFirstReply = true
       request.hosts = due.reduce(into: [:]) { $0.merge($1.hosts) { first, _ in first } }
-      let result = await backend.inquire(request)
-      let hosts = Dictionary(result.replies.map { ($0.address, $0.hardwareAddress) }) {
+      let result = await backend.probeLinks(request)
+      let hosts = Dictionary(result.replies.map { ($0.address, $0.macAddress) }) {
         first, _ in first
       }
       let now = time.now
       for (service, subject, _) in due {
         guard !result.interfaces.isEmpty else {
-          state.withLock { $0.owners.postpone(service, now: now) }
+          state.withLock { $0.ownerProbes.postpone(service, now: now) }
           continue
         }
         let replies = hosts.filter { subject.addresses.contains($0.key) }
-        state.withLock { $0.owners.note(replies, for: service, subject, now: now) }
-          .forEach(events.countUnanswered)
+        state.withLock {
+          $0.ownerProbes.recordReplies(replies, for: service, target: subject, now: now)
+        }
+        .forEach(events.recordUnansweredProbe)
       }
     }
-    let next = state.withLock(\.owners.next)
+    let next = state.withLock(\.ownerProbes.nextDeadline)
     return next.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) } ?? .done
   }
 
@@ -152,7 +154,7 @@ final class Layer2Prober: Reconciler {
   /// in which case clients reach whichever node replies first. The check does not change any settings.
   private func checkStrictARP() -> ReconcileResult {
     guard let object = informers.node(named: node) else {
-      return .requeue(after: Self.kernelInterval)
+      return .requeue(after: Self.kernelPollInterval)
     }
     let kernel = backend.kernelAddresses
     for service in informers.services.store.values where service.spec?.type == .loadBalancer {
@@ -162,7 +164,7 @@ final class Layer2Prober: Reconciler {
         return .done
       }
     }
-    return .requeue(after: Self.kernelInterval)
+    return .requeue(after: Self.kernelPollInterval)
   }
 
   /// Updates the ``AnnouncedLinks`` in this node's gossip metadata.
@@ -170,7 +172,8 @@ final class Layer2Prober: Reconciler {
     guard let gossipAddress, let view = view.current else { return .done }
     // The addresses of a VRRP interface move between hosts, so they do not show that this node is alive.
     let usable = Set(
-      backend.interfaces.filter { $0.responderInterface?.requiresName == false }.map(\.name))
+      backend.interfaces.filter { $0.responderInterface?.requiresExplicitSelection == false }.map(
+        \.name))
     var interfaces: [String: [AnnouncedLinks.Address]] = [:]
     for interface in try NetworkInterface.all() where usable.contains(interface.name) {
       interfaces[interface.name] = interface.addresses
@@ -181,6 +184,6 @@ final class Layer2Prober: Reconciler {
       AnnouncedLinks(
         interfaces: interfaces, pools: view.configuration.pools,
         labels: view.cluster.nodes[view.node]?.labels ?? [:], gossipAddress: gossipAddress))
-    return .requeue(after: Self.kernelInterval)
+    return .requeue(after: Self.kernelPollInterval)
   }
 }

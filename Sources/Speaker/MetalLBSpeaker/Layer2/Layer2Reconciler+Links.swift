@@ -23,7 +23,9 @@ extension Layer2Reconciler {
           group.addTask {
             for await _ in backend.interfaceChanges { reconciler.handleInterfaceChange() }
           }
-          group.addTask { for await report in backend.reports { reconciler.handle(report) } }
+          group.addTask {
+            for await addressEvent in backend.events { reconciler.handle(addressEvent) }
+          }
           try await backend.run()
           group.cancelAll()
         }
@@ -33,17 +35,17 @@ extension Layer2Reconciler {
     }
   }
 
-  private func handle(_ report: AddressReport) {
+  private func handle(_ addressEvent: AddressEvent) {
     let now = time.now
     let (reaction, isHandoverComplete) = state.withLock { state in
-      let reaction = state.ownership.handle(report, now: now)
+      let reaction = state.ownership.handle(addressEvent, now: now)
       backend.perform(reaction.commands)
       return (reaction, state.ownership.isHandoverComplete)
     }
     enqueueWithStatus(reaction.services, after: .zero)
     if let (services, delay) = reaction.requeue { enqueueWithStatus(services, after: delay) }
     if isHandoverComplete { handoverComplete.open() }
-    events.record(report)
+    events.record(addressEvent)
     if let event = reaction.event { events.record(event, on: reaction.services) }
   }
 
@@ -63,7 +65,7 @@ extension Layer2Reconciler {
       case .announced(let announcement):
         queue.add(.service(name))
         // The status lists the interfaces that an advertisement names.
-        if announcement.terms.interfaces != .all { statusWriter.schedule(name) }
+        if announcement.settings.interfaces != .all { statusWriter.schedule(name) }
       case .interfacesMissing: queue.add(.service(name))
       case .withheld, .yielded: break
       }
@@ -91,11 +93,11 @@ extension Layer2Reconciler {
     about configuration: ValidatedConfiguration, labels: [String: String]
   ) -> [ConfigurationWarning] {
     let interfaces = LocalInterfaces(backend.interfaces)
-    let unusable = interfaces.abilities.keys.compactMap { name in
-      interfaces.obstacle(name).map { (name, "\($0)") }
+    let unusable = interfaces.supportByName.keys.compactMap { name in
+      interfaces.problem(with: name).map { (name, "\($0)") }
     }
-    return configuration.unknownInterfaces(
-      node: rules.node, labels: labels, interfaces: Set(interfaces.abilities.keys),
+    return configuration.interfaceWarnings(
+      node: policy.node, labels: labels, interfaces: Set(interfaces.supportByName.keys),
       unusable: Dictionary(unusable) { first, _ in first })
   }
 }

@@ -10,31 +10,32 @@ import Timekeeping
 /// Responds to queries about this node's links.
 extension Layer2Reconciler {
   func respond(
-    to query: SpeakerQuestion, about target: QueryTarget?, in view: SpeakerView,
-    into response: inout SpeakerAnswer
+    to query: SpeakerQuery, about target: QueryTarget?, in view: SpeakerView,
+    into response: inout SpeakerResponse
   ) async {
-    if query.wants(.state) { response.state = status(of: target, in: view) }
-    if query.wants(.moves) {
-      response.moves = moves(of: target?.service.facts.key)
+    if query.includes(.state) { response.state = status(of: target, in: view) }
+    if query.includes(.moves) {
+      response.moves = moves(of: target?.service.info.key)
     }
-    if query.wants(.frames), let target {
-      let (now, wall) = (time.now, time.wall)
-      response.frames = backend.recordedFrames(about: target.service.addresses).map { frame in
-        SpeakerAnswer.Frame(
-          at: wall.advanced(by: frame.time - now), interface: frame.interface, bytes: frame.bytes)
+    if query.includes(.frames), let target {
+      let (now, wallTime) = (time.now, time.wallClock)
+      response.frames = backend.recordedFrames(for: target.service.addresses).map { frame in
+        SpeakerResponse.Frame(
+          at: wallTime.advanced(by: frame.time - now), interface: frame.interface,
+          bytes: frame.bytes)
       }
     }
-    let (resolves, connects) = (query.wants(.answer), query.wants(.connection))
+    let (resolves, connects) = (query.includes(.answer), query.includes(.connection))
     guard let target, resolves || connects else { return }
-    let result = await backend.inquire(
-      LinkQuestion(
+    let result = await backend.probeLinks(
+      LinkProbeRequest(
         addresses: target.service.addresses, ports: connects ? target.ports : [],
         interfaces: target.service.layer2Interfaces))
     if resolves { response.answer = neighbors(target.service.addresses, result) }
-    if connects { response.connection = result.connections.map { SpeakerAnswer.Connection($0) } }
+    if connects { response.connection = result.connections.map { SpeakerResponse.Connection($0) } }
   }
 
-  private func status(of target: QueryTarget?, in view: SpeakerView) -> SpeakerAnswer.State {
+  private func status(of target: QueryTarget?, in view: SpeakerView) -> SpeakerResponse.State {
     let networks = backend.kernelAddresses.networks
     let selection = target?.service.layer2Interfaces ?? .all
     let families = target.map { Set($0.service.addresses.map(\.family)) }
@@ -42,74 +43,75 @@ extension Layer2Reconciler {
       link.hasCarrier && link.isSelected(by: selection)
         && families.map { !$0.isDisjoint(with: link.families) } ?? true
     }.map { link in
-      SpeakerAnswer.Link(
-        name: link.name, hardwareAddress: "\(link.hardwareAddress)",
+      SpeakerResponse.Link(
+        name: link.name, macAddress: "\(link.macAddress)",
         networks: networks[link.name, default: []].map(\.description))
     }
     let outcome = target.flatMap { target in
-      state.withLock { $0.ownership[target.service.facts.key] }
+      state.withLock { $0.ownership[target.service.info.key] }
     }
     // A node that is partitioned or whose speaker is away keeps its addresses, but gossip does not reach it.
-    let members = view.cluster.members.subtracting(view.cluster.away.keys)
+    let members = view.cluster.members.subtracting(view.cluster.restartingMembers.keys)
       .subtracting(view.cluster.partitioned)
-    var status = SpeakerAnswer.State(
-      outcome: outcome?.apiValue, reason: outcome?.reason?.word, links: links,
+    var status = SpeakerResponse.State(
+      outcome: outcome?.apiValue, reason: outcome?.reason?.code, links: links,
       members: members.count)
-    status.explanation = outcome?.reason?.sentence
+    status.explanation = outcome?.reason?.message
     let unseen = Set(view.cluster.nodes.keys).subtracting(members).sorted()
     status.unseen = unseen.isEmpty ? nil : Array(unseen.prefix(50))
     if let target {
-      let sent = backend.sentFrames(about: target.service.addresses)
-      (status.gratuitousSent, status.requestsAnswered) = (sent.gratuitous, sent.answers)
+      let sent = backend.sentFrames(for: target.service.addresses)
+      (status.gratuitousSent, status.requestsAnswered) = (sent.gratuitous, sent.replies)
     }
     return status
   }
 
   /// Returns the recorded moves of a Service, or of all Services if `service` is nil.
-  private func moves(of service: NamespacedName?) -> SpeakerAnswer.Recollection {
-    let history = state.withLock(\.moves)
-    return SpeakerAnswer.Recollection(
-      since: history.start,
+  private func moves(of service: NamespacedName?) -> SpeakerResponse.RecordedMoves {
+    let history = state.withLock(\.moveHistory)
+    return SpeakerResponse.RecordedMoves(
+      since: history.startTime,
       moves: history.moves.filter { service == nil || $0.service == service }.map { move in
-        SpeakerAnswer.Move(
-          service: move.service, addresses: move.addresses.map(\.description), from: move.previous,
+        SpeakerResponse.Move(
+          service: move.service, addresses: move.addresses.map(\.description),
+          from: move.previousOwner,
           cause: move.cause, at: move.time, gapMilliseconds: move.gapMilliseconds)
       })
   }
 
   /// Returns the hosts that replied. A link that was probed without a reply gets an entry with no host.
   private func neighbors(
-    _ addresses: [IPAddress], _ result: LinkTestimony
-  ) -> [SpeakerAnswer.Neighbor] {
+    _ addresses: [IPAddress], _ result: LinkProbeResult
+  ) -> [SpeakerResponse.Neighbor] {
     let probed = backend.interfaces.compactMap(\.responderInterface)
       .filter { result.interfaces.contains($0.name) }
     return addresses.flatMap { address in
-      probed.filter { $0.answers(address.family) }.flatMap { link in
+      probed.filter { $0.supports(address.family) }.flatMap { link in
         let replies = result.replies
           .filter { $0.address == address && $0.interface == link.name }
-          .map { SpeakerAnswer.Neighbor($0) }
+          .map { SpeakerResponse.Neighbor($0) }
         return replies.isEmpty
-          ? [SpeakerAnswer.Neighbor(address: "\(address)", interface: link.name)] : replies
+          ? [SpeakerResponse.Neighbor(address: "\(address)", interface: link.name)] : replies
       }
     }
   }
 }
 
-extension SpeakerAnswer.Neighbor {
-  fileprivate init(_ reply: LinkTestimony.Reply) {
+extension SpeakerResponse.Neighbor {
+  fileprivate init(_ reply: LinkProbeResult.Reply) {
     self.init(
-      address: "\(reply.address)", interface: reply.interface, from: "\(reply.hardwareAddress)",
+      address: "\(reply.address)", interface: reply.interface, from: "\(reply.macAddress)",
       node: reply.peer, microseconds: reply.delay.microseconds)
   }
 }
 
-extension SpeakerAnswer.Connection {
-  fileprivate init(_ connection: LinkInquiry.Connection) {
+extension SpeakerResponse.Connection {
+  fileprivate init(_ connection: LinkProbe.Connection) {
     let (outcome, delay): (Outcome, Duration?) =
       switch connection.outcome {
       case .open(let delay): (.open, delay)
       case .refused(let delay): (.refused, delay)
-      case .silent: (.silent, nil)
+      case .timedOut: (.silent, nil)
       }
     self.init(
       address: "\(connection.address)", port: Int(connection.port), outcome: outcome,
@@ -122,7 +124,7 @@ extension Duration {
 }
 
 extension Layer2Ownership.Outcome {
-  fileprivate var apiValue: SpeakerAnswer.State.Outcome {
+  fileprivate var apiValue: SpeakerResponse.State.Outcome {
     switch self {
     case .announced: .announced
     case .withheld: .withheld

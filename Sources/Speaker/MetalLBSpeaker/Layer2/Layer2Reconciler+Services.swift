@@ -20,7 +20,7 @@ extension Layer2Reconciler {
     state.withLock { $0.ownership.updateAddresses(from: old, to: new ?? [], now: now) }
   }
 
-  func reconcile(_ service: ServiceSituation, in view: SpeakerView) -> AnnouncementResult {
+  func reconcile(_ service: ServiceSnapshot, in view: SpeakerView) -> AnnouncementResult {
     guard let change = updateAnnouncement(of: service, in: view.cluster) else {
       return .notAnnounced(.shuttingDown)
     }
@@ -37,7 +37,7 @@ extension Layer2Reconciler {
     if change.isVerifyingReplies {
       queue.add(.service(name), after: GracefulRestartHelper.replyTimeout)
     }
-    if !change.outcome.watched.isEmpty {
+    if !change.outcome.watchedAddresses.isEmpty {
       queue.add(.service(name), after: SplitBrainResolver.recheckDelay)
     }
     return switch change.outcome {
@@ -51,11 +51,11 @@ extension Layer2Reconciler {
   /// Decides whether this node announces a Service, and applies the decision to the backend. Returns nil once shutdown
   /// has begun.
   private func updateAnnouncement(
-    of service: ServiceSituation, in cluster: ClusterView
+    of service: ServiceSnapshot, in cluster: ClusterView
   ) -> Layer2Ownership.Change? {
     let (interfaces, now) = (backend.interfaces, time.now)
     let records =
-      service.remembersOwners
+      service.recordsOwners
       ? statusCache.objects(about: service.key).compactMap { AddressOwners.Record($0) } : []
     let (change, recordsChanged, needsOwners) = state.withLock { state in
       if state.interfaces.statuses != interfaces {
@@ -66,7 +66,7 @@ extension Layer2Reconciler {
         service, cluster: cluster, interfaces: state.interfaces.local, now: now)
       // Hold the lock so that no address is announced after shutdown has withdrawn it.
       backend.perform(change?.commands ?? [])
-      return (change, recordsChanged, state.ownership.owners.isStale)
+      return (change, recordsChanged, state.ownership.owners.needsAssignment)
     }
     // This node's own record may be outdated.
     if recordsChanged { statusWriter.schedule(service.key) }
@@ -76,18 +76,18 @@ extension Layer2Reconciler {
 
   /// Updates the history of moves and reports a decision to users.
   private func record(
-    _ change: Layer2Ownership.Change, of service: ServiceSituation, in cluster: ClusterView
+    _ change: Layer2Ownership.Change, of service: ServiceSnapshot, in cluster: ClusterView
   ) {
-    let (name, now, wallTime) = (service.key, time.now, time.wall)
+    let (name, now, wallTime) = (service.key, time.now, time.wallClock)
     let (move, splitBrainWinner) = state.withLock { state in
-      let move = state.moves.note(
+      let move = state.moveHistory.record(
         change, of: name, now: (now, wallTime), departure: { departure(of: $0, from: cluster) },
         isDrained: {
-          (try? rules.standing(of: service, cluster: cluster))?.refusals[$0] == .draining
+          (try? policy.eligibility(of: service, cluster: cluster))?.rejections[$0] == .draining
         })
       return (move, state.trackYield(of: name, change.outcome, now: now))
     }
-    if let move { events.count(move) }
+    if let move { events.recordMove(move) }
     events.record(change, of: name)
     if let splitBrainWinner { events.recordYield(of: name, to: splitBrainWinner) }
   }
@@ -95,13 +95,13 @@ extension Layer2Reconciler {
   /// Returns how a previous owner left, or nil if it is still a working member.
   private func departure(of node: String, from cluster: ClusterView) -> Takeover.Departure? {
     // A node without kube-proxy's rules counts as failed, although its speaker is running.
-    if cluster.notServing.contains(node) { return Takeover.Departure() }
+    if cluster.kubeProxyFailed.contains(node) { return Takeover.Departure() }
     // A member that is temporarily down may hand its addresses to other nodes. See `onRestart`.
-    return cluster.members.contains(node) && cluster.away[node] == nil
+    return cluster.members.contains(node) && cluster.restartingMembers[node] == nil
       ? nil : gossip.departure(of: node)
   }
 
-  func review(_ service: ServiceSituation, in view: SpeakerView) {
+  func review(_ service: ServiceSnapshot, in view: SpeakerView) {
     let now = time.now
     let owner = state.withLock {
       $0.ownership.ownerToMonitor(of: service, cluster: view.cluster, now: now)

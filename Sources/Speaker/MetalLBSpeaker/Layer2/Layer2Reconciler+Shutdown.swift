@@ -24,7 +24,9 @@ extension Layer2Reconciler {
   /// Waits for the handovers, withdraws all remaining addresses and updates their status objects.
   func finishShutdown(within timeout: Duration, cause: ShutdownCause) async {
     if isGracefulRestart(cause) { try? await time.sleep(for: Self.restartOverlap) }
-    _ = try? await time.limit(timeout + .seconds(1)) { try await self.handoverComplete.wait() }
+    _ = try? await time.withTimeout(timeout + .seconds(1)) {
+      try await self.handoverComplete.wait()
+    }
     let announced = state.withLock { state in
       let (commands, announced) = state.ownership.stop()
       backend.perform(commands)
@@ -32,7 +34,7 @@ extension Layer2Reconciler {
     }
     events.recordShutdown(
       withdrawing: announced, isLastSpeaker: view.current?.hasOtherMembers != true)
-    _ = try? await time.limit(Self.statusCleanupTimeout) {
+    _ = try? await time.withTimeout(Self.statusCleanupTimeout) {
       for name in announced.keys.sorted() {
         _ = try await self.statusWriter.reconcile(name, source: self)
       }
@@ -41,7 +43,7 @@ extension Layer2Reconciler {
 
   /// Whether this node keeps its addresses while its speaker restarts.
   private func isGracefulRestart(_ cause: ShutdownCause) -> Bool {
-    guard cause == .departure(.comesBack), let view = view.current else { return false }
+    guard cause == .departure(.restart), let view = view.current else { return false }
     return view.hasOtherMembers && view.cluster.extensions.contains(.gracefulRestart)
   }
 }

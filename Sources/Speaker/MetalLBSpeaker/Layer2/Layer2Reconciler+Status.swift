@@ -10,7 +10,7 @@ extension Layer2Reconciler: NodeStatusSource {
   /// Handles a change of any node's status object.
   func handleStatusChange(_ change: Change<ServiceL2Status>) {
     if let name = change.new?.subject ?? change.old?.subject,
-      state.withLock({ $0.ownership.owners.knows(name) })
+      state.withLock({ $0.ownership.owners.tracks(name) })
     {
       queue.add(.service(name))
     }
@@ -32,13 +32,14 @@ extension Layer2Reconciler: NodeStatusSource {
     switch status {
     case .announced(let announcement, let terms):
       return .present(
-        ServiceL2Status.contents(
-          of: announcement, for: service, node: rules.node,
+        ServiceL2Status.makeStatus(
+          of: announcement, for: service, node: policy.node,
           usableInterfaces: backend.usableInterfaces(for: announcement.addresses),
           conflicts: conflicts.map { ServiceL2Status.Conflict($0.address, $0.conflict) },
           previous: previousOwner(of: service, addresses), terms: terms))
     case .standby(let terms):
-      return .present(ServiceL2Status.standby(for: service, node: rules.node, terms: terms))
+      return .present(
+        ServiceL2Status.makeStandbyStatus(for: service, node: policy.node, terms: terms))
     case .absent: return .absent
     case .unchanged: return .unknown
     }
@@ -48,21 +49,24 @@ extension Layer2Reconciler: NodeStatusSource {
   /// started, the first call reads the owner from the status objects of other nodes.
   private func previousOwner(
     of service: NamespacedName, _ addresses: [IPAddress]
-  ) -> ServiceL2Status.Previous? {
+  ) -> ServiceL2Status.PreviousOwner? {
     let otherNode = statusCache.otherNodes(about: service).first
     let (isNew, move) = state.withLock {
-      ($0.moves.explain(service, addresses, previous: otherNode) != nil, $0.moves[service])
+      (
+        $0.moveHistory.recordInitialOwner(of: service, addresses: addresses, previous: otherNode)
+          != nil, $0.moveHistory[service]
+      )
     }
     guard let move else { return nil }
-    if isNew { events.count(move) }
-    return ServiceL2Status.Previous(
-      node: move.previous, at: move.time.inWholeSeconds, cause: move.cause,
+    if isNew { events.recordMove(move) }
+    return ServiceL2Status.PreviousOwner(
+      node: move.previousOwner, at: move.time.inWholeSeconds, cause: move.cause,
       gapMilliseconds: move.gapMilliseconds)
   }
 
   /// Recorded owners outlive the Pods of all speakers.
   func outlivesPod(_ service: NamespacedName) -> Bool {
-    state.withLock { $0.ownership.owners.remembers(service) }
+    state.withLock { $0.ownership.owners.recordsOwners(service) }
   }
 
   func disposition(
@@ -70,7 +74,7 @@ extension Layer2Reconciler: NodeStatusSource {
   ) -> NodeStatusWriter<ServiceL2Status>.Disposition {
     guard outlivesPod(service) else { return .delete }
     guard let record = AddressOwners.Record(object) else { return .checkLater }
-    guard state.withLock({ $0.ownership.owners.isOutdated(record, about: service) }) else {
+    guard state.withLock({ $0.ownership.owners.isOutdated(record, for: service) }) else {
       return .keep
     }
     // A live node removes its own object. A node that is merely partitioned needs its record when it returns.
@@ -83,5 +87,5 @@ extension Layer2Reconciler: NodeStatusSource {
 }
 
 extension Takeover {
-  var gapMilliseconds: Int64? { gap.map { Int64($0 / .milliseconds(1)) } }
+  var gapMilliseconds: Int64? { outage.map { Int64($0 / .milliseconds(1)) } }
 }

@@ -40,8 +40,8 @@ final class Layer2Reconciler: Advertiser {
 
   struct State {
     var ownership: Layer2Ownership
-    var moves: MoveMemory
-    var tenure: TenureClock
+    var moveHistory: TakeoverHistory
+    var tenure: TenureTracker
     var carrierLoss = CarrierLossDebouncer()
     /// When each Service was yielded to a node that is missing from gossip, and whether that has been reported.
     var yielded: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
@@ -51,14 +51,14 @@ final class Layer2Reconciler: Advertiser {
 
   /// How long members get to agree on owners after a member has returned. This node then announces its addresses again.
   private static let reannounceDelay = Duration.seconds(1)
-  private static let gracefulRestartPause = Duration.seconds(600)
+  private static let gracefulRestartPauseDuration = Duration.seconds(600)
 
   let queue: WorkQueue<Key>
   let tracker: AnnouncementTracker
   /// Runs the probes. Add it to the manager, too.
   let prober: Layer2Prober
   let backend: any Layer2Backend
-  let rules: Layer2Rules
+  let policy: Layer2Policy
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
   let gossipAddress: IPAddress?
@@ -69,9 +69,9 @@ final class Layer2Reconciler: Advertiser {
   let events: Layer2EventRecorder
   let time: TimeSource
   /// Opens once the backend has read the interfaces.
-  let interfacesLoaded = Gate()
+  let interfacesLoaded = Latch()
   /// Opens during shutdown, once no address is waiting for its next owner.
-  let handoverComplete = Gate()
+  let handoverComplete = Latch()
   let state: Mutex<State>
 
   init(
@@ -89,7 +89,7 @@ final class Layer2Reconciler: Advertiser {
     queue = manager.makeQueue()
     time = manager.time
     gossipAddress = options.gossip?.bindAddress
-    rules = Layer2Rules(
+    policy = Layer2Policy(
       node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel,
       refreshInterval: options.gratuitousInterval)
     statusCache = NodeStatusCache(
@@ -100,8 +100,9 @@ final class Layer2Reconciler: Advertiser {
       informers: informers, gossip: gossip, view: view, events: self.events, runProbe: runProbe)
     state = Mutex(
       State(
-        ownership: Layer2Ownership(rules: rules), moves: MoveMemory(start: time.wall),
-        tenure: TenureClock(now: time.now)))
+        ownership: Layer2Ownership(policy: policy),
+        moveHistory: TakeoverHistory(startTime: time.wallClock),
+        tenure: TenureTracker(now: time.now)))
     gossip.updateMetadata { $0.tenure = .starting }
   }
 
@@ -125,18 +126,18 @@ final class Layer2Reconciler: Advertiser {
   func waitUntilBackendIsReady() async throws {
     try await interfacesLoaded.wait()
     try await statusCache.informer.waitForSync()
-    if statusCache.informer.unavailable != nil { didLoseAccess() }
+    if statusCache.informer.unavailableError != nil { didLoseAccess() }
   }
 
   func apply(_ view: SpeakerView) {
     let now = time.now
-    state.withLock { $0.tenure.note(hasCompany: view.hasOtherMembers, now: now) }
+    state.withLock { $0.tenure.update(hasPeers: view.hasOtherMembers, now: now) }
     schedule(.publishTenure)
     prober.queue.add(.linkAddresses)
     // Assign owners before the Services are queued, so that each Service is reconciled only once.
     assignOwners(in: view.cluster)
     let nodes = view.addresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }
-    backend.setPeers(view.memory.peers(of: view.node, nodes: nodes))
+    backend.setPeers(view.peerMetadata.peers(of: view.node, nodes: nodes))
   }
 
   func reconcile(_ key: Key) -> ReconcileResult {
@@ -150,9 +151,11 @@ final class Layer2Reconciler: Advertiser {
     case .publishInterfaces:
       publishInterfaces()
     case .publishTenure:
-      let (clock, now) = (state.withLock(\.tenure), time.now)
-      gossip.updateMetadata { $0.tenure = clock.tenure(now: now) }
-      if let delay = clock.timeToNext(now: now) { schedule(.publishTenure, after: delay) }
+      let (tenureTracker, now) = (state.withLock(\.tenure), time.now)
+      gossip.updateMetadata { $0.tenure = tenureTracker.tenure(now: now) }
+      if let delay = tenureTracker.timeUntilChange(now: now) {
+        schedule(.publishTenure, after: delay)
+      }
     case .resumeGracefulRestart:
       gossip.updateMetadata { $0.capabilities.insert(.gracefulRestart) }
     }
@@ -170,6 +173,6 @@ final class Layer2Reconciler: Advertiser {
   /// must not disable graceful restart permanently.
   func pauseGracefulRestart() {
     gossip.updateMetadata { $0.capabilities.remove(.gracefulRestart) }
-    schedule(.resumeGracefulRestart, after: Self.gracefulRestartPause)
+    schedule(.resumeGracefulRestart, after: Self.gracefulRestartPauseDuration)
   }
 }

@@ -1,0 +1,149 @@
+import FRRControl
+import FRRTesting
+import FoundationEssentials
+import KubernetesAPI
+import KubernetesClient
+import LinuxNetwork
+import MetalLBAPI
+import NamespaceTesting
+import NetworkAddresses
+
+/// Measures how quickly four routers learn the routes of Services over BGP.
+///
+/// The benchmark runs in this process's network namespace, which must be a dedicated namespace with a link from `eth0`
+/// to `eth1`.
+struct RoutingMeasurement: Sendable {
+  enum Backend: Sendable {
+    case native, frr
+  }
+
+  /// The times measured from the request that removes or adds a Service's endpoint.
+  struct Change: Sendable {
+    /// The time until the API server responded.
+    var responseTime: Duration
+    /// The time until the last router received the update.
+    var propagationTime: Duration
+  }
+
+  private static let routers = (21...24).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
+  private static let changes = 200
+  private static let singleChanges = 20
+
+  /// The time from the start of the speaker until the last router has the last route, or nil on timeout.
+  var startupTime: Duration?
+  var process: ResourceUsage
+  /// Changes in quick succession, right after the start.
+  var rapidChanges: [Change]
+  /// Later changes, each made after a pause.
+  var isolatedChanges: [Change]
+
+  init(
+    _ count: Int, _ backend: Backend, _ implementation: Implementation, _ cluster: BenchmarkCluster
+  ) async throws {
+    let services = try await cluster.services.prefix(Self.changes / 2)
+    (startupTime, process, rapidChanges, isolatedChanges) = try await Self.withRouters { network in
+      try await Self.withBackend(backend, cluster) { variables in
+        let start = ContinuousClock.now
+        return try await cluster.runningSpeaker(implementation, variables: variables) { process in
+          let (sinks, end) = try await NetworkThread.run(
+            name: "routers", in: network.networkNamespace
+          ) {
+            let sinks = try RouteSinks.await(at: Self.routers)
+            return (sinks, try sinks.waitForRoutes(count))
+          }
+          let measurements = try ResourceUsage(process: process)
+          guard let end else { return (Duration?.none, measurements, [Change](), [Change]()) }
+          return try await (
+            end - start, measurements,
+            Self.change(services, after: .milliseconds(20), cluster, sinks),
+            Self.change(
+              services.prefix(Self.singleChanges / 2), after: .milliseconds(300), cluster, sinks)
+          )
+        }
+      }
+    }
+  }
+
+  /// Temporarily moves `eth1` into a namespace that has the routers' addresses.
+  private static func withRouters<Result: Sendable>(
+    _ body: (TestNamespace) async throws -> Result
+  ) async throws -> Result {
+    try await TestNamespace.with { namespaces in
+      let network = namespaces[0]
+      try await TestProcess.run("ip", "link", "set", "eth1", "netns", network.name)
+      for router in routers {
+        try await network.ip("address", "add", "\(router)/24", "dev", "eth1")
+      }
+      try await network.ip("link", "set", "eth1", "up")
+      let result = try await body(network)
+      try await network.ip(
+        "link", "set", "eth1", "netns", "\(ProcessInfo.processInfo.processIdentifier)")
+      return result
+    }
+  }
+
+  /// Creates the peers, their advertisement, and the Services.
+  static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
+    let namespace = BenchmarkCluster.namespace
+    for router in routers {
+      _ = try await cluster.client.create(
+        BGPPeer(
+          metadata: ObjectMeta(name: "router-\(router.rawValue & 0xff)", namespace: namespace),
+          spec: BGPPeer.Spec(
+            myASN: 64512, peerASN: RouteSinks.asNumber.rawValue, peerAddress: "\(router)")))
+    }
+    _ = try await cluster.client.create(
+      BGPAdvertisement(metadata: ObjectMeta(name: "all", namespace: namespace), spec: .init()))
+    try await cluster.createAnnouncedServices(count)
+  }
+
+  /// Runs the processes that the speaker's backend needs, and calls `body` with the speaker's environment variables.
+  private static func withBackend<Result: Sendable>(
+    _ backend: Backend, _ cluster: BenchmarkCluster, _ body: ([String]) async throws -> Result
+  ) async throws -> Result {
+    guard backend == .frr else { return try await body([]) }
+    return try await TestNamespace.withCurrent { own in
+      try await FRRTestInstance.with(in: own) { frr in
+        let directory = frr.directory.path
+        return try await cluster.executable.running(
+          ["frr-reload", "--directory", directory, "--sockets", directory], log: "frr-reload"
+        ) { _ in
+          while !FileManager.default.fileExists(atPath: frr.reload.pidFile) {
+            try await Task.sleep(for: .milliseconds(20))
+          }
+          return try await body([
+            "METALLB_BGP_TYPE=frr", "FRR_CONFIG_FILE=\(frr.reload.configurationFile)",
+            "FRR_RELOADER_PID_FILE=\(frr.reload.pidFile)",
+          ])
+        }
+      }
+    }
+  }
+
+  private static func change(
+    _ services: ArraySlice<Service>, after pause: Duration, _ cluster: BenchmarkCluster,
+    _ sinks: RouteSinks
+  ) async throws -> [Change] {
+    let namespace = BenchmarkCluster.serviceNamespace
+    var changes: [Change] = []
+    for service in services {
+      guard let text = service.status?.loadBalancer?.ingress?.first?.ip,
+        case .v4(let address)? = IPAddress(text)
+      else { continue }
+      var slice = try await cluster.client.get(
+        EndpointSlice.self, service.metadata.name, namespace: namespace)
+      let endpoints = slice.endpoints
+      for isPresent in [false, true] {
+        try await Task.sleep(for: pause)
+        slice.endpoints = isPresent ? endpoints : []
+        let start = ContinuousClock.now
+        async let end = NetworkThread.run(name: "routers") {
+          try sinks.waitForRoute(address, isPresent: isPresent)
+        }
+        slice = try await cluster.client.update(slice)
+        changes.append(Change(responseTime: .now - start, propagationTime: try await end - start))
+      }
+    }
+    return changes
+  }
+}

@@ -1,0 +1,78 @@
+import KubernetesAPI
+import KubernetesClient
+import LinuxNetwork
+import MetalLBAPI
+
+/// One phase of a speaker that starts alone in its cluster.
+struct SpeakerMeasurement: Sendable {
+  var time: Duration
+  /// The memory usage at the end of the phase, and the CPU time during it.
+  var process: ResourceUsage
+
+  /// Measures the time from the start of the process to the first frame that announces the last address.
+  static func start(
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
+  ) async throws -> Self {
+    try await afterStart(count, implementation, cluster) { measurements, _ in measurements }
+  }
+
+  /// Measures the time from the first frame that announces the last address to the last status object.
+  static func statusObjects(
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
+  ) async throws -> Self {
+    var written = try await WriteWatcher(
+      ServiceL2Status.resource, in: BenchmarkCluster.namespace, client: cluster.client)
+    return try await afterStart(count, implementation, cluster) { before, process in
+      let start = ContinuousClock.now
+      var measurements = Self(
+        time: try await written.waitForWrites(count) - start,
+        process: try ResourceUsage(process: process))
+      measurements.process.cpuTime -= before.process.cpuTime
+      return measurements
+    }
+  }
+
+  private static func afterStart(
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster,
+    _ body: (Self, _ process: Int32) async throws -> Self
+  ) async throws -> Self {
+    var listener = try AddressListener(interface: "eth1")
+    let start = ContinuousClock.now
+    return try await cluster.runningSpeaker(implementation) { process in
+      while try listener.countAnnounced() < count {
+        guard .now - start < .seconds(120) else {
+          throw BenchmarkError(description: "\(implementation): addresses are not announced")
+        }
+        try await Task.sleep(for: .milliseconds(5))
+      }
+      return try await body(
+        Self(time: .now - start, process: ResourceUsage(process: process)), process)
+    }
+  }
+}
+
+/// Counts the addresses that are announced on a link by ARP.
+private struct AddressListener: ~Copyable {
+  private let socket: PacketSocket
+  private var frames = ReceivedFrames()
+  private var addresses: Set<UInt32> = []
+
+  init(interface name: String) throws {
+    let index = try NetworkInterface.all().first { $0.name == name }?.index
+    guard let index else { throw BenchmarkError(description: "interface \(name) not found") }
+    socket = try PacketSocket(interface: index, filter: .allFrames(etherType: 0x0806))
+  }
+
+  /// Returns the number of addresses seen so far.
+  mutating func countAnnounced() throws -> Int {
+    repeat {
+      try socket.receive(into: &frames)
+      for index in 0..<frames.count where frames.frame(at: index).byteCount >= 42 {
+        // The sender's IP address follows 14 bytes of Ethernet header and 14 bytes of ARP.
+        addresses.insert(
+          frames.frame(at: index).unsafeLoadUnaligned(fromByteOffset: 28, as: UInt32.self))
+      }
+    } while frames.isFull
+    return addresses.count
+  }
+}

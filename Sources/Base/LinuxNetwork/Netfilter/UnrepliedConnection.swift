@@ -1,0 +1,68 @@
+import CLinuxNetwork
+
+/// A conntrack entry that has seen packets only from the client and has no destination NAT.
+///
+/// The kernel makes the NAT decision on the first packet. If a client started sending too early and keeps using the
+/// same port, its packets are not translated until it pauses for at least 30 s.
+package struct UnrepliedConnection: Hashable, Sendable {
+  /// The status bits that exclude an entry: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
+  static let excludedStatus: UInt32 = 1 << 5 | 1 << 1
+  /// TCP_CONNTRACK_SYN_SENT
+  private static let synSent: UInt8 = 1
+
+  /// 2 for IPv4, 10 for IPv6.
+  let family: UInt8
+  /// The value of CTA_TUPLE_ORIG, with which the kernel finds the entry.
+  let tuple: [UInt8]
+  /// The entry's ID, which distinguishes it from a later connection with the same tuple.
+  let identifier: [UInt8]
+  let zone: [UInt8]?
+
+  /// In network byte order.
+  package let destination: [UInt8]
+  /// The IP protocol number.
+  package let transportProtocol: UInt8
+  /// Nil for protocols without ports.
+  package let destinationPort: UInt16?
+  /// Whether this is an ICMP echo request (RFC 792, RFC 4443).
+  package let isEchoRequest: Bool
+
+  /// Decodes the payload of a message. Returns nil for any other kind of entry, including a TCP connection that
+  /// conntrack picked up midstream.
+  init?(_ payload: RawSpan) {
+    guard let status = payload.attribute(CTA_STATUS, from: 4),
+      let bits = payload.extracting(status).hostUInt32(at: 0),
+      UInt32(bigEndian: bits) & Self.excludedStatus == 0,
+      let family = payload.byte(at: 0),
+      let tuple = payload.attribute(CTA_TUPLE_ORIG, from: 4),
+      let identifier = payload.attribute(CTA_ID, from: 4),
+      let destination = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_IP, CTA_IP_V4_DST, from: 4)
+        ?? payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_IP, CTA_IP_V6_DST, from: 4),
+      let transport = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_PROTO, from: 4)
+    else { return nil }
+    let details = payload.extracting(transport)
+    guard
+      let number = details.attribute(CTA_PROTO_NUM)
+        .flatMap({ details.extracting($0).byte(at: 0) })
+    else { return nil }
+    if number == 6 {
+      let state = payload.attribute(
+        CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4)
+      guard let state, payload.extracting(state).byte(at: 0) == Self.synSent else { return nil }
+    }
+
+    self.family = family
+    self.tuple = payload.extracting(tuple).byteArray
+    self.identifier = payload.extracting(identifier).byteArray
+    zone = payload.attribute(CTA_ZONE, from: 4).map { payload.extracting($0).byteArray }
+    self.destination = payload.extracting(destination).byteArray
+    transportProtocol = number
+    destinationPort = details.attribute(CTA_PROTO_DST_PORT)
+      .flatMap { details.extracting($0).hostUInt16(at: 0) }
+      .map { UInt16(bigEndian: $0) }
+    let type =
+      details.attribute(CTA_PROTO_ICMP_TYPE) ?? details.attribute(CTA_PROTO_ICMPV6_TYPE)
+    let echo: UInt8 = number == 1 ? 8 : 128
+    isEchoRequest = type.flatMap { details.extracting($0).byte(at: 0) } == echo
+  }
+}

@@ -1,0 +1,63 @@
+package import NetworkAddresses
+import Synchronization
+
+/// Discovers the router on links that have no configured neighbor address (BGP unnumbered), and lets the router
+/// discover this host. Both sides send router advertisements. Ours have a lifetime of 0, so that no host uses this node
+/// as its gateway.
+///
+/// A dedicated thread tracks the interfaces, which may appear and disappear. Requires NET_RAW.
+package final class RouterDiscoveryDaemon: Sendable {
+  /// The state of the search on one link.
+  package enum LinkState: Hashable, Sendable {
+    case noInterface
+    /// The interface is down, has no carrier, or has no link-local address yet.
+    case down
+    /// No router has sent an advertisement yet.
+    case searching
+    /// The link-local address of the router, on the interface with that index.
+    case found(IPv6Address, interface: Int32)
+    /// The socket could not be opened. This is retried every ten seconds.
+    case failed(LinuxError)
+  }
+
+  struct State {
+    var interfaces: Set<String>
+    var links: [String: LinkState] = [:]
+  }
+
+  let state: Mutex<State>
+  let signal: ThreadSignal
+  private let namespace: NetworkNamespace?
+  let continuation: AsyncStream<[String: LinkState]>.Continuation
+
+  /// The latest state of all links, keyed by interface name, for a single consumer. The stream finishes when ``run()``
+  /// returns.
+  package let changes: AsyncStream<[String: LinkState]>
+
+  package init(
+    interfaces: Set<String> = [], namespace: NetworkNamespace? = nil
+  ) throws(LinuxError) {
+    state = Mutex(State(interfaces: interfaces))
+    signal = try ThreadSignal()
+    self.namespace = namespace
+    (changes, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+  }
+
+  /// Sets the links on which to search, by the names of their interfaces.
+  package func setInterfaces(_ interfaces: Set<String>) {
+    state.withLock { $0.interfaces = interfaces }
+    signal.wake()
+  }
+
+  /// Runs discovery until the calling task is canceled or ``stop()`` is called. Call this method only once.
+  package func run() async throws {
+    defer { continuation.finish() }
+    try await NetworkThread.run(name: "link-routers", in: namespace, signal: signal) { [self] in
+      try RouterDiscoveryEventLoop(self).run()
+    }
+  }
+
+  package func stop() {
+    signal.stop()
+  }
+}

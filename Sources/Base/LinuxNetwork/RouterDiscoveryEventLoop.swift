@@ -1,0 +1,140 @@
+import NetworkAddresses
+import Synchronization
+
+/// The thread of a ``RouterDiscoveryDaemon``.
+final class RouterDiscoveryEventLoop {
+  private final class Search {
+    let interface: NetworkInterface
+    let socket: RouterDiscoverySocket
+    var state: RouterDiscoveryStateMachine
+
+    init(_ interface: NetworkInterface, now: ContinuousClock.Instant) throws(LinuxError) {
+      self.interface = interface
+      socket = try RouterDiscoverySocket(interface)
+      state = RouterDiscoveryStateMachine(now: now)
+    }
+  }
+
+  private let discovery: RouterDiscoveryDaemon
+  private let poller: Poller
+  private var monitor: InterfaceMonitor
+  private var searches: [String: Search] = [:]
+  private var failures: [String: (error: LinuxError, retry: ContinuousClock.Instant)] = [:]
+
+  private static let signalToken = UInt64.max
+  private static let monitorToken = UInt64.max - 1
+  private static let retryInterval = Duration.seconds(10)
+
+  init(_ discovery: RouterDiscoveryDaemon) throws(LinuxError) {
+    self.discovery = discovery
+    poller = try Poller()
+    monitor = try InterfaceMonitor()
+    try poller.add(discovery.signal.descriptor, token: Self.signalToken)
+    try poller.add(monitor.descriptor, token: Self.monitorToken)
+    _ = try monitor.resynchronize()
+  }
+
+  func run() throws(LinuxError) {
+    var tokens: [UInt64] = []
+    while !discovery.signal.isStopped {
+      reconcileInterfaces()
+      for search in searches.values { sendDueMessages(for: search) }
+      publish()
+      try poller.wait(timeout: timeout, into: &tokens)
+      for token in tokens {
+        switch token {
+        case Self.signalToken: discovery.signal.clear()
+        case Self.monitorToken: _ = try monitor.processNotifications()
+        default: receiveMessages(token: token)
+        }
+      }
+    }
+  }
+
+  private var timeout: Duration? {
+    let due = searches.values.map(\.state.nextAdvertisement) + failures.values.map(\.retry)
+    return due.min().map { $0 - ContinuousClock.now }
+  }
+
+  /// Starts and stops searches, so that they run only on requested links that are up.
+  private func reconcileInterfaces() {
+    let requested = discovery.state.withLock { $0.interfaces }
+    let usable = monitor.interfaces.filter { interface in
+      requested.contains(interface.name) && interface.flags.isSuperset(of: [.up, .running])
+        && interface.linkLocalAddress != nil
+    }
+    for (name, search) in searches
+    where !usable.contains(where: { $0.name == name && $0.index == search.interface.index }) {
+      poller.remove(search.socket.descriptor)
+      searches[name] = nil
+    }
+    let now = ContinuousClock.now
+    failures = failures.filter { requested.contains($0.key) && $0.value.retry > now }
+    for interface in usable
+    where searches[interface.name] == nil && failures[interface.name] == nil {
+      do throws(LinuxError) {
+        let search = try Search(interface, now: now)
+        try poller.add(
+          search.socket.descriptor, token: UInt64(UInt32(bitPattern: interface.index)))
+        searches[interface.name] = search
+      } catch {
+        failures[interface.name] = (error, now + Self.retryInterval)
+      }
+    }
+  }
+
+  /// Sends an advertisement if one is due, plus a solicitation while no router is known. A failed send is retried at
+  /// the next interval.
+  private func sendDueMessages(for search: Search) {
+    guard search.state.takeDueAdvertisement(now: ContinuousClock.now) else { return }
+    try? search.socket.send(.advertisement)
+    guard search.state.router == nil else { return }
+    try? search.socket.send(.solicitation)
+    let neighbors = (try? NetworkNeighbor.all()) ?? []
+    search.state.inferRouter(
+      from: neighbors.compactMap { neighbor in
+        guard neighbor.interfaceIndex == search.interface.index,
+          case .v6(let address) = neighbor.address
+        else { return nil }
+        return address.isLinkLocal ? address : nil
+      })
+  }
+
+  private func receiveMessages(token: UInt64) {
+    // The search may have been stopped earlier in this iteration.
+    guard
+      let search = searches.values.first(where: {
+        $0.interface.index == Int32(truncatingIfNeeded: token)
+      })
+    else { return }
+    // An error means that the link went down, which netlink reports, too.
+    try? search.socket.receive { message, source in
+      switch (message, source) {
+      case (.advertisement, .v6(let router)): search.state.handleAdvertisement(from: router)
+      case (.advertisement, .v4): break
+      case (.solicitation, _): search.state.handleSolicitation(now: ContinuousClock.now)
+      }
+    }
+  }
+
+  private func publish() {
+    let interfaces = Set(monitor.interfaces.map(\.name))
+    let links = discovery.state.withLock { state -> [String: RouterDiscoveryDaemon.LinkState]? in
+      var links: [String: RouterDiscoveryDaemon.LinkState] = [:]
+      for name in state.interfaces {
+        links[name] =
+          if let search = searches[name] {
+            search.state.router.map { .found($0, interface: search.interface.index) } ?? .searching
+          } else if let failure = failures[name] {
+            .failed(failure.error)
+          } else {
+            interfaces.contains(name) ? .down : .noInterface
+          }
+      }
+      guard links != state.links else { return nil }
+      state.links = links
+      return links
+    }
+    if let links { discovery.continuation.yield(links) }
+  }
+}

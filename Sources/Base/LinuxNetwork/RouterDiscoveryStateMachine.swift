@@ -1,0 +1,62 @@
+import NetworkAddresses
+
+/// Finds the router at the other end of one link, and schedules our advertisements there. ``RouterDiscoveryEventLoop`` drives it.
+struct RouterDiscoveryStateMachine: Hashable, Sendable {
+  private(set) var router: IPv6Address?
+  /// Whether the router is only a guess, because it is the link's only neighbor but has not sent an advertisement.
+  private var isInferred = false
+  /// The number of advertisements from other routers since the current router's last advertisement.
+  private var otherRouterAdvertisementCount = 0
+
+  private(set) var nextAdvertisement: ContinuousClock.Instant
+  private var lastAdvertisement: ContinuousClock.Instant?
+  private var advertisementCount = 0
+
+  /// A router waits for the first advertisement before it opens a session, so the first ones come quickly.
+  private static let initialAdvertisementInterval = Duration.seconds(1)
+  private static let initialAdvertisementCount = 3
+  private static let advertisementInterval = Duration.seconds(10)
+  /// MIN_DELAY_BETWEEN_RAS of RFC 4861 §10.
+  private static let minimumAdvertisementInterval = Duration.seconds(3)
+
+  init(now: ContinuousClock.Instant) {
+    nextAdvertisement = now
+  }
+
+  /// Handles an advertisement. A different router replaces the current router only after three advertisements with none
+  /// from the current router, which prevents flapping between two routers on one link.
+  mutating func handleAdvertisement(from source: IPv6Address) {
+    if source == router {
+      (isInferred, otherRouterAdvertisementCount) = (false, 0)
+      return
+    }
+    otherRouterAdvertisementCount += 1
+    if router == nil || isInferred || otherRouterAdvertisementCount >= 3 {
+      (router, isInferred, otherRouterAdvertisementCount) = (source, false, 0)
+    }
+  }
+
+  /// Assumes that the link's only neighbor is the router, because some routers send no advertisements.
+  mutating func inferRouter(from neighbors: [IPv6Address]) {
+    guard router == nil, neighbors.count == 1, let only = neighbors.first else { return }
+    (router, isInferred) = (only, true)
+  }
+
+  /// Handles a router solicitation.
+  mutating func handleSolicitation(now: ContinuousClock.Instant) {
+    let earliest = lastAdvertisement.map { $0 + Self.minimumAdvertisementInterval } ?? now
+    nextAdvertisement = min(nextAdvertisement, max(now, earliest))
+  }
+
+  /// Returns whether an advertisement is due, and if so, records it as sent.
+  mutating func takeDueAdvertisement(now: ContinuousClock.Instant) -> Bool {
+    guard now >= nextAdvertisement else { return false }
+    advertisementCount += 1
+    lastAdvertisement = now
+    nextAdvertisement =
+      now
+      + (advertisementCount < Self.initialAdvertisementCount
+        ? Self.initialAdvertisementInterval : Self.advertisementInterval)
+    return true
+  }
+}

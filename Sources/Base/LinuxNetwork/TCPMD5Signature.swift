@@ -1,0 +1,56 @@
+import CLinuxNetwork
+package import NetworkAddresses
+
+/// Manages TCP MD5 signature keys (RFC 2385) on a socket that another component owns; see ``TCPOptions``.
+///
+/// A connecting socket needs its peer's key before it connects. A listening socket holds the keys of all peers. They
+/// can change at any time, and existing connections keep their keys. A listener with keys is useful even if no peer
+/// connects, because the kernel then signs its resets, which makes a peer drop its stale connection after this host
+/// crashes.
+package enum TCPMD5Signature {
+  /// The longest key that the kernel accepts, in bytes.
+  package static let maximumKeyLength = Int(CLN_TCP_KEY_LIMIT)
+
+  /// The peers whose connections a key signs.
+  package struct Peers: Hashable, Sendable {
+    /// The peers' addresses. If several blocks contain a peer, the most specific block applies.
+    package var block: CIDRBlock
+    /// The index of a VRF's device, or 0.
+    package var vrf: Int32
+
+    package init(_ block: CIDRBlock, vrf: Int32 = 0) {
+      self.block = block
+      self.vrf = vrf
+    }
+  }
+
+  /// Sets a key. From then on, segments from these peers with a different key or no key are ignored. Errors never
+  /// include the key.
+  package static func setKey(
+    _ key: String, for peers: Peers, on descriptor: Int32
+  ) throws(LinuxError) {
+    let bytes = Array(key.utf8)
+    let operation = "set TCP MD5 key for \(peers.block)"
+    guard !bytes.isEmpty else { throw LinuxError("\(operation) (the key is empty)", code: EINVAL) }
+    guard bytes.count <= maximumKeyLength else {
+      throw LinuxError(
+        "\(operation) (the key is longer than \(maximumKeyLength) bytes)", code: EINVAL)
+    }
+    try set(bytes, for: peers, on: descriptor, operation)
+  }
+
+  /// Removes a key, so that unsigned connections from these peers are accepted again unless a larger block has a key.
+  package static func removeKey(for peers: Peers, on descriptor: Int32) throws(LinuxError) {
+    try set([], for: peers, on: descriptor, "remove TCP MD5 key for \(peers.block)")
+  }
+
+  private static func set(
+    _ key: [UInt8], for peers: Peers, on descriptor: Int32, _ operation: String
+  ) throws(LinuxError) {
+    var address = TransportAddress(peers.block.address, port: 0).raw
+    _ = try LinuxError.check(
+      cln_set_tcp_key(
+        descriptor, &address, UInt8(truncatingIfNeeded: peers.block.prefixLength),
+        UInt32(bitPattern: peers.vrf), key, UInt32(key.count)), operation)
+  }
+}

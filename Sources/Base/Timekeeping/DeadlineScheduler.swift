@@ -1,0 +1,56 @@
+internal import Synchronization
+
+/// Invokes callbacks at deadlines on the system's monotonic clock.
+///
+/// Nearly all deadlines, such as request timeouts, are removed before they expire. They therefore share one sleeping
+/// task, because a timer per request would cost more than processing the request's JSON.
+final class DeadlineScheduler: Sendable {
+  private struct State {
+    var lastID: UInt64 = 0
+    var entries: [UInt64: (deadline: ContinuousClock.Instant, expire: @Sendable () -> Void)] = [:]
+    /// When the next sleeping task wakes up, or nil if no task is sleeping.
+    var nextWakeUp: ContinuousClock.Instant?
+  }
+
+  private let state = Mutex(State())
+
+  /// - Returns: the key for ``remove(_:)``.
+  func add(
+    _ deadline: ContinuousClock.Instant, _ expire: @escaping @Sendable () -> Void
+  ) -> UInt64 {
+    let (id, isEarliest) = state.withLock { state in
+      state.lastID += 1
+      state.entries[state.lastID] = (deadline, expire)
+      let isEarliest = state.nextWakeUp.map { deadline < $0 } ?? true
+      if isEarliest { state.nextWakeUp = deadline }
+      return (state.lastID, isEarliest)
+    }
+    if isEarliest { sleep(until: deadline) }
+    return id
+  }
+
+  func remove(_ id: UInt64) { state.withLock { $0.entries[id] = nil } }
+
+  private func sleep(until deadline: ContinuousClock.Instant) {
+    Task.detached {
+      try? await ContinuousClock().sleep(until: deadline)
+      self.wake(at: deadline)
+    }
+  }
+
+  private func wake(at deadline: ContinuousClock.Instant) {
+    let now = ContinuousClock.now
+    let (expired, next) = state.withLock { state in
+      // An earlier deadline was added, and its task has taken over.
+      guard state.nextWakeUp == deadline else {
+        return ([@Sendable () -> Void](), nil as ContinuousClock.Instant?)
+      }
+      let expired = state.entries.filter { $0.value.deadline <= now }
+      for id in expired.keys { state.entries[id] = nil }
+      state.nextWakeUp = state.entries.values.map(\.deadline).min()
+      return (expired.values.map(\.expire), state.nextWakeUp)
+    }
+    if let next { sleep(until: next) }
+    for expire in expired { expire() }
+  }
+}

@@ -1,0 +1,306 @@
+package import ClusterConfiguration
+import IPAllocation
+package import KubernetesAPI
+import MetalLBAPI
+package import NetworkAddresses
+import ServiceAssignment
+
+/// Explains why a Service has its address, or why it has none, by replaying the controller's decision on a copy of the
+/// controller's state.
+package struct AddressChecker: Sendable {
+  private let cluster: ClusterSnapshot
+  private let service: Service
+  private let decision: ServiceDecision
+  /// The Service's address request, or nil if it cannot be parsed.
+  private let request: ServiceRequest?
+  /// Each pool's verdict on the request, in the order in which pools are tried.
+  private let evaluations: [PoolEvaluation]
+  /// A pool with `autoAssign: false` that would serve the pending Service on request.
+  private let manualPool: String?
+  /// The status split into entries of our pools and entries that others wrote.
+  let view: ServiceStatusView
+
+  /// - Parameter otherServices: The other Services. If nil, all addresses are treated as free.
+  package init(_ service: Service, in cluster: ClusterSnapshot, otherServices: [Service]?) {
+    self.cluster = cluster
+    self.service = service
+    // Whether this MetalLB serves the Service's class is checked elsewhere.
+    var convergence = ServiceConvergence(loadBalancerClass: service.spec?.loadBalancerClass)
+    _ = convergence.configure(cluster.assessment)
+    for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
+    let others = (otherServices ?? []).filter { $0.namespacedName != service.namespacedName }
+    convergence.adopt(others + [service])
+    view = convergence.statusView(of: service)
+    request = convergence.request(of: service)
+    // The Service's own addresses count as available to it.
+    var allocator = convergence.allocator
+    allocator.release(ServiceKey(service.namespacedName))
+    evaluations = request.map { allocator.evaluatePools(for: $0) } ?? []
+    let manual = evaluations.filter { $0.rejection?.details.remedy == .requestPool }.map(\.pool)
+    let before = convergence
+    manualPool = manual.first { pool in
+      var (trial, requesting) = (before, service)
+      requesting.metadata.annotations[ServiceAnnotation.addressPool.key] = pool
+      if case .assigned = trial.converge(requesting).outcome { return true }
+      return false
+    }
+    decision = convergence.converge(service)
+  }
+
+  /// The addresses that MetalLB assigned to the Service, or all of its addresses if the pools cannot be read.
+  package var addresses: [IPAddress] {
+    guard cluster.canReadPools else { return service.ingressIPs.compactMap { IPAddress($0) } }
+    guard case .held(let addresses) = view.addresses else { return [] }
+    return addresses
+  }
+
+  package var pool: ConfiguredPool? {
+    addresses.first.flatMap { cluster.configuration.pool(containing: $0) }
+  }
+
+  /// Whether the decision depends on the other Services: they may hold the requested address, or fill the pool.
+  package var needsOtherServices: Bool {
+    guard service.spec?.type == .loadBalancer, addresses.isEmpty else { return false }
+    // The other Services are needed to distinguish the stored addresses of existing Services from those of deleted
+    // Services.
+    if !cluster.assessment.retained.isEmpty { return true }
+    guard case .assigned(let assignment) = decision.outcome else { return manualPool != nil }
+    if request?.requestedAddresses.isEmpty == false { return true }
+    let status = cluster.sources.ipAddressPools.first { $0.metadata.name == assignment.pool }?
+      .status
+    return !assignment.addresses.allSatisfy { address in
+      let left = address.family == .ipv4 ? status?.availableIPv4 : status?.availableIPv6
+      return left ?? 0 > 0
+    }
+  }
+
+  /// How long the controller may take to assign an address after the Service is created.
+  static let assignmentTimeout = Duration.seconds(5)
+
+  func check(_ commands: CommandBuilder, events: [Event] = []) -> Check {
+    addresses.isEmpty ? unassignedCheck(commands, events) : assignedCheck(commands)
+  }
+
+  // MARK: Services with an address
+
+  private func assignedCheck(_ commands: CommandBuilder) -> Check {
+    let list = addresses.map(\.description).formattedList()
+    guard cluster.canReadPools else {
+      let name = ServiceAnnotations(service.metadata).allocatedFromPool
+      return Check(.address, .ok, list + (name.map { " from pool \($0)" } ?? ""))
+    }
+    if case .failed(.noPools) = decision.outcome {
+      return Check(
+        .address, .failed, .noPool,
+        "no pool exists; the Service keeps \(list), but no node announces it until a pool contains it",
+        advice: advice(for: .noPools, commands), headline: "no pool exists")
+    }
+    guard let pool else {
+      return Check(
+        .address, .warning, .addressNotInPool,
+        "no valid pool contains \(list); the Service keeps its assignment as long as any pool is invalid"
+      )
+    }
+    // The address may be one that the Service is about to lose or to change.
+    if case .failed(let failure) = decision.outcome {
+      return Check(
+        .address, .warning, FindingReason(failure.details.word),
+        "\(list) from pool \(pool.name); \(failure)",
+        advice: advice(for: failure, commands))
+    }
+    return Check(
+      .address, .ok, "\(list) from pool \(pool.name)\(poolChoiceNote(for: pool.name))",
+      details: skippedPools(before: pool.name))
+  }
+
+  /// Returns a warning for each external IP that the user probably expects MetalLB to announce.
+  func externalIPChecks(_ commands: CommandBuilder) -> [Check] {
+    let pools = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
+      .filter { !addresses.contains($0) }.compactMap { cluster.configuration.pool(containing: $0) }
+    return decision.events.filter { $0.reason == .addressNotAnnounced }.map { event in
+      Check(
+        .address, .warning, .externalIPNotAnnounced, event.message,
+        advice: pools.filter { $0.extensions.externalIPs == .ignore }.map {
+          commands.allowExternalIPs(in: $0)
+        },
+        // An address that is not in any pool may be routed by something other than MetalLB.
+        headline: pools.isEmpty ? nil : "an address in its spec.externalIPs is not announced")
+    }
+  }
+
+  /// Why this pool was chosen, if that can still be determined.
+  private func poolChoiceNote(for pool: String) -> String {
+    guard let request else { return "" }
+    if !request.requestedAddresses.isEmpty { return " (address requested by the Service)" }
+    if request.requestedPool != nil { return " (pool requested by the Service)" }
+    return evaluations.first { $0.rejection == nil }?.pool == pool ? " (first matching pool)" : ""
+  }
+
+  /// Lists the pools that were tried before the pool that the address came from.
+  private func skippedPools(before pool: String) -> [Check.Detail] {
+    guard request?.requestedAddresses.isEmpty == true else { return [] }
+    return evaluations.prefix { $0.pool != pool }.compactMap(\.rejectionDetail)
+  }
+
+  /// Each pool with a one-word verdict for the Service.
+  var poolVerdicts: [(name: String, verdict: String)] {
+    evaluations.map { ($0.pool, $0.rejection?.details.word ?? "offers") }
+  }
+
+  // MARK: Services without an address
+
+  private func unassignedCheck(_ commands: CommandBuilder, _ events: [Event]) -> Check {
+    guard cluster.canReadPools else {
+      return Check(
+        .address, .unknown, .unreadable,
+        "no address assigned; "
+          + cluster.readFailureMessage("address pools", IPAddressPool.resource))
+    }
+    guard cluster.canResolveNamespaces else {
+      return Check(
+        .address, .unknown, .unreadable,
+        "no address assigned; " + cluster.readFailureMessage("namespaces", Namespace.resource))
+    }
+    let age = age(events)
+    let headline = "no address assigned" + (age.map { " (pending for \($0.ageText))" } ?? "")
+    switch decision.outcome {
+    case .ignored, .released, .kept:
+      return Check(
+        .address, .failed, .controllerUnresponsive,
+        service.ingressIPs.isEmpty
+          ? "the controller has not assigned an address"
+          : "the Service status lists \(service.ingressIPs.formattedList()), but no address from a MetalLB pool",
+        headline: headline)
+    case .assigned(let assignment):
+      let offer = assignment.addresses.map(\.description).formattedList()
+      guard age ?? .zero >= Self.assignmentTimeout else {
+        return Check(
+          .address, .unknown,
+          "assignment is pending; pool \(assignment.pool) has \(offer) available")
+      }
+      return Check(
+        .address, .failed, .controllerUnresponsive,
+        "pool \(assignment.pool) has \(offer) available, but the controller has not assigned an address",
+        advice: [.nextStep("check the controller", command: commands.metallb("status"))],
+        headline: headline)
+    case .failed(let failure):
+      // If no specific addresses were requested, each pool has its own reason for rejecting the Service.
+      if case .allocation = failure, request?.requestedAddresses.isEmpty == true,
+        !evaluations.isEmpty
+      {
+        return noMatchingPoolCheck(commands, headline)
+      }
+      return Check(
+        .address, .failed, FindingReason(failure.details.word), "\(failure)",
+        advice: advice(for: failure, commands),
+        headline: headline)
+    }
+  }
+
+  private func age(_ events: [Event]) -> Duration? {
+    let rejection = events.first { $0.reason == ServiceEvent.Reason.allocationFailed.rawValue }
+    let start = rejection?.firstTimestamp ?? service.metadata.creationTimestamp
+    return start.map { cluster.now.duration(since: $0) }
+  }
+
+  /// One line for each pool, with the reason why it offers no address.
+  private func noMatchingPoolCheck(_ commands: CommandBuilder, _ headline: String) -> Check {
+    let full = evaluations.first { $0.rejection?.details.remedy == .addAddresses }
+    var advice: [Advice] = []
+    if let full, let source = cluster.configuration.pool(named: full.pool)?.source.reference {
+      advice = commands.fullPoolAdvice(full.pool, edit: commands.edit(source))
+    } else if let manualPool {
+      advice = [
+        .fix(
+          commands.kubectl(
+            "annotate --overwrite service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(manualPool.quotedForShell)",
+            in: service.metadata.namespace))
+      ]
+    } else if let first = evaluations.first,
+      let source = cluster.configuration.pool(named: first.pool)?.source.reference
+    {
+      advice = [
+        .nextStep("change a pool so that it serves this Service", command: commands.edit(source))
+      ]
+    }
+    return Check(
+      .address, .failed, full == nil ? .noPoolFits : .poolsFull,
+      "no pool has an available address for this Service",
+      details: evaluations.compactMap(\.rejectionDetail) + quarantineDetails, advice: advice,
+      headline: headline)
+  }
+
+  /// The addresses that are unassigned but quarantined because other hosts use them.
+  private var quarantineDetails: [Check.Detail] {
+    let pools = evaluations.filter { $0.rejection == .onlyQuarantinedLeft }.map(\.pool)
+    return cluster.quarantines.filter { address, _ in
+      cluster.configuration.pool(containing: address).map { pools.contains($0.name) } ?? false
+    }.map { Check.Detail($0.details.address, cluster.text(of: $0.details)) }
+  }
+
+  private func advice(
+    for failure: ServiceDecision.Failure, _ commands: CommandBuilder
+  ) -> [Advice] {
+    if case .noPools = failure { return [commands.poolExample(in: cluster.location.namespace)] }
+    let annotation = ServiceAnnotations(service.metadata).request
+    let place =
+      annotation?.key ?? (service.spec?.loadBalancerIP == nil ? nil : "spec.loadBalancerIP")
+    let edit = commands.kubectl(
+      "edit service \(service.metadata.name)", in: service.metadata.namespace)
+    let step = place.map { "change the address request in \($0)" } ?? "correct the Service"
+    return [.nextStep(step, command: edit)]
+  }
+}
+
+extension CommandBuilder {
+  /// The steps that make an address available in a full pool.
+  ///
+  /// - Parameter edit: The command that edits the pool.
+  func fullPoolAdvice(_ pool: String, edit: String) -> [Advice] {
+    [
+      .nextStep("add addresses to the pool", command: edit),
+      .nextStep(
+        "alternatively, delete one of the Services that use the pool",
+        command: metallb("status pools \(pool.quotedForShell)")),
+    ]
+  }
+
+  /// Returns a command that creates the MetalLB object, from which the operator installs the controller and the
+  /// speakers.
+  func metalLBExample(in namespace: String) -> String {
+    apply([
+      "apiVersion": .string(MetalLB.resource.apiVersion), "kind": "MetalLB",
+      "metadata": ["name": .string(MetalLB.singletonName), "namespace": .string(namespace)],
+    ])
+  }
+
+  /// An example of a pool. The user replaces the addresses.
+  func poolExample(in namespace: String) -> Advice {
+    let command = apply([
+      "apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool",
+      "metadata": ["name": "first", "namespace": .string(namespace)],
+      "spec": ["addresses": ["192.0.2.240-192.0.2.250"]],
+    ])
+    return .nextStep(
+      "create a pool, replacing the example range with unused addresses on your network",
+      command: command)
+  }
+
+  /// An example of a BGP peer. The user replaces the address and the AS numbers.
+  func peerExample(in namespace: String) -> Advice {
+    let command = apply([
+      "apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer",
+      "metadata": ["name": "router", "namespace": .string(namespace)],
+      "spec": ["myASN": 64_512, "peerASN": 64_513, "peerAddress": "192.0.2.1"],
+    ])
+    return .nextStep(
+      "create a BGPPeer, replacing the example address and ASNs with your own", command: command)
+  }
+}
+
+extension PoolEvaluation {
+  /// The detail line for a pool that cannot offer the Service an address.
+  fileprivate var rejectionDetail: Check.Detail? {
+    rejection.map { Check.Detail(pool, $0.details.sentence) }
+  }
+}

@@ -1,0 +1,52 @@
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+
+/// Relates addresses to the cluster's own networks.
+extension ClusterSnapshot {
+  /// The blocks that RFC 5737 and RFC 3849 reserve for documentation.
+  private static let documentationBlocks = [
+    "192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32",
+  ].compactMap { AddressRange($0) }
+
+  var nodeAddresses: [IPAddress] {
+    (nodes ?? []).flatMap { $0.status?.addresses ?? [] }.compactMap { IPAddress($0.address) }
+  }
+
+  /// Returns whether the range was probably copied from an example: it is reserved for documentation, and the nodes do
+  /// not use such addresses themselves, as they might in a lab.
+  func isExample(_ range: AddressRange) -> Bool {
+    func isReserved(_ address: IPAddress) -> Bool {
+      Self.documentationBlocks.contains { $0.contains(address) }
+    }
+    guard isReserved(range.first) else { return false }
+    let own = nodeAddresses
+    return !own.isEmpty && !own.contains(where: isReserved)
+  }
+
+  /// Returns whether the address belongs to a node or a Pod. kube-proxy translates connections from such an address
+  /// before they reach the network.
+  func isInsideCluster(_ address: IPAddress) -> Bool {
+    let podNetworks = (nodes ?? []).flatMap { $0.spec?.podCIDRs ?? [] }.compactMap { CIDRBlock($0) }
+    // Some network plugins ignore `podCIDRs`. The documented tools Pod runs in MetalLB's namespace.
+    let podAddresses = (pods ?? []).compactMap(\.status?.podIP).compactMap { IPAddress($0) }
+    return (nodeAddresses + podAddresses).contains(address)
+      || podNetworks.contains { $0.contains(address) }
+  }
+}
+
+extension IPAddress {
+  /// Returns whether both addresses are in the same /24 or /64. The real prefix length is unknown, but most subnets are
+  /// at least this large.
+  func probablySharesSubnet(with other: IPAddress) -> Bool {
+    CIDRBlock(self, prefixLength: family == .ipv4 ? 24 : 64)?.contains(other) == true
+  }
+}
+
+extension ClusterSnapshot {
+  /// Returns whether the Service has another class, and a pool of its addresses lists that class in `announceForClasses`.
+  func announcesOtherClass(_ service: Service) -> Bool {
+    service.spec?.loadBalancerClass != loadBalancerClass
+      && configuration.announces(otherClass: service)
+  }
+}

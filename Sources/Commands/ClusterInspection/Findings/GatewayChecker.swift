@@ -1,0 +1,121 @@
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+/// Checks that the Service of a Gateway has the addresses in the Gateway's `spec.addresses`.
+///
+/// The implementation is recognized by where it wrote an address into the Service, so unknown implementations that use
+/// the same fields get the same advice.
+struct GatewayChecker {
+  /// `gateway.networking.k8s.io/v1 Gateway`.
+  static let resource = ResourceKind(
+    group: "gateway.networking.k8s.io", version: "v1", kind: "Gateway", plural: "gateways")
+
+  let name: NamespacedName
+  /// The IP addresses in `spec.addresses`. Hostnames and named addresses are omitted.
+  let requested: [IPAddress]
+
+  init(_ name: NamespacedName, _ gateway: JSONValue) {
+    self.name = name
+    requested = (gateway[path: ["spec", "addresses"]]?.arrayValue ?? []).compactMap { entry in
+      entry["type"] ?? "IPAddress" == "IPAddress"
+        ? entry["value"]?.stringValue.flatMap { IPAddress($0) } : nil
+    }
+  }
+
+  /// The ways in which implementations label the Service of a Gateway. A nil namespace means all namespaces.
+  var serviceSelectors: [(namespace: String?, labels: String)] {
+    let envoy = "gateway.envoyproxy.io/owning-gateway"
+    return [
+      (name.namespace, "gateway.networking.k8s.io/gateway-name=\(name.name)"),
+      (nil, "\(envoy)-name=\(name.name),\(envoy)-namespace=\(name.namespace)"),
+      (name.namespace, "projectcontour.io/owning-gateway-name=\(name.name)"),
+      (name.namespace, "istio.io/gateway-name=\(name.name)"),
+    ]
+  }
+
+  /// Returns one check for each requested address.
+  func checks(of service: Service, in cluster: ClusterSnapshot, _ commands: CommandBuilder)
+    -> [Check]
+  {
+    let assigned = service.ingressIPs.compactMap { IPAddress($0) }
+    return requested.map { address in
+      let pool = cluster.configuration.pool(containing: address)
+      if assigned.contains(address), pool != nil || !cluster.canReadPools {
+        return Check(.gateway, .ok, "the Service has the address \(address) of Gateway \(name)")
+      }
+      let (cause, advice) = diagnose(address, pool, service, cluster, commands)
+      return Check(
+        .gateway, .failed, .gatewayAddressMissing,
+        "\(address) of Gateway \(name) is not announced: \(cause)",
+        advice: advice, headline: "the address \(address) of its Gateway is not announced")
+    }
+  }
+
+  private func diagnose(
+    _ address: IPAddress, _ pool: ConfiguredPool?, _ service: Service, _ cluster: ClusterSnapshot,
+    _ commands: CommandBuilder
+  ) -> (cause: String, advice: [Advice]) {
+    guard cluster.canReadPools else { return ("the Service does not have it", []) }
+    guard let pool else {
+      return (
+        "it is not in any pool",
+        [.nextStep("add the address to a pool, or use an address of a pool")]
+      )
+    }
+    if (service.spec?.externalIPs ?? []).contains(where: { IPAddress($0) == address }) {
+      let recreate = Advice.nextStep(
+        "delete the Service, so that the Gateway implementation recreates it and it gets the address",
+        command: commands.kubectl(
+          "delete service \(service.metadata.name)", in: service.metadata.namespace))
+      guard pool.extensions.externalIPs == .request else {
+        return (
+          "the implementation passes it in spec.externalIPs, which pool \(pool.name) ignores",
+          [commands.allowExternalIPs(in: pool), recreate]
+        )
+      }
+      return service.ingressIPs.isEmpty
+        ? ("the Service has no address yet", [])
+        : ("the Service keeps the address that it got first", [recreate])
+    }
+    guard service.spec?.loadBalancerIP.flatMap({ IPAddress($0) }) != address else {
+      return ("the Service requests it, but has not received it", [])
+    }
+    let annotations: JSONValue = .strings([
+      ServiceAnnotation.loadBalancerIPs.key: requested.commaSeparated
+    ])
+    let patch: JSONValue = [
+      "spec": ["addresses": .null, "infrastructure": ["annotations": annotations]]
+    ]
+    return (
+      "the implementation does not pass it to the Service",
+      [
+        .nextStep(
+          "request the addresses in spec.infrastructure.annotations instead of spec.addresses; for two IP families, the Service must also be dual-stack",
+          command: commands.kubectl(
+            "patch gateways.\(Self.resource.group) \(name.name) --type=merge -p \(patch.jsonText.quotedForShell)",
+            in: name.namespace))
+      ]
+    )
+  }
+}
+
+extension CommandBuilder {
+  /// The step that makes a pool treat `externalIPs` as a request.
+  func allowExternalIPs(in pool: ConfiguredPool) -> Advice {
+    .nextStep(
+      "set spec.extensions.externalIPs to Request in pool \(pool.name); this applies to Services without an address",
+      command: patchExtensions(of: pool, ["externalIPs": "Request"]))
+  }
+
+  /// Returns a command that changes `spec.extensions` of a pool, or nil if the pool is not an IPAddressPool.
+  func patchExtensions(of pool: ConfiguredPool, _ extensions: JSONValue) -> String? {
+    let reference = pool.source.reference
+    guard reference.kind == IPAddressPool.resource.kind else { return nil }
+    let patch: JSONValue = ["spec": ["extensions": extensions]]
+    return kubectl(
+      "patch ipaddresspool \(pool.name) --type=merge -p \(patch.jsonText.quotedForShell)",
+      in: reference.namespace)
+  }
+}

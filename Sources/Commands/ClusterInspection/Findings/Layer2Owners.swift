@@ -1,0 +1,133 @@
+package import Announcement
+package import KubernetesAPI
+package import MetalLBAPI
+import NetworkAddresses
+
+/// The nodes that announce a Service on layer 2, from the best available source.
+package struct Layer2Owners: Sendable, Hashable {
+  package enum Evidence: Sendable, Hashable {
+    /// The status objects written by the announcing nodes.
+    case status
+    /// The last event that named a node.
+    case event
+    /// Computed by the election's rules, because neither a status nor an event names a node.
+    case election
+  }
+
+  package struct Owner: Sendable, Hashable {
+    package var name: String
+    package var since: Timestamp?
+  }
+
+  package var evidence: Evidence
+  /// The announcing nodes. The longest-standing owner comes first, except during a takeover.
+  package var nodes: [Owner]
+  /// The interfaces, if the status names them.
+  package var interfaces: [String] = []
+  /// Addresses that another host on the link uses, or used within the last ten minutes.
+  package var conflicts: [ServiceL2Status.Conflict] = []
+  /// The previous owner, and the reason why the address moved.
+  package var previous: ServiceL2Status.PreviousOwner?
+  /// Whether two nodes announce the same address. Different addresses of a Service may be announced by different nodes.
+  package var areContested = false
+  /// Whether the first node has just taken over and the previous node's status still exists.
+  package var isTakeover = false
+  /// Whether an owner keeps its addresses until it fails, instead of being chosen by a hash.
+  package var areRecorded = false
+
+  /// Returns the conflict with another host that uses the address, if any.
+  func conflict(for address: IPAddress) -> ServiceL2Status.Conflict? {
+    conflicts.first { IPAddress($0.address) == address }
+  }
+}
+
+extension ClusterSnapshot {
+  package func owners(of service: ServiceObjects) -> Layer2Owners {
+    if let statuses = layer2Statuses.value {
+      return owners(by: statuses.filter { $0.service == service.name })
+    }
+    if let (node, since) = service.lastAssignedNode {
+      return Layer2Owners(evidence: .event, nodes: [.init(name: node, since: since)])
+    }
+    let expected = try? eligibility(of: service).order.first
+    return Layer2Owners(evidence: .election, nodes: expected.map { [.init(name: $0)] } ?? [])
+  }
+
+  private func owners(by statuses: [ServiceL2Status]) -> Layer2Owners {
+    var sorted = statuses.filter { $0.metadata.deletionTimestamp == nil }.effective
+      .sorted { ($0.since, $0.metadata.name) < ($1.since, $1.metadata.name) }
+    var owners = Layer2Owners(evidence: .status, nodes: [])
+    if sorted.hasConflictingOwners {
+      let age = sorted.last?.metadata.creationTimestamp.map { now.duration(since: $0) }
+      // The local clock may be behind.
+      owners.isTakeover =
+        age.map { max($0, .zero - $0) < ServiceChecker.convergenceTime } ?? false
+      owners.areContested = !owners.isTakeover
+      if owners.isTakeover { sorted.reverse() }
+    }
+    owners.areRecorded = sorted.contains { $0.status?.extensions?.addresses != nil }
+    for status in sorted {
+      guard let node = status.status?.node ?? status.node,
+        !owners.nodes.contains(where: { $0.name == node })
+      else { continue }
+      if owners.nodes.isEmpty { owners.previous = status.status?.extensions?.previous }
+      owners.nodes.append(.init(name: node, since: status.metadata.creationTimestamp))
+      owners.interfaces += (status.status?.interfaces ?? []).compactMap(\.name)
+      owners.conflicts += status.status?.extensions?.conflicts ?? []
+    }
+    return owners
+  }
+
+  /// Ranks all nodes for a Service according to the speakers' rules.
+  ///
+  /// - Throws: The reason why no node is eligible to announce the Service.
+  package func eligibility(of service: ServiceObjects) throws(Ineligibility) -> Layer2Eligibility {
+    try eligibility(of: service.service, service.endpoints.map { UsableEndpoints($0) })
+  }
+
+  /// - Parameters:
+  ///   - endpoints: The Service's endpoints, or nil if the user may not read them.
+  ///   - view: The cluster view to use, or nil for the current view.
+  func eligibility(
+    of service: Service, _ endpoints: UsableEndpoints?, in view: ClusterView? = nil
+  ) throws(Ineligibility) -> Layer2Eligibility {
+    try rules.eligibility(of: snapshot(of: service, endpoints), cluster: view ?? self.view)
+  }
+
+  /// Returns the Service as the speakers see it.
+  ///
+  /// - Parameter endpoints: The Service's endpoints, or nil if the user may not read them.
+  func snapshot(of service: Service, _ endpoints: UsableEndpoints?) -> ServiceSnapshot {
+    var info = ServiceInfo(service)
+    // Unreadable endpoints do not mean that there are none.
+    if endpoints == nil { info.hasLocalTrafficPolicy = false }
+    // The class has been checked before.
+    return ServiceSnapshot(
+      info.key, info, endpoints: endpoints ?? .none, configuration: configuration,
+      loadBalancerClass: info.loadBalancerClass)
+  }
+
+  /// Returns the owners that the speakers have recorded, and the next owners of addresses that have no owner.
+  ///
+  /// - Parameters:
+  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
+  ///   - view: The nodes to consider.
+  func recordedOwners(
+    of services: [Service], _ endpoints: [NamespacedName: UsableEndpoints], in view: ClusterView
+  ) -> AddressOwners {
+    var owners = AddressOwners(node: "")
+    let statuses = Dictionary(grouping: layer2Statuses.items) { $0.service }
+    for service in services {
+      let name = service.namespacedName
+      owners.update(snapshot(of: service, endpoints[name]), extensions: view.extensions)
+      owners.setRecords((statuses[name] ?? []).compactMap { AddressOwners.Record($0) }, for: name)
+    }
+    owners.hasSynced = true
+    _ = owners.assignOwners(view, policy: rules)
+    return owners
+  }
+}
+
+extension ServiceL2Status {
+  fileprivate var since: Int64 { metadata.creationTimestamp?.microseconds ?? 0 }
+}

@@ -1,0 +1,99 @@
+package import MetalLBAPI
+package import NetworkAddresses
+
+/// The network probes and their results.
+package struct ProbeReport: Sendable, Hashable {
+  /// The reason why there is no response from a speaker.
+  package enum QueryFailure: Sendable, Hashable {
+    /// The user passed `--no-probe`.
+    case disabled
+    /// The user lacks the RBAC permission to write queries to the API.
+    case forbidden
+    /// The speakers are upstream speakers, which do not support queries.
+    case upstream
+    /// There is no second speaker that could probe the address.
+    case noSpeaker
+    /// The speaker is busy. It handles one query at a time, and a limited number per minute.
+    case busy
+    /// No response arrived in time.
+    case timedOut
+    /// The API server did not deliver the query. The payload is the server's error.
+    case undelivered(String)
+    /// The speaker has no record of the Service, or another MetalLB installation serves it.
+    case notServed
+
+    /// Returns nil if the response contains the requested information.
+    init?(_ response: SpeakerResponse?) {
+      guard let response else {
+        self = .timedOut
+        return
+      }
+      switch response.error.map({ SpeakerResponse.Failure(rawValue: $0) }) {
+      case nil: return nil
+      case .busy: self = .busy
+      case .notServed: self = .notServed
+      // A failure that was introduced in a later version.
+      case .some(nil): self = .timedOut
+      }
+    }
+
+    /// The reason as a clause for messages.
+    package var text: String {
+      switch self {
+      case .disabled: "the speakers were not queried"
+      case .forbidden: "you do not have permission to query the speakers"
+      case .upstream: "upstream MetalLB speakers do not support queries"
+      case .noSpeaker: "there is no other speaker to query"
+      case .busy: "the speaker is busy; try again in a minute"
+      case .timedOut: "no response within \(SpeakerQueryClient.timeout.components.seconds) s"
+      case .undelivered(let reason): "the API server did not deliver the query: \(reason)"
+      case .notServed: "the speaker does not handle this Service"
+      }
+    }
+  }
+
+  /// A connection from the machine that runs the command.
+  package struct ConnectionAttempt: Sendable, Hashable {
+    package enum Outcome: Sendable, Hashable {
+      case open(after: Duration)
+      case refused
+      case timedOut
+      /// The machine has no route to the address.
+      case unreachable(String)
+    }
+
+    package var address: IPAddress
+    package var port: Int
+    package var outcome: Outcome
+    /// The local address that the machine uses for this destination, or nil if it has no route.
+    package var source: IPAddress?
+
+    var isOpen: Bool { if case .open = outcome { true } else { false } }
+
+    package init(address: IPAddress, port: Int, outcome: Outcome, source: IPAddress? = nil) {
+      self.source = source
+      self.address = address
+      self.port = port
+      self.outcome = outcome
+    }
+  }
+
+  /// The reason why no speaker responded, or nil if one did.
+  package var queryFailure: QueryFailure?
+  /// The speakers' responses, keyed by node name.
+  package var responses: [String: SpeakerResponse] = [:]
+  package var attempts: [ConnectionAttempt] = []
+
+  package static let none = ProbeReport(queryFailure: .disabled)
+
+  package init(
+    queryFailure: QueryFailure?, responses: [String: SpeakerResponse] = [:],
+    attempts: [ConnectionAttempt] = []
+  ) {
+    self.queryFailure = queryFailure
+    self.responses = responses
+    self.attempts = attempts
+  }
+
+  package var isEnabled: Bool { queryFailure != .disabled }
+}

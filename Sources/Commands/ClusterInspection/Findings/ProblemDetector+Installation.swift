@@ -1,0 +1,251 @@
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+
+/// Finds problems with the MetalLB resource, the workloads and their Pods.
+extension ProblemDetector {
+  static let reinstallAdvice = Advice.nextStep(
+    "reapply the manifest, Helm chart or Subscription that installed MetalLB")
+
+  /// Whether MetalLB may be installed. False only if all relevant objects are readable and none indicates an
+  /// installation.
+  var isInstalled: Bool {
+    guard let components = cluster.components, components.isComplete, components.all.isEmpty else {
+      return true
+    }
+    return cluster.metalLB != nil || !cluster.canRead(MetalLB.resource, IPAddressPool.resource)
+      || !cluster.sources.ipAddressPools.isEmpty
+  }
+
+  var notInstalledProblem: Problem {
+    guard let other = cluster.location.otherNamespaces.first else {
+      return Problem(
+        .failed, .notInstalled, "MetalLB", "MetalLB is not installed", advice: [installAdvice])
+    }
+    return Problem(
+      .failed, .notInstalled, "MetalLB",
+      "MetalLB is not installed in namespace \(namespace), but was found in \(cluster.location.otherNamespaces.formattedList())",
+      advice: [
+        .nextStep(
+          "inspect that installation", command: commands.metallb("status", installation: other))
+      ])
+  }
+
+  private var installAdvice: Advice {
+    .nextStep("install the operator, and then create a MetalLB resource", command: commands.install)
+  }
+
+  private var inspectResourceAdvice: Advice {
+    .nextStep(
+      "inspect the MetalLB resource",
+      command: commands.kubectl("describe metallb \(MetalLB.singletonName)", in: namespace))
+  }
+
+  /// Reports the operator's own diagnosis.
+  func conditionProblems() -> [Problem] {
+    var messages: Set<String> = []
+    let isRejectedByFRR = !ConfigurationState.frrRejections(in: cluster.states.items).isEmpty
+    return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
+      [.degraded, .stalled].contains(MetalLB.ConditionType(rawValue: condition.type))
+        && condition.status == .true
+        // Configurations that FRR rejects are reported separately, per node.
+        && !(isRejectedByFRR && condition.metalLBReason == .refusedByFRR)
+        && messages.insert(condition.message).inserted
+    }.map { condition in
+      Problem(
+        .failed, .degraded, "MetalLB \(MetalLB.singletonName)",
+        "the MetalLB resource is \(condition.type) (\(condition.reason)): \(condition.message)",
+        advice: [inspectResourceAdvice])
+    }
+  }
+
+  func workloadProblems() -> [Problem] {
+    missingOperator() + missingWorkloads() + scaledDownWorkloads() + unreadyPods() + missingPods()
+      + nodesWithoutSpeaker()
+  }
+
+  /// Without the operator, the conditions of the MetalLB resource keep their last values.
+  private func missingOperator() -> [Problem] {
+    guard cluster.metalLB != nil, let components = cluster.components, components.isComplete,
+      components["operator"] == nil
+    else { return [] }
+    return [
+      Problem(
+        .failed, .operatorMissing, "MetalLB \(MetalLB.singletonName)",
+        "the operator is not deployed, so changes to the MetalLB resource have no effect and its conditions are outdated",
+        advice: [Self.reinstallAdvice])
+    ]
+  }
+
+  /// Reports a missing controller or missing speakers when other MetalLB objects exist.
+  private func missingWorkloads() -> [Problem] {
+    guard let components = cluster.components, !components.missing.isEmpty else { return [] }
+    let text =
+      "the \(components.missing.formattedList()) \(components.missing.count == 1 ? "is" : "are") not deployed"
+    func problem(_ cause: String, _ advice: Advice) -> [Problem] {
+      [Problem(.failed, .componentNotReady, "MetalLB", text + cause, advice: [advice])]
+    }
+    guard let manager = components["operator"] else {
+      return problem("", components.all.isEmpty ? installAdvice : Self.reinstallAdvice)
+    }
+    guard cluster.metalLB != nil || !cluster.canRead(MetalLB.resource) else {
+      return problem(
+        ": the operator is waiting for a MetalLB resource",
+        .command(
+          commands.metalLBExample(in: namespace), repairs: manager.ready > 0,
+          otherwise: "when the operator is ready, create the resource"))
+    }
+    return problem("", inspectResourceAdvice)
+  }
+
+  /// Reports workloads that are scaled to zero Pods.
+  private func scaledDownWorkloads() -> [Problem] {
+    (cluster.components?.all ?? []).filter { $0.desired == 0 }.compactMap { component in
+      let object = "\(component.kind) \(component.objectName)"
+      switch component.name {
+      case "controller", "operator":
+        return Problem(
+          .failed, .componentNotReady, object, "the \(component.name) is scaled to 0 replicas",
+          advice: [
+            .fix(
+              commands.kubectl(
+                "scale deployment \(component.objectName) --replicas=1", in: namespace))
+          ])
+      case "speaker":
+        let rejection = rejection(of: component)
+        return Problem(
+          .failed, .componentNotReady, object,
+          "the speaker DaemonSet is not scheduled on any node"
+            + (rejection.map { ": \($0)" } ?? ""),
+          advice: [
+            rejection == nil
+              ? .nextStep(
+                "check the speaker's node selector and tolerations",
+                command: editSpeakersCommand(daemonSet: component.objectName)) : inspect(component)
+          ])
+      default: return nil
+      }
+    }
+  }
+
+  private func unreadyPods() -> [Problem] {
+    ownPods.filter { !$0.isReady }.sorted { $0.metadata.name < $1.metadata.name }.map { pod in
+      let node = pod.componentName == "speaker" ? pod.spec?.nodeName : nil
+      let state = (pod.readinessTransitionTime ?? pod.metadata.creationTimestamp).map {
+        "has not been ready for \(cluster.now.duration(since: $0).ageText)"
+      }
+      return Problem(
+        .failed, .componentNotReady, "Pod \(pod.metadata.name)",
+        "\(pod.componentName)\(node.map { " on \($0)" } ?? "") \(state ?? "is not ready")\(pod.notReadyReasonSuffix)"
+          + (pod.terminationMessage.map { "; last error: \($0)" } ?? ""),
+        advice: [commands.inspect(pod)], nodes: node.map { [$0] } ?? [])
+    }
+  }
+
+  /// Reports workloads that have fewer Pods than they should. Pods that exist but are not ready are reported by
+  /// ``unreadyPods()``.
+  private func missingPods() -> [Problem] {
+    (cluster.components?.all ?? []).compactMap { component in
+      let pods = ownPods.filter { $0.componentName == component.name }
+      // The status of the DaemonSet lags behind its Pods.
+      let ready =
+        component.name == "speaker"
+        ? cluster.speakers?.count(where: \.isReady) ?? component.ready : component.ready
+      guard max(pods.count, ready) < component.desired else { return nil }
+      let uncovered = component.name == "speaker" ? uncoveredNodes.map(\.metadata.name) : []
+      return Problem(
+        .failed, .componentNotReady, "\(component.kind) \(component.objectName)",
+        "\(component.kind) \(component.objectName) has \(ready) of \(component.desired.counted("Pod")) ready"
+          + (uncovered.isEmpty ? "" : ", and no speaker is running on \(uncovered.formattedList())")
+          + (rejection(of: component).map { ": \($0)" } ?? ""), advice: [inspect(component)],
+        nodes: uncovered)
+    }
+  }
+
+  /// Reports nodes that the speakers' node selector or tolerations leave out.
+  private func nodesWithoutSpeaker() -> [Problem] {
+    guard let nodes = cluster.nodes, let component = cluster.components?["speaker"],
+      0 < component.desired, component.desired < nodes.count, let first = uncoveredNodes.first
+    else { return [] }
+    let uncovered = uncoveredNodes.map(\.metadata.name)
+    let taint = first.spec?.taints?.first { $0.effect != .preferNoSchedule }
+    return [
+      Problem(
+        .warning, .nodesWithoutSpeaker, "DaemonSet speaker",
+        "no speaker is running on \(uncovered.count) of \(nodes.count.counted("node")): \(uncovered.formattedList())"
+          + (taint.map { " (taint \($0.key))" } ?? ""),
+        advice: [
+          .nextStep(
+            "if these nodes should announce addresses, adjust the speaker's tolerations or node selector",
+            command: editSpeakersCommand(daemonSet: component.objectName))
+        ], nodes: uncovered)
+    ]
+  }
+
+  /// The Pods of MetalLB's components. The namespace may contain other workloads.
+  private var ownPods: [Pod] {
+    (cluster.pods ?? []).filter { $0.isComponent && $0.status?.phase != .succeeded }
+  }
+
+  /// The nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
+  private var uncoveredNodes: [Node] {
+    guard let speakers = cluster.speakers else { return [] }
+    let covered = Set(speakers.compactMap(\.spec?.nodeName))
+    return (cluster.nodes ?? []).filter { !covered.contains($0.metadata.name) }
+      .sorted { $0.metadata.name < $1.metadata.name }
+  }
+
+  /// Returns the API server's latest reason for rejecting a Pod of the workload.
+  private func rejection(of component: InstalledComponents.Component) -> String? {
+    cluster.failedCreations.filter { event in
+      let (kind, name) = (event.involvedObject.kind, event.involvedObject.name ?? "")
+      return component.kind == "Deployment"
+        ? kind == "ReplicaSet" && name.hasPrefix("\(component.objectName)-")
+        : kind == component.kind && name == component.objectName
+    }.max { $0.time < $1.time }?.message
+  }
+
+  private func inspect(_ component: InstalledComponents.Component) -> Advice {
+    // OpenShift rejects the operator of the Kubernetes manifest, so the operator cannot report this itself.
+    if rejection(of: component)?.contains("security context constraint") == true {
+      return .nextStep(
+        "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
+      )
+    }
+    return .nextStep(
+      "inspect the \(component.kind)",
+      command: commands.kubectl(
+        "describe \(component.kind.lowercased()) \(component.objectName)", in: namespace))
+  }
+
+  /// The operator reverts edits of the DaemonSet, so they have to be made elsewhere.
+  private func editSpeakersCommand(daemonSet: String) -> String {
+    commands.kubectl(
+      cluster.metalLB == nil
+        ? "edit daemonset \(daemonSet)" : "edit metallb \(MetalLB.singletonName)",
+      in: namespace)
+  }
+}
+
+extension Pod {
+  /// The name of the component, such as `speaker` or `controller`.
+  fileprivate var componentName: String {
+    if metadata.isOperator { return "operator" }
+    return metadata.labels["component"] ?? metadata.labels["app.kubernetes.io/component"]
+      ?? metadata.name
+  }
+
+  fileprivate var isComponent: Bool {
+    let labels = metadata.labels
+    return ["metallb", "frr-k8s"].contains(labels["app"] ?? labels["app.kubernetes.io/name"] ?? "")
+      || metadata.isOperator
+  }
+
+  /// The time at which the Pod last became ready or unready.
+  var readinessTransitionTime: Timestamp? {
+    status?.conditions?.first { $0.type == "Ready" }?.lastTransitionTime
+  }
+
+  /// The tag of the first container's image.
+  var imageVersion: String? { spec?.containers?.first?.imageVersion }
+}

@@ -1,0 +1,38 @@
+import KubernetesAPI
+
+/// The webhooks that API servers call before they accept a change.
+extension ProblemDetector {
+  /// Webhooks without a ready server.
+  func webhookProblems() -> [Problem] {
+    // Components that are missing entirely are reported as a separate problem.
+    let isPartial = cluster.components?.missing.isEmpty == false
+    return cluster.unavailableWebhooks.filter { $0.deployment != nil || !isPartial }.map {
+      webhook in
+      let place = webhook.service.namespace
+      let isRejecting = !webhook.rejectedKinds.isEmpty
+      let consequence =
+        isRejecting
+        ? "the API server rejects all changes to \(webhook.rejectedKinds.formattedList())"
+        : "older API versions of \(webhook.unconvertibleKinds.formattedList()) cannot be read"
+      let cause: String
+      let advice: Advice
+      if let name = webhook.deployment {
+        let isIdle = webhook.replicas == 0
+        cause =
+          isIdle
+          ? "webhook Deployment \(name) is scaled to 0 replicas"
+          : "webhook Deployment \(name) has no ready Pods"
+        advice = .command(
+          commands.kubectl(
+            isIdle ? "scale deployment \(name) --replicas=1" : "describe deployment \(name)",
+            in: place), repairs: isIdle, otherwise: "inspect the Deployment")
+      } else {
+        cause = "webhook Service \(webhook.service) has no ready endpoints"
+        advice = Self.reinstallAdvice
+      }
+      return Problem(
+        isRejecting ? .failed : .warning, .webhookUnavailable, "Service \(webhook.service)",
+        "\(cause), so \(consequence)", advice: [advice])
+    }
+  }
+}

@@ -1,0 +1,206 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+/// Checks whether the addresses are advertised.
+extension ServiceChecker {
+  func advertisedCheck() -> Check {
+    guard cluster.canReadPools else {
+      return Check(
+        .advertised, .unknown, .unreadable,
+        cluster.readFailureMessage("address pools", IPAddressPool.resource))
+    }
+    guard let pool = address.pool else { return Check(.advertised, .skipped, "") }
+    let headline = "no node is announcing \(addressList)"
+    let advertisements =
+      pool.l2Advertisements.map { AnyAdvertisement($0) }
+      + pool.bgpAdvertisements.map { AnyAdvertisement($0) }
+    guard !advertisements.isEmpty else {
+      return cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
+        ? notAdvertisedCheck(for: pool, headline: headline)
+        : Check(
+          .advertised, .unknown, .unreadable,
+          cluster.readFailureMessage(
+            "advertisements", L2Advertisement.resource, BGPAdvertisement.resource))
+    }
+    let labels = service.service.metadata.labels
+    let suitable = advertisements.filter { $0.selectsService(labels) }
+    guard !suitable.isEmpty else {
+      return Check(
+        .advertised, .failed, .otherServicesOnly,
+        "\(advertisements.map(\.name).formattedList()) \(advertisements.count == 1 ? "selects" : "select") pool \(pool.name), but the serviceSelectors do not match this Service",
+        advice: advertisements.prefix(1).map {
+          .nextStep(
+            "label the Service, or change the serviceSelectors", command: commands.edit($0.source))
+        }, headline: headline)
+    }
+    let selective = suitable.filter { $0.isLayer2 && $0.hasServiceSelectors }
+    if !selective.isEmpty, ServiceInfo(service.service).hasSharingAnnotation {
+      let names = selective.compactMap(\.source.name).joined(separator: " ")
+      return Check(
+        .advertised, .failed, .sharedWithSelector,
+        Layer2WithholdReason.sharedIPWithServiceSelector(leader: nil).descriptor.message,
+        advice: [
+          .fix(
+            commands.kubectl(
+              "patch l2advertisement \(names) --type=merge -p '{\"spec\":{\"serviceSelectors\":null}}'",
+              in: cluster.location.namespace),
+            caveat: "without serviceSelectors, an advertisement announces all Services of its pools"
+          )
+        ], headline: headline)
+    }
+    return Check(
+      .advertised, .ok, "by \(suitable.map(\.name).formattedList()), \(scope(of: suitable))")
+  }
+
+  /// Describes the nodes that the advertisements select.
+  private func scope(of advertisements: [AnyAdvertisement]) -> String {
+    guard let nodes = cluster.nodes, !advertisements.contains(where: { $0.nodeSelectors.isEmpty })
+    else { return "from all nodes" }
+    let selected = nodes.filter { node in
+      advertisements.contains { $0.selectsNode(node.metadata.labels) }
+    }
+    return "from \(selected.count) of \(nodes.count.counted("node"))"
+  }
+
+  private func notAdvertisedCheck(for pool: ConfiguredPool, headline: String) -> Check {
+    // An object that would select the pool, but is invalid.
+    let rejected = cluster.assessment.problems.first { problem in
+      ["L2Advertisement", "BGPAdvertisement"].contains(problem.object.reference.kind)
+        && cluster.sources.selects(pool.name, problem.object.reference)
+    }
+    if let rejected {
+      return Check(
+        .advertised, .failed, .advertisementRejected, "\(rejected)",
+        advice: [commands.editAdvice(for: rejected.object.reference)], headline: headline)
+    }
+    let others = cluster.sources.namedPools
+    let list = others.prefix(3).map { "\($0.name) selects only \($0.pools.formattedList())" }
+    return Check(
+      .advertised, .failed, .notAdvertised,
+      "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
+        + (list.isEmpty ? "" : "; \(list.joined(separator: "; "))"),
+      advice: [.fix(advertiseCommand(forPool: pool.name))], headline: headline)
+  }
+
+  /// Returns a command that adds the pool to an unrestricted advertisement, or otherwise creates an advertisement.
+  private func advertiseCommand(forPool pool: String) -> String {
+    // Clients on the nodes' subnet resolve the address with ARP or NDP, so a route would not reach them.
+    let isRouted =
+      !cluster.configuration.peers.isEmpty
+      && !address.addresses.contains { address in
+        cluster.nodeAddresses.contains { $0.probablySharesSubnet(with: address) }
+      }
+    let kind = isRouted ? "BGPAdvertisement" : "L2Advertisement"
+    let invalid = cluster.assessment.problems.map(\.object.reference).filter { $0.kind == kind }
+    let existing = cluster.sources.namedPools.first { advertisement in
+      advertisement.kind == kind && advertisement.isUnrestricted
+        && !invalid.contains { $0.name == advertisement.object }
+    }
+    if let existing {
+      let patch: JSONValue = [
+        ["op": "add", "path": "/spec/ipAddressPools/-", "value": .string(pool)]
+      ]
+      return commands.kubectl(
+        "patch \(kind.lowercased()) \(existing.object) --type=json -p '\(patch.jsonText)'",
+        in: cluster.location.namespace)
+    }
+    // Applying an object with the name of an existing advertisement would replace its pools.
+    let taken =
+      isRouted
+      ? cluster.sources.bgpAdvertisements.map(\.metadata.name)
+      : cluster.sources.l2Advertisements.map(\.metadata.name)
+    var (name, number) = (pool, 1)
+    while taken.contains(name) {
+      number += 1
+      name = "\(pool)-\(number)"
+    }
+    return commands.apply([
+      "apiVersion": "metallb.io/v1beta1", "kind": .string(kind),
+      "metadata": ["name": .string(name), "namespace": .string(cluster.location.namespace)],
+      "spec": ["ipAddressPools": [.string(pool)]],
+    ])
+  }
+}
+
+extension CommandBuilder {
+  /// The next step for an object that is invalid or probably a mistake.
+  func editAdvice(for reference: ObjectReference) -> Advice {
+    .nextStep("correct the \(reference.kind ?? "object")", command: edit(reference))
+  }
+}
+
+/// The fields that L2Advertisements and BGPAdvertisements share.
+private struct AnyAdvertisement {
+  var source: ObjectReference
+  var isLayer2: Bool
+  var nodeSelectors: [LabelSelector]
+  var hasServiceSelectors: Bool
+  var selectsService: ([String: String]) -> Bool
+  var selectsNode: ([String: String]) -> Bool
+
+  init(_ advertisement: ConfiguredL2Advertisement) {
+    source = advertisement.source.reference
+    isLayer2 = true
+    nodeSelectors = advertisement.nodeSelectors
+    hasServiceSelectors = !advertisement.serviceSelectors.isEmpty
+    selectsService = { advertisement.selectsService(labels: $0) }
+    selectsNode = { advertisement.selectsNode(labels: $0) }
+  }
+
+  init(_ advertisement: ConfiguredBGPAdvertisement) {
+    source = advertisement.source.reference
+    isLayer2 = false
+    nodeSelectors = advertisement.nodeSelectors
+    hasServiceSelectors = !advertisement.serviceSelectors.isEmpty
+    selectsService = { advertisement.selectsService(labels: $0) }
+    selectsNode = { advertisement.selectsNode(labels: $0) }
+  }
+
+  /// The kind and name, for example `L2Advertisement gold`.
+  var name: String { "\(source.kind ?? "") \(source.name ?? "")" }
+}
+
+extension ConfigurationSources {
+  /// An advertisement that lists its pools by name.
+  struct NamedPools {
+    var kind: String
+    var object: String
+    var pools: [String]
+    /// Whether the advertisement sets nothing but its pools, so that it suits any other pool.
+    var isUnrestricted: Bool
+    var name: String { "\(kind) \(object)" }
+  }
+
+  /// The advertisements that list pools by name, sorted by kind and then by name.
+  fileprivate var namedPools: [NamedPools] {
+    let layer2 = l2Advertisements.map { advertisement in
+      var plain = L2Advertisement.Spec()
+      plain.ipAddressPools = advertisement.spec?.ipAddressPools
+      return NamedPools(
+        kind: "L2Advertisement", object: advertisement.metadata.name,
+        pools: plain.ipAddressPools ?? [], isUnrestricted: advertisement.spec == plain)
+    }
+    // A BGPAdvertisement has defaulted fields and route attributes that may not suit another pool.
+    let bgp = bgpAdvertisements.map {
+      NamedPools(
+        kind: "BGPAdvertisement", object: $0.metadata.name, pools: $0.spec?.ipAddressPools ?? [],
+        isUnrestricted: false)
+    }
+    return [layer2, bgp].flatMap { kind in
+      kind.filter { !$0.pools.isEmpty }.sorted { $0.object < $1.object }
+    }
+  }
+
+  /// Whether an advertisement, valid or not, selects a pool: by its name, or because it selects all pools.
+  fileprivate func selects(_ pool: String, _ reference: ObjectReference) -> Bool {
+    let layer2 = l2Advertisements.first { $0.metadata.name == reference.name }?.spec
+    let bgp = bgpAdvertisements.first { $0.metadata.name == reference.name }?.spec
+    let isLayer2 = reference.kind == "L2Advertisement"
+    let names = (isLayer2 ? layer2?.ipAddressPools : bgp?.ipAddressPools) ?? []
+    let selectors = (isLayer2 ? layer2?.ipAddressPoolSelectors : bgp?.ipAddressPoolSelectors) ?? []
+    return names.contains(pool) || names.isEmpty && selectors.isEmpty
+  }
+}

@@ -1,0 +1,106 @@
+import KubernetesAPI
+import MetalLBAPI
+
+/// Reports whether the open connections of the Service survive when its traffic moves to another node.
+extension ServiceChecker {
+  /// Returns nil if connection handover is disabled and there is no readable MetalLB object.
+  func handoverCheck() -> Check? {
+    guard cluster.hasConnectionHandover else {
+      guard cluster.metalLB != nil else { return nil }
+      return Check(
+        .handover, .skipped,
+        "disabled; open connections survive a move only if spec.extensions.connectionHandover is Enabled"
+      )
+    }
+    if cluster.components?.distribution == .upstream || !cluster.upstreamSpeakers.isEmpty {
+      return check(for: .upstreamSpeakers, on: "")
+    }
+    var longestChain: [String]?
+    for (node, response) in probeReport.responses.sorted(by: { $0.key < $1.key }) {
+      switch response.handover?.coverage {
+      case .notCovered(let limitation): return check(for: limitation, on: node)
+      case .covered(let chain) where chain.count >= longestChain?.count ?? 0: longestChain = chain
+      case .covered, nil: break
+      }
+    }
+    guard let chain = longestChain else {
+      let cause = probeReport.isEnabled ? "no speaker reported" : "the speakers were not asked"
+      return Check(
+        .handover, probeReport.isEnabled ? .unknown : .skipped,
+        "enabled, but \(cause) whether it covers this Service")
+    }
+    guard chain.count <= SpeakerResponse.Handover.recommendedChainLength else {
+      return Check(
+        .handover, .warning, .longHandoverChain,
+        "open TCP connections are covered, but a packet may pass through \(chain.count) nodes",
+        advice: [Self.limitNextHopsAdvice])
+    }
+    let nodes = chain.isEmpty ? "" : "; forwarding chain: \(chain.commaSeparatedNodes)"
+    return Check(.handover, .ok, "open TCP connections are covered\(nodes)")
+  }
+
+  private static var limitNextHopsAdvice: Advice {
+    .nextStep(
+      "set spec.extensions.maxNextHops to \(SpeakerResponse.Handover.recommendedChainLength) or less in the BGPAdvertisement"
+    )
+  }
+
+  /// - Parameter node: The node whose speaker reported the limitation.
+  private func check(for limitation: HandoverLimitation, on node: String) -> Check {
+    func notCovered(_ cause: String, _ advice: Advice? = nil) -> Check {
+      Check(
+        .handover, .warning, .handoverLimited, "open connections are not covered: \(cause)",
+        advice: advice.map { [$0] } ?? [])
+    }
+    return switch limitation {
+    case .starting: notCovered("the speaker on \(node) is still starting")
+    case .ipvs:
+      notCovered(
+        "kube-proxy runs in IPVS mode on \(node)",
+        .nextStep("switch kube-proxy to nftables or iptables mode"))
+    case .noKubeProxy:
+      notCovered("kube-proxy does not run on \(node), or does not report its mode on port 10249")
+    case .permissionDenied:
+      notCovered(
+        "the speaker on \(node) is not permitted to modify nftables",
+        .nextStep("add the NET_ADMIN capability to the speakers"))
+    case .kernelUnsupported:
+      notCovered(
+        "the kernel of \(node) rejected the nftables rules",
+        .nextStep("look for the kernel's error in the log of the speaker on \(node)"))
+    case .noGossip: notCovered("gossip (memberlist) is disabled on \(node)")
+    case .upstreamSpeakers:
+      notCovered(
+        "upstream MetalLB speakers are running",
+        .nextStep("finish the migration, so that no upstream speaker remains"))
+    case .inactiveOnOtherNodes:
+      notCovered(
+        "handover is inactive on another node that can announce the Service",
+        .nextStep(
+          "wait until all speakers are updated, and check the PlatformSupported condition of the MetalLB resource"
+        ))
+    case .differentSubnets:
+      notCovered(
+        "the nodes that can announce the Service are in different subnets",
+        .nextStep("use nodeSelectors in the advertisement to select the nodes of one subnet"))
+    case .tooManyNodes: notCovered("too many nodes announce the Service", Self.limitNextHopsAdvice)
+    case .unsupportedProtocol:
+      Check(
+        .handover, .warning, .handoverLimited,
+        "only TCP connections are covered, and the Service has a UDP or SCTP port")
+    case .unknown:
+      notCovered("the speaker on \(node) reported a reason that this version does not recognize")
+    }
+  }
+}
+
+extension ClusterSnapshot {
+  /// Whether connection handover is enabled in the MetalLB resource or, without the operator, in a speaker's Pod.
+  var hasConnectionHandover: Bool {
+    if let metalLB { return metalLB.spec?.extensions?.connectionHandover == .enabled }
+    let variables = (speakers ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.env ?? [] }
+    return variables.contains {
+      $0.name == "METALLB_CONNECTION_HANDOVER" && $0.value == FeatureState.enabled.rawValue
+    }
+  }
+}

@@ -1,0 +1,280 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+
+/// Checks which nodes are eligible to announce the addresses on layer 2, and which node announces them.
+extension ServiceChecker {
+  /// How long the nodes' status objects may disagree with the election rules during a takeover.
+  static let convergenceTime = Duration.seconds(5)
+
+  mutating func nodesCheck() -> (Check, Layer2Eligibility?) {
+    guard cluster.nodes != nil, cluster.speakers != nil, cluster.canReadPools else {
+      let gap = cluster.readFailureMessage(
+        "nodes, speaker Pods or address pools", Node.resource, Pod.resource, IPAddressPool.resource)
+      return (Check(.nodes, .unknown, .unreadable, gap), nil)
+    }
+    let eligibility: Layer2Eligibility
+    do throws(Ineligibility) {
+      eligibility = try cluster.eligibility(of: service)
+    } catch {
+      return (Check(.nodes, .unknown, error.descriptor.message), nil)
+    }
+    nodeVerdicts =
+      eligibility.order.sorted().map { ($0, "candidate") }
+      + eligibility.rejections.sorted { $0.key < $1.key }.map { ($0.key, $0.value.descriptor.code) }
+    let groups = Dictionary(grouping: eligibility.rejections.keys) { node in
+      eligibility.rejections[node].map { text(of: $0, node) } ?? ""
+    }.map { (nodes: $0.value.sorted(), text: $0.key) }
+      .sorted { ($0.nodes.first ?? "") < ($1.nodes.first ?? "") }
+    guard eligibility.order.isEmpty else {
+      let rejected = groups.map { "not eligible: \($0.nodes.commaSeparatedNodes) (\($0.text))" }
+      return (
+        Check(
+          .nodes, .ok,
+          (["eligible: \(eligibility.order.sorted().commaSeparatedNodes)"] + rejected).joined(
+            separator: "; ")
+        ), eligibility
+      )
+    }
+    return (
+      Check(
+        .nodes, .failed, .noNode, "0 of \(eligibility.rejections.count.counted("node")) eligible",
+        details: groups.prefix(10).map { group in
+          let usual = group.text == NodeRejection.excluded.descriptor.message
+          return Check.Detail(
+            group.nodes.formattedList(limit: 10),
+            group.text + (usual ? " (kubeadm and Talos set this label on control plane nodes)" : "")
+          )
+        },
+        advice: advice(
+          eligibility.rejections.mapValues(\.descriptor),
+          address.pool?.l2Advertisements.first?.source
+        ) { service, endpoints, view in
+          (try? cluster.eligibility(of: service, endpoints, in: view))?.order.isEmpty == false
+        },
+        headline: "no node is eligible to announce \(addressList)"), eligibility
+    )
+  }
+
+  private func text(of rejection: NodeRejection, _ node: String) -> String {
+    rejection == .noSpeaker ? speakerProblem(on: node) : rejection.descriptor.message
+  }
+
+  private func speakerProblem(on node: String) -> String {
+    guard let pod = cluster.speaker(on: node) else {
+      return NodeRejection.noSpeaker.descriptor.message
+    }
+    guard pod.isReady else { return "the speaker is not ready\(pod.notReadyReasonSuffix)" }
+    return "the node is not ready"
+  }
+
+  /// Returns the advice for the most common reason. A command is a fix only if a node would announce the Service
+  /// afterward, because each node reports only its first reason.
+  ///
+  /// - Parameters:
+  ///   - reasons: The reason why each node does not announce the Service.
+  ///   - advertisement: One of the advertisements that apply to the Service.
+  ///   - isAnnounced: Returns whether a node would announce a modified Service in a modified cluster.
+  func advice(
+    _ reasons: [String: ReasonDescriptor], _ advertisement: ConfigurationObject?,
+    isAnnounced: (Service, UsableEndpoints?, ClusterView) -> Bool
+  ) -> [Advice] {
+    let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.code ?? "" }
+    guard
+      let nodes = groups.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) })?.value,
+      let first = nodes.first, let remedy = reasons[first]?.remedy
+    else { return [] }
+    let endpoints = service.endpoints.map { UsableEndpoints($0) }
+    switch remedy {
+    case .removeExclusionLabel:
+      var view = cluster.view
+      for node in nodes { view.nodes[node]?.labels[NodeInfo.exclusionLabel] = nil }
+      return exclusionAdvice(nodes, repairs: isAnnounced(service.service, endpoints, view))
+    case .editAdvertisement:
+      return advertisement.map {
+        [
+          .nextStep(
+            "label the nodes, or change the advertisement", command: commands.edit($0.reference))
+        ]
+      } ?? []
+    case .useAllNodes:
+      var changed = service.service
+      changed.spec?.externalTrafficPolicy = .cluster
+      let schedule = Advice.nextStep(
+        "to keep the policy Local, run a Pod of the Service on an eligible node")
+      return isAnnounced(changed, endpoints, cluster.view)
+        ? [clusterPolicyFix, schedule] : [schedule]
+    case .repairSpeaker:
+      let pod = nodes.lazy.compactMap { cluster.speaker(on: $0) }.first { !$0.isReady }
+      let command = commands.kubectl(
+        pod.map { "describe pod \($0.metadata.name)" }
+          ?? "describe daemonset \(cluster.components?["speaker"]?.objectName ?? "speaker")",
+        in: cluster.location.namespace)
+      return [.nextStep("find out why the speaker is not running", command: command)]
+    case .editPool:
+      return address.pool.map { [commands.editAdvice(for: $0.source.reference)] } ?? []
+    case .repairNode: return [commands.inspect(node: first)]
+    }
+  }
+
+  /// Lets every node receive the Service's traffic.
+  var clusterPolicyFix: Advice {
+    .fix(
+      commands.patch(service: service.name, ["spec": ["externalTrafficPolicy": "Cluster"]]),
+      caveat: "with the policy Cluster, Pods do not see the source addresses of clients")
+  }
+
+  /// Removes the label, or makes the speakers ignore it.
+  private func exclusionAdvice(_ nodes: [String], repairs: Bool) -> [Advice] {
+    let unlabel = commands.kubectl(
+      "label nodes \(nodes.joined(separator: " ")) \(NodeInfo.exclusionLabel)-")
+    var advice: [Advice] = [
+      repairs
+        ? .fix(
+          unlabel,
+          caveat: "on Talos, also remove the label from machine.nodeLabels, or Talos restores it")
+        : .nextStep("remove the label, and then check the Service again", command: unlabel)
+    ]
+    if cluster.components?["operator"] != nil {
+      let patch = #"{"spec":{"extensions":{"exclusionLabelPolicy":"Ignore"}}}"#
+      advice.append(
+        .nextStep(
+          "alternatively, configure the speakers to ignore the label",
+          command: commands.kubectl(
+            "patch metallb metallb --type=merge -p '\(patch)'",
+            in: cluster.location.namespace)))
+    }
+    return advice
+  }
+
+  // MARK: The owner
+
+  /// Reports that the expected node is not announcing. The reason comes from its speaker's response or last event.
+  private func noOwnerCheck(expected: String) -> Check {
+    let state = probeReport.responses[expected]?.state
+    let failure = service.layer2Events.last { $0.node == expected }?.failure
+    let reason = state.flatMap { $0.explanation ?? $0.reason } ?? failure
+    let lacksInterface = state.map { $0.outcome == .interfacesMissing } ?? (failure != nil)
+    let labels = service.service.metadata.labels
+    let restricted = address.pool?.l2Advertisements.first {
+      !$0.interfaces.isEmpty && $0.selectsService(labels: labels)
+    }
+    let advice: Advice? =
+      if lacksInterface {
+        restricted.map {
+          .nextStep("correct spec.interfaces", command: commands.edit($0.source.reference))
+        }
+      } else {
+        cluster.speaker(on: expected).map { commands.readLog(of: $0) }
+      }
+    return Check(
+      .owner, .failed, .noOwner,
+      "\(expected) was elected but is not announcing the Service"
+        + (reason.map { ": \($0)" } ?? ""),
+      advice: [advice ?? commands.inspect(node: expected)],
+      headline: "no node is announcing \(addressList)")
+  }
+
+  mutating func ownerCheck(_ owners: Layer2Owners, _ eligibility: Layer2Eligibility?) -> Check {
+    let order = eligibility?.order ?? []
+    guard let owner = owners.nodes.first else {
+      guard let expected = order.first else {
+        guard !cluster.canRead(ServiceL2Status.resource, Node.resource, Pod.resource) else {
+          return Check(.owner, .unknown, "cannot determine which node announces the Service")
+        }
+        return Check(
+          .owner, .unknown, .unreadable,
+          cluster.readFailureMessage(
+            "ServiceL2Status objects, nodes or speaker Pods", ServiceL2Status.resource,
+            Node.resource, Pod.resource))
+      }
+      isConverging = true
+      return noOwnerCheck(expected: expected)
+    }
+    let since = owner.since.map { " (for \(cluster.now.duration(since: $0).ageText))" } ?? ""
+    let next = order.filter { $0 != owner.name }.prefix(3)
+    let successors =
+      (next.isEmpty ? "" : "; failover order: \(next.joined(separator: ", "))")
+      + balancingInactiveNote
+    switch owners.evidence {
+    case .election:
+      return Check(.owner, .ok, "\(owner.name) (computed from the election rules)\(successors)")
+    case .event:
+      return Check(.owner, .ok, "\(owner.name)\(since), according to the latest event\(successors)")
+    case .status: break
+    }
+    guard !owners.isTakeover else {
+      isConverging = true
+      let before = owners.nodes.dropFirst().map(\.name).formattedList()
+      return Check(.owner, .ok, "\(owner.name)\(since), taking over from \(before)")
+    }
+    guard !owners.areContested else {
+      isConverging = true
+      let names = owners.nodes.map(\.name)
+      return Check(
+        .owner, .failed, .twoOwners,
+        "\(names.formattedList()) are announcing the Service at the same time",
+        advice: [commands.checkGossipAdvice, cluster.allowGossipAdvice],
+        headline: "more than one node is announcing \(addressList)")
+    }
+    guard owners.nodes.count == 1 else {
+      return Check(
+        .owner, .ok,
+        "\(owners.nodes.map(\.name).sorted().formattedList()), each announcing different addresses")
+    }
+    guard let expected = order.first, expected != owner.name else {
+      return Check(.owner, .ok, "\(owner.name)\(since)\(successors)")
+    }
+    if let rejection = eligibility?.rejections[owner.name] {
+      isConverging = true
+      return Check(
+        .owner, .warning, .otherOwner,
+        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: rejection, owner.name))",
+        // Without a probe, a status that a stopped speaker left behind does not prove that the address is announced.
+        headline: rejection == .noSpeaker && !probeReport.isEnabled
+          ? "the speaker on \(owner.name) is not running" : nil)
+    }
+    if owners.areRecorded {
+      return Check(
+        .owner, .ok,
+        "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible"
+      )
+    }
+    // The speakers exchange the state of their interfaces, which may rank another node first.
+    return Check(
+      .owner, .ok, "\(owner.name)\(since); the hash order alone would elect \(expected)")
+  }
+}
+
+extension ServiceChecker {
+  /// A note that owners are not remembered although the advertisement asks for it, and why.
+  private var balancingInactiveNote: String {
+    let snapshot = cluster.snapshot(
+      of: service.service, service.endpoints.map { UsableEndpoints($0) })
+    guard let node = cluster.upstreamSpeakers.first, snapshot.recordsOwners else { return "" }
+    return "; Balanced ownership is inactive because \(node) runs an upstream MetalLB speaker"
+  }
+}
+
+extension CommandBuilder {
+  func inspect(node: String) -> Advice {
+    .nextStep("inspect the node", command: kubectl("describe node \(node)"))
+  }
+
+  func inspect(_ pod: Pod) -> Advice {
+    .nextStep(
+      "inspect the Pod",
+      command: kubectl("describe pod \(pod.metadata.name)", in: pod.metadata.namespace))
+  }
+
+  func readLog(of pod: Pod) -> Advice {
+    .nextStep(
+      "read the Pod's log",
+      command: kubectl("logs \(pod.metadata.name)", in: pod.metadata.namespace))
+  }
+
+  var checkGossipAdvice: Advice {
+    .nextStep("check which speakers can reach each other", command: metallb("status nodes"))
+  }
+}

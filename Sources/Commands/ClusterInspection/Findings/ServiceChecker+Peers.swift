@@ -1,0 +1,203 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+/// Checks for Services that are announced only to BGP peers. One line per peer replaces the layer 2 checks.
+extension ServiceChecker {
+  mutating func bgpChecks(for pool: ConfiguredPool) -> [Check] {
+    let labels = service.service.metadata.labels
+    let advertisements = pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
+    let peers = cluster.configuration.peers
+    guard !peers.isEmpty else {
+      guard cluster.canRead(BGPPeer.resource) else {
+        return [
+          Check(
+            .peer, .unknown, .unreadable, cluster.readFailureMessage("BGPPeers", BGPPeer.resource))
+        ]
+      }
+      if let invalid = cluster.invalidPeers.first {
+        return [
+          Check(
+            .peer, .failed, .objectRejected, "\(invalid)",
+            advice: [commands.editAdvice(for: invalid.object.reference)],
+            headline: "no router receives a route to \(addressList)")
+        ]
+      }
+      return [
+        Check(
+          .peer, .failed, .noPeer, "no BGPPeer is configured",
+          advice: [commands.peerExample(in: cluster.location.namespace)],
+          headline: "no router receives a route to \(addressList)")
+      ]
+    }
+    let report = SessionReport(cluster, responses: probeReport.responses)
+    let announcers = BGPAnnouncers(of: service, in: cluster)
+    sessions = announcers.sessions(in: report)
+    let selectedPeers = peers.filter { peer in advertisements.contains { $0.selectsPeer(peer.name) }
+    }
+    let uncarriedAddress = address.addresses.first { address in
+      !selectedPeers.contains { $0.families.contains(address.family) }
+    }
+    var checks = peers.map { peer in
+      var check = peerCheck(
+        peer, advertisements.filter { $0.selectsPeer(peer.name) }, report, announcers,
+        uncarriedAddress: uncarriedAddress)
+      check.peer = peer.name
+      return check
+    }
+    guard !checks.allSatisfy({ $0.state == .skipped }) else {
+      return [
+        Check(
+          .peer, .failed, .noPeer, "the BGPAdvertisements do not select any existing BGPPeer",
+          advice: advertisements.prefix(1).map { commands.editAdvice(for: $0.source.reference) },
+          headline: "no router receives a route to \(addressList)")
+      ]
+    }
+    if checks.contains(where: { $0.reason == .sessionDown }),
+      sessions.contains(where: \.isStarting)
+    {
+      isConverging = true
+    }
+    // One working router is enough, and a router in an unknown state may have the route.
+    if checks.contains(where: { [.ok, .unknown].contains($0.state) }) {
+      for index in checks.indices where checks[index].state == .failed {
+        (checks[index].state, checks[index].headline) = (.warning, nil)
+      }
+    }
+    return checks + proxyChecks(on: announcers.peers.keys.sorted())
+      + [trafficCheck(by: announcers.peers.keys), routerCheck].compactMap(\.self)
+  }
+
+  /// - Parameter uncarriedAddress: An address whose IP family is not enabled for any selected peer.
+  private func peerCheck(
+    _ peer: ConfiguredPeer, _ advertisements: [ConfiguredBGPAdvertisement],
+    _ report: SessionReport, _ announcers: BGPAnnouncers, uncarriedAddress: IPAddress?
+  ) -> Check {
+    let name = peer.name
+    guard let first = advertisements.first else {
+      return Check(.peer, .skipped, "no BGPAdvertisement selects this peer")
+    }
+    let carried = address.addresses.filter { peer.families.contains($0.family) }
+    if let uncarriedAddress {
+      return Check(
+        .peer, .failed, .familyNotCarried,
+        "the session does not carry \(uncarriedAddress.family) routes; set dualStackAddressFamily on the BGPPeer",
+        advice: [commands.editAdvice(for: peer.source.reference)],
+        headline: "no router receives a route to \(uncarriedAddress)")
+    }
+    guard !carried.isEmpty else {
+      return Check(.peer, .skipped, "the session carries only the other IP family")
+    }
+    let reportingNodes = nodesWithStatus(peer)
+    let nodes = announcers.nodes(to: name).union(reportingNodes ?? [])
+    guard !nodes.isEmpty else { return noNodeCheck(peer, announcers) }
+    let sessions = report.sessions.filter { $0.peer == name && nodes.contains($0.node) }
+    let established = sessions.filter(\.isEstablished).map(\.node).sorted()
+    let up = established.filter { reportingNodes?.contains($0) ?? true }
+    if !up.isEmpty {
+      let details = [
+        first.attributes.localPref.map { "local preference \($0)" },
+        first.communities.isEmpty
+          ? nil : "community \(first.communities.map(\.description).formattedList())",
+      ].compactMap(\.self)
+      let prefixes = announcers.prefixes(to: name)
+      let sent = prefixes.isEmpty ? carried.map { "\($0)" } : prefixes
+      return Check(
+        .peer, .ok,
+        ([
+          "advertised \(sent.formattedList()) from \(up.commaSeparatedNodes)",
+          details.joined(separator: ", "),
+        ])
+        .filter { !$0.isEmpty }.joined(separator: "; "))
+    }
+    guard established.isEmpty else {
+      if let error = sessions.lazy.filter(\.isEstablished).compactMap(\.reported?.error).first {
+        return Check(
+          .peer, .failed, .familyNotCarried, error.message,
+          headline: "\(name) receives no route to \(addressList)")
+      }
+      return Check(
+        .peer, .unknown, .sessionUnknown,
+        "session established from \(established.commaSeparatedNodes), but no node reports advertising the route yet"
+      )
+    }
+    // If the state is unknown, the session may be established.
+    guard !sessions.isEmpty,
+      sessions.allSatisfy({ $0.reported != nil || $0.lastError != nil })
+    else {
+      return Check(.peer, .unknown, .sessionUnknown, unknownSessionReason)
+    }
+    // The error that a speaker reported is the most precise one.
+    let worst = sessions.first { $0.reported?.error != nil } ?? sessions.first
+    return Check(
+      .peer, .failed, .sessionDown,
+      "session not established: \(worst?.lastError ?? worst?.reported?.state.rawValue ?? "down")",
+      advice: [
+        worst?.nextStep.map { .nextStep($0) } ?? commands.inspect(peer: peer.name)
+      ],
+      headline: "no BGP session with \(peer.name) is established")
+  }
+
+  /// Returns the nodes whose status object reports that the Service's routes are advertised to the peer, or nil if
+  /// there are no such objects.
+  private func nodesWithStatus(_ peer: ConfiguredPeer) -> Set<String>? {
+    cluster.bgpStatuses.value.map { statuses in
+      let own = statuses.filter { status in
+        status.status?.serviceName == service.name.name
+          && status.status?.serviceNamespace == service.name.namespace
+          && status.status?.peers?.contains(peer.name) == true
+      }
+      return Set(own.compactMap { $0.status?.node })
+    }
+  }
+
+  private func noNodeCheck(_ peer: ConfiguredPeer, _ announcers: BGPAnnouncers) -> Check {
+    guard cluster.nodes != nil else {
+      return Check(.peer, .unknown, .unreadable, cluster.readFailureMessage("nodes", Node.resource))
+    }
+    let reasons = announcers.withholdReasons.mapValues(\.descriptor)
+    let advice = advice(reasons, address.pool?.bgpAdvertisements.first?.source) {
+      !BGPAnnouncers(of: $0, $1, in: cluster, $2).nodes(to: peer.name).isEmpty
+    }
+    let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.message ?? "" }
+    return Check(
+      .peer, .failed, .noNode, "no node advertises the Service to this peer",
+      details: groups.sorted { $0.key < $1.key }.map { reason, nodes in
+        Check.Detail(nodes.formattedList(limit: 10), reason)
+      },
+      advice: !advice.isEmpty
+        ? advice
+        : [
+          groups.isEmpty
+            ? commands.editAdvice(for: peer.source.reference)
+            : .nextStep("check the nodes", command: commands.metallb("status nodes"))
+        ],
+      headline: "no node is announcing \(addressList)")
+  }
+
+  /// The reason why no session state is available.
+  private var unknownSessionReason: String {
+    if cluster.sessions.isUnreadable {
+      return cluster.readFailureMessage("BGP session states", BGPSessionState.resource)
+    }
+    return cluster.components?.distribution == .upstream
+      ? "upstream MetalLB reports session state only through metrics in native and FRR modes"
+      : "no speaker has reported its session state yet"
+  }
+
+  private var routerCheck: Check {
+    let family = address.addresses.first?.family == .ipv6 ? "ipv6" : "ipv4"
+    return Check(
+      .router, .unknown, .routeUnverified,
+      "to verify that the route is installed, run this command on the router: show bgp \(family) unicast \(address.addresses.first.map { "\($0)" } ?? "")"
+    )
+  }
+}
+
+extension CommandBuilder {
+  func inspect(peer: String) -> Advice {
+    .nextStep("inspect the sessions", command: metallb("peers \(peer.quotedForShell)"))
+  }
+}

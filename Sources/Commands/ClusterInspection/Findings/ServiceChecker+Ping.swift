@@ -1,0 +1,26 @@
+import KubernetesAPI
+import MetalLBAPI
+
+/// Reports whether the address is configured to reply to ping. No ping is sent, because that requires privileges.
+extension ServiceChecker {
+  /// Returns nil if there is no readable MetalLB object.
+  func pingCheck() -> Check? {
+    guard let metalLB = cluster.metalLB else { return nil }
+    guard metalLB.spec?.extensions?.hostRules == .enabled else {
+      return Check(
+        .ping, .skipped,
+        "not tested; addresses reply to ping only if spec.extensions.hostRules is Enabled in the MetalLB resource"
+      )
+    }
+    let obstacles = ConfigurationState.hostRulesFailures(in: cluster.states.items)
+    guard obstacles.isEmpty else {
+      return Check(
+        .ping, .warning, .withoutHostRules,
+        "host rules are not active on \(obstacles.joined(separator: "; "))")
+    }
+    let clients = sourceRanges.isEmpty ? "" : " from clients in \(sourceRanges.formattedList())"
+    return Check(
+      .ping, .skipped,
+      "not tested; host rules are enabled, so the address should reply to ping\(clients)")
+  }
+}

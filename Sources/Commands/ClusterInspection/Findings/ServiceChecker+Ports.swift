@@ -1,0 +1,173 @@
+import Announcement
+import KubernetesAPI
+
+/// Checks whether the Service's ports map to ports of its Pods. The EndpointSlices are authoritative, because proxies
+/// use nothing else.
+extension ServiceChecker {
+  /// Returns nil if every port maps to a Pod port, or if the endpoints cannot be read.
+  func portCheck() -> Check? {
+    guard let slices = service.endpoints else { return nil }
+    let usable = slices.filter { ($0.endpoints ?? []).contains(where: \.isUsable) }
+    let ports = (service.service.spec?.ports ?? []).enumerated()
+    guard let (index, port) = ports.first(where: { _, port in !usable.contains { $0.has(port) } })
+    else { return partialPortCheck(usable) }
+    return Check(
+      .ports, .failed, .noTargetPort,
+      "port \(port.port) has no matching target port: \(mismatchReason(for: port))",
+      advice: [advice(for: port, at: index)],
+      headline: "port \(port.port) has no matching target port")
+  }
+
+  /// Reports a named port that only some of the Pods have.
+  private func partialPortCheck(_ slices: [EndpointSlice]) -> Check? {
+    for port in service.service.spec?.ports ?? [] {
+      func count(_ slices: [EndpointSlice]) -> Int {
+        Set(slices.flatMap { $0.endpoints ?? [] }.filter(\.isUsable).flatMap(\.addresses)).count
+      }
+      let (matching, all) = (count(slices.filter { $0.has(port) }), count(slices))
+      guard matching < all else { continue }
+      return Check(
+        .ports, .warning, .noTargetPort,
+        "port \(port.port) reaches only \(matching) of \(all.counted("endpoint")); the others have no \(port.target)"
+      )
+    }
+    return nil
+  }
+
+  private func mismatchReason(for port: Service.Port) -> String {
+    guard service.service.spec?.selector?.isEmpty == false else {
+      let known = Set((service.endpoints ?? []).flatMap { $0.ports ?? [] }.map(\.text)).sorted()
+      return
+        "the EndpointSlices do not list port \(port.sliceText)\(known.isEmpty ? "" : "; available ports: \(known.formattedList())")"
+    }
+    guard case .string(let name)? = port.targetPort else {
+      return "the EndpointSlices do not list the port"
+    }
+    let containers = containerPorts
+    if let namesake = containers.first(where: { $0.name == name }) {
+      return
+        "container port \"\(name)\" uses \(namesake.protocol ?? .tcp), but the Service port uses \(port.protocol ?? .tcp)"
+    }
+    let names = Set(containers.compactMap(\.name)).sorted()
+    return "no container has a port named \"\(name)\""
+      + (names.isEmpty ? "" : "; available ports: \(names.formattedList())")
+  }
+
+  private func advice(for port: Service.Port, at index: Int) -> Advice {
+    guard service.service.spec?.selector?.isEmpty == false else {
+      let slice = service.endpoints?.first?.metadata.name
+      return .nextStep(
+        "make the port names and protocols in the EndpointSlice match those of the Service",
+        command: commands.kubectl(
+          slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace))
+    }
+    // A numeric target port needs no container port, so changing it cannot repair the EndpointSlices.
+    // If the named port exists, the protocol must be wrong.
+    guard case .string(let name)? = port.targetPort,
+      !containerPorts.contains(where: { $0.name == name })
+    else { return editTargetPortAdvice }
+    return retargetCommand(for: port, at: index).map { .fix($0) } ?? editTargetPortAdvice
+  }
+
+  /// The ports that the Pods' containers declare, excluding init containers.
+  private var containerPorts: [ContainerPort] {
+    (service.pods ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.ports ?? [] }
+  }
+
+  private var editTargetPortAdvice: Advice {
+    .nextStep(
+      "set targetPort to a port that the Pods listen on",
+      command: commands.kubectl("edit service \(service.name.name)", in: namespace))
+  }
+
+  /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that port is
+  /// unclear.
+  private func retargetCommand(for port: Service.Port, at index: Int) -> String? {
+    let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == (port.protocol ?? .tcp) }
+    var value: JSONValue?
+    if case .string(let name)? = port.targetPort {
+      let near = name.closestMatches(among: candidates.compactMap(\.name))
+      if near.count == 1 { value = .string(near[0]) }
+    }
+    let numbers = Set(candidates.map(\.containerPort))
+    if value == nil, let number = numbers.first, numbers.count == 1 {
+      value = .integer(Int64(number))
+    }
+    guard let value else { return nil }
+    let patch: JSONValue = [
+      ["op": "add", "path": .string("/spec/ports/\(index)/targetPort"), "value": value]
+    ]
+    return commands.kubectl(
+      "patch service \(service.name.name) --type=json -p '\(patch.jsonText)'", in: namespace)
+  }
+
+  // MARK: Ports that have a target but do not respond
+
+  /// Returns the Pod port that a Service port maps to.
+  ///
+  /// - Parameter isRefused: Whether the Pods are known not to listen on that port. Otherwise the port is only a
+  ///   possible cause, because containers do not have to declare their ports.
+  func target(
+    of port: Int, isRefused: Bool = false
+  ) -> (text: String, isNamedByContainers: Bool, advice: [Advice]) {
+    let ports = service.service.spec?.ports ?? []
+    guard let index = ports.firstIndex(where: { $0.port == port }) else {
+      return ("port \(port)", true, [])
+    }
+    let targetPortNumber = (service.endpoints ?? []).flatMap { $0.ports ?? [] }
+      .first { $0.matches(ports[index]) }?.port
+    let named = Set(containerPorts.map(\.containerPort))
+    let isNamed = targetPortNumber.map { named.isEmpty || named.contains($0) } ?? true
+    let change = retargetCommand(for: ports[index], at: index).map { command in
+      Advice.command(
+        command, repairs: isRefused,
+        otherwise: "if the Pods listen on the port that they declare, change targetPort")
+    }
+    return (
+      targetPortNumber.map { "port \($0)" } ?? ports[index].target, isNamed,
+      isNamed ? [] : [change ?? editTargetPortAdvice]
+    )
+  }
+
+  /// Returns a hint that the containers declare other ports. This is not conclusive, because declaring ports is
+  /// optional.
+  func declaredPortsHint(for port: Int) -> String {
+    guard !target(of: port).isNamedByContainers else { return "" }
+    let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
+    return
+      " (the containers declare \(names.count == 1 ? "port" : "ports") \(names.formattedList()))"
+  }
+}
+
+extension Service.Port {
+  fileprivate var target: String {
+    switch targetPort {
+    case .int(let number)? where number > 0: "port \(number)"
+    case .string(let name)?: "port named \"\(name)\""
+    case .int, nil: "port \(port)"
+    }
+  }
+
+  /// The port as an EndpointSlice should list it.
+  fileprivate var sliceText: String {
+    EndpointSlice.Port(name: name, port: nil, protocol: self.protocol).text
+  }
+}
+
+extension EndpointSlice {
+  fileprivate func has(_ port: Service.Port) -> Bool {
+    (ports ?? []).contains { $0.matches(port) }
+  }
+}
+
+extension EndpointSlice.Port {
+  /// Returns whether a proxy would match the two ports. Proxies compare the name and the protocol.
+  fileprivate func matches(_ port: Service.Port) -> Bool {
+    (name ?? "") == (port.name ?? "") && (self.protocol ?? .tcp) == (port.protocol ?? .tcp)
+  }
+
+  /// The name and protocol, for example `"http" (TCP)`.
+  fileprivate var text: String {
+    "\((name ?? "").isEmpty ? "<unnamed>" : "\"\(name ?? "")\"") (\(self.protocol ?? .tcp))"
+  }
+}

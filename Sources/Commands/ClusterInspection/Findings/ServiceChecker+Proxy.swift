@@ -1,0 +1,125 @@
+import KubernetesAPI
+import MetalLBAPI
+
+/// Checks the proxy that forwards the Service's traffic from the announcing nodes to the Pods.
+extension ServiceChecker {
+  /// The components that forward Service traffic on a node, by the name of their container.
+  private static let proxyNamesByContainer = [
+    "kube-proxy": "kube-proxy", "cilium-agent": "Cilium", "calico-node": "Calico",
+    "antrea-agent": "Antrea", "kube-router": "kube-router", "ovnkube-controller": "OVN",
+    "ovnkube-node": "OVN",
+  ]
+
+  /// kube-proxy ignores Services that have this label, regardless of its value.
+  static let proxyNameLabel = "service.kubernetes.io/service-proxy-name"
+
+  /// Checks the proxy of the layer 2 owner. Returns nil if there is no proxy Pod and no speaker reports a failure, as
+  /// on K3s, which embeds kube-proxy in its own process.
+  func proxyCheck(_ owners: Layer2Owners) -> Check? {
+    guard let owner = owners.nodes.first?.name else { return nil }
+    let found = (service.ownerNodePods ?? []).compactMap { pod -> (pod: Pod, name: String)? in
+      for container in pod.spec?.containers ?? [] {
+        if let name = Self.proxyNamesByContainer[container.name] { return (pod, name) }
+      }
+      return nil
+    }
+    // A terminating Pod may still exist alongside its replacement.
+    let ready = Set(found.filter(\.pod.isReady).map(\.name))
+    if let (pod, name) = found.first(where: { !ready.contains($0.name) }) {
+      return Check(
+        .dataPlane, .failed, .proxyNotReady,
+        "\(name) is not ready on \(owner)\(pod.notReadyReasonSuffix)",
+        advice: [commands.inspect(pod)], headline: "\(name) is not ready on \(owner)")
+    }
+    if let failure = proxyChecks(on: owners.nodes.map(\.name)).first { return failure }
+    guard let first = found.min(by: { $0.name < $1.name }) else { return nil }
+    if cluster.isStrictARPMissing {
+      return Check(
+        .dataPlane, .warning, .strictARPMissing,
+        ProblemDetector.strictARPWarning, advice: [commands.enableStrictARPAdvice])
+    }
+    return Check(.dataPlane, .ok, "the \(first.name) Pod is ready on \(owner)")
+  }
+
+  /// Reports kube-proxy failures on the nodes that announce the Service. Even if a connection succeeds, it may have
+  /// used another node or an outdated rule, so a failure makes the result inconclusive.
+  func proxyChecks(on nodes: [String]) -> [Check] {
+    cluster.proxyProblems(commands).filter { $0.nodes.contains(where: nodes.contains) }.prefix(3)
+      .map { problem in
+        Check(
+          .dataPlane, .warning, problem.reason, problem.message, advice: problem.advice,
+          headline: problem.state == .failed ? problem.message : nil)
+      }
+  }
+
+  /// Reports a Service that kube-proxy ignores. Returns nil for other Services.
+  ///
+  /// - Parameter probes: The results of the speakers' probes, which show whether another proxy handles the Service.
+  func proxyNameCheck(probes: [Check]) -> Check? {
+    guard let name = service.service.metadata.labels[Self.proxyNameLabel] else { return nil }
+    let connections = probes.filter { $0.step == .connection }.map(\.state)
+    let text = "kube-proxy ignores the Service because of the label \(Self.proxyNameLabel)=\(name)"
+    guard !connections.contains(.ok), !probeReport.attempts.contains(where: \.isOpen) else {
+      return Check(.dataPlane, .ok, "\(text); another proxy forwards the traffic")
+    }
+    let unlabel = commands.kubectl(
+      "label service \(service.name.name) \(Self.proxyNameLabel)-", in: namespace)
+    let isFailed = connections.contains(.failed)
+    return Check(
+      .dataPlane, isFailed ? .failed : .warning, .otherProxy, text,
+      advice: [
+        .command(
+          unlabel, repairs: isFailed,
+          otherwise: "unless another proxy handles the Service, remove the label")
+      ], headline: text)
+  }
+}
+
+extension ClusterSnapshot {
+  /// Returns a problem for each node that runs a speaker and whose kube-proxy does not work.
+  func proxyProblems(_ commands: CommandBuilder) -> [Problem] {
+    let reported = ConfigurationState.kubeProxyFailures(in: states.items)
+    let pods = Dictionary(grouping: kubeProxyPods) { $0.spec?.nodeName ?? "" }
+    return members.union(reported.keys).sorted().compactMap { node in
+      func problem(_ text: String, _ advice: Advice, _ state: CheckState = .failed) -> Problem {
+        Problem(
+          state, .proxyNotReady, "node \(node)", "on \(node), \(text)", advice: [advice],
+          nodes: [node])
+      }
+      let ready = pods[node]?.first(where: \.isReady)
+      if ready == nil, let pod = pods[node]?.first {
+        return problem("kube-proxy is not ready\(pod.notReadyReasonSuffix)", commands.inspect(pod))
+      }
+      if let failure = reported[node] {
+        guard let ready else {
+          return problem(failure.summary, .nextStep("restart kube-proxy on \(node)"))
+        }
+        let restart = commands.kubectl(
+          "delete pod \(ready.metadata.name)", in: ready.metadata.namespace)
+        // Deleting the mirror of a static Pod does not restart its containers.
+        let isRecreated = ready.metadata.ownerReferences.contains { $0.kind == "DaemonSet" }
+        return problem(
+          failure.summary,
+          isRecreated ? .fix(restart) : .nextStep("restart kube-proxy on \(node)"))
+      }
+      guard ready == nil, !pods.isEmpty else { return nil }
+      // Another proxy may replace kube-proxy on some nodes, as during a migration.
+      return problem(
+        "no kube-proxy Pod is running, although other nodes have one",
+        .nextStep(
+          "check the selector and tolerations of kube-proxy",
+          command: commands.kubectl("describe daemonset kube-proxy", in: "kube-system")), .warning)
+    }
+  }
+}
+
+extension CommandBuilder {
+  /// The step that enables strict ARP and restarts the proxies. It is not a fix, because it depends on how the
+  /// distribution writes and manages the ConfigMap.
+  var enableStrictARPAdvice: Advice {
+    .nextStep(
+      "set ipvs.strictARP to true and restart kube-proxy",
+      command: kubectl("edit configmap kube-proxy", in: "kube-system") + " && "
+        + kubectl("rollout restart daemonset kube-proxy", in: "kube-system"))
+  }
+}

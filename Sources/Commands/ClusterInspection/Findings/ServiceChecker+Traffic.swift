@@ -1,0 +1,72 @@
+import KubernetesAPI
+
+/// Checks which Pods external clients reach. Their packets arrive on the nodes that announce the address, and the
+/// proxies there may prefer Pods in their own zone or on their own node.
+extension ServiceChecker {
+  private static let topologyAnnotations = [
+    "service.kubernetes.io/topology-mode", "service.kubernetes.io/topology-aware-hints",
+  ]
+
+  /// Returns nil if traffic reaches all Pods.
+  ///
+  /// - Parameter nodes: The nodes on which the packets arrive.
+  func trafficCheck(by nodes: some Collection<String>) -> Check? {
+    let spec = service.service.spec
+    guard !nodes.isEmpty, spec?.externalTrafficPolicy != .local else { return nil }
+    // A Pod has an endpoint in the slices of each IP family.
+    let family = Dictionary(grouping: service.endpoints ?? [], by: \.addressType)
+      .min { $0.key < $1.key }
+    let endpoints = (family?.value ?? []).flatMap { $0.endpoints ?? [] }
+      .filter { $0.conditions?.ready ?? true }
+    let reached = Set(nodes.flatMap { node in endpoints.preferred(on: node, zone(of: node)) })
+    guard reached.count < endpoints.count else { return nil }
+    let entry = nodes.count == 1 ? nodes.first ?? "" : "the announcing nodes"
+    let annotations = Self.topologyAnnotations.filter {
+      service.service.metadata.annotations[$0] != nil
+    }
+    // The annotations take precedence over the field, so all of them have to be removed.
+    var (causes, patch) = (annotations.map { "annotation \($0)" }, JSONObject())
+    if !annotations.isEmpty {
+      patch["metadata"] = [
+        "annotations": .object(JSONObject(annotations.map { ($0, JSONValue.null) }))
+      ]
+    }
+    if let distribution = spec?.trafficDistribution {
+      causes.append("trafficDistribution: \(distribution)")
+      patch["spec"] = ["trafficDistribution": .null]
+    }
+    let cause = causes.isEmpty ? "topology hints in the EndpointSlices" : causes.formattedList()
+    return Check(
+      .traffic, .warning, .unevenTraffic,
+      "external traffic reaches only \(reached.count) of \(endpoints.count.counted("Pod")) because kube-proxy prefers endpoints close to \(entry) (\(cause))",
+      advice: [
+        causes.isEmpty
+          ? .nextStep(
+            "remove the hints",
+            command: commands.kubectl(
+              "edit endpointslices -l \(EndpointSlice.serviceNameLabel)=\(service.name.name)",
+              in: namespace))
+          : .fix(commands.patch(service: service.name, .object(patch)))
+      ])
+  }
+
+  private func zone(of node: String) -> String? {
+    cluster.nodes?.first { $0.metadata.name == node }?
+      .metadata.labels["topology.kubernetes.io/zone"]
+  }
+}
+
+extension [EndpointSlice.Endpoint] {
+  /// The endpoints that kube-proxy uses on a node: those with a hint for it, if every endpoint has such hints.
+  fileprivate func preferred(on node: String, _ zone: String?) -> [String] {
+    let places: [(EndpointSlice.Endpoint) -> [String]] = [
+      { ($0.hints?.forNodes ?? []).map(\.name) }, { ($0.hints?.forZones ?? []).map(\.name) },
+    ]
+    for (names, own) in zip(places, [node, zone]) {
+      guard let own, allSatisfy({ !names($0).isEmpty }) else { continue }
+      let near = filter { names($0).contains(own) }
+      if !near.isEmpty { return near.compactMap(\.addresses.first) }
+    }
+    return compactMap(\.addresses.first)
+  }
+}

@@ -1,0 +1,334 @@
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+/// Checks the owner's network connectivity and the results of network probes.
+extension ServiceChecker {
+  /// Returns the state that the owner's speaker reported, if it was queried.
+  private func state(of owners: Layer2Owners) -> SpeakerResponse.State? {
+    owners.nodes.first.flatMap { probeReport.responses[$0.name]?.state }
+  }
+
+  func interfaceCheck(_ owners: Layer2Owners) -> Check? {
+    guard let owner = owners.nodes.first?.name else { return nil }
+    let failure = service.layer2Events.last { $0.node == owner && $0.failure != nil }?.event
+    if let failure, (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true {
+      return Check(
+        .interface, .warning, .interfaceMissing, failure.message ?? "",
+        advice: address.pool?.l2Advertisements.prefix(1)
+          .map { commands.editAdvice(for: $0.source.reference) } ?? [])
+    }
+    guard let state = state(of: owners) else {
+      return owners.interfaces.isEmpty
+        ? nil : Check(.interface, .ok, Set(owners.interfaces).sorted().formattedList())
+    }
+    let links = state.links ?? []
+    guard !links.isEmpty else {
+      return Check(
+        .interface, .failed, .interfaceMissing, "\(owner) has no interface to announce on",
+        advice: [commands.inspect(node: owner)],
+        headline: "\(owner) cannot announce \(addressList)")
+    }
+    let outside = addressesOutsideSubnets(of: owners)
+    guard outside.isEmpty else {
+      return Check(
+        .interface, .warning, .outsideSubnet,
+        "no interface of \(owner) is on the subnet of \(outside.map(\.description).formattedList()), so clients need a route to this network segment"
+      )
+    }
+    var text = links.map { "\($0.name) (\($0.hardwareAddress))" }.formattedList()
+    if let sent = state.gratuitousSent, let answered = state.requestsAnswered {
+      text +=
+        "; \(sent.counted("gratuitous announcement")) sent, \(answered.counted("request")) answered"
+    }
+    return Check(.interface, .ok, text)
+  }
+
+  /// Returns the addresses that are in none of the subnets that the owner's speaker reported.
+  func addressesOutsideSubnets(of owners: Layer2Owners) -> [IPAddress] {
+    let networks = (state(of: owners)?.links ?? []).flatMap(\.networks).compactMap { CIDRBlock($0) }
+    return address.addresses.filter { address in
+      networks.contains { $0.family == address.family }
+        && !networks.contains { $0.contains(address) }
+    }
+  }
+
+  /// UDP flows that a node does not forward to the Service's Pods.
+  func flowChecks() -> [Check] {
+    probeReport.responses.sorted { $0.key < $1.key }.compactMap { node, response in
+      guard let flows = response.untranslated, let first = flows.first else { return nil }
+      let others = flows.count > 1 ? " (and \((flows.count - 1).counted("other flow")))" : ""
+      return Check(
+        .flows, .warning, .untranslatedFlow,
+        "\(node) does not forward UDP packets from \(first.from) port \(first.fromPort) to port \(first.port)\(others): the conntrack entry was created before the kube-proxy rules",
+        advice: [
+          .nextStep(
+            "pause the sender for 30 seconds so that the entry expires, or send from a different source port"
+          )
+        ])
+    }
+  }
+
+  // MARK: Probes on the link
+
+  func probeChecks(_ owners: Layer2Owners) -> [Check] {
+    // The result from a node that has no interface on the link is meaningless.
+    let probingNodes = probeReport.responses.filter { $0.value.answer?.isEmpty == false }
+    guard !probingNodes.isEmpty else {
+      // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.
+      let claim = address.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
+      return claim.map { [conflictCheck($0.hardwareAddress, on: $0.interface, $0.address)] }
+        ?? notProbedCheck().map { [$0] } ?? []
+    }
+    var checks: [Check] = []
+    let probed = Set(probingNodes.values.flatMap { ($0.answer ?? []).map(\.address) })
+    for address in address.addresses where probed.contains(address.description) {
+      let response = neighborCheck(address, probingNodes, owners)
+      checks.append(response)
+      guard response.state != .failed else { continue }
+      if let connection = connectionCheck(address, probingNodes, owners) {
+        checks.append(connection)
+      }
+    }
+    return checks
+  }
+
+  private func notProbedCheck() -> Check? {
+    let example = address.addresses.first.map { "arping -I INTERFACE \($0)" } ?? "arping"
+    switch probeReport.queryFailure {
+    case .disabled: return nil
+    case .forbidden:
+      return Check(
+        .answer, .unknown, .queryForbidden, ProbeReport.QueryFailure.forbidden.text,
+        advice: [
+          .nextStep(
+            "ask an administrator to grant the permission",
+            command: commands.grant("metallb-tools-probe", in: cluster.location.namespace))
+        ])
+    case .upstream:
+      return Check(
+        .answer, .unknown, .noSpeakerToQuery,
+        "\(ProbeReport.QueryFailure.upstream.text); to test manually, run this command on another host: \(example)"
+      )
+    case .busy, .timedOut, .notServed, .undelivered:
+      return Check(
+        .answer, .unknown, .speakerUnresponsive,
+        "no speaker ran the probe: \(probeReport.queryFailure?.text ?? "")")
+    case .noSpeaker, nil:
+      return Check(
+        .answer, .unknown, .noSpeakerToQuery,
+        "no other speaker can run the probe; to test manually, run this command on another host: \(example)"
+      )
+    }
+  }
+
+  private func conflictCheck(_ macAddress: String, on link: String?, _ address: String) -> Check {
+    let place = link.map { " on \($0)" } ?? ""
+    return Check(
+      .answer, .failed, .otherHost,
+      "MAC address \(macAddress) replies for \(address)\(place), but does not belong to a node",
+      advice: [ProblemDetector.conflictAdvice(pool: self.address.pool?.name)],
+      headline: "another host is using \(address)")
+  }
+
+  private func neighborCheck(
+    _ address: IPAddress, _ probingNodes: [String: SpeakerResponse], _ owners: Layer2Owners
+  ) -> Check {
+    // Without gossip, speakers do not have each other's MAC addresses.
+    let own = (state(of: owners)?.links ?? []).map(\.hardwareAddress)
+    let results = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
+      (response.answer ?? []).filter { $0.address == address.description }.map { neighbor in
+        var neighbor = neighbor
+        if let from = neighbor.from, own.contains(from) { neighbor.node = owners.nodes.first?.name }
+        return (witness: probingNode, neighbor: neighbor)
+      }
+    }
+    let replies = results.filter { $0.neighbor.from != nil }
+    let claim = owners.conflict(for: address)
+    // If one node can be identified by its MAC address, the other nodes could be identified too.
+    let canIdentifyNodes = !own.isEmpty || replies.contains { $0.neighbor.node != nil }
+    let conflicting = replies.map(\.neighbor).first { neighbor in
+      neighbor.node == nil && (canIdentifyNodes || neighbor.from == claim?.hardwareAddress)
+    }
+    if let conflicting {
+      return conflictCheck(conflicting.from ?? "", on: conflicting.interface, conflicting.address)
+    }
+    let recentConflict =
+      claim.map { "; another host (\($0.hardwareAddress)) recently claimed the address" } ?? ""
+    let responders = Set(replies.compactMap { $0.neighbor.node ?? $0.neighbor.from }).sorted()
+    guard responders.count < 2 else {
+      return Check(
+        .answer, .failed, .multipleResponders,
+        "received replies from \(responders.formattedList())",
+        advice: [
+          cluster.isStrictARPMissing ? commands.enableStrictARPAdvice : commands.checkGossipAdvice
+        ],
+        headline: "more than one host replies for \(address)")
+    }
+    let names = Set(results.map(\.witness)).sorted()
+    guard let first = replies.first else {
+      let interfaces = Set(results.map(\.neighbor.interface)).sorted()
+      let link = interfaces.isEmpty ? "" : " on \(interfaces.formattedList())"
+      return Check(
+        .answer, .failed, .noNeighborReply,
+        "\(names.formattedList()) sent three requests\(link) and received no reply\(recentConflict)",
+        advice: [
+          .nextStep(
+            "check whether the network between the nodes drops ARP or NDP packets; common causes are port security, MAC spoofing protection, ARP suppression and Wi-Fi"
+          )
+        ] + platformAdvice, headline: "no node replies to ARP or NDP requests for \(address)")
+    }
+    let failedNodes = Set(names).subtracting(replies.map(\.witness)).sorted()
+    let time = first.neighbor.microseconds.map { " in \(Duration.microseconds($0).latencyText)" }
+    let text =
+      "\(first.witness) resolved \(address) to \(responders.formattedList())\(time ?? "")"
+    return failedNodes.isEmpty
+      ? Check(.answer, .ok, "\(text); no other host replied\(recentConflict)")
+      : Check(
+        .answer, .warning, .noNeighborReply,
+        "\(text); \(failedNodes.formattedList()) received no reply\(recentConflict)")
+  }
+
+  private var platformAdvice: [Advice] {
+    let condition = cluster.metalLB?.condition(.platformSupported)
+    return condition.map { $0.message.isEmpty ? [] : [.nextStep($0.message)] } ?? []
+  }
+
+  private func connectionCheck(
+    _ address: IPAddress, _ probingNodes: [String: SpeakerResponse], _ owners: Layer2Owners
+  ) -> Check? {
+    let tried = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
+      (response.connection ?? []).filter { $0.address == address.description }
+        .map { (witness: probingNode, connection: $0) }
+    }
+    guard !tried.isEmpty else { return nonTCPCheck }
+    let allowed = tried.filter { sourceRangesAllow($0.witness) }
+    guard !allowed.isEmpty else {
+      return Check(
+        .connection, .skipped,
+        "not tested: loadBalancerSourceRanges (\(sourceRanges.formattedList())) does not include \(tried.map(\.witness).commaSeparatedNodes)"
+      )
+    }
+    return connectionCheck(allowed, owners)
+  }
+
+  /// The API server accepts ranges with surrounding spaces.
+  var sourceRanges: [String] {
+    (service.service.spec?.loadBalancerSourceRanges ?? []).map { $0.filter { $0 != " " } }
+  }
+
+  /// Returns whether `loadBalancerSourceRanges` allows the node to connect.
+  private func sourceRangesAllow(_ node: String) -> Bool {
+    let ranges = sourceRanges.compactMap { CIDRBlock($0) }
+    let addresses = cluster.nodes?.first { $0.metadata.name == node }?.status?.addresses ?? []
+    guard !ranges.isEmpty, !addresses.isEmpty else { return true }
+    return addresses.compactMap { IPAddress($0.address) }.contains { address in
+      ranges.contains { $0.contains(address) }
+    }
+  }
+
+  private func connectionCheck(
+    _ tried: [(witness: String, connection: SpeakerResponse.Connection)], _ owners: Layer2Owners
+  ) -> Check {
+    let owner = owners.nodes.first?.name ?? "the announcing node"
+    let ports = Dictionary(grouping: tried, by: \.connection.port).sorted { $0.key < $1.key }
+    var open: [String] = []
+    for (port, attempts) in ports {
+      if let success = attempts.first(where: { $0.connection.outcome == .open }) {
+        let time = success.connection.microseconds
+          .map { " in \(Duration.microseconds($0).latencyText)" }
+        let place = open.isEmpty ? " via \(owner)" : ""
+        open.append("port \(port)\(place)\(time ?? "")")
+        continue
+      }
+      let isRefused = attempts.contains { $0.connection.outcome == .refused }
+      let allPortsFailed = !tried.contains { $0.connection.outcome == .open }
+      return isRefused
+        ? connectionRefusedCheck(port: port, owner: owner)
+        : connectionTimeoutCheck(port: port, owner: owner, allPortsFailed: allPortsFailed)
+    }
+    let failedNodes = Set(tried.filter { $0.connection.outcome != .open }.map(\.witness)).sorted()
+    let probingNode = tried.first { $0.connection.outcome == .open }?.witness ?? ""
+    let text = "\(probingNode) connected to \(open.joined(separator: ", "))"
+    return failedNodes.isEmpty
+      ? Check(.connection, .ok, text)
+      : Check(
+        .connection, .warning, .noReply,
+        "\(text); \(failedNodes.formattedList()) could not connect",
+        advice: [.nextStep("check for a firewall or NetworkPolicy that blocks only some clients")],
+        headline: "connections from \(failedNodes.formattedList()) fail")
+  }
+
+  private func connectionRefusedCheck(port: Int, owner: String) -> Check {
+    let target = target(of: port, isRefused: true)
+    return Check(
+      .connection, .failed, .connectionRefused,
+      "connection to port \(port) via \(owner) was refused: the Pods are not listening on \(target.text)\(declaredPortsHint(for: port))",
+      advice: target.advice.isEmpty ? [testPodsAdvice(port: port)] : target.advice,
+      headline: "connections to port \(port) are refused")
+  }
+
+  /// Returns a step that bypasses the load balancer address to test whether the Pods are listening.
+  func testPodsAdvice(port: Int) -> Advice {
+    .nextStep(
+      "test whether the Pods listen on \(target(of: port).text)",
+      command: commands.kubectl(
+        "port-forward service/\(service.name.name) :\(port)", in: namespace))
+  }
+
+  /// Returns a step for the NetworkPolicies that select the Service's Pods, if there are any.
+  var policyAdvice: [Advice] {
+    guard let policies = service.filteringPolicies, !policies.isEmpty else { return [] }
+    return [
+      .nextStep(
+        "check that the NetworkPolicies for the Pods allow the traffic",
+        command: commands.kubectl(
+          "describe networkpolicies \(policies.joined(separator: " "))", in: namespace))
+    ]
+  }
+
+  /// Reports a port that does not reply. The connection may also have been refused, because the rejection does not
+  /// reach clients on the same link.
+  ///
+  /// - Parameter allPortsFailed: Whether no other port replies.
+  private func connectionTimeoutCheck(port: Int, owner: String, allPortsFailed: Bool) -> Check {
+    var advice = target(of: port).advice + filterAdvice(owner) + policyAdvice
+    if !sourceRanges.isEmpty {
+      advice.append(
+        .nextStep(
+          "check that the client is within loadBalancerSourceRanges (\(sourceRanges.formattedList()))"
+        ))
+    }
+    if advice.isEmpty {
+      advice = [
+        testPodsAdvice(port: port),
+        .nextStep(
+          "if the Pods respond, check that kube-proxy is running on \(owner) and that no firewall drops the traffic"
+        ),
+      ]
+    }
+    return Check(
+      .connection, .failed, .noReply,
+      "connection to port \(port) via \(owner) timed out\(allPortsFailed ? "" : ", although other ports respond")\(declaredPortsHint(for: port))",
+      advice: advice, headline: "connections to port \(port) time out")
+  }
+
+  /// Returns advice about packet filters that other software installed on the owner's node.
+  private func filterAdvice(_ owner: String) -> [Advice] {
+    (probeReport.responses[owner]?.filters ?? []).map { filter in
+      let what =
+        filter.address.map { "has a rule that drops packets to \($0)" }
+        ?? "drops packets by default (Docker, for example, sets this policy)"
+      return .nextStep(
+        "nftables chain \"\(filter.chain)\" \(what); inspect the chain on \(owner)",
+        command: "nft list chain \(filter.chain)")
+    }
+  }
+
+  private var nonTCPCheck: Check? {
+    let ports = service.service.spec?.ports ?? []
+    guard !ports.isEmpty, ports.allSatisfy({ $0.transport != .tcp }) else { return nil }
+    return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
+  }
+}

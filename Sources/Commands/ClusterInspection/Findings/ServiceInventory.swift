@@ -1,0 +1,237 @@
+package import Announcement
+import ClusterConfiguration
+package import IPAllocation
+package import KubernetesAPI
+import MetalLBAPI
+package import NetworkAddresses
+package import ServiceAssignment
+
+/// The state of all LoadBalancer Services in a cluster, computed from API objects using the rules of the controller and
+/// the speakers.
+package struct ServiceInventory: Sendable {
+  package enum State: String, Sendable, Hashable, CaseIterable {
+    case announced
+    case waiting
+    case withoutEndpoints = "without endpoints"
+    case notAnnounced = "not announced"
+    /// The objects that name the announcing nodes cannot be read.
+    case unknown
+  }
+
+  package struct Row: Sendable {
+    package var service: Service
+    package var addresses: [IPAddress]
+    /// The pool that the Service's addresses belong to.
+    var configuredPool: ConfiguredPool?
+    /// The nodes that announce the Service.
+    package var owners: [String]
+    package var since: Timestamp?
+    var age: Duration?
+    package var isBGP = false
+    package var state: State
+    /// The reason why no node announces the Service, if the API objects show one.
+    var unannouncedReason: String?
+
+    package var name: NamespacedName { service.namespacedName }
+    package var pool: String? { configuredPool?.name }
+  }
+
+  /// One row per Service, sorted by name. Services of other classes are included only if a pool announces them.
+  package private(set) var rows: [Row] = []
+  /// Whether the Services of only one namespace could be read.
+  package private(set) var isPartial = false
+  private var convergence: ServiceConvergence
+
+  package init(_ services: [Service], in cluster: ClusterSnapshot) {
+    var convergence = ServiceConvergence(loadBalancerClass: cluster.loadBalancerClass)
+    _ = convergence.configure(cluster.assessment)
+    for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
+    let own = services.filter {
+      $0.spec?.type == .loadBalancer
+        && (convergence.isManaged($0) || cluster.announcesOtherClass($0))
+    }
+    convergence.now = cluster.now
+    convergence.adopt(services)
+    convergence.now = nil
+    self.convergence = convergence
+    let announcements = AnnouncementIndex(cluster)
+    let order = own.indices.map { (name: own[$0].namespacedName, index: $0) }
+      .sorted { $0.name < $1.name }
+    rows = order.map { name, index in
+      let service = own[index]
+      // Without the pools, MetalLB's addresses cannot be distinguished from other addresses.
+      var addresses = cluster.canReadPools ? [] : service.ingressIPs.compactMap { IPAddress($0) }
+      if case .held(let held) = convergence.statusView(of: service).addresses { addresses = held }
+      let announcement = announcements[name]
+      return Row(
+        service: service, addresses: addresses,
+        configuredPool: addresses.first.flatMap { cluster.configuration.pool(containing: $0) },
+        owners: announcement?.nodes.sorted() ?? [], since: announcement?.since,
+        age: announcement?.since.map { cluster.now.duration(since: $0) },
+        isBGP: announcement?.isBGP ?? false,
+        state: addresses.isEmpty ? .waiting : announcement == nil ? .notAnnounced : .announced)
+    }
+  }
+
+  /// The Services whose state depends on their endpoints.
+  package var servicesNeedingEndpoints: [NamespacedName] {
+    rows.filter { $0.state == .notAnnounced }.map(\.name)
+  }
+
+  /// Records the endpoints. A Service without endpoints is not announced by any node.
+  ///
+  /// - Parameter cluster: The cluster. If it has no status objects that name the announcing nodes, those nodes are
+  ///   computed from the speakers' rules.
+  package mutating func applyEndpoints(
+    _ endpoints: [NamespacedName: UsableEndpoints], in cluster: ClusterSnapshot
+  ) {
+    let view = cluster.view
+    let lost = cluster.bgpStatuses.value == nil ? SessionReport(cluster).downPeersByNode : [:]
+    let canExplain = cluster.canRead(
+      Node.resource, Pod.resource, EndpointSlice.resource, L2Advertisement.resource,
+      BGPAdvertisement.resource)
+    var elections = ElectionCache()
+    for index in rows.indices where rows[index].state == .notAnnounced {
+      let usable = endpoints[rows[index].name] ?? .none
+      guard usable.exist else {
+        rows[index].state = .withoutEndpoints
+        continue
+      }
+      let service = rows[index].service
+      if cluster.layer2Statuses.value == nil,
+        let expected = (try? cluster.eligibility(of: service, usable))?.order.first
+      {
+        rows[index].owners = [expected]
+      } else if cluster.bgpStatuses.value == nil {
+        let announcers = BGPAnnouncers(of: service, usable, in: cluster, view).peers
+          .filter { node, peers in !peers.isSubset(of: lost[node] ?? []) }
+        rows[index].owners = announcers.keys.sorted()
+        rows[index].isBGP = true
+      }
+      if !rows[index].owners.isEmpty {
+        rows[index].state = .announced
+      } else if canExplain {
+        rows[index].unannouncedReason =
+          service.spec?.externalTrafficPolicy == .local && usable.nodes.isEmpty
+          ? ServiceChecker.missingNodeNameMessage
+          : UnannouncedReason(
+            cluster.snapshot(of: service, usable), cluster: view,
+            ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel, cache: &elections)?
+            .description
+      }
+    }
+  }
+
+  /// Removes conclusions that depend on objects which this user may not read.
+  ///
+  /// - Parameter isPartial: whether the Services of only one namespace could be read.
+  package mutating func markUnknownStates(in cluster: ClusterSnapshot, isPartial: Bool) {
+    self.isPartial = isPartial
+    let hasStatusObjects = cluster.layer2Statuses.value != nil && cluster.bgpStatuses.value != nil
+    let followsFromRules =
+      cluster.nodes != nil && cluster.speakers != nil
+      && cluster.canRead(
+        IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource)
+    // A Service without endpoints is not announced, but here it is unknown whether it has any.
+    let canReadEndpoints = cluster.canRead(EndpointSlice.resource)
+    guard !canReadEndpoints || !hasStatusObjects && !followsFromRules else { return }
+    for index in rows.indices where rows[index].state == .notAnnounced {
+      rows[index].state = .unknown
+    }
+  }
+
+  package func count(_ state: State) -> Int { rows.count { $0.state == state } }
+
+  /// The counters of a pool. Nil for a pool that does not exist.
+  package func counters(ofPool name: String) -> PoolCounters? {
+    convergence.allocator.counters(ofPool: name)
+  }
+
+  /// The addresses that are retained for deleted Services, each with its expiry time, sorted by address.
+  var retainedAddresses: [(address: IPAddress, service: NamespacedName, until: Timestamp)] {
+    guard !isPartial else { return [] }
+    let allocator = convergence.allocator
+    return allocator.retentions.values.flatMap { retention in
+      let until = Timestamp(seconds: allocator.expiry(of: retention).components.seconds)
+      return retention.addresses.map {
+        (address: $0, service: retention.service.namespacedName, until: until)
+      }
+    }.sorted { ($0.address, $0.service) < ($1.address, $1.service) }
+  }
+
+  /// The addresses that automatic allocation skips even if no Service of this installation has them.
+  var withheldAddresses: Set<IPAddress> { convergence.allocator.excludedAddresses }
+
+  /// The pending Services, each with the controller's reason, or with nil if an address is available for it.
+  package var pendingServices: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
+    var convergence = convergence
+    return rows.filter { $0.state == .waiting }.map { row in
+      guard case .failed(let failure) = convergence.converge(row.service).outcome else {
+        return (row.name, nil)
+      }
+      return (row.name, failure)
+    }
+  }
+}
+
+extension ServiceInventory.Row: ReportRow {
+  static let fields: [ReportField<Self>] = [
+    .init(column: "NAMESPACE", key: "namespace") { .text($0.name.namespace) },
+    .init(column: "SERVICE", key: "name") { .text($0.name.name) },
+    .init(column: "ADDRESS", key: "addresses") { .list($0.addresses) },
+    .init(column: "POOL", key: "pool") { .text($0.pool) },
+    .init(column: "NODE") { .text($0.ownerText) },
+    .init(key: "owners") { .list($0.owners) },
+    .init(column: "STATE", key: "state") { .text($0.state.rawValue) },
+    .init(column: "PORTS", detail: .wide) {
+      .list(($0.service.spec?.ports ?? []).map { "\($0.port)/\($0.protocol ?? .tcp)" })
+    },
+    .init(column: "ANNOUNCED FOR", detail: .wide) { .text($0.age?.ageText) },
+    .init(key: "since") { .text($0.since?.rfc3339) },
+    .init(column: "ADVERTISEMENT", detail: .wide) { .list($0.advertisements) },
+  ]
+
+  /// The owners as text. With BGP every node announces the Service, so only the number of nodes is shown.
+  var ownerText: String {
+    isBGP && owners.count > 1 ? owners.count.counted("node") : owners.cell
+  }
+
+  private var advertisements: [String] {
+    guard let pool = configuredPool else { return [] }
+    return (pool.l2Advertisements.map(\.source) + pool.bgpAdvertisements.map(\.source))
+      .compactMap(\.reference.name)
+  }
+}
+
+/// The announcements in all status objects, read once.
+private struct AnnouncementIndex {
+  struct Announcement {
+    var nodes: Set<String> = []
+    var since: Timestamp?
+    var isBGP = false
+  }
+
+  private var byService: [NamespacedName: Announcement] = [:]
+
+  init(_ cluster: ClusterSnapshot) {
+    for status in cluster.layer2Statuses.items.effective {
+      guard let name = status.service, let node = status.status?.node ?? status.node else {
+        continue
+      }
+      byService[name, default: Announcement()].nodes.insert(node)
+      byService[name]?.since = status.metadata.creationTimestamp
+    }
+    for status in cluster.bgpStatuses.items {
+      guard let name = status.status?.serviceName, let node = status.status?.node,
+        status.status?.peers?.isEmpty == false
+      else { continue }
+      let key = NamespacedName(namespace: status.status?.serviceNamespace ?? "", name: name)
+      byService[key, default: Announcement()].nodes.insert(node)
+      byService[key]?.isBGP = true
+      let since = byService[key]?.since ?? status.metadata.creationTimestamp
+      byService[key]?.since = since
+    }
+  }
+
+  subscript(service: NamespacedName) -> Announcement? { byService[service] }
+}

@@ -1,0 +1,196 @@
+import ErrorText
+package import KubernetesAPI
+package import KubernetesClient
+import Synchronization
+package import Timekeeping
+
+/// The result of reading the objects of one kind.
+package enum ReadResult<Value: Sendable>: Sendable {
+  case found(Value)
+  /// The server does not serve the kind, as in older or upstream installations.
+  case notServed
+  /// The user is not allowed to read the kind.
+  case forbidden
+  /// The request timed out or failed.
+  case failed
+
+  package var value: Value? { if case .found(let value) = self { value } else { nil } }
+  package var isUnreadable: Bool {
+    switch self {
+    case .found, .notServed: false
+    case .forbidden, .failed: true
+    }
+  }
+}
+
+extension ReadResult where Value: RangeReplaceableCollection {
+  /// Empty if nothing could be read.
+  package var items: Value { value ?? Value() }
+}
+
+/// The reason why objects could not be read, as shown in messages.
+package enum ReadFailure: String, Sendable {
+  case forbidden = "permission denied"
+  case failed = "the API request failed"
+
+  /// Returns the message for objects that could not be read, such as `cannot read nodes: permission denied`.
+  package func message(_ objects: String) -> String { "cannot read \(objects): \(rawValue)" }
+}
+
+/// Reads each kind of object independently. If a request is forbidden, fails or hangs, the failure is recorded and the
+/// command continues.
+package final class ClusterReader: Sendable {
+  /// The timeout for a single request.
+  private static let requestTimeout = Duration.seconds(5)
+  /// The timeout for all requests combined. After it expires, each further request gets only a very short timeout.
+  private static let totalTimeout = Duration.seconds(15)
+  private static let minimumTimeout = Duration.milliseconds(200)
+
+  private let server: APIClient
+  private let time: TimeSource
+  private let deadline: ContinuousClock.Instant
+  private let state = Mutex(State())
+
+  private struct State {
+    var readIssues = ReadIssues()
+    var unreadableKinds: Set<ResourceKind> = []
+    var failedKinds: Set<ResourceKind> = []
+    /// The kinds whose request timed out. They are not read again.
+    var timeouts: [ResourceKind: KubernetesError] = [:]
+    /// Whether the server has responded to any request, even with an error.
+    var hasServerResponded = false
+  }
+
+  /// What a command could not read.
+  package struct ReadIssues: Sendable, Hashable {
+    /// The forbidden kinds, for example `nodes` or `ipaddresspools in metallb-system`.
+    package var forbidden: Set<String> = []
+    /// The kinds whose request failed and the speakers that did not respond, with the reason.
+    package var failed: Set<String> = []
+    /// MetalLB's namespace, if the user is not allowed to query the speakers.
+    package var queriesForbiddenIn: String?
+    /// The namespaces of other installations.
+    package var otherInstallations: [String] = []
+    /// The user's name, if granting a role would help. Nil if the server does not report the name.
+    package var user: String?
+
+    package init() {}
+
+    package var isEmpty: Bool { forbidden.isEmpty && failed.isEmpty }
+  }
+
+  package init(client: APIClient, time: TimeSource = .system) {
+    server = client
+    self.time = time
+    deadline = time.now.advanced(by: Self.totalTimeout)
+  }
+
+  /// A client whose request timeout respects the overall deadline.
+  package var client: APIClient {
+    server.withTimeout(
+      min(Self.requestTimeout, max(Self.minimumTimeout, time.now.duration(to: deadline))))
+  }
+
+  package var readIssues: ReadIssues { state.withLock(\.readIssues) }
+  /// The kinds that could not be read although the command needs them.
+  package var unreadableKinds: Set<ResourceKind> { state.withLock(\.unreadableKinds) }
+  /// The kinds for which the server did not respond. Granting a role would not help with these.
+  package var failedKinds: Set<ResourceKind> { state.withLock(\.failedKinds) }
+
+  /// - Throws: The first timeout error if no request has received a response so far, because all further requests would
+  ///   hang as well.
+  package func checkServer() throws {
+    let timeout = state.withLock { $0.hasServerResponded ? nil : $0.timeouts.values.first }
+    if let timeout { throw timeout }
+  }
+
+  /// Lists all objects of a kind.
+  ///
+  /// - Parameter reportsFailure: Whether to report to the user that the kind cannot be read.
+  /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
+  package func list<R: KubernetesResource>(
+    _ type: R.Type = R.self, in namespace: String? = nil, options: ListOptions = ListOptions(),
+    reportsFailure: Bool = true
+  ) async throws -> ReadResult<[R]> {
+    try await read(R.resource, in: namespace, reportsFailure: reportsFailure) {
+      try await client.list(R.self, namespace: namespace, options: options).items
+    }
+  }
+
+  /// Reads one object. The value is nil if no object has this name.
+  package func find<R: KubernetesResource>(
+    _ type: R.Type = R.self, _ name: String, in namespace: String? = nil,
+    reportsFailure: Bool = true
+  ) async throws -> ReadResult<R?> {
+    try await read(R.resource, in: namespace, reportsFailure: reportsFailure) {
+      try await client.find(R.self, name, namespace: namespace)
+    }
+  }
+
+  package func read<Value: Sendable>(
+    _ kind: ResourceKind, in namespace: String?, reportsFailure: Bool = true,
+    _ body: () async throws -> Value
+  ) async throws -> ReadResult<Value> {
+    if let error = state.withLock({ $0.timeouts[kind] }) {
+      if reportsFailure { recordFailure(kind, in: namespace, error) }
+      return .failed
+    }
+    do {
+      let value = try await body()
+      state.withLock { $0.hasServerResponded = true }
+      return .found(value)
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      state.withLock { state in
+        if error.isTimeout { state.timeouts[kind] = error } else { state.hasServerResponded = true }
+      }
+      if error.isNotFound { return .notServed }
+      if !error.isRBACDenied { state.withLock { _ = $0.failedKinds.insert(kind) } }
+      if reportsFailure { recordFailure(kind, in: namespace, error) }
+      return error.isRBACDenied ? .forbidden : .failed
+    }
+  }
+
+  /// Updates the notes that are printed at the end of a command's output.
+  package func updateReadIssues(_ change: (inout ReadIssues) -> Void) {
+    state.withLock { change(&$0.readIssues) }
+  }
+
+  /// Records a kind that could not be read.
+  package func recordFailure(_ kind: ResourceKind, in namespace: String?, _ error: KubernetesError)
+  {
+    let place = namespace.map { " in \($0)" } ?? ""
+    state.withLock { state in
+      state.unreadableKinds.insert(kind)
+      if error.isRBACDenied {
+        state.readIssues.forbidden.insert(kind.plural + place)
+      } else {
+        state.failedKinds.insert(kind)
+        state.readIssues.failed.insert("\(kind.plural)\(place): \(error.summary)")
+      }
+    }
+  }
+
+  /// Looks up the user's name if granting a role would help. API servers before Kubernetes 1.28 do not report it.
+  ///
+  /// - Parameter isQueryForbidden: Whether the user is not allowed to query speakers.
+  func identifyUser(isQueryForbidden: Bool = false) async {
+    let readIssues = readIssues
+    guard readIssues.user == nil,
+      isQueryForbidden || !readIssues.forbidden.isEmpty || readIssues.queriesForbiddenIn != nil
+    else { return }
+    let review: JSONValue = [
+      "apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview",
+    ]
+    let response = try? await client.send(
+      APIRequest(.post, "/apis/authentication.k8s.io/v1/selfsubjectreviews", json: review))
+    let name = response?[path: ["status", "userInfo", "username"]]?.stringValue
+    updateReadIssues { $0.user = name }
+  }
+}
+
+extension KubernetesError {
+  /// A description of the error: the server's message, or otherwise its HTTP status.
+  var summary: String {
+    message.isEmpty ? code.map { "HTTP status \($0)" } ?? "\(failure)" : message
+  }
+}

@@ -1,0 +1,258 @@
+package import Announcement
+package import ClusterConfiguration
+import ConfigurationWatch
+package import KubernetesAPI
+import KubernetesClient
+import KubernetesYAML
+package import MetalLBAPI
+import NetworkAddresses
+
+/// A snapshot of the cluster objects that addresses and announcements depend on, limited to what the user may read.
+/// ``ServiceObjects`` adds the objects of one Service.
+package struct ClusterSnapshot: Sendable {
+  package var location: MetalLBLocation
+  /// Nil if the workloads cannot be read.
+  package var components: InstalledComponents?
+  package var metalLB: MetalLB?
+  package var sources: ConfigurationSources
+  package var assessment: ConfigurationAssessment
+  /// The kinds that could not be read. Objects of these kinds may exist.
+  package var unreadableKinds: Set<ResourceKind> = []
+  /// The kinds for which the API server did not respond. Access to the other missing kinds is forbidden.
+  package var failedKinds: Set<ResourceKind> = []
+  /// The nodes, or nil if the user may not read them.
+  package var nodes: [Node]?
+  /// All Pods in MetalLB's namespace, or nil if the user may not read them.
+  package var pods: [Pod]?
+  package var layer2Statuses: ReadResult<[ServiceL2Status]>
+  package var bgpStatuses: ReadResult<[ServiceBGPStatus]>
+  package var states: ReadResult<[ConfigurationState]>
+  package var sessions: ReadResult<[BGPSessionState]>
+  /// Webhooks without a ready server, if they were looked up.
+  package var unavailableWebhooks: [UnavailableWebhook] = []
+  /// The Pods of kube-proxy. Empty if there are none or the user may not read them.
+  package var kubeProxyPods: [Pod] = []
+  /// The events about Pods that the API server rejected in MetalLB's namespace, if they were looked up.
+  package var failedCreations: [Event] = []
+  /// The events about nodes that stopped serving traffic while their speaker was down, if they were looked up.
+  package var servingFailures: [Event] = []
+  /// Whether kube-proxy makes every node reply to ARP requests for every address.
+  package var isStrictARPMissing = false
+  package var now: Timestamp
+
+  package init(
+    location: MetalLBLocation, components: InstalledComponents? = nil, metalLB: MetalLB? = nil,
+    sources: ConfigurationSources, nodes: [Node]? = nil, pods: [Pod]? = nil,
+    layer2Statuses: ReadResult<[ServiceL2Status]> = .notServed,
+    bgpStatuses: ReadResult<[ServiceBGPStatus]> = .notServed,
+    states: ReadResult<[ConfigurationState]> = .notServed,
+    sessions: ReadResult<[BGPSessionState]> = .notServed, now: Timestamp
+  ) {
+    self.location = location
+    self.components = components
+    self.metalLB = metalLB
+    var sources = sources
+    sources.nodes = nodes?.map(\.metadata.labels)
+    sources.occupied.nodes = NodeAddresses(nodes ?? [])
+    sources.occupied.interfaceAddresses = NodeInterfaceAddresses(states.items, nodes: nodes ?? [])
+    self.sources = sources
+    var assembler = ConfigurationAssembler()
+    assessment = assembler.assemble(sources)
+    self.nodes = nodes
+    self.pods = pods
+    self.layer2Statuses = layer2Statuses
+    self.bgpStatuses = bgpStatuses
+    self.states = states
+    self.sessions = sessions
+    self.now = now
+  }
+
+  /// - Throws: when the API server cannot be reached, or rejects the user's credentials.
+  package init(_ reader: ClusterReader, location: MetalLBLocation, now: Timestamp) async throws {
+    let namespace = location.namespace
+    async let components = reader.components(in: namespace)
+    async let metalLB = reader.find(MetalLB.self, MetalLB.singletonName, in: namespace)
+    async let nodes = reader.list(Node.self)
+    async let namespaces = reader.list(Namespace.self)
+    async let pods = reader.list(Pod.self, in: namespace)
+    async let proxy = reader.find(
+      ConfigMap.self, "kube-proxy", in: "kube-system", reportsFailure: false)
+    async let proxyPods = reader.list(
+      Pod.self, in: "kube-system", options: ListOptions(labelSelector: "k8s-app=kube-proxy"),
+      reportsFailure: false)
+    async let layer2Statuses = reader.list(ServiceL2Status.self, in: namespace)
+    async let bgpStatuses = reader.list(ServiceBGPStatus.self, in: namespace)
+    async let states = reader.list(ConfigurationState.self, in: namespace)
+    async let sessions = reader.sessions(in: namespace)
+    async let configuration = ConfigurationSources(
+      reading: reader.client, namespace: namespace, readsNodes: false,
+      onOmission: { reader.recordFailure($0, in: namespace, $1) })
+    var sources = try await configuration
+    sources.namespaces = try await namespaces.items
+    try await self.init(
+      location: location, components: components, metalLB: metalLB.value ?? nil, sources: sources,
+      nodes: nodes.value, pods: pods.value, layer2Statuses: layer2Statuses,
+      bgpStatuses: bgpStatuses, states: states, sessions: sessions, now: now)
+    kubeProxyPods = try await proxyPods.items
+    copyReadFailures(from: reader)
+    if case .found(let configMap?) = try await proxy {
+      isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
+    }
+  }
+
+  package var configuration: ValidatedConfiguration { assessment.configuration }
+
+  /// The configuration errors that do not result from objects that the user may not read.
+  var configurationProblems: [ConfigurationProblem] {
+    assessment.problems.filter { problem in
+      !problem.error.isMissingReference || canRead(Community.resource, BFDProfile.resource)
+    }
+  }
+
+  var invalidPeers: [ConfigurationProblem] {
+    configurationProblems.filter { $0.object.reference.kind == BGPPeer.resource.kind }
+  }
+
+  /// The configuration errors that each speaker reports, keyed by the label value for its node. Unlike
+  /// ``configurationProblems``, they include errors in Secrets.
+  var speakerErrors: [String: [String]] {
+    var errors: [String: [String]] = [:]
+    for state in states.items {
+      guard let node = state.metadata.labels[StatusLabel.nodeName] else { continue }
+      errors[node] = state.errors
+    }
+    return errors
+  }
+
+  /// The step that unblocks gossip.
+  var allowGossipAdvice: Advice {
+    .nextStep(
+      "allow TCP and UDP port \(components?.gossipPort ?? "7946") (memberlist) between the nodes")
+  }
+
+  /// The addresses that the controller temporarily does not assign because other hosts use them.
+  var quarantines: [(address: IPAddress, details: ConfigurationState.Quarantine)] {
+    let entries = states.items.flatMap { $0.status?.extensions?.quarantined ?? [] }
+    return entries.filter { $0.until > now }.compactMap { entry in
+      IPAddress(entry.address).map { ($0, entry) }
+    }
+  }
+
+  /// Why an address is in quarantine, and for how long: `quarantined for another 9m because host 02:00:5e:10:00:01 uses it`.
+  func text(of quarantine: ConfigurationState.Quarantine) -> String {
+    "quarantined for another \(quarantine.until.duration(since: now).ageText) because host \(quarantine.hardwareAddress) uses it"
+  }
+
+  package func canRead(_ kinds: ResourceKind...) -> Bool { unreadableKinds.isDisjoint(with: kinds) }
+
+  /// Copies from the reader which kinds could not be read so far.
+  mutating func copyReadFailures(from reader: ClusterReader) {
+    (unreadableKinds, failedKinds) = (reader.unreadableKinds, reader.failedKinds)
+  }
+
+  /// Explains why some kinds could not be read: the user lacks RBAC permissions, or the API server did not respond.
+  func readFailureMessage(_ objects: String, _ kinds: ResourceKind...) -> String {
+    readFailureMessage(objects, kinds)
+  }
+
+  private func readFailureMessage(_ objects: String, _ kinds: [ResourceKind]) -> String {
+    (failedKinds.isDisjoint(with: kinds) ? ReadFailure.forbidden : .failed).message(objects)
+  }
+
+  /// - Throws: ``InspectionError`` when one of the kinds could not be read, because a plan must not treat its objects as
+  ///   absent.
+  func require(_ kinds: ResourceKind...) throws(InspectionError) {
+    let unreadable = kinds.filter { unreadableKinds.contains($0) }
+    guard !unreadable.isEmpty else { return }
+    throw InspectionError(readFailureMessage(unreadable.map(\.plural).formattedList(), unreadable))
+  }
+
+  /// Whether it is known which namespaces the pools serve.
+  package var canResolveNamespaces: Bool {
+    canRead(Namespace.resource)
+      || sources.ipAddressPools.allSatisfy {
+        ($0.spec.serviceAllocation?.namespaceSelectors ?? []).isEmpty
+      }
+  }
+
+  /// Whether the pools can be read. Without them, addresses cannot be evaluated.
+  package var canReadPools: Bool { canRead(IPAddressPool.resource) }
+
+  /// The class of Services that this MetalLB serves, empty for Services without a class; nil if it is unknown.
+  package var loadBalancerClass: String? {
+    components?.loadBalancerClass ?? metalLB.map { $0.spec?.loadBalancerClass ?? "" }
+  }
+
+  /// The Pods of all speakers, or nil if the user may not read them.
+  package var speakers: [Pod]? {
+    pods?.filter { pod in
+      let labels = pod.metadata.labels
+      return labels["app"] == "metallb" && labels["component"] == "speaker"
+        || labels["app.kubernetes.io/name"] == "metallb"
+          && labels["app.kubernetes.io/component"] == "speaker"
+    }
+  }
+
+  /// The nodes that run an upstream speaker while other nodes run this project's speakers, as during a migration.
+  package var upstreamSpeakers: [String] {
+    guard components?.distribution == .ours else { return [] }
+    let pods = (speakers ?? []).filter { pod in
+      pod.isReady && pod.spec?.containers?.contains(where: \.isUpstreamSpeaker) == true
+    }
+    return pods.compactMap(\.spec?.nodeName).sorted()
+  }
+
+  /// The nodes whose speaker is alive according to the API server.
+  package var members: Set<String> {
+    SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers)
+  }
+
+  /// The cluster as the speakers see it, but without what they learn by gossip.
+  package var view: ClusterView {
+    let info = (nodes ?? []).map { ($0.metadata.name, NodeInfo($0)) }
+    // This project's speakers move addresses away from nodes that are being drained, unless an upstream speaker is a
+    // member.
+    var view = ClusterView(
+      nodes: Dictionary(info) { first, _ in first }, members: members,
+      extensions: components?.distribution == .ours && upstreamSpeakers.isEmpty
+        ? [
+          NodeRejection.capabilities, .draining, .drainConditions, .balancedOwnership,
+          .camelCaseValues,
+        ] : [])
+    if components?.distribution == .ours { view.nodeAddresses = NodeAddresses(nodes ?? []) }
+    let failures = ConfigurationState.kubeProxyFailures(in: states.items)
+    view.kubeProxyFailed = Set(failures.filter(\.value.movesAddresses).keys)
+    return view
+  }
+
+  /// The speakers' rules, with the settings of this installation.
+  package var rules: Layer2Policy {
+    Layer2Policy(node: "", ignoresExclusionLabel: components?.ignoresExclusionLabel ?? false)
+  }
+
+  /// The speaker's Pod on a node.
+  package func speaker(on node: String) -> Pod? {
+    speakers?.filter { $0.spec?.nodeName == node }.max { $0.created < $1.created }
+  }
+}
+
+extension ClusterReader {
+  /// The states of BGP sessions. frr-k8s may run in a namespace of its own.
+  package func sessions(in namespace: String) async throws -> ReadResult<[BGPSessionState]> {
+    let all = try await list(BGPSessionState.self, reportsFailure: false)
+    return all.isUnreadable ? try await list(BGPSessionState.self, in: namespace) : all
+  }
+}
+
+extension ConfigurationState {
+  /// The errors of a component that rejects the configuration, one per line of its summary.
+  var errors: [String] {
+    guard status?.result == .invalid else { return [] }
+    let lines = (status?.errorSummary ?? "").split(separator: "\n").map(String.init)
+    return lines.isEmpty ? ["the configuration is invalid"] : lines
+  }
+}
+
+extension Pod {
+  fileprivate var created: Int64 { metadata.creationTimestamp?.microseconds ?? 0 }
+}

@@ -1,0 +1,83 @@
+package import KubernetesAPI
+package import KubernetesClient
+package import Timekeeping
+
+/// Reports when the objects behind a report may have changed.
+package struct ClusterWatcher: Sendable {
+  /// The debounce interval. Changes within this interval result in a single call.
+  private static let debounceInterval = Duration.milliseconds(200)
+
+  private let client: APIClient
+  private let kinds: [ResourceKind]
+  private let externalEvents: AsyncStream<Void>?
+  private let time: TimeSource
+
+  /// - Parameter externalEvents: A stream that signals changes from sources other than the API server.
+  package init(
+    client: APIClient, kinds: [ResourceKind], externalEvents: AsyncStream<Void>? = nil,
+    time: TimeSource = .system
+  ) {
+    self.client = client
+    self.kinds = kinds
+    self.externalEvents = externalEvents
+    self.time = time
+  }
+
+  /// Calls `body` immediately and then after every change, one call at a time, until it throws or the task is canceled.
+  /// Kinds that the user may not watch are skipped.
+  ///
+  /// A transient error in the first call is thrown. Later calls are retried until the API server responds again.
+  ///
+  /// - Parameter onInterruption: Called with the first error in a series of consecutive transient errors.
+  package func forEach(
+    onInterruption: @Sendable (KubernetesError) -> Void = { _ in },
+    _ body: @escaping @Sendable () async throws -> Void
+  ) async throws {
+    let (signals, continuation) = AsyncStream.makeStream(
+      of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    continuation.yield()
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for kind in kinds { group.addTask { try await watch(kind) { continuation.yield() } } }
+      if let externalEvents {
+        group.addTask { for await _ in externalEvents { continuation.yield() } }
+      }
+      // The report contains ages, which increase even when no object changes.
+      group.addTask {
+        while true {
+          try await time.sleep(for: .seconds(10))
+          continuation.yield()
+        }
+      }
+      defer { group.cancelAll() }
+      var (hasSucceeded, isInterrupted) = (false, false)
+      for await _ in signals {
+        do {
+          try await body()
+          (hasSucceeded, isInterrupted) = (true, false)
+          try await time.sleep(for: Self.debounceInterval)
+        } catch let error as KubernetesError where hasSucceeded && error.isTransient {
+          if !isInterrupted { onInterruption(error) }
+          isInterrupted = true
+          try await time.sleep(for: .seconds(1))
+          continuation.yield()
+        }
+      }
+    }
+  }
+
+  private func watch(_ kind: ResourceKind, _ signal: @Sendable () -> Void) async throws {
+    while true {
+      do {
+        let options = WatchOptions(timeoutSeconds: 300, representation: .metadata)
+        for try await event in try await client.watch(kind, options: options).encoded {
+          _ = event
+          signal()
+        }
+      } catch let error as KubernetesError where !error.isTransient && !error.isGone {
+        return
+      } catch is KubernetesError {
+        try await time.sleep(for: .seconds(1))
+      }
+    }
+  }
+}

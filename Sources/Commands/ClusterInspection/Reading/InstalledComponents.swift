@@ -1,0 +1,180 @@
+package import KubernetesAPI
+
+/// The workloads of an installation, and their settings.
+package struct InstalledComponents: Sendable, Hashable {
+  package enum Distribution: String, Sendable, Hashable {
+    case ours
+    case upstream
+  }
+
+  package struct Component: Sendable, Hashable {
+    /// `operator`, `controller`, `speaker` or `frr-k8s`.
+    package var name: String
+    package var ready: Int
+    package var desired: Int
+    /// The tag of the image; nil if it has none.
+    package var version: String?
+    /// `Deployment` or `DaemonSet`, and its name.
+    package var kind: String
+    package var objectName: String
+  }
+
+  package private(set) var all: [Component] = []
+  /// Whether all workloads could be read.
+  package private(set) var isComplete = true
+  /// The required components (`controller` and `speaker`) for which no workload exists.
+  package private(set) var missing: [String] = []
+  /// Nil if there are no speakers.
+  package private(set) var distribution: Distribution?
+  /// The class of Services that the controller serves; nil if it is unknown.
+  package private(set) var loadBalancerClass: String?
+  /// Whether speakers also announce from nodes that are excluded from external load balancers.
+  package private(set) var ignoresExclusionLabel = false
+  /// The port on which speakers gossip, or nil if it is not set explicitly.
+  private(set) var gossipPort: String?
+
+  package init() {}
+
+  /// - Parameters:
+  ///   - deployments: The Deployments, or nil if the user may not read them.
+  ///   - daemonSets: The DaemonSets, or nil if the user may not read them.
+  package init(deployments: [Deployment]?, daemonSets: [DaemonSet]?) {
+    for deployment in (deployments ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
+      let containers = deployment.spec?.template.spec.containers ?? []
+      let name: String
+      if deployment.metadata.isOperator {
+        name = "operator"
+      } else if deployment.metadata.isComponent("controller") {
+        name = "controller"
+        loadBalancerClass = containers.argument("lb-class") ?? ""
+      } else {
+        continue
+      }
+      all.append(
+        Component(
+          name: name, ready: deployment.status?.readyReplicas ?? 0,
+          desired: deployment.spec?.replicas ?? 1, version: containers.first?.imageVersion,
+          kind: "Deployment", objectName: deployment.metadata.name))
+    }
+    for daemonSet in (daemonSets ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
+      let containers = daemonSet.spec?.template.spec.containers ?? []
+      let isSpeaker = daemonSet.metadata.isComponent("speaker")
+      guard isSpeaker || daemonSet.metadata.isComponent("frr-k8s") else { continue }
+      if isSpeaker {
+        let speaker = containers.first { $0.name == "speaker" || $0.name == "metallb-speaker" }
+        distribution = speaker?.isUpstreamSpeaker == true ? .upstream : .ours
+        gossipPort =
+          containers.argument("ml-bindport")
+          ?? speaker?.env?.first { $0.name == "METALLB_ML_BIND_PORT" }?.value
+        ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
+      }
+      all.append(
+        Component(
+          name: isSpeaker ? "speaker" : "frr-k8s", ready: daemonSet.status?.numberReady ?? 0,
+          desired: daemonSet.status?.desiredNumberScheduled ?? 0,
+          version: containers.first?.imageVersion, kind: "DaemonSet",
+          objectName: daemonSet.metadata.name))
+    }
+    isComplete = deployments != nil && daemonSets != nil
+    if deployments != nil, self["controller"] == nil { missing.append("controller") }
+    if daemonSets != nil, self["speaker"] == nil { missing.append("speaker") }
+    let order = ["operator", "controller", "speaker", "frr-k8s"]
+    all.sort {
+      (order.firstIndex(of: $0.name) ?? 0, $0.objectName)
+        < (order.firstIndex(of: $1.name) ?? 0, $1.objectName)
+    }
+  }
+
+  /// Changes the settings to those of an installation of this version.
+  mutating func migrate(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
+    distribution = .ours
+    self.loadBalancerClass = loadBalancerClass
+    self.ignoresExclusionLabel = ignoresExclusionLabel
+  }
+
+  package subscript(name: String) -> Component? { all.first { $0.name == name } }
+
+  /// The version of the installation, taken from the speakers or otherwise from the controller.
+  package var version: String? { self["speaker"]?.version ?? self["controller"]?.version }
+}
+
+extension InstalledComponents.Component: ReportRow {
+  static let fields: [ReportField<Self>] = [
+    .init(column: "COMPONENT", key: "name") { .text($0.name) },
+    .init(column: "READY") { .text("\($0.ready)/\($0.desired)") },
+    .init(key: "ready") { .number($0.ready) },
+    .init(key: "desired") { .number($0.desired) },
+    .init(column: "VERSION", key: "version") { .text($0.version) },
+  ]
+}
+
+extension ClusterReader {
+  /// The parts of the installation in a namespace; nil if neither kind of workload can be read.
+  package func components(in namespace: String) async throws -> InstalledComponents? {
+    async let deployments = list(Deployment.self, in: namespace)
+    async let daemonSets = list(DaemonSet.self, in: namespace)
+    let (controllers, speakers) = try await (deployments, daemonSets)
+    guard !controllers.isUnreadable || !speakers.isUnreadable else { return nil }
+    return InstalledComponents(deployments: controllers.value, daemonSets: speakers.value)
+  }
+}
+
+extension ObjectMeta {
+  /// Matches the labels of the manifests and the operator, or those of the chart.
+  fileprivate func isComponent(_ name: String) -> Bool {
+    guard labels["component"] == name || labels["app.kubernetes.io/component"] == name else {
+      return false
+    }
+    // Many other applications have a component named `controller`.
+    let names = [
+      self.name, labels["app"], labels["app.kubernetes.io/name"], labels["helm.sh/chart"],
+    ]
+    return name != "controller" || names.contains { $0?.contains("metallb") == true }
+  }
+
+  /// Whether this is the operator's Deployment or one of its Pods. Upstream's operator and version 1.0.0 have only the
+  /// label `control-plane`, which many other operators also use.
+  var isOperator: Bool {
+    labels["app"] == "metallb" && labels["component"] == "operator"
+      || labels["control-plane"] == "controller-manager" && name.contains("metallb")
+  }
+}
+
+extension Container {
+  /// Whether the image is an upstream speaker image. Upstream has one image per component, including in third-party
+  /// builds (`metallb-speaker`), whereas this project has a single image.
+  var isUpstreamSpeaker: Bool { imageName.hasSuffix("speaker") }
+
+  /// The last part of the image's name, without tag and digest.
+  private var imageName: Substring {
+    let path = (image ?? "").split(separator: "@", maxSplits: 1).first ?? ""
+    let last = path.split(separator: "/").last ?? ""
+    return last.split(separator: ":").first ?? ""
+  }
+
+  var imageVersion: String? {
+    let path = (image ?? "").split(separator: "@", maxSplits: 1).first ?? ""
+    let last = path.split(separator: "/").last ?? ""
+    guard let tag = last.split(separator: ":").dropFirst().first else { return nil }
+    let isNumbered = tag.first == "v" && tag.dropFirst().first?.isNumber == true
+    return String(isNumbered ? tag.dropFirst() : tag)
+  }
+}
+
+extension [Container] {
+  /// The value of `--name=value`, with one or two dashes.
+  fileprivate func argument(_ name: String) -> String? {
+    for argument in flatMap({ ($0.command ?? []) + ($0.args ?? []) }) {
+      let components = argument.split(separator: "=", maxSplits: 1)
+      if components.count == 2, components[0] == "--\(name)" || components[0] == "-\(name)" {
+        return String(components[1])
+      }
+    }
+    return nil
+  }
+
+  fileprivate func hasFlag(_ name: String) -> Bool {
+    argument(name) == "true"
+      || contains { ($0.args ?? []).contains { $0 == "--\(name)" || $0 == "-\(name)" } }
+  }
+}

@@ -1,0 +1,160 @@
+package import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+
+/// The objects that belong to one Service, limited to what the user may read. Complements ``ClusterSnapshot``.
+package struct ServiceObjects: Sendable {
+  package var service: Service
+  /// The Service's EndpointSlices, or nil if the user may not read them.
+  package var endpoints: [EndpointSlice]?
+  /// The Pods that match the Service's selector, or nil if the user may not read them.
+  package var pods: [Pod]?
+  /// All Pods in the namespace if the selector matches none. Nil if the user may not read them.
+  package var namespacePods: [Pod]?
+  /// The Service's events in chronological order.
+  package var events: [Event]
+  /// The Pods on the node that announces the Service, or nil if the user may not read them.
+  package var ownerNodePods: [Pod]?
+  /// The Services that can occupy addresses, if they are needed to explain the address of this Service.
+  package var otherServices: [Service]?
+  /// The NetworkPolicies in the namespace, which are read only when connections fail. Nil if the user may not read
+  /// them.
+  package var networkPolicies: [NetworkPolicy]?
+
+  package init(
+    service: Service, endpoints: [EndpointSlice]? = [], pods: [Pod]? = [], events: [Event] = [],
+    ownerNodePods: [Pod]? = nil, otherServices: [Service]? = nil
+  ) {
+    self.service = service
+    self.endpoints = endpoints
+    self.pods = pods
+    self.events = events.sorted { $0.time < $1.time }
+    self.ownerNodePods = ownerNodePods
+    self.otherServices = otherServices
+  }
+
+  package var name: NamespacedName { service.namespacedName }
+
+  /// The names of the NetworkPolicies that restrict connections to the Service's Pods.
+  var filteringPolicies: [String]? {
+    networkPolicies?.filter { policy in
+      guard let spec = policy.spec, spec.policyTypes?.contains("Ingress") ?? true else {
+        return false
+      }
+      return pods?.contains { spec.podSelector.matches($0.metadata.labels) } ?? true
+    }.map(\.metadata.name).sorted()
+  }
+
+  /// The speakers' events about the layer 2 announcement, oldest first.
+  var layer2Events: [AnnouncementEvent] {
+    events.compactMap(AnnouncementEvent.init).filter { $0.protocolName == "layer2" }
+  }
+
+  /// The node that announces the Service on layer 2 according to the last event. Events are the only source in older
+  /// installations, and for users who may read only their own namespace.
+  package var lastAssignedNode: (node: String, since: Timestamp)? {
+    layer2Events.last { $0.failure == nil }
+      .map { ($0.node, $0.event.firstTimestamp ?? $0.event.time) }
+  }
+}
+
+extension Event {
+  /// When the event was last seen.
+  package var time: Timestamp {
+    lastTimestamp ?? firstTimestamp ?? metadata.creationTimestamp ?? Timestamp(microseconds: 0)
+  }
+}
+
+extension ClusterReader {
+  /// Reads the objects that belong to a Service.
+  ///
+  /// - Parameter cluster: determines which further objects are needed.
+  package func objects(
+    of service: Service, in cluster: ClusterSnapshot
+  ) async throws -> ServiceObjects {
+    let name = service.namespacedName
+    async let endpoints = endpoints(of: name)
+    async let pods = pods(selectedBy: service)
+    async let events = list(
+      Event.self, in: name.namespace,
+      options: ListOptions(
+        fieldSelector: "involvedObject.kind=Service,involvedObject.name=\(name.name)"))
+    var objects = try await ServiceObjects(
+      service: service, endpoints: endpoints, pods: pods, events: events.items)
+    if objects.pods?.isEmpty == true, service.spec?.selector?.isEmpty == false {
+      objects.namespacePods = try await list(Pod.self, in: name.namespace, reportsFailure: false)
+        .value
+    }
+    if let owner = cluster.owners(of: objects).nodes.first?.name {
+      objects.ownerNodePods = try await list(
+        Pod.self, options: ListOptions(fieldSelector: "spec.nodeName=\(owner)"),
+        reportsFailure: false
+      ).value
+    }
+    return objects
+  }
+
+  package func endpoints(of service: NamespacedName) async throws -> [EndpointSlice]? {
+    try await list(
+      EndpointSlice.self, in: service.namespace,
+      options: ListOptions(labelSelector: "\(EndpointSlice.serviceNameLabel)=\(service.name)")
+    ).value
+  }
+
+  private func pods(selectedBy service: Service) async throws -> [Pod]? {
+    guard let selector = service.spec?.selector, !selector.isEmpty else { return [] }
+    let labels = selector.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
+    return try await list(
+      Pod.self, in: service.namespacedName.namespace,
+      options: ListOptions(labelSelector: labels.joined(separator: ","))
+    ).value
+  }
+
+  /// Lists all Services of type LoadBalancer, without the fields that no decision needs. Older API servers do not
+  /// support this field selector.
+  ///
+  /// - Parameter namespace: The namespace, or nil for all namespaces.
+  package func loadBalancers(in namespace: String? = nil) async throws -> ReadResult<[Service]> {
+    try await read(Service.resource, in: namespace) {
+      do {
+        return try await trimmedServices(in: namespace, fieldSelector: "spec.type=LoadBalancer")
+      } catch let error as KubernetesError where error.failure == .badRequest {
+        return try await trimmedServices(in: namespace, fieldSelector: nil)
+      }
+    }
+  }
+
+  /// The load balancer Services of all namespaces, or of one namespace if this user may not read all.
+  func loadBalancers(
+    fallbackNamespace namespace: String
+  ) async throws -> (services: ReadResult<[Service]>, isPartial: Bool) {
+    let all = try await loadBalancers()
+    guard all.isUnreadable else { return (all, false) }
+    return (try await loadBalancers(in: namespace), true)
+  }
+
+  /// Lists all Services that can occupy an address of a pool: load balancers, and Services with external IPs.
+  func servicesUsingAddresses() async throws -> ReadResult<[Service]> {
+    try await read(Service.resource, in: nil) {
+      try await trimmedServices(in: nil, fieldSelector: nil, includesExternalIPs: true)
+    }
+  }
+
+  private func trimmedServices(
+    in namespace: String?, fieldSelector: String?, includesExternalIPs: Bool = false
+  ) async throws -> [Service] {
+    var services: [Service] = []
+    let options = ListOptions(fieldSelector: fieldSelector, representation: .protobuf)
+    try await client.forEach(Service.resource, namespace: namespace, options: options) { item in
+      var service = try item.decode(Service.self)
+      guard
+        service.spec?.type == .loadBalancer
+          || includesExternalIPs && service.spec?.externalIPs != nil
+      else { return }
+      service.metadata.ownerReferences = []
+      service.metadata.removeNonMetalLBAnnotations()
+      services.append(service)
+    }
+    return services
+  }
+}

@@ -1,0 +1,207 @@
+package import KubernetesAPI
+package import KubernetesClient
+package import MetalLBAPI
+import Synchronization
+package import Timekeeping
+
+/// Sends queries to speakers and collects their responses through annotations of their `ConfigurationState`.
+///
+/// ```
+/// read state ─▶ another client's query?    wait ─▶ write ours at that version ─▶ watch for the answer ─▶ remove both
+///      ▲                                                  │ conflict
+///      └──────────────────────────────────────────────────┘
+/// ```
+///
+/// Only speakers that advertise support for queries are queried.
+package struct SpeakerQueryClient: Sendable {
+  /// How long to wait for one speaker's response.
+  package static let timeout = Duration.seconds(3)
+  private static let pollInterval = Duration.milliseconds(50)
+
+  package struct Request: Sendable {
+    /// The speaker's state object, as returned by ``speakers(_:)``.
+    var speaker: ConfigurationState
+    var topics: [SpeakerQuery.Topic]
+  }
+
+  package struct Responses: Sendable {
+    /// The responses, keyed by node name.
+    package var responses: [String: SpeakerResponse] = [:]
+    /// The API server's error for each query that it did not deliver, keyed by node name.
+    package var undelivered: [String: String] = [:]
+
+    /// Returns the reason why a speaker sent no usable response, or nil if it sent one.
+    func queryFailure(of node: String) -> ProbeReport.QueryFailure? {
+      undelivered[node].map { .undelivered($0) } ?? ProbeReport.QueryFailure(responses[node])
+    }
+  }
+
+  private let client: APIClient
+  private let namespace: String
+  private let time: TimeSource
+
+  /// - Parameter namespace: MetalLB's namespace.
+  package init(client: APIClient, namespace: String, time: TimeSource = .system) {
+    self.client = client
+    self.namespace = namespace
+    self.time = time
+  }
+
+  /// Returns the speakers that support queries, keyed by node name.
+  package static func speakers(_ states: [ConfigurationState]) -> [String: ConfigurationState] {
+    let supported = states.filter(\.acceptsQueries)
+    return Dictionary(
+      supported.compactMap { state in
+        state.metadata.labels[StatusLabel.nodeName].map { ($0, state) }
+      }
+    ) { first, _ in first }
+  }
+
+  /// Queries several speakers concurrently. Speakers that do not respond in time are omitted.
+  ///
+  /// - Throws: A `KubernetesError` if the user is not allowed to query speakers.
+  package func send(
+    _ requests: [Request], about service: NamespacedName?
+  ) async throws -> Responses {
+    try await withThrowingTaskGroup(of: (node: String, Outcome).self) { group in
+      for request in requests {
+        let speaker = request.speaker
+        group.addTask {
+          let node = speaker.metadata.labels[StatusLabel.nodeName] ?? ""
+          let query = SpeakerQuery(id: Self.newID(), about: service, want: request.topics)
+          return (node, try await reply(to: query, of: speaker))
+        }
+      }
+      var replies = Responses()
+      for try await (node, reply) in group {
+        switch reply {
+        case .responded(let response): replies.responses[node] = response
+        case .undelivered(let reason): replies.undelivered[node] = reason
+        case .timedOut: break
+        }
+      }
+      return replies
+    }
+  }
+
+  private enum Outcome {
+    case responded(SpeakerResponse)
+    case timedOut
+    case undelivered(String)
+  }
+
+  /// Queries one speaker. If the API server is slow or fails, the speaker is not reported as unresponsive.
+  private func reply(
+    to query: SpeakerQuery, of speaker: ConfigurationState
+  ) async throws -> Outcome {
+    let delivery = Mutex<ContinuousClock.Instant?>(nil)
+    let start = time.now
+    let response: SpeakerResponse??
+    do {
+      response = try await time.withTimeout(Self.timeout) {
+        try await send(query, to: speaker) { delivery.withLock { $0 = time.now } }
+      }
+    } catch let error as KubernetesError
+      where !error.isRBACDenied && !error.affectsAllRequests
+    {
+      // The object is deleted together with the speaker's Pod.
+      return error.isNotFound ? .timedOut : .undelivered(error.summary)
+    }
+    try? await withdraw(query, speaker.metadata.name)
+    if let response = response ?? nil { return .responded(response) }
+    guard let delivered = delivery.withLock(\.self) else {
+      return .undelivered("the request timed out after \(Self.timeout.components.seconds) s")
+    }
+    // The speaker needs several similar requests in order to respond, so slow delivery explains the timeout.
+    let delay = delivered - start
+    return delay * 4 < Self.timeout
+      ? .timedOut
+      : .undelivered(
+        "the request took \(delay.latencyText), which left too little time for a response")
+  }
+
+  private static func newID() -> String {
+    String(UInt64.random(in: .min ... .max), radix: 16)
+  }
+
+  /// - Parameter onDelivery: Called once the query has been written to the object that the speaker watches.
+  private func send(
+    _ query: SpeakerQuery, to speaker: ConfigurationState,
+    onDelivery: @Sendable () -> Void
+  ) async throws -> SpeakerResponse? {
+    var speaker = speaker
+    while true {
+      // Another client's query is answered first. If that client never removes its query, ``waitUntilIdle(_:)`` stops
+      // waiting.
+      if speaker.metadata.annotations[SpeakerQuery.annotation] != nil {
+        speaker = try await waitUntilIdle(speaker)
+      }
+      do {
+        speaker = try await write(query.annotationValue, to: speaker)
+        onDelivery()
+        return try await waitForResponse(to: query, since: speaker)
+      } catch let error as KubernetesError where error.isConflict {
+        try await time.sleep(for: Self.pollInterval)
+        speaker = try await client.get(
+          ConfigurationState.self, speaker.metadata.name, namespace: namespace)
+      }
+    }
+  }
+
+  /// Waits until the other client's query is removed or is old enough to be replaced.
+  private func waitUntilIdle(_ speaker: ConfigurationState) async throws -> ConfigurationState {
+    let text = speaker.metadata.annotations[SpeakerQuery.annotation]
+    let deadline = time.now.advanced(by: .seconds(2))
+    var speaker = speaker
+    while time.now < deadline, speaker.metadata.annotations[SpeakerQuery.annotation] == text {
+      try await time.sleep(for: Self.pollInterval)
+      speaker = try await client.get(
+        ConfigurationState.self, speaker.metadata.name, namespace: namespace)
+    }
+    return speaker
+  }
+
+  /// Writes the query only if the resource version is unchanged, so that clients do not overwrite each other's queries.
+  private func write(
+    _ query: String?, to speaker: ConfigurationState
+  ) async throws -> ConfigurationState {
+    let annotations: JSONValue = [
+      SpeakerQuery.annotation: query.map { .string($0) } ?? .null,
+      SpeakerResponse.annotation: .null,
+    ]
+    var metadata: JSONObject = ["annotations": annotations]
+    metadata["resourceVersion"] = speaker.metadata.resourceVersion.map { .string($0) }
+    return try await client.patch(
+      ConfigurationState.self, speaker.metadata.name, namespace: namespace,
+      .merge(["metadata": .object(metadata)]))
+  }
+
+  private func waitForResponse(
+    to query: SpeakerQuery, since speaker: ConfigurationState
+  ) async throws -> SpeakerResponse? {
+    let events = try await client.watch(
+      ConfigurationState.resource, namespace: namespace,
+      options: WatchOptions(
+        fieldSelector: "metadata.name=\(speaker.metadata.name)",
+        resourceVersion: speaker.metadata.resourceVersion))
+    for try await event in events {
+      guard case .modified(let object) = event,
+        let text = object[path: ["metadata", "annotations", SpeakerResponse.annotation]]?
+          .stringValue,
+        let response = SpeakerResponse(annotation: text), response.id == query.id
+      else { continue }
+      return response
+    }
+    return nil
+  }
+
+  /// Removes the query and its response, unless another client has written a query in the meantime.
+  private func withdraw(_ query: SpeakerQuery, _ name: String) async throws {
+    let speaker: ConfigurationState = try await client.get(
+      ConfigurationState.self, name, namespace: namespace)
+    let request = speaker.metadata.annotations[SpeakerQuery.annotation]
+      .flatMap { SpeakerQuery(annotation: $0) }
+    guard request?.id == query.id else { return }
+    _ = try await write(nil, to: speaker)
+  }
+}

@@ -1,0 +1,33 @@
+import MetalLBAPI
+import Synchronization
+
+/// The recent responses of a few speakers, from which `status` detects blocked gossip and unresponsive speakers.
+///
+/// Each speaker reports all the nodes that it cannot reach, so a few speakers are enough in a cluster of any size. The
+/// responses are reused, so that `--wait` and `--watch` do not exhaust the speakers' rate limit for queries.
+final class SpeakerResponseCache: Sendable {
+  /// The maximum number of speakers to query.
+  static let sampleSize = 5
+  private static let lifetime = Duration.seconds(10)
+
+  private let last = Mutex<(replies: SpeakerQueryResults, at: ContinuousClock.Instant)?>(nil)
+
+  /// Returns the last responses if they are recent, and otherwise the result of `query`.
+  func replies(
+    now: ContinuousClock.Instant, query: () async throws -> SpeakerQueryResults
+  ) async rethrows -> SpeakerQueryResults {
+    if let last = last.withLock({ $0 }), now - last.at < Self.lifetime { return last.replies }
+    let replies = try await query()
+    // Speakers that are still starting cannot be queried yet.
+    if !replies.responses.isEmpty { last.withLock { $0 = (replies, now) } }
+    return replies
+  }
+}
+
+/// The result of sending the same query to several speakers.
+struct SpeakerQueryResults: Sendable {
+  /// The responses, keyed by node name.
+  var responses: [String: SpeakerResponse] = [:]
+  /// The reason for each speaker that sent no usable response, keyed by node name.
+  var queryFailures: [String: ProbeReport.QueryFailure] = [:]
+}

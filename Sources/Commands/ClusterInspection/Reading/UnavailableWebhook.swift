@@ -1,0 +1,102 @@
+import Announcement
+package import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+
+/// A webhook Service that API servers call before accepting changes to MetalLB's objects, but that has no ready Pod.
+package struct UnavailableWebhook: Sendable, Hashable {
+  package var service: NamespacedName
+  /// The kinds for which all changes are rejected, as sorted plural names.
+  package var rejectedKinds: [String] = []
+  /// The kinds whose older versions can be neither read nor written.
+  package var unconvertibleKinds: [String] = []
+  /// The Deployment that should run the Pods; nil if none is found.
+  package var deployment: String?
+  /// The Deployment's desired number of replicas.
+  package var replicas: Int?
+
+  package init(service: NamespacedName) { self.service = service }
+}
+
+extension ClusterReader {
+  private static let registrations = ResourceKind(
+    group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
+    plural: "validatingwebhookconfigurations", isNamespaced: false)
+  private static let definitions = ResourceKind(
+    group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
+    plural: "customresourcedefinitions", isNamespaced: false)
+
+  /// The webhooks for objects of MetalLB and frr-k8s that have no ready server.
+  func unavailableWebhooks() async throws -> [UnavailableWebhook] {
+    var found: [NamespacedName: UnavailableWebhook] = [:]
+    let registrations = try await read(Self.registrations, in: nil) {
+      try await client.list(Self.registrations).items
+    }
+    for registration in registrations.value ?? [] {
+      for webhook in registration["webhooks"]?.arrayValue ?? [] {
+        // If the field is absent, the policy is Fail.
+        guard webhook["failurePolicy"] != "Ignore", let service = webhook["clientConfig"]?.service
+        else { continue }
+        let kinds = (webhook["rules"]?.arrayValue ?? []).filter(\.matchesMetalLBGroup).flatMap {
+          rule in
+          (rule["resources"]?.arrayValue ?? []).compactMap(\.stringValue)
+        }
+        guard !kinds.isEmpty else { continue }
+        found[service, default: UnavailableWebhook(service: service)].rejectedKinds += kinds
+      }
+    }
+    for name in WebhookServerNames.controller.convertedCRDs {
+      let definition = try await read(Self.definitions, in: nil, reportsFailure: false) {
+        try await client.get(Self.definitions, name)
+      }
+      let conversion = definition.value?[path: ["spec", "conversion"]]
+      guard conversion?["strategy"] == "Webhook",
+        let service = conversion?[path: ["webhook", "clientConfig"]]?.service
+      else { continue }
+      found[service, default: UnavailableWebhook(service: service)].unconvertibleKinds.append(
+        String(name.prefix { $0 != "." }))
+    }
+    var unserved: [UnavailableWebhook] = []
+    for webhook in found.values.sorted(by: { $0.service < $1.service }) {
+      guard let slices = try await endpoints(of: webhook.service), !UsableEndpoints(slices).exist
+      else { continue }
+      unserved.append(try await withDeployment(webhook))
+    }
+    return unserved
+  }
+
+  private func withDeployment(_ webhook: UnavailableWebhook) async throws -> UnavailableWebhook {
+    var webhook = webhook
+    webhook.rejectedKinds = Set(webhook.rejectedKinds).sorted()
+    let namespace = webhook.service.namespace
+    let service =
+      try await find(
+        Service.self, webhook.service.name, in: namespace, reportsFailure: false
+      ).value ?? nil
+    guard let selector = service?.spec?.selector, !selector.isEmpty else { return webhook }
+    let deployments = try await list(Deployment.self, in: namespace, reportsFailure: false).items
+    let deployment = deployments.first { deployment in
+      let labels = deployment.spec?.template.metadata.labels ?? [:]
+      return selector.allSatisfy { labels[$0.key] == $0.value }
+    }
+    webhook.deployment = deployment?.metadata.name
+    webhook.replicas = deployment.map { $0.spec?.replicas ?? 1 }
+    return webhook
+  }
+}
+
+extension JSONValue {
+  /// The Service of a webhook's `clientConfig`; nil if it names a URL.
+  fileprivate var service: NamespacedName? {
+    guard let name = self[path: ["service", "name"]]?.stringValue else { return nil }
+    return NamespacedName(
+      namespace: self[path: ["service", "namespace"]]?.stringValue ?? "", name: name)
+  }
+
+  /// Whether a webhook's rule names a group of MetalLB or frr-k8s.
+  fileprivate var matchesMetalLBGroup: Bool {
+    (self["apiGroups"]?.arrayValue ?? []).contains { group in
+      group.stringValue.map { $0 == metalLBGroup || $0.hasSuffix(".\(metalLBGroup)") } ?? false
+    }
+  }
+}

@@ -1,0 +1,188 @@
+import KubernetesAPI
+import MetalLBAPI
+
+/// The values read so far. Related values are read one by one and combined at the end.
+struct ChartValuesBuilder {
+  var spec = MetalLB.Spec()
+  var options = ChartValues.InstallOptions()
+  var objects: [JSONValue] = []
+  var problems: [ChartProblem] = []
+  /// Repository and tag by component.
+  var images: [ImageComponent: ImageParts] = [:]
+  /// The log levels of the controller and the speaker. The MetalLB resource has a single level for both.
+  var logLevels: [String: String] = [:]
+  var monitors: Set<String> = []
+  /// Additional labels, by the name of their group under `prometheus`.
+  var prometheusLabels: [String: [String: String]] = [:]
+  var isFRREnabled: Bool?
+  var isFRRK8sEnabled: Bool?
+  var isFRRK8sExternal = false
+  var isSpeakerEnabled = true
+  var areNetworkPoliciesDisabled = false
+  var hasPrometheusRules = false
+  var ignoresExclusionLabel = false
+  var healthPorts: [String: Int] = [:]
+  /// The addresses and options of the pack's manifest flavor, under the keys that the legacy ConfigMap uses.
+  var packPool: [String: JSONValue] = [:]
+
+  enum ImageComponent: Hashable, CaseIterable {
+    case controller, speaker, frr, frrK8s
+
+    /// The default image in the latest supported version of the chart.
+    var chartDefault: (repository: String, tag: String) {
+      switch self {
+      case .controller: ("quay.io/metallb/controller", "v0.16.1")
+      case .speaker: ("quay.io/metallb/speaker", "v0.16.1")
+      case .frr: ("quay.io/frrouting/frr", "10.5.3")
+      case .frrK8s: ("quay.io/metallb/frr-k8s", "v0.0.25")
+      }
+    }
+
+    /// Whether this project provides its own image for the component.
+    var isReplaced: Bool {
+      switch self {
+      case .controller, .speaker: true
+      case .frr, .frrK8s: false
+      }
+    }
+
+    /// Whether the chart's default values specify a tag. Other images use the chart's version as their tag.
+    var hasDefaultTag: Bool { self == .frr }
+  }
+
+  struct ImageParts: Hashable {
+    var repository: String?
+    var tag: String?
+    /// The path of the repository.
+    var path = ""
+  }
+
+  mutating func report(_ reason: ChartProblem.Reason, _ path: String, _ message: String = "") {
+    problems.append(ChartProblem(reason, path: path, message))
+  }
+
+  func buildSpec() -> MetalLB.Spec {
+    var spec = spec
+    spec.bgpBackend = backend
+    // The more verbose of two levels, so that no requested log line is missing.
+    let order = ["all", "debug", "info", "warn", "error", "none"]
+    let levels = logLevels.values.compactMap(order.firstIndex)
+    if let level = levels.min(), order[level] != "info" { spec.logLevel = order[level] }
+    return spec
+  }
+
+  /// The BGP backend. If it is nil, the operator chooses, and keeps the backend of a cluster that it takes over.
+  ///
+  /// The chart uses the native backend when its default, frr-k8s, is disabled. `speaker.frr` is disabled by default.
+  private var backend: String? {
+    if isFRRK8sExternal { return "frr-k8s-external" }
+    if isFRREnabled == true { return "frr" }
+    return isFRRK8sEnabled.map { $0 ? "frr-k8s" : "native" }
+  }
+
+  func buildOptions() -> ChartValues.InstallOptions {
+    var options = options
+    options.controllerImage = image(.controller) ?? options.controllerImage
+    options.speakerImage = image(.speaker) ?? options.speakerImage
+    options.frrImage = image(.frr)
+    options.frrK8sImage = image(.frrK8s)
+    if areNetworkPoliciesDisabled { options.environment["DISABLE_NETWORK_POLICIES"] = "true" }
+    if let kind = monitors.first { options.environment["MONITOR_LABELS"] = labels(of: kind) }
+    if hasPrometheusRules {
+      options.environment["PROMETHEUSRULE_LABELS"] = labels(of: "prometheusRule")
+      options.environment["DEPLOY_PROMETHEUSRULES"] = "true"
+    }
+    if ignoresExclusionLabel { options.environment["IGNORE_EXCLUDE_LB"] = "true" }
+    if monitors == ["serviceMonitor"] { options.environment["DEPLOY_SERVICEMONITORS"] = "true" }
+    if monitors == ["podMonitor"] { options.environment["DEPLOY_PODMONITORS"] = "true" }
+    if let port = healthPorts.values.first, port != 17472 {
+      options.environment["OPERAND_LIVENESS_PORT"] = String(port)
+    }
+    return options
+  }
+
+  private func labels(of kind: String) -> String? {
+    prometheusLabels[kind]?.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
+  }
+
+  /// The image in the values; nil for the chart's default, which leaves the choice to the installation.
+  private func image(_ component: ImageComponent) -> String? {
+    guard let parts = images[component], !hasOnlyUpstreamTag(component) else { return nil }
+    let chart = component.chartDefault
+    let name = parts.repository ?? chart.repository
+    if name == chart.repository, parts.tag == (component.hasDefaultTag ? chart.tag : nil) {
+      return nil
+    }
+    let tag = parts.tag ?? chart.tag
+    return tag.hasPrefix("sha256:") ? "\(name)@\(tag)" : "\(name):\(tag)"
+  }
+
+  /// Whether the values only choose an upstream release of a component that this product replaces.
+  private func hasOnlyUpstreamTag(_ component: ImageComponent) -> Bool {
+    guard component.isReplaced, let parts = images[component] else { return false }
+    return parts.repository == nil && parts.tag != nil
+  }
+
+  private var upstreamTagProblems: [ChartProblem] {
+    ImageComponent.allCases.filter(hasOnlyUpstreamTag).map { component in
+      ChartProblem(
+        .withoutEffect, path: images[component]?.path ?? "",
+        """
+        \(images[component]?.tag ?? "") is an upstream release tag, so this version's image is used \
+        instead; to run the upstream image, also set the repository
+        """)
+    }
+  }
+
+  /// Problems for repositories without a tag. The chart would use its own version, which is not part of the values.
+  private var missingTagProblems: [ChartProblem] {
+    ImageComponent.allCases.compactMap { component in
+      guard let parts = images[component], let repository = parts.repository, parts.tag == nil,
+        repository != component.chartDefault.repository
+      else { return nil }
+      return ChartProblem(
+        .assumed, path: parts.path,
+        "no tag is set, so \(component.chartDefault.tag) is assumed; set the tag explicitly"
+      )
+    }
+  }
+
+  /// Returns problems for values that the chart rejects or that a single MetalLB resource cannot express.
+  func conflicts() -> [ChartProblem] {
+    var problems = missingTagProblems + upstreamTagProblems
+    func reject(_ path: String, _ message: String) {
+      problems.append(ChartProblem(.contradiction, path: path, message))
+    }
+    if isFRREnabled == true, isFRRK8sEnabled == true || isFRRK8sExternal {
+      reject(
+        "speaker.frr.enabled",
+        "cannot be combined with frrk8s.enabled or frrk8s.external; disable one of them")
+    }
+    if isFRRK8sEnabled == true, isFRRK8sExternal {
+      reject("frrk8s.external", "cannot be combined with frrk8s.enabled; disable one of them")
+    }
+    if isFRRK8sExternal, spec.frrk8sConfig?.namespace == nil {
+      reject("frrk8s.external", "requires frrk8s.namespace")
+    }
+    if isFRRK8sEnabled == true, !isSpeakerEnabled {
+      reject("frrk8s.enabled", "requires speaker.enabled to be true")
+    }
+    if monitors.count > 1 {
+      reject(
+        "prometheus.podMonitor.enabled",
+        "cannot be combined with prometheus.serviceMonitor.enabled; disable one of them")
+    }
+    if Set(healthPorts.values).count > 1 {
+      reject(
+        healthPorts.keys.sorted().first ?? "",
+        "all controller and speaker probes share one port; set them to the same number")
+    }
+    if Set(logLevels.values).count > 1 {
+      problems.append(
+        ChartProblem(
+          .withoutEffect, path: "controller.logLevel",
+          "the controller and speakers share one log level, so the more verbose level is used"))
+    }
+    return problems
+  }
+}

@@ -1,0 +1,38 @@
+package import KubernetesAPI
+package import MetalLBAPI
+
+/// A kind of object that configures MetalLB, and where ``ConfigurationSources`` stores its objects.
+package struct ConfigurationKind<Object: KubernetesResource>: AnyConfigurationKind {
+  package let objects: any WritableKeyPath<ConfigurationSources, [Object]> & Sendable
+
+  package init(_ objects: any WritableKeyPath<ConfigurationSources, [Object]> & Sendable) {
+    self.objects = objects
+  }
+}
+
+/// A type-erased ``ConfigurationKind``.
+package protocol AnyConfigurationKind: Sendable {
+  associatedtype Object: KubernetesResource
+
+  var objects: any WritableKeyPath<ConfigurationSources, [Object]> & Sendable { get }
+}
+
+extension AnyConfigurationKind {
+  package var resource: ResourceKind { Object.resource }
+}
+
+extension ConfigurationSources {
+  /// The current kinds, all in MetalLB's own namespace. All code that reads, watches or changes the configuration uses this
+  /// list.
+  package static let currentKinds: [any AnyConfigurationKind] = [
+    ConfigurationKind(\.ipAddressPools), ConfigurationKind(\.l2Advertisements),
+    ConfigurationKind(\.bgpAdvertisements), ConfigurationKind(\.knownPeers),
+    ConfigurationKind(\.bfdProfiles), ConfigurationKind(\.communities),
+  ]
+
+  /// The value of ``bgpPeers``, or an empty list without permission to read peers.
+  package var knownPeers: [BGPPeer] {
+    get { bgpPeers ?? [] }
+    set { bgpPeers = newValue }
+  }
+}

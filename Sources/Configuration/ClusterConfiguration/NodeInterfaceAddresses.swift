@@ -1,0 +1,72 @@
+package import KubernetesAPI
+package import MetalLBAPI
+package import NetworkAddresses
+
+/// The addresses that speakers have found on the network interfaces of their nodes.
+///
+/// Unlike ``NodeAddresses``, these include virtual IPs, such as the address that keepalived or kube-vip maintains for the
+/// API server.
+///
+/// ```
+///  kernel ─▶ speaker ─▶ ConfigurationState ─▶ controller ─▶ annotation of the Service ─▶ all speakers
+/// ```
+///
+/// The controller writes the annotation together with the Service's status, so no speaker sees an address without it.
+package struct NodeInterfaceAddresses: Sendable, Hashable {
+  /// The nodes that have each address.
+  package private(set) var nodesByAddress: [IPAddress: Set<String>] = [:]
+  private var reportingNodes: Set<String> = []
+  /// The names of all Nodes. Empty if they are unknown.
+  private var nodes: Set<String> = []
+
+  package init() {}
+
+  /// Reads the speakers' reports. Reports about Nodes that no longer exist are ignored.
+  package init(_ states: some Sequence<ConfigurationState>, nodes: some Sequence<Node>) {
+    self.nodes = Set(nodes.map(\.metadata.name))
+    for state in states {
+      guard let node = state.speakerNode, exists(node),
+        let addresses = state.status?.extensions?.nodeAddresses
+      else { continue }
+      reportingNodes.insert(node)
+      for address in addresses.compactMap({ IPAddress($0) }) {
+        nodesByAddress[address, default: []].insert(node)
+      }
+    }
+  }
+
+  private func exists(_ node: String) -> Bool { nodes.isEmpty || nodes.contains(node) }
+
+  /// Returns the nodes that have an address.
+  ///
+  /// A report is deleted with the speaker's Pod, while the node keeps its addresses. A node without a report is therefore
+  /// assumed to still have the address, unless another node reports it.
+  ///
+  /// - Parameter previous: The nodes that were last known to have the address.
+  package func nodeNames(with address: IPAddress, previous: Set<String>) -> Set<String> {
+    nodesByAddress[address] ?? previous.filter { exists($0) && !reportingNodes.contains($0) }
+  }
+}
+
+/// The value of the annotation `metallb.io/ip-configured-on-nodes`, such as `192.0.2.10=worker-1,192.0.2.10=worker-2`.
+package struct ConfiguredOnNodesAnnotation: Sendable, Hashable, CustomStringConvertible {
+  /// The nodes on which each address is configured. Addresses that are configured on no node are omitted.
+  package var nodesByAddress: [IPAddress: Set<String>] = [:]
+
+  package init() {}
+
+  /// Parses the annotation. Invalid entries are ignored.
+  package init(_ annotations: ServiceAnnotations) {
+    for entry in annotations.configuredOnNodes?.split(separator: ",") ?? [] {
+      let parts = entry.split(separator: "=", maxSplits: 1)
+      guard parts.count == 2, let address = IPAddress(parts[0]) else { continue }
+      nodesByAddress[address, default: []].insert(String(parts[1]))
+    }
+  }
+
+  package var description: String {
+    nodesByAddress.sorted { $0.key < $1.key }
+      .flatMap { address, nodes in nodes.sorted().map { "\(address)=\($0)" } }
+      .joined(separator: ",")
+  }
+}

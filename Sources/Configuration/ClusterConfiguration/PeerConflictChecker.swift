@@ -1,0 +1,129 @@
+import KubernetesAPI
+import NetworkAddresses
+
+/// Detects peers that cannot coexist on one node. Peers are checked in rank order.
+///
+/// | | native | FRR |
+/// |---|---|---|
+/// | one session for each | VRF, address, port, and address of this node | VRF and address |
+/// | one router ID for each | session | node |
+/// | one local AS number for each | session | VRF of a node |
+///
+/// A router keeps one session per node address. Each new connection closes the previous one, so two such peers would
+/// keep resetting each other's sessions. A peer without a `sourceAddress` may end up using the same address as the
+/// other peer.
+struct PeerConflictChecker {
+  enum Decision {
+    /// The peer has no node left, or the backend does not support it.
+    case rejected(FieldError)
+    /// The peer is accepted.
+    ///
+    /// - Parameters:
+    ///   - excludedNodeSelectors: The selectors of other peers that define the session on the nodes they select.
+    ///   - error: The error that applies to those nodes, if there are any.
+    case accepted(excludedNodeSelectors: [[LabelSelector]], FieldError?)
+  }
+
+  private struct Router: Hashable {
+    var vrf: String
+    var endpoint: ConfiguredPeer.Endpoint
+  }
+
+  private let backend: ConfigurationSources.Backend
+  private var peers: [ConfiguredPeer] = []
+  /// All router IDs and the local ASNs of each VRF seen so far. There is usually only one of each.
+  private var routerIDs: Set<IPv4Address?> = []
+  private var localASNs: [String: Set<UInt32>] = [:]
+  private var sessions: [Router: [ConfiguredPeer]] = [:]
+
+  init(backend: ConfigurationSources.Backend) {
+    self.backend = backend
+  }
+
+  mutating func insert(_ peer: ConfiguredPeer) {
+    peers.append(peer)
+    routerIDs.insert(peer.routerID)
+    localASNs[peer.vrf, default: []].insert(peer.myASN)
+    sessions[Router(vrf: peer.vrf, endpoint: peer.endpoint), default: []].append(peer)
+  }
+
+  func evaluate(_ peer: ConfiguredPeer, _ nodes: inout NodeSelection) -> Decision {
+    var excludedNodeSelectors: [[LabelSelector]] = []
+    var overlap: FieldError?
+    for other in sessions[Router(vrf: peer.vrf, endpoint: peer.endpoint)] ?? []
+    where isSameSession(peer, other) {
+      let sharesNodes = nodes.haveCommonNode(peer.nodeSelectors, other.nodeSelectors)
+      guard sharesNodes != false else { continue }
+      let error = duplicateSessionError(peer, other)
+      if nodes.covers(other.nodeSelectors, peer.nodeSelectors) { return .rejected(error) }
+      excludedNodeSelectors.append(other.nodeSelectors)
+      if sharesNodes == true { overlap = overlap ?? error }
+    }
+    if backend == .frr, let error = frrConflict(of: peer, excludedNodeSelectors, &nodes) {
+      return .rejected(error)
+    }
+    return .accepted(excludedNodeSelectors: excludedNodeSelectors, overlap)
+  }
+
+  private func isSameSession(_ left: ConfiguredPeer, _ right: ConfiguredPeer) -> Bool {
+    guard backend == .native else { return true }
+    guard left.port == right.port else { return false }
+    guard let own = left.sourceAddress, let others = right.sourceAddress else { return true }
+    return own == others
+  }
+
+  private func duplicateSessionError(
+    _ peer: ConfiguredPeer, _ other: ConfiguredPeer
+  ) -> FieldError {
+    var remedy = "remove one of the peers"
+    if peer.families.count == 1, other.families.count == 1 {
+      remedy +=
+        " (to advertise both IP families, set dualStackAddressFamily to true on the remaining peer)"
+    }
+    if backend == .native, peer.sourceAddress != other.sourceAddress {
+      remedy += ", or set a different sourceAddress on each peer"
+    }
+    let field: String
+    switch peer.endpoint {
+    case .address: field = "spec.peerAddress"
+    case .interface: field = "spec.interface"
+    }
+    // The message starts with upstream's wording, which scripts and tests match.
+    return FieldError(
+      .conflictingPeers, field: field,
+      "peer \(peer.endpoint.text) already exists: \(other.source) connects to the same router and selects some of the same nodes, but a router accepts only one session per node: \(remedy)"
+    )
+  }
+
+  private func frrConflict(
+    of peer: ConfiguredPeer, _ excludedNodeSelectors: [[LabelSelector]],
+    _ nodes: inout NodeSelection
+  ) -> FieldError? {
+    guard
+      !routerIDs.isSubset(of: [peer.routerID])
+        || !localASNs[peer.vrf, default: []].isSubset(of: [peer.myASN])
+    else { return nil }
+    for other in peers where !excludedNodeSelectors.contains(other.nodeSelectors) {
+      if other.routerID != peer.routerID, haveCommonNode(peer, other, &nodes) {
+        return FieldError(
+          .conflictingPeers, field: "spec.routerID",
+          "\(other.source) uses a different router ID and selects some of the same nodes, but FRR supports only one router ID per node: use the same routerID"
+        )
+      }
+      if other.myASN != peer.myASN, other.vrf == peer.vrf, haveCommonNode(peer, other, &nodes) {
+        return FieldError(
+          .conflictingPeers, field: "spec.myASN",
+          "\(other.source) uses local ASN \(other.myASN) and selects some of the same nodes, but FRR supports only one ASN per VRF: use the same myASN, and set localASN to present a different ASN to a peer"
+        )
+      }
+    }
+    return nil
+  }
+
+  /// Returns whether the peers share a node. If the nodes are unknown, they are assumed to.
+  private func haveCommonNode(
+    _ left: ConfiguredPeer, _ right: ConfiguredPeer, _ nodes: inout NodeSelection
+  ) -> Bool {
+    nodes.haveCommonNode(left.nodeSelectors, right.nodeSelectors) ?? true
+  }
+}

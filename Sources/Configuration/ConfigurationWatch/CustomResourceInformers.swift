@@ -1,0 +1,81 @@
+package import ClusterConfiguration
+package import ControllerRuntime
+package import KubernetesAPI
+package import KubernetesClient
+package import Logging
+package import MetalLBAPI
+package import Timekeeping
+
+/// Watches the objects of all current kinds (`ConfigurationSources.currentKinds`) in one namespace.
+package struct CustomResourceInformers: Sendable {
+  /// The informer of one kind.
+  private struct Entry: Sendable {
+    var informer: any AnyInformer
+    var onSpecChange: @Sendable (@escaping @Sendable () -> Void) -> Void
+    var populate: @Sendable (inout ConfigurationSources) -> Void
+  }
+
+  package let ipAddressPools: Informer<IPAddressPool>
+  package let l2Advertisements: Informer<L2Advertisement>
+  private let entries: [Entry]
+
+  /// - Parameter required: kinds that must be readable. Others count as empty when they are missing or forbidden.
+  package init(
+    client: APIClient, namespace: String, required: Set<ResourceKind> = [], time: TimeSource,
+    logger: Logger
+  ) {
+    func informer<R: KubernetesResource>(_ type: R.Type) -> Informer<R> {
+      Informer(
+        client: client, type, namespace: namespace, isOptional: !required.contains(R.resource),
+        time: time, logger: logger)
+    }
+    let ipAddressPools = informer(IPAddressPool.self)
+    let l2Advertisements = informer(L2Advertisement.self)
+    let named: [any AnyInformer] = [ipAddressPools, l2Advertisements]
+    func entry<Kind: AnyConfigurationKind>(_ kind: Kind) -> Entry {
+      let informer =
+        named.lazy.compactMap { $0 as? Informer<Kind.Object> }.first ?? informer(Kind.Object.self)
+      let keyPath = kind.objects
+      return Entry(
+        informer: informer, onSpecChange: informer.onSpecChange,
+        populate: { sources in
+          let objects = informer.store.values
+          // A kind that was never readable stays unknown.
+          if informer.unavailableError == nil || !objects.isEmpty {
+            sources[keyPath: keyPath] = objects
+          }
+        })
+    }
+    self.ipAddressPools = ipAddressPools
+    self.l2Advertisements = l2Advertisements
+    entries = ConfigurationSources.currentKinds.map { entry($0) }
+  }
+
+  package var informers: [any AnyInformer] { entries.map(\.informer) }
+
+  /// Watches the specs and labels of all objects.
+  package var watch: Watch<Void> {
+    Watch(waitingFor: informers) { enqueue in onSpecChange { enqueue(()) } }
+  }
+
+  /// Calls the handler after changes of specifications only, as the status may change with every Service.
+  func onSpecChange(_ handler: @escaping @Sendable () -> Void) {
+    for entry in entries { entry.onSpecChange(handler) }
+  }
+
+  /// Adds the cached objects to the sources.
+  package func populate(_ sources: inout ConfigurationSources) {
+    for entry in entries { entry.populate(&sources) }
+  }
+}
+
+extension Informer {
+  fileprivate func onSpecChange(_ handler: @escaping @Sendable () -> Void) {
+    onChange { change in
+      guard
+        change.isGenerationChange || change.old?.metadata.labels != change.new?.metadata.labels
+      else { return }
+      handler()
+    }
+  }
+}

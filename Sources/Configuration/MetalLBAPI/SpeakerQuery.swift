@@ -1,0 +1,62 @@
+package import KubernetesAPI
+
+/// A query to a speaker, stored in an annotation on the speaker's `ConfigurationState`, so that RBAC controls who can
+/// send queries.
+///
+/// A query can name only a Service. That Service limits what the speaker probes, so queries cannot be used to scan the
+/// network.
+package struct SpeakerQuery: Codable, Sendable, Hashable {
+  package static let annotation = "metallb.io/question"
+
+  package enum Topic: String, Sendable, Hashable, CaseIterable {
+    /// The speaker's decision about the Service, and its reason.
+    case state
+    /// The hosts that answer for the Service's addresses with ARP or NDP.
+    case answer
+    /// Whether the Service's TCP ports accept connections.
+    case connection
+    /// The speaker's BGP sessions and announced routes. Not specific to a Service.
+    case peers
+    /// The recorded moves of the Service's addresses to this node, or those of all Services if the query names none.
+    case moves
+    /// The ARP and NDP frames around the last of these moves.
+    case frames
+    /// The node's nftables rules. Not specific to a Service.
+    case rules
+    /// The number of connections that the node holds, and whether connection handover covers the Service, if the query
+    /// names one.
+    case handover
+  }
+
+  /// The identifier of the query, which the response repeats.
+  package var id: String
+  /// The Service as `namespace/name`, or empty if the query is not about a Service.
+  package var about: String
+  /// Raw values of ``Topic``. Unknown values are ignored.
+  package var want: [String]
+
+  package init(id: String, about: NamespacedName?, want: [Topic]) {
+    self.id = id
+    self.about = about.map { "\($0)" } ?? ""
+    self.want = want.map(\.rawValue)
+  }
+
+  /// Nil for invalid text.
+  package init?(annotation annotationValue: String) {
+    guard annotationValue.utf8.count <= 4096, let value = try? JSONValue(parsing: annotationValue),
+      let query = try? value.decode(Self.self), !query.id.isEmpty
+    else { return nil }
+    self = query
+  }
+
+  package var annotationValue: String { (try? JSONValue(encoding: self).jsonText) ?? "" }
+
+  package func includes(_ want: Topic) -> Bool { self.want.contains(want.rawValue) }
+
+  /// The Service, or nil if the query does not name one.
+  package var service: NamespacedName? {
+    let parts = about.split(separator: "/", omittingEmptySubsequences: false)
+    guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else { return nil }
+    return NamespacedName(namespace: String(parts[0]), name: String(parts[1]))
+  }
+}

@@ -1,0 +1,57 @@
+extension SpeakerResponse {
+  /// The state of connection handover on the speaker's node.
+  package struct Handover: Codable, Sendable, Hashable {
+    /// The longest chain that is recommended. Longer chains work, but a packet may pass through every node in them.
+    package static let recommendedChainLength = 16
+
+    /// Whether the Service in the query is covered. Absent if the query does not name a Service.
+    package var coverage: Coverage?
+    /// The number of open TCP connections from external clients to load balancer addresses that pass through this
+    /// node, for all Services. Absent if the conntrack table cannot be read.
+    package var connections: Int?
+
+    package init(coverage: Coverage? = nil, connections: Int? = nil) {
+      self.coverage = coverage
+      self.connections = connections
+    }
+  }
+
+  /// Whether the open connections of a Service survive when its traffic moves to another node.
+  package enum Coverage: Codable, Sendable, Hashable {
+    /// `chain` lists the nodes that announce the Service or still hold its connections, in forwarding order.
+    case covered(chain: [String])
+    case notCovered(reason: HandoverLimitation)
+  }
+}
+
+/// The reason why connection handover does not cover a Service, or covers only some of its connections.
+package enum HandoverLimitation: String, Error, Codable, Sendable, Hashable, CaseIterable {
+  /// The speaker is still starting.
+  case starting = "Starting"
+  /// kube-proxy runs in IPVS mode.
+  case ipvs = "IPVS"
+  /// kube-proxy does not run on the node, or does not report its mode.
+  case noKubeProxy = "NoKubeProxy"
+  /// The speaker lacks the NET_ADMIN capability.
+  case permissionDenied = "PermissionDenied"
+  /// The kernel rejected the nftables rules.
+  case kernelUnsupported = "KernelUnsupported"
+  /// Gossip is disabled or has no key, so the speakers cannot exchange which addresses they hold.
+  case noGossip = "NoGossip"
+  /// At least one speaker is from another MetalLB implementation.
+  case upstreamSpeakers = "UpstreamSpeakers"
+  /// Connection handover is disabled or unavailable on another node that may announce the Service.
+  case inactiveOnOtherNodes = "InactiveOnOtherNodes"
+  /// The nodes that may announce the Service do not share a subnet in each of its address families.
+  case differentSubnets = "DifferentSubnets"
+  /// More than 64 nodes announce the Service or hold its connections.
+  case tooManyNodes = "TooManyNodes"
+  /// The Service has a UDP or SCTP port. Only the connections to its TCP ports are handed over.
+  case unsupportedProtocol = "UnsupportedProtocol"
+  /// A reason that a later version has added.
+  case unknown = "Unknown"
+
+  package init(from decoder: any Decoder) throws {
+    self = Self(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
+  }
+}

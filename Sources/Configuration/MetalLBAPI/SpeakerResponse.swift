@@ -1,0 +1,288 @@
+package import KubernetesAPI
+
+/// A speaker's response to a ``SpeakerQuery``. Fields may be added but must never be renamed.
+package struct SpeakerResponse: Codable, Sendable, Hashable {
+  package static let annotation = "metallb.io/answer"
+  /// The annotation that 1.0.0 speakers set on their `ConfigurationState` instead of the `acceptsQueries` condition.
+  package static let legacySupportAnnotation = "metallb.io/answers"
+  /// The largest size of the annotation in bytes.
+  package static let maximumSize = 32 << 10
+
+  package enum Failure: String, Sendable, Hashable, CaseIterable {
+    /// The speaker is handling another query, or has received too many.
+    case busy
+    /// There is no such Service, or it is not one that this MetalLB serves.
+    case notServed
+  }
+
+  package var id: String
+  /// The raw value of a ``Failure``.
+  package var error: String?
+  package var version: String?
+  package var state: State?
+  package var answer: [Neighbor]?
+  package var connection: [Connection]?
+  package var peers: [Session]?
+  package var moves: RecordedMoves?
+  package var frames: [Frame]?
+  /// UDP flows to the Service that this node does not translate. Returned along with ``state``.
+  package var untranslated: [Flow]?
+  /// Filters that may drop packets to the Service on this node. Returned along with ``state`` if `hostRules` is
+  /// enabled.
+  package var filters: [Filter]?
+  /// The contents of the `inet metallb` table and the chains that drop packets, as human-readable lines.
+  package var rules: [String]?
+  /// Absent if connection handover is disabled.
+  package var handover: Handover?
+
+  /// The speaker's decision about the Service.
+  package struct State: Codable, Sendable, Hashable {
+    /// What the speaker does with a Service.
+    package struct Outcome: OpenEnum {
+      package static let announced: Self = "announced"
+      package static let withheld: Self = "withheld"
+      package static let interfacesMissing: Self = "interfacesMissing"
+      package static let yielded: Self = "yielded"
+
+      package let rawValue: String
+      package init(rawValue: String) { self.rawValue = rawValue }
+    }
+
+    /// Absent if the query does not name a Service.
+    package var outcome: Outcome?
+    /// The reason, as in the log.
+    package var reason: String?
+    /// A user-facing reason, phrased to complete a sentence about the node.
+    package var explanation: String?
+    /// The names of the interfaces on which the speaker announces or would announce.
+    package var interfaces: [String]
+    /// The number of speakers that it sees, itself included.
+    package var members: Int
+    /// The nodes that the speaker does not see, whether or not they run a speaker. Limited to the first 50 by name.
+    package var unseen: [String]?
+    /// The same interfaces in detail.
+    package var links: [Link]?
+    /// The number of gratuitous frames sent for the addresses since the speaker started.
+    package var gratuitousSent: Int?
+    package var requestsAnswered: Int?
+
+    package init(outcome: Outcome?, reason: String?, links: [Link], members: Int) {
+      self.outcome = outcome
+      self.reason = reason
+      interfaces = links.map(\.name)
+      self.links = links
+      self.members = members
+    }
+  }
+
+  package struct Link: Codable, Sendable, Hashable {
+    package var name: String
+    package var hardwareAddress: String
+    /// The networks that the interface is in, as CIDR blocks.
+    package var networks: [String]
+
+    package init(name: String, macAddress: String, networks: [String] = []) {
+      self.name = name
+      self.hardwareAddress = macAddress
+      self.networks = networks
+    }
+  }
+
+  /// A UDP flow from a client to a Service address that began before kube-proxy had rules for the address. As long as
+  /// its packets keep arriving, the kernel does not forward them to the Service.
+  package struct Flow: Codable, Sendable, Hashable {
+    package var from: String
+    package var fromPort: Int
+    package var to: String
+    package var port: Int
+
+    package init(from: String, fromPort: Int, to: String, port: Int) {
+      self.from = from
+      self.fromPort = fromPort
+      self.to = to
+      self.port = port
+    }
+  }
+
+  /// An nftables chain that other software created.
+  package struct Filter: Codable, Sendable, Hashable {
+    /// `ip filter FORWARD`
+    package var chain: String
+    /// The destination address for which a rule in the chain drops packets. Absent if the chain drops everything that
+    /// no rule accepts.
+    package var address: String?
+
+    package init(chain: String, address: String? = nil) {
+      self.chain = chain
+      self.address = address
+    }
+  }
+
+  /// The host that replied for an address on one interface. If `from` is absent, no host replied.
+  package struct Neighbor: Codable, Sendable, Hashable {
+    package var address: String
+    package var interface: String
+    package var from: String?
+    /// The node that has this MAC address, if known.
+    package var node: String?
+    package var microseconds: Int64?
+
+    package init(
+      address: String, interface: String, from: String? = nil, node: String? = nil,
+      microseconds: Int64? = nil
+    ) {
+      self.address = address
+      self.interface = interface
+      self.from = from
+      self.node = node
+      self.microseconds = microseconds
+    }
+  }
+
+  package struct Connection: Codable, Sendable, Hashable {
+    /// The result of a connection attempt.
+    package struct Outcome: OpenEnum {
+      package static let open: Self = "open"
+      package static let refused: Self = "refused"
+      package static let silent: Self = "silent"
+
+      package let rawValue: String
+      package init(rawValue: String) { self.rawValue = rawValue }
+    }
+
+    package var address: String
+    package var port: Int
+    package var outcome: Outcome
+    package var microseconds: Int64?
+
+    package init(address: String, port: Int, outcome: Outcome, microseconds: Int64? = nil) {
+      self.address = address
+      self.port = port
+      self.outcome = outcome
+      self.microseconds = microseconds
+    }
+  }
+
+  /// One BGP session of the node. To add a field, add a row to `SessionDetail.all`.
+  package struct Session: Codable, Sendable, Hashable {
+    /// A ``BGPSessionState/BFDStatus`` in lowercase.
+    package struct BFDState: OpenEnum {
+      package static let up: Self = "up"
+      package static let down: Self = "down"
+      package static let initializing: Self = "init"
+
+      package let rawValue: String
+      package init(rawValue: String) { self.rawValue = rawValue }
+
+      /// Returns nil if the session does not use BFD.
+      package init?(_ status: BGPSessionState.BFDStatus) {
+        guard status != .notApplicable else { return nil }
+        rawValue = status.rawValue.lowercased()
+      }
+    }
+
+    /// The name of the BGPPeer.
+    package var peer: String
+    package var state: BGPSessionState.BGPStatus
+    package var since: Timestamp?
+    /// The number of prefixes that were announced to the peer.
+    package var sent: Int?
+    /// Nil if the session does not use BFD.
+    package var bfd: BFDState?
+    /// The local reason why BFD cannot monitor the path.
+    package var bfdError: String?
+    /// An object with display-only fields, under the keys of `SessionDetail`.
+    package var details: JSONValue?
+    package var error: SessionError?
+    package var routes: [Route]?
+    /// Settings that have changed and take effect with the next session, such as `password`.
+    package var pendingSettings: [String]?
+
+    package init(peer: String, state: BGPSessionState.BGPStatus, since: Timestamp? = nil) {
+      self.peer = peer
+      self.state = state
+      self.since = since
+    }
+  }
+
+  /// Why the last session went down, or why no session can be established.
+  package struct SessionError: Codable, Sendable, Hashable {
+    /// The error code of the NOTIFICATION (RFC 4271
+    /// 4.5) that the peer sent. Absent if there was no connection.
+    package var code: Int?
+    package var subcode: Int?
+    package var message: String
+
+    // The text for a refused connection, which a user may have to fix on the router.
+    package static let connectionRefused = "connection refused"
+    package static let noReply = "no reply"
+
+    package init(code: Int? = nil, subcode: Int? = nil, message: String) {
+      self.code = code
+      self.subcode = subcode
+      self.message = message
+    }
+  }
+
+  /// A prefix that was announced to a peer.
+  package struct Route: Codable, Sendable, Hashable {
+    package var prefix: String
+    package var nextHop: String
+    package var localPref: UInt32?
+    package var communities: [String]?
+    /// The Services that the prefix is announced for, as `namespace/name`.
+    package var services: [String]?
+
+    package init(prefix: String, nextHop: String) {
+      self.prefix = prefix
+      self.nextHop = nextHop
+    }
+  }
+
+  package init(id: String, version: String? = nil, error: Failure? = nil) {
+    self.id = id
+    self.version = version
+    self.error = error?.rawValue
+  }
+
+  /// Nil for invalid text.
+  package init?(annotation annotationValue: String) {
+    guard let value = try? JSONValue(parsing: annotationValue),
+      let answer = try? value.decode(Self.self)
+    else { return nil }
+    self = answer
+  }
+
+  /// The text of the annotation. If it would exceed ``maximumSize``, data is dropped in this order: the last routes of each
+  /// session, the oldest moves, the last rules, and the latest frames.
+  package var annotationValue: String {
+    var answer = self
+    while true {
+      let text = (try? JSONValue(encoding: answer).jsonText) ?? ""
+      guard text.utf8.count > Self.maximumSize, answer.truncate() else { return text }
+    }
+  }
+
+  /// - Returns: Whether anything could be removed.
+  private mutating func truncate() -> Bool {
+    if let sessions = peers, sessions.contains(where: { $0.routes?.isEmpty == false }) {
+      peers = sessions.map { session in
+        var session = session
+        session.routes = session.routes.map { Array($0.prefix($0.count / 2)) }
+        return session
+      }
+      return true
+    }
+    if let count = moves?.moves.count, count > 1 {
+      moves?.moves.removeFirst(count / 2)
+      return true
+    }
+    if let count = rules?.count, count > 1 {
+      rules?.replaceSubrange((count / 2 - 1)..., with: ["…"])
+      return true
+    }
+    guard let count = frames?.count, count > 0 else { return false }
+    frames?.removeLast((count + 1) / 2)
+    return true
+  }
+}

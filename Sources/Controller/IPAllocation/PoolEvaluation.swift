@@ -1,0 +1,146 @@
+package import NetworkAddresses
+
+/// The result of trying to allocate an address for a Service from one pool.
+package struct PoolEvaluation: Sendable, Hashable {
+  package enum Outcome: Sendable, Hashable {
+    /// The addresses that the Service would get. A Service that prefers dual-stack gets one if only one family is
+    /// available.
+    case available([IPAddress])
+    case rejected(PoolRejection)
+  }
+
+  package var pool: String
+  package var outcome: Outcome
+
+  package init(pool: String, outcome: Outcome) {
+    self.pool = pool
+    self.outcome = outcome
+  }
+
+  /// The reason for the rejection, or `nil` if the pool has an address for the Service.
+  package var rejection: PoolRejection? {
+    if case .rejected(let rejection) = outcome { rejection } else { nil }
+  }
+}
+
+/// Why a pool has no address for a Service.
+package enum PoolRejection: Sendable, Hashable {
+  case autoAssignDisabled
+  /// The pool is restricted to these namespaces, which are sorted.
+  case namespaceMismatch([String])
+  case labelMismatch
+  case missingFamilies([AddressFamily])
+  case full([AddressFamily], count: Int64)
+  case onlyAvoidedLeft
+  case onlyQuarantinedLeft
+  case onlyReservedLeft
+  /// All free addresses are used by Services that did not get them from this controller. The value is one of them.
+  case usedExternally(IPAddress, by: ServiceKey)
+  /// Another Service holds the only candidate address and cannot share it.
+  case held(IPAddress, by: ServiceKey, SharingConflict)
+
+  /// The change that would let the Service get an address from the pool.
+  package enum Remedy: Sendable { case addAddresses, requestPool, editPool }
+
+  /// The machine-readable reason, a human-readable description of the pool, and the fix.
+  package var details: (word: String, sentence: String, remedy: Remedy) {
+    switch self {
+    case .autoAssignDisabled:
+      ("onRequestOnly", "assigns addresses only on request (autoAssign: false)", .requestPool)
+    case .namespaceMismatch([]):
+      ("otherNamespaces", "its namespaceSelectors do not match any namespace", .editPool)
+    case .namespaceMismatch(let names):
+      (
+        "otherNamespaces",
+        "is restricted to namespace\(names.count == 1 ? "" : "s") \(names.formattedList)",
+        .editPool
+      )
+    case .labelMismatch:
+      ("otherLabels", "its serviceSelectors do not match the Service's labels", .editPool)
+    case .missingFamilies(let families):
+      ("lacksFamilies", "has no \(families.formattedList) addresses", .editPool)
+    case .full(_, let count):
+      (
+        "full", count == 1 ? "its only address is in use" : "all \(count) addresses are in use",
+        .addAddresses
+      )
+    case .onlyAvoidedLeft:
+      (
+        "onlyAvoidedLeft", "all free addresses end in .0 or .255 (avoidBuggyIPs: true)",
+        .addAddresses
+      )
+    case .onlyQuarantinedLeft:
+      ("onlyQuarantinedLeft", "all free addresses are in use by other hosts", .addAddresses)
+    case .onlyReservedLeft:
+      (
+        "onlyReservedLeft",
+        "all free addresses belong to a node, the API server or the Service network", .addAddresses
+      )
+    case .usedExternally(let address, let service):
+      ("usedExternally", "\(AllocationError.usedExternally(address, by: service))", .addAddresses)
+    case .held(let address, let holder, let conflict):
+      ("held", "\(address) is already assigned to \(holder), \(conflict)", .addAddresses)
+    }
+  }
+}
+
+extension Allocator {
+  /// Evaluates each pool by the rules of ``allocate(_:)``, for a Service that holds no address and requests no specific
+  /// address.
+  ///
+  /// Eligible pools come first, in the order in which the allocator tries them, followed by the ineligible pools. If
+  /// the Service requests a pool, only that pool is evaluated.
+  package func evaluatePools(for request: ServiceRequest) -> [PoolEvaluation] {
+    if let name = request.requestedPool {
+      return table.index(ofPool: name).map { [evaluate(pool: $0, for: request)] } ?? []
+    }
+    let all = (0..<table.poolCount).map { pool in
+      (isOpen: isEligible(pool, for: request), verdict: evaluate(pool: pool, for: request))
+    }
+    return all.filter(\.isOpen).map(\.verdict) + all.filter { !$0.isOpen }.map(\.verdict)
+  }
+
+  private func isEligible(_ pool: Int, for request: ServiceRequest) -> Bool {
+    table.pool(pool).autoAssign && (try? checkCompatibility(request, pool: pool)) != nil
+  }
+
+  private func evaluate(pool: Int, for request: ServiceRequest) -> PoolEvaluation {
+    let name = table.pool(pool).name
+    guard table.pool(pool).autoAssign || request.requestedPool != nil else {
+      return PoolEvaluation(pool: name, outcome: .rejected(.autoAssignDisabled))
+    }
+    do throws(AllocationError) {
+      let placement = try firstPlacement(for: request, in: pool)
+      return PoolEvaluation(pool: name, outcome: .available(table.addresses(at: placement)))
+    } catch {
+      return PoolEvaluation(pool: name, outcome: .rejected(rejection(error, pool: pool, request)))
+    }
+  }
+
+  /// - Parameter error: The error that ``firstPlacement(for:in:)`` threw for the pool.
+  private func rejection(
+    _ error: AllocationError, pool: Int, _ request: ServiceRequest
+  ) -> PoolRejection {
+    let expected = request.families.families
+    switch error {
+    case .namespaceNotAllowed:
+      return .namespaceMismatch(table.pool(pool).serviceAllocation?.namespaces?.sorted() ?? [])
+    case .labelsNotSelected: return .labelMismatch
+    case .held(let address, let holder, let conflict):
+      return .held(address, by: holder, conflict)
+    case .quarantined: return .onlyQuarantinedLeft
+    case .onlyReservedLeft: return .onlyReservedLeft
+    case .usedExternally(let address, let service): return .usedExternally(address, by: service)
+    case .poolMissingFamilies(_, let families):
+      return table.avoidsAny(of: pool, families) ? .onlyAvoidedLeft : .missingFamilies(families)
+    case .poolExhausted(_, let families):
+      if firstUnassigned(of: quarantined, in: pool, families) != nil { return .onlyQuarantinedLeft }
+      return table.avoidsAny(of: pool, families)
+        ? .onlyAvoidedLeft : .full(families, count: table.capacity(of: pool, families))
+    // The other errors concern requested addresses or several pools.
+    default:
+      assertionFailure("\(error) does not refer to a single pool")
+      return .full(expected, count: table.capacity(of: pool, expected))
+    }
+  }
+}

@@ -1,0 +1,187 @@
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import MetalLBAPI
+import ServiceLifecycle
+import Timekeeping
+
+/// The informers for all objects that the leader reads.
+struct ControllerInformers: Sendable {
+  let services: Informer<KubernetesAPI.Service>
+  let configuration: ConfigurationInformers
+  let states: Informer<ConfigurationState>
+  /// The speakers' reports of the addresses on their nodes, which are withheld from automatic allocation.
+  let speakerStates: Informer<ConfigurationState>
+  /// Node labels are used to find selectors that match no node and objects that select the same nodes. Node addresses
+  /// are withheld from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
+  let nodes: Informer<Node>
+  /// The Service network, which is withheld from automatic allocation.
+  let serviceCIDRs: Informer<ServiceCIDR>
+  /// The API server's addresses, which are withheld from automatic allocation.
+  let apiServerSlices: Informer<EndpointSlice>
+  /// The ConfigMap of `RetainedAddresses`.
+  let retainedAddresses: Informer<ConfigMap>
+  /// The speakers' reports of address owners and conflicts.
+  let layer2Statuses: Informer<ServiceL2Status>
+  /// The memberlist Secret without its data, or `nil` if no name is configured.
+  let memberlistSecret: Informer<Secret>?
+
+  init(
+    client: APIClient, options: ControllerOptions, time: TimeSource, logger: Logger
+  ) {
+    let compressed = ListPolicy(isCompressed: true)
+    services = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
+      $0.dropUnusedFields()
+    }
+    var informerOptions = ConfigurationInformers.Options()
+    informerOptions.watchesNamespaces = true
+    configuration = ConfigurationInformers(
+      client: client, namespace: options.namespace, configMapName: options.configMapName,
+      options: informerOptions, time: time, logger: logger)
+    states = Informer(
+      client: client, namespace: options.namespace,
+      fieldSelector: "metadata.name=\(ConfigurationStateWriter.Component.controller.name)",
+      isOptional: true,
+      time: time, logger: logger)
+    speakerStates = Informer(
+      client: client, namespace: options.namespace,
+      labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
+      logger: logger
+    ) { state in
+      state.metadata.annotations = [:]
+      state.metadata.ownerReferences = []
+      state.status?.conditions = nil
+      state.status?.errorSummary = nil
+    }
+    nodes = Informer(
+      client: client, isOptional: true, listPolicy: compressed, time: time, logger: logger
+    ) { node in
+      let (spec, addresses) = (node.spec, node.status?.addresses)
+      node = Node(
+        metadata: ObjectMeta(
+          name: node.metadata.name, uid: node.metadata.uid,
+          resourceVersion: node.metadata.resourceVersion, labels: node.metadata.labels))
+      var kept = Node.Spec()
+      // Floating IP hooks identify the machine by its provider ID.
+      kept.providerID = spec?.providerID
+      kept.podCIDRs = spec?.podCIDRs ?? spec?.podCIDR.map { [$0] }
+      if kept != Node.Spec() { node.spec = kept }
+      if let addresses {
+        node.status = Node.Status()
+        node.status?.addresses = addresses
+      }
+    }
+    serviceCIDRs = Informer(client: client, isOptional: true, time: time, logger: logger)
+    apiServerSlices = Informer(
+      client: client, namespace: OccupiedAddresses.apiServerSlice.namespace,
+      fieldSelector: OccupiedAddresses.apiServerSlice.selector, isOptional: true, time: time,
+      logger: logger)
+    retainedAddresses = Informer(
+      client: client, namespace: options.namespace,
+      fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)", isOptional: true,
+      time: time,
+      logger: logger)
+    layer2Statuses = Informer(
+      client: client, namespace: options.namespace, isOptional: true, time: time, logger: logger
+    ) { $0.dropUnusedFields() }
+    let secretName = options.memberlistSecretName
+    memberlistSecret =
+      secretName.isEmpty
+      ? nil
+      : Informer(
+        client: client, namespace: options.namespace,
+        fieldSelector: "metadata.name=\(secretName)", isOptional: true, time: time, logger: logger
+      ) { $0.data = nil }
+  }
+
+  var all: [any ServiceLifecycle.Service] {
+    let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
+    return [
+      services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, retainedAddresses,
+      layer2Statuses,
+    ]
+      + configuration.all + secrets
+  }
+
+  /// Creates the tracker that assembles the configuration from the caches.
+  func makeTracker(bgpType: String, time: TimeSource) -> ConfigurationTracker {
+    ConfigurationTracker(
+      configuration, nodes: { nodeLabels }, occupied: { occupiedAddresses },
+      retained: { RetainedAddresses.entries(of: retainedAddresses.store.values.first) },
+      bgpType: bgpType,
+      time: time)
+  }
+
+  /// Waits until ``occupiedAddresses`` is known, with a short timeout so that address assignment is not held up.
+  func waitForOccupiedAddresses(_ time: TimeSource) async throws {
+    _ = try await time.withTimeout(.seconds(5)) {
+      [nodes, speakerStates, serviceCIDRs, apiServerSlices] in
+      try await speakerStates.waitForSync()
+      try await nodes.waitForSync()
+      try await serviceCIDRs.waitForSync()
+      try await apiServerSlices.waitForSync()
+    }
+  }
+
+  /// The cluster's own addresses, limited to those that the controller has permission to read.
+  private var occupiedAddresses: OccupiedAddresses {
+    let nodes = nodes.unavailableError == nil ? nodes.store.values : []
+    var occupied = OccupiedAddresses(
+      nodes, services: services.store.snapshot.values, serviceCIDRs: serviceCIDRs.store.values,
+      apiServerSlices: apiServerSlices.store.values)
+    occupied.interfaceAddresses = NodeInterfaceAddresses(speakerStates.store.values, nodes: nodes)
+    return occupied
+  }
+
+  /// The labels of all nodes; nil while they are not known.
+  private var nodeLabels: [[String: String]]? {
+    guard nodes.hasSynced, nodes.unavailableError == nil else { return nil }
+    return nodes.store.values.map(\.metadata.labels)
+  }
+}
+
+extension ServiceL2Status {
+  /// Drops unused fields, keeping the Service, the owners of its addresses, and conflicts found before the first
+  /// announcement.
+  fileprivate mutating func dropUnusedFields() {
+    metadata.annotations = [:]
+    metadata.ownerReferences = []
+    let conflicts = status?.extensions?.conflicts?.filter { !$0.announced } ?? []
+    status?.interfaces = nil
+    status?.extensions?.conflicts = conflicts.isEmpty ? nil : conflicts
+  }
+
+  /// The Service that the object is about.
+  var announcedService: NamespacedName? {
+    guard let name = status?.serviceName, let namespace = status?.serviceNamespace else {
+      return nil
+    }
+    return NamespacedName(namespace: namespace, name: name)
+  }
+}
+
+extension KubernetesAPI.Service {
+  /// Drops unused fields. Metadata and status are kept because they are written back, except for long annotations. The
+  /// spec can be trimmed because a status write does not change it.
+  mutating func dropUnusedFields() {
+    metadata.dropLongAnnotations()
+    guard let full = spec else { return }
+    var spec = Spec(type: full.type)
+    if full.type == .loadBalancer {
+      spec.selector = full.externalTrafficPolicy == .local ? full.selector : nil
+      spec.ports = full.ports?.map { Port(protocol: $0.protocol, port: $0.port) }
+      spec.clusterIP = full.clusterIP
+      spec.ipFamilyPolicy = full.ipFamilyPolicy
+      spec.ipFamilies = full.ipFamilies
+      spec.loadBalancerIP = full.loadBalancerIP
+      spec.externalTrafficPolicy = full.externalTrafficPolicy
+    }
+    spec.clusterIPs = full.clusterIPs
+    spec.externalIPs = full.externalIPs
+    spec.loadBalancerClass = full.loadBalancerClass
+    self.spec = spec
+  }
+}

@@ -1,0 +1,82 @@
+import AsyncHTTPClient
+import ErrorText
+import FoundationEssentials
+import KubernetesAPI
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NIOSSL
+
+/// The request body of a floating IP hook call, as documented in `samples/floating-ip`.
+struct FloatingIPRequest: Codable, Hashable, Sendable {
+  var address: String
+  var node: String
+  /// The provider ID of the Node, by which the cloud identifies the machine.
+  var providerID: String?
+  var previousNode: String?
+  var number: Int64
+}
+
+/// The URL of a hook endpoint, with the headers and CAs from its Secret.
+struct FloatingIPTarget: Hashable, Sendable {
+  var url: String
+  var headers: [String: String] = [:]
+  /// PEM certificates to trust instead of the system's CAs.
+  var caBundle: String?
+}
+
+protocol FloatingIPClient: Sendable {
+  func call(_ call: FloatingIPRequest, _ target: FloatingIPTarget) async -> FloatingIPResponse
+}
+
+/// Calls hook endpoints over HTTPS. Redirects are treated as failures because the headers contain secrets.
+final class HTTPFloatingIPClient: FloatingIPClient {
+  private static let timeout = TimeAmount.seconds(10)
+  private static let maximumBodySize = 16 * 1024
+
+  private let http: HTTPClient
+
+  init() {
+    var options = HTTPClient.Configuration(
+      redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
+    options.connectionPool.retryConnectionEstablishment = false
+    http = HTTPClient(
+      eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: options)
+  }
+
+  deinit { _ = http.shutdown() }
+
+  func call(_ call: FloatingIPRequest, _ target: FloatingIPTarget) async -> FloatingIPResponse {
+    do {
+      var request = HTTPClientRequest(url: target.url)
+      request.method = .POST
+      request.headers.add(name: "Content-Type", value: "application/json")
+      for (name, value) in target.headers.sorted(by: { $0.key < $1.key }) {
+        request.headers.replaceOrAdd(name: name, value: value)
+      }
+      if let authorities = target.caBundle {
+        var tls = TLSConfiguration.makeClientConfiguration()
+        tls.trustRoots = .certificates(
+          try NIOSSLCertificate.fromPEMBytes(Array(authorities.utf8)))
+        request.tlsConfiguration = tls
+      }
+      request.body = .bytes(ByteBuffer(bytes: try JSONEncoder().encode(call)))
+      let response = try await http.execute(request, timeout: Self.timeout)
+      let body = try await response.body.collect(upTo: Self.maximumBodySize)
+      return Self.response(Int(response.status.code), Array(buffer: body))
+    } catch {
+      return .failed(error.plainText)
+    }
+  }
+
+  /// Interprets a response. The body may contain secrets, so it is never included in a message.
+  static func response(_ code: Int, _ body: [UInt8]) -> FloatingIPResponse {
+    struct Conflict: Codable { var number: Int64? }
+    switch code {
+    case 200..<300: return .accepted
+    case 409:
+      return .outdated(last: (try? JSONDecoder().decode(Conflict.self, from: Data(body)))?.number)
+    default: return .failed("the hook endpoint returned HTTP status \(code)")
+    }
+  }
+}

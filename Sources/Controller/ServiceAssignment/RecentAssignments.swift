@@ -1,0 +1,83 @@
+package import IPAllocation
+package import NetworkAddresses
+
+/// The addresses that this process assigned recently and that no speaker has announced yet.
+///
+/// Only these addresses are replaced when a speaker reports a conflict with another host, because a stolen speaker
+/// token is enough to forge such a report. Addresses that have been announced, or that an earlier process assigned, are
+/// never replaced.
+package struct RecentAssignments: Sendable {
+  /// How long an address counts as new. Speakers probe an address within ten minutes of its assignment, and a probe
+  /// takes up to 30 s.
+  private static let lifetime = Duration.seconds(640)
+  /// How long a conflict is still accepted after a speaker reports ownership. With recorded owners, a speaker writes
+  /// its status before it has probed the address.
+  private static let probeGracePeriod = Duration.seconds(5)
+  /// The maximum number of replacements for one Service within ``lifetime``.
+  package static let maximumReplacements = 8
+
+  private struct Entry {
+    var service: ServiceKey
+    var assignedAt: ContinuousClock.Instant
+    /// The time at which a speaker first reported that it owns the address.
+    var announcedAt: ContinuousClock.Instant?
+  }
+
+  private var entries: [IPAddress: Entry] = [:]
+  private var replacements: [ServiceKey: [ContinuousClock.Instant]] = [:]
+  private var lastCleanup: ContinuousClock.Instant?
+
+  package init() {}
+
+  /// Records the assignment of unshared addresses to a Service.
+  package mutating func recordAssignment(
+    _ addresses: some Sequence<IPAddress>, to service: ServiceKey, now: ContinuousClock.Instant
+  ) {
+    if now - (lastCleanup ?? now) > Self.lifetime {
+      entries = entries.filter { now - $0.value.assignedAt < Self.lifetime }
+      replacements = replacements.compactMapValues { times in
+        let recent = times.filter { now - $0 < Self.lifetime }
+        return recent.isEmpty ? nil : recent
+      }
+      lastCleanup = now
+    }
+    lastCleanup = lastCleanup ?? now
+    for address in addresses { entries[address] = Entry(service: service, assignedAt: now) }
+  }
+
+  /// Records that a speaker is announcing a Service or, if `isConfirmed` is `false`, is about to.
+  package mutating func recordAnnouncement(
+    of service: ServiceKey, _ addresses: some Sequence<IPAddress>, isConfirmed: Bool,
+    now: ContinuousClock.Instant
+  ) {
+    for address in addresses where entries[address]?.service == service {
+      if isConfirmed {
+        entries[address] = nil
+      } else if entries[address]?.announcedAt == nil {
+        entries[address]?.announcedAt = now
+      }
+    }
+  }
+
+  /// Returns whether an address was assigned to a Service recently and no speaker has reported an announcement.
+  package func isNew(_ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant)
+    -> Bool
+  {
+    guard let entry = entries[address], entry.service == service else { return false }
+    return now - entry.assignedAt < Self.lifetime
+      && entry.announcedAt.map { now - $0 < Self.probeGracePeriod } ?? true
+  }
+
+  /// Returns whether a Service's address may be replaced because another host uses it. If so, the replacement is
+  /// counted toward the limit.
+  package mutating func tryReplace(
+    _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
+  ) -> Bool {
+    guard isNew(address, of: service, now: now) else { return false }
+    let recent = (replacements[service] ?? []).filter { now - $0 < Self.lifetime }
+    guard recent.count < Self.maximumReplacements else { return false }
+    replacements[service] = recent + [now]
+    entries[address] = nil
+    return true
+  }
+}

@@ -1,0 +1,114 @@
+package import KubernetesAPI
+import MetalLBAPI
+
+/// Detects that another client keeps overwriting the load balancer status of Services, and limits how often the
+/// controller restores it.
+///
+/// A status that is overwritten only occasionally is always restored immediately. The controller backs off only when
+/// its writes are repeatedly overwritten within seconds, because more writes would then only load the API server.
+package struct StatusContentionTracker: Sendable {
+  /// What the controller should do about a status that it wants to write.
+  package struct WriteDecision: Sendable, Hashable {
+    /// How long to postpone the write. Zero means that the controller writes now.
+    package var delay = Duration.zero
+    /// Whether the Service has just become contested, so that the conflict should be reported.
+    package var isNewConflict = false
+  }
+
+  /// How long a write must remain in place before the Service is no longer contested.
+  package static let contentionWindow = Duration.seconds(300)
+  /// The number of consecutive overwrites at which the Service is contested.
+  private static let overwriteThreshold = 3
+  /// An overwrite within this time indicates a client that reacts to every write. This is also the first delay.
+  private static let reactionTime = Duration.seconds(5)
+
+  private struct Record {
+    var uid: String?
+    /// A hash of the fields that were written. A backlog creates one record for every Service.
+    var fingerprint: Int
+    var writtenAt: ContinuousClock.Instant
+    /// When the status may be restored, or `nil` if the last write is still in place.
+    var nextWrite: ContinuousClock.Instant?
+    var overwrites = 0
+    var quickOverwrites = 0
+
+    var isContested: Bool { overwrites >= overwriteThreshold }
+
+    func isExpired(at now: ContinuousClock.Instant) -> Bool {
+      now - (nextWrite ?? writtenAt) >= contentionWindow
+    }
+  }
+
+  private var records: [NamespacedName: Record] = [:]
+
+  package init() {}
+
+  /// Records a successful write. `service` is the API server's response.
+  package mutating func recordWrite(of service: Service, now: ContinuousClock.Instant) {
+    var record = Record(
+      uid: service.metadata.uid, fingerprint: Self.fingerprint(of: service), writtenAt: now)
+    if let previous = currentRecord(of: service, now: now), previous.nextWrite != nil {
+      record.overwrites = previous.overwrites
+      record.quickOverwrites = previous.quickOverwrites
+    }
+    records[service.namespacedName] = record
+  }
+
+  /// Decides when the status of a Service may be written. `service` is the version that needs the write.
+  package mutating func decideWrite(for service: Service, now: ContinuousClock.Instant)
+    -> WriteDecision
+  {
+    // The API server itself clears the status when the type changes.
+    guard service.spec?.type == .loadBalancer, var record = currentRecord(of: service, now: now),
+      record.fingerprint != Self.fingerprint(of: service)
+    else { return WriteDecision() }
+    if let nextWrite = record.nextWrite { return WriteDecision(delay: max(nextWrite - now, .zero)) }
+    record.overwrites += 1
+    record.quickOverwrites =
+      now - record.writtenAt < Self.reactionTime ? record.quickOverwrites + 1 : 0
+    let doublings = record.quickOverwrites - Self.overwriteThreshold
+    let delay =
+      doublings < 0
+      ? .zero : min(Self.reactionTime * (1 << min(doublings, 8)), Self.contentionWindow)
+    record.nextWrite = now + delay
+    records[service.namespacedName] = record
+    return WriteDecision(delay: delay, isNewConflict: record.overwrites == Self.overwriteThreshold)
+  }
+
+  /// Returns whether another client keeps overwriting the status of the Service.
+  package func isContested(_ service: Service, now: ContinuousClock.Instant) -> Bool {
+    currentRecord(of: service, now: now)?.isContested ?? false
+  }
+
+  /// Discards expired records, and returns whether any records remain.
+  package mutating func removeExpired(now: ContinuousClock.Instant) -> Bool {
+    records = records.filter { !$0.value.isExpired(at: now) }
+    return !records.isEmpty
+  }
+
+  private func currentRecord(of service: Service, now: ContinuousClock.Instant) -> Record? {
+    guard let record = records[service.namespacedName], record.uid == service.metadata.uid,
+      !record.isExpired(at: now)
+    else { return nil }
+    return record
+  }
+
+  private static func fingerprint(of service: Service) -> Int {
+    var hasher = Hasher()
+    hasher.combine(service.ingressIPs)
+    hasher.combine(service.metadata.annotations[ServiceAnnotation.allocatedFromPool.key])
+    hasher.combine(service.metadata.annotations[ServiceAnnotation.lastAddresses.key])
+    return hasher.finalize()
+  }
+}
+
+extension StatusContentionTracker {
+  /// Returns the field manager that last wrote `status.loadBalancer.ingress`, or `nil` if the field is empty.
+  ///
+  /// - Parameter service: A Service that includes `metadata.managedFields`.
+  package static func statusManager(of service: JSONValue) -> String? {
+    service[path: ["metadata", "managedFields"]]?.arrayValue?.last {
+      $0[path: ["fieldsV1", "f:status", "f:loadBalancer", "f:ingress"]] != nil
+    }?["manager"]?.stringValue
+  }
+}

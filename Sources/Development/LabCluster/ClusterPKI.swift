@@ -1,0 +1,82 @@
+internal import Cryptography
+internal import FoundationEssentials
+package import NetworkAddresses
+internal import NetworkLab
+internal import Timekeeping
+
+/// The certificates of a cluster and the kubeconfigs of its clients, stored as files in one directory.
+///
+/// | File | |
+/// |---|---|
+/// | `ca.crt` | the CA certificate, whose key is discarded |
+/// | `NAME.crt`, `NAME.key` | the certificate and key of the API server and of each account |
+/// | `NAME.conf` | a self-contained kubeconfig |
+/// | `accounts.key`, `accounts.pub` | the key pair that signs service account tokens |
+package struct ClusterPKI: Sendable {
+  private static let lifetime: Int64 = 30 * 86_400
+
+  let directory: String
+  private let authority: Certificate
+  private let key: PrivateKey
+  private let validity: Range<Int64>
+  private let server: String
+
+  /// - Parameters:
+  ///   - server: The URL of the API server. Its certificate includes the host names `kubernetes.default.svc` and
+  ///     `localhost`.
+  ///   - ipAddresses: The IP addresses of the API server.
+  package init(directory: String, server: String, addresses: [IPAddress]) throws {
+    self.directory = directory
+    try LabFiles.makeDirectory(directory, mode: 0o700)
+    let now = TimeSource.system.sinceEpoch.components.seconds
+    validity = now - 3600..<now + Self.lifetime
+    key = try PrivateKey.generateP256()
+    authority = try CertificateTemplate(
+      .authority, CertificateSubject(commonName: "lab"), validity: validity
+    ).selfSigned(with: key)
+    self.server = server
+    try LabFiles.write(authority.pem, to: "\(directory)/ca.crt")
+    var template = CertificateTemplate(
+      .server, CertificateSubject(commonName: "kube-apiserver"),
+      dnsNames: ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"],
+      validity: validity)
+    template.ipAddresses = addresses.map(\.bytes)
+    _ = try write(template, to: "api")
+    let accounts = try PrivateKey.generateP256()
+    try LabFiles.write(accounts.pem, to: "\(directory)/accounts.key", mode: 0o600)
+    try LabFiles.write(accounts.publicKeyPEM, to: "\(directory)/accounts.pub")
+  }
+
+  /// Adds an account and returns its kubeconfig, which is also written to `NAME.conf`.
+  @discardableResult
+  package func addAccount(
+    _ name: String, user: String, group: String? = nil
+  ) throws -> String {
+    let subject = CertificateSubject(
+      commonName: user, organizations: [group].compactMap(\.self))
+    let (certificate, key) = try write(
+      CertificateTemplate(.client, subject, validity: validity), to: name)
+    func encoded(_ text: String) -> String { Data(text.utf8).base64EncodedString() }
+    let text = """
+      apiVersion: v1
+      kind: Config
+      clusters: [{name: lab, cluster: {server: "\(server)", certificate-authority-data: \(encoded(authority.pem))}}]
+      users: [{name: \(name), user: {client-certificate-data: \(encoded(certificate)), client-key-data: \(encoded(key))}}]
+      contexts: [{name: lab, context: {cluster: lab, user: \(name)}}]
+      current-context: lab
+
+      """
+    try LabFiles.write(text, to: "\(directory)/\(name).conf", mode: 0o600)
+    return text
+  }
+
+  private func write(
+    _ template: CertificateTemplate, to name: String
+  ) throws -> (certificate: String, key: String) {
+    let own = try PrivateKey.generateP256()
+    let certificate = try template.signed(for: own, by: authority, key: key)
+    try LabFiles.write(certificate.pem, to: "\(directory)/\(name).crt")
+    try LabFiles.write(own.pem, to: "\(directory)/\(name).key", mode: 0o600)
+    return (certificate.pem, own.pem)
+  }
+}

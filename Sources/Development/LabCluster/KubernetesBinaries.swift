@@ -1,0 +1,57 @@
+package import NetworkLab
+
+/// The Kubernetes binaries in a single directory, as installed by `hack/kubernetes`.
+package struct KubernetesBinaries: Sendable, Hashable {
+  package let directory: String
+
+  private static let names = [
+    "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy",
+    "containerd", "containerd-shim-runc-v2", "ctr", "runc", "bridge", "host-local", "loopback",
+    "portmap",
+  ]
+
+  /// The other tools that nodes run.
+  package static let tools = [
+    RequiredTool(name: "iptables", package: "iptables"),
+    RequiredTool(name: "conntrack", package: "conntrack"),
+    RequiredTool(name: "nft", package: "nftables"), RequiredTool(name: "mount", package: "mount"),
+    RequiredTool(name: "bash", package: "bash"), RequiredTool(name: "tar", package: "tar"),
+    RequiredTool(name: "sha256sum", package: "coreutils"),
+  ]
+
+  /// An error that lists the Kubernetes binaries that are missing from a directory.
+  package struct MissingBinariesError: Error, Sendable, Hashable, CustomStringConvertible {
+    package var names: [String]
+    package var directory: String
+
+    package var description: String {
+      "Kubernetes binaries not found in \(directory): \(names.joined(separator: ", ")). "
+        + "Run hack/kubernetes to download them, or set --kubernetes to the directory that contains them."
+    }
+  }
+
+  /// - Parameter directory: The directory, or nil for `.build/kubernetes/bin` in the checkout in which this binary was
+  ///   built.
+  package init(directory: String?) throws(MissingBinariesError) {
+    let directory = directory ?? Self.defaultDirectory
+    let missing = LabRequirements.missingTools(
+      Self.names.map { RequiredTool(name: $0, package: "") }, path: [directory])
+    guard missing.isEmpty else {
+      throw MissingBinariesError(names: missing.map(\.name), directory: directory)
+    }
+    self.directory = (try? LabFiles.resolve(directory)) ?? directory
+  }
+
+  /// The lab and the tests are built in `.build/PLATFORM/CONFIGURATION`.
+  private static var defaultDirectory: String {
+    let binary = LabFiles.target(ofLink: "/proc/self/exe") ?? ""
+    let build = binary.split(separator: "/").dropLast(3).map { "/\($0)" }.joined()
+    return "\(build)/kubernetes/bin"
+  }
+
+  package func path(_ name: String) -> String { "\(directory)/\(name)" }
+
+  var environment: [String: String] {
+    ["PATH": ([directory] + LabRequirements.searchPath).joined(separator: ":"), "HOME": "/root"]
+  }
+}

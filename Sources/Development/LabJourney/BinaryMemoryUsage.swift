@@ -1,0 +1,78 @@
+internal import KubernetesAPI
+internal import NetworkLab
+
+/// The memory usage of all processes that run one binary.
+struct BinaryMemoryUsage: Sendable, Hashable {
+  /// The path of the binary inside the container, for example `/speaker`.
+  var binary: String
+  /// The usage of each process, in ascending order.
+  var processes: [Usage]
+
+  /// In bytes.
+  struct Usage: Sendable, Hashable {
+    /// The resident memory. Pages mapped from the binary are shared, but are counted for each process.
+    var residentBytes: Int
+    /// The memory that is private to the process.
+    var privateBytes: Int
+  }
+
+  /// Measures the processes in all Pods, grouped by binary.
+  static func measure(in session: LabSession) -> [BinaryMemoryUsage] {
+    let usage = ProcessUsage.measure(in: session)
+    return ProcessUsage.binaries.map { binary in
+      BinaryMemoryUsage(
+        binary: binary,
+        processes: usage.filter { $0.binary == binary }.map(\.memory)
+          .sorted { $0.residentBytes < $1.residentBytes })
+    }
+  }
+
+  /// Megabytes: `42 MB`.
+  static func format(bytes: Int) -> String { "\((bytes + 500_000) / 1_000_000) MB" }
+
+  /// `/speaker 24 MB (8 MB private), 25 MB (9 MB private)`
+  var text: String {
+    let amounts = processes.map {
+      "\(Self.format(bytes: $0.residentBytes)) (\(Self.format(bytes: $0.privateBytes)) private)"
+    }
+    return "\(binary) \(amounts.joined(separator: ", "))"
+  }
+}
+
+extension BinaryMemoryUsage.Usage {
+  /// Reads the lines `VmRSS` and `RssAnon` of proc(5) `status`, in kibibytes.
+  init?(inStatus status: String) {
+    func bytes(_ name: String) -> Int? {
+      let line = status.split(separator: "\n").first { $0.hasPrefix("\(name):") }
+      let words = line?.split(whereSeparator: \.isWhitespace) ?? []
+      return words.count > 1 ? Int(words[1]).map { $0 * 1024 } : nil
+    }
+    guard let resident = bytes("VmRSS"), let own = bytes("RssAnon") else { return nil }
+    self.init(residentBytes: resident, privateBytes: own)
+  }
+}
+
+extension LabScenario {
+  /// Measures the memory usage of all installed components.
+  func measureMemory(_ summary: inout ScenarioSummary) async throws {
+    summary.operatorMemory = try await timeline.step("measure resident memory") {
+      let binaries = BinaryMemoryUsage.measure(in: session)
+      func bytesByBinary(_ bytes: (BinaryMemoryUsage.Usage) -> Int) -> JSONValue {
+        .object(
+          JSONObject(
+            binaries.map { memory in
+              (memory.binary, .array(memory.processes.map { .integer(Int64(bytes($0))) }))
+            }))
+      }
+      return (
+        binaries.first?.processes.first?.residentBytes,
+        .init(
+          binaries.map(\.text).joined(separator: "\n"),
+          [
+            "residentBytes": bytesByBinary(\.residentBytes),
+            "ownBytes": bytesByBinary(\.privateBytes),
+          ])
+      )
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package import KubernetesAPI
+
+/// The results that a client measured over repeated failovers of an address.
+package struct FailoverResults: Sendable, Hashable {
+  /// The reason why the node lost the address.
+  package enum Cause: String, Sendable, Hashable, CaseIterable {
+    /// All of the node's processes are killed and its link is taken down.
+    case crash
+    /// The node's speaker is shut down gracefully.
+    case termination
+    /// The node's speaker is paused for a while and then resumed.
+    case pause
+  }
+
+  /// A fault during which the speakers keep running and no Service loses its address.
+  package enum Fault: String, Sendable, Hashable, CaseIterable {
+    /// The link of the node that has the address is down for 0.7 s.
+    case linkDown
+    /// The owner's kernel rejects its speaker's gossip packets for three seconds.
+    case refusal
+    /// The speaker of another node gossips at an address of the other IP family.
+    case otherFamily
+    /// The interface for an address appears on all nodes after the address was assigned.
+    case lateInterface
+  }
+
+  package struct FaultTrial: Sendable, Hashable {
+    package var fault: Fault
+    /// The requests that the client started after the fault began, and their outcomes.
+    package var attempts: Int
+    package var losses: Losses
+  }
+
+  package struct Trial: Sendable, Hashable {
+    package var cause: Cause
+    /// The time from the failure to the first frame in which another node announces the address.
+    package var timeToAnnouncement: Duration
+    /// The time from the failure to the first subsequent response that the client received.
+    package var timeToResponse: Duration
+    /// The requests that the client started while the address was moving, and their outcomes.
+    package var attempts: Int
+    package var losses: Losses
+    /// The requests lost while the address moved back.
+    package var failbackLosses: Losses
+  }
+
+  /// Requests that received no response.
+  package struct Losses: Sendable, Hashable {
+    /// No node accepted the connection, because the address had no owner.
+    package var failedToConnect = 0
+    /// The connection was open when the address moved. Its state stays behind on the old node, however fast the failover is.
+    package var interrupted = 0
+
+    package init() {}
+
+    static func + (left: Losses, right: Losses) -> Losses {
+      var sum = left
+      sum.failedToConnect += right.failedToConnect
+      sum.interrupted += right.interrupted
+      return sum
+    }
+
+    var text: String { "\(failedToConnect) failed to connect, \(interrupted) interrupted" }
+
+    /// Describes the losses together with the total number of requests.
+    func text(of attempts: Int) -> String { "\(attempts) requests, \(text)" }
+  }
+
+  package var trials: [Trial] = []
+  package var faultTrials: [FaultTrial] = []
+
+  package init() {}
+
+  package func announcementTimes(for cause: Cause) -> Distribution {
+    Distribution(trials.filter { $0.cause == cause }.map(\.timeToAnnouncement))
+  }
+
+  package func responseTimes(for cause: Cause) -> Distribution {
+    Distribution(trials.filter { $0.cause == cause }.map(\.timeToResponse))
+  }
+
+  private func attempts(_ cause: Cause) -> Int {
+    trials.filter { $0.cause == cause }.reduce(0) { $0 + $1.attempts }
+  }
+
+  private func totals(for fault: Fault) -> (rounds: Int, attempts: Int, losses: Losses) {
+    let trials = faultTrials.filter { $0.fault == fault }
+    return (
+      trials.count, trials.reduce(0) { $0 + $1.attempts },
+      trials.reduce(Losses()) { $0 + $1.losses }
+    )
+  }
+
+  package func losses(_ cause: Cause) -> Losses {
+    trials.filter { $0.cause == cause }.reduce(Losses()) { $0 + $1.losses }
+  }
+
+  package func failbackLosses(_ cause: Cause) -> Losses {
+    trials.filter { $0.cause == cause }.reduce(Losses()) { $0 + $1.failbackLosses }
+  }
+
+  package var text: String {
+    var rows: [(String, String)] = []
+    for cause in Cause.allCases where trials.contains(where: { $0.cause == cause }) {
+      let name = cause.rawValue
+      rows += [
+        ("\(name): time to announcement", announcementTimes(for: cause).text),
+        ("\(name): time to response", responseTimes(for: cause).text),
+        ("\(name): during failover", losses(cause).text(of: attempts(cause))),
+        ("\(name): during failback", failbackLosses(cause).text),
+      ]
+    }
+    for fault in Fault.allCases where faultTrials.contains(where: { $0.fault == fault }) {
+      let (rounds, attempts, losses) = totals(for: fault)
+      rows.append(
+        (fault.rawValue, "\(losses.text(of: attempts)) (rounds: \(rounds))"))
+    }
+    return TimelineText.table(rows)
+  }
+
+  package var json: JSONValue {
+    .object(
+      JSONObject(
+        Cause.allCases.map { cause -> (String, JSONValue) in
+          (
+            cause.rawValue,
+            [
+              "rounds": .integer(Int64(trials.count { $0.cause == cause })),
+              "announcedSeconds": announcementTimes(for: cause).json,
+              "answeredSeconds": responseTimes(for: cause).json,
+              "attempts": .integer(Int64(attempts(cause))),
+              "lost": .integer(Int64(losses(cause).failedToConnect)),
+              "broken": .integer(Int64(losses(cause).interrupted)),
+              "lostOnReturn": .integer(Int64(failbackLosses(cause).failedToConnect)),
+              "brokenOnReturn": .integer(Int64(failbackLosses(cause).interrupted)),
+            ]
+          )
+        }
+          + Fault.allCases.map { fault -> (String, JSONValue) in
+            let (rounds, attempts, losses) = totals(for: fault)
+            return (
+              fault.rawValue,
+              [
+                "rounds": .integer(Int64(rounds)), "attempts": .integer(Int64(attempts)),
+                "lost": .integer(Int64(losses.failedToConnect)),
+                "broken": .integer(Int64(losses.interrupted)),
+              ]
+            )
+          }))
+  }
+}
+
+/// The distribution of a duration over many trials.
+package struct Distribution: Sendable, Hashable {
+  /// The durations in ascending order.
+  package let durations: [Duration]
+
+  package init(_ durations: [Duration]) {
+    self.durations = durations.sorted()
+  }
+
+  /// Returns the shortest duration that the given fraction of the samples did not exceed, or nil if there are no
+  /// samples.
+  package func percentile(_ fraction: Double) -> Duration? {
+    guard !durations.isEmpty else { return nil }
+    let rank = Int((fraction * Double(durations.count)).rounded(.up))
+    return durations[min(max(rank, 1), durations.count) - 1]
+  }
+
+  var text: String {
+    guard let p50 = percentile(0.5), let p99 = percentile(0.99), let last = durations.last else {
+      return "-"
+    }
+    return
+      "p50 \(p50.millisecondsText), p99 \(p99.millisecondsText), max \(last.millisecondsText) (n=\(durations.count))"
+  }
+
+  var json: JSONValue {
+    func seconds(_ duration: Duration?) -> JSONValue {
+      duration.map { .double($0.roundedSeconds) } ?? .null
+    }
+    return [
+      "p50": seconds(percentile(0.5)), "p90": seconds(percentile(0.9)),
+      "p99": seconds(percentile(0.99)), "max": seconds(durations.last),
+    ]
+  }
+}

@@ -1,0 +1,101 @@
+internal import KubernetesAPI
+internal import KubernetesClient
+internal import LabCluster
+internal import MetalLBAPI
+internal import NetworkAddresses
+internal import NetworkLab
+private import Synchronization
+
+/// Switches the BGP backend on one node after another, while a client sends requests and the router's link is captured.
+extension LabScenario {
+  /// - Returns: The results of switching to FRR and of switching back.
+  func switchBackends(
+    _ address: IPAddress, _ router: LabRouter
+  ) async throws -> [RouterResults.BackendSwitch] {
+    var switches: [RouterResults.BackendSwitch] = []
+    for backend in ["frr", "native"] {
+      switches.append(
+        try await timeline.step("switch backend to \(backend)") {
+          let results = try await measureBackendSwitch(to: backend, address, router)
+          return (results, .init(results.text, results.measurements))
+        })
+    }
+    return switches
+  }
+
+  private func measureBackendSwitch(
+    to backend: String, _ address: IPAddress, _ router: LabRouter
+  ) async throws -> RouterResults.BackendSwitch {
+    let load = LoadGenerator()
+    let routes = RouteMonitor()
+    return try await router.namespace.withCapture(on: "eth0", filter: "tcp port 179") { capture in
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { [host] in try await load.run(host, "\(address)") }
+        group.addTask { try await routes.run(router, address) }
+        defer { group.cancelAll() }
+        try await load.waitForResponse()
+        _ = load.takeCounts()
+        let begin = ContinuousClock.now
+        try await setBackend(backend)
+        _ = try await waitForNextHops(
+          of: address, router, nodes: session.topology.nodes.map(\.name))
+        let elapsed = ContinuousClock.now - begin
+        try await load.waitForResponse()
+        let (attempts, losses) = load.takeCounts()
+        let sessions = CapturedSessions(in: capture.frames, with: router.configuration.address)
+        guard sessions.overlappingNodes.isEmpty,
+          sessions.counts.count == session.topology.nodes.count
+        else {
+          throw ScenarioError.failed(
+            "expected one BGP session at a time from each node, but \(sessions.counts.count) nodes connected; nodes with overlapping sessions: "
+              + sessions.overlappingNodes.sorted().map(\.description).joined(separator: ", "))
+        }
+        return RouterResults.BackendSwitch(
+          backend: backend, duration: elapsed, timeWithoutRoute: routes.longestOutage,
+          attempts: attempts,
+          losses: losses)
+      }
+    }
+  }
+
+  /// Sets the backend and waits until all speakers use it.
+  private func setBackend(_ backend: String) async throws {
+    let metalLB = objects.metalLB.metadata
+    let changed = try await client.patch(
+      MetalLB.self, metalLB.name, namespace: metalLB.namespace,
+      .merge(["spec": ["bgpBackend": .string(backend)]]))
+    @Sendable func hasCondition(_ type: String, _ status: ConditionStatus, _ object: MetalLB?)
+      -> Bool
+    {
+      object?.status?.conditions?.contains {
+        $0.type == type && $0.status == status
+          && $0.observedGeneration == changed.metadata.generation
+      } ?? false
+    }
+    _ = try await client.wait(
+      for: MetalLB.self, metalLB.name, namespace: metalLB.namespace,
+      until: "become available with the \(backend) backend"
+    ) { hasCondition("Available", .true, $0) && hasCondition("Progressing", .false, $0) }
+  }
+}
+
+/// Polls the router's route to an address.
+private final class RouteMonitor: Sendable {
+  /// The longest time without any next hop.
+  var longestOutage: Duration { state.withLock { $0 } }
+  private let state = Mutex(Duration.zero)
+
+  /// Runs until the task is cancelled.
+  func run(_ router: LabRouter, _ address: IPAddress) async throws {
+    var lastSeen = ContinuousClock.now
+    while !Task.isCancelled {
+      let now = ContinuousClock.now
+      if try await router.nextHops(of: address).isEmpty {
+        state.withLock { $0 = max($0, now - lastSeen) }
+      } else {
+        lastSeen = now
+      }
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+}

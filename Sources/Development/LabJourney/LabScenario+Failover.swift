@@ -1,0 +1,213 @@
+internal import KubernetesAPI
+internal import KubernetesClient
+internal import LabCluster
+internal import MetalLBAPI
+internal import NetworkAddresses
+internal import NetworkLab
+internal import OperatorRendering
+private import Glibc
+
+extension LabScenario {
+  /// Crashes the node that owns the address, and sends requests until another node responds.
+  func failOver(
+    _ address: String, from owner: String, _ summary: inout ScenarioSummary
+  ) async throws {
+    let (next, elapsed) = try await timeline.step("crash \(owner)") {
+      let oldMAC = try await self.owner(of: address).hardware
+      return try await host.withARPCapture {
+        capture -> ((String, Duration), Timeline.Outcome) in
+        let wall = Self.wallTime
+        let begin = ContinuousClock.now
+        try await session.cluster.crash(owner)
+        let (response, observedAt, failures) = try await host.fetchUntilSuccess(address)
+        let elapsed = observedAt - begin
+        let next = try await self.owner(of: address)
+        guard next.node != owner else {
+          throw ScenarioError.failed("\(address) still resolves to \(owner), which has crashed")
+        }
+        let announcement = capture.frames.first { frame in
+          guard let packet = ObservedARP(frame: frame.bytes), frame.time >= wall else {
+            return false
+          }
+          return packet.isGratuitous && packet.senderAddress.description == address
+            && packet.senderMAC != oldMAC
+        }
+        var text =
+          "response after \(elapsed.secondsText) and \(failures) failed requests: \(response)"
+        var measurements: JSONObject = [
+          "ownerBefore": .string(owner), "ownerAfter": .string(next.node),
+          "failoverSeconds": .double(elapsed.roundedSeconds),
+          "failedAttempts": .integer(Int64(failures)),
+        ]
+        text += "\nARP: \(address) is at \(next.hardware) (\(next.node))"
+        if let announcement {
+          let delay = announcement.time - wall
+          text += ", announced after \(delay.secondsText)"
+          measurements["firstGratuitousSeconds"] = .double(delay.roundedSeconds)
+        }
+        return ((next.node, elapsed), .init(text, measurements))
+      }
+    }
+    summary.ownerAfter = next
+    summary.failoverTime = elapsed
+  }
+
+  /// Powers the crashed node back on and waits until everything on it is running again.
+  func restartCrashedNode(_ node: String, _ address: String) async throws {
+    try await timeline.step("restart \(node)") {
+      try await restore(node)
+      _ = try await host.fetchUntilSuccess(address)
+      let owner = try await self.owner(of: address)
+      return ((), .init("ready; \(address) is at \(owner.hardware) (\(owner.node))"))
+    }
+  }
+
+  /// Powers a crashed node back on and waits until its speaker is running again.
+  ///
+  /// Until the kubelet reports the restart, the API server shows the node's Pods as they were before the crash.
+  func restore(_ node: String) async throws {
+    let last = try await speakerInstance(on: node)
+    try await session.cluster.restart(node)
+    let deadline = ContinuousClock.now + .stepTimeout
+    while true {
+      let run = try await speakerInstance(on: node)
+      if run.isReady, run.id != last.id { break }
+      guard ContinuousClock.now < deadline else {
+        throw ScenarioError.timedOut(
+          what: "the speaker on \(node) to restart", after: .stepTimeout, last: "")
+      }
+      try await Task.sleep(for: .milliseconds(200))
+    }
+    _ = try await client.wait(for: Node.self, node, until: "become ready again") {
+      $0?.condition("Ready") == .true && ($0?.spec?.taints ?? []).isEmpty
+    }
+    try await waitForSpeakers()
+  }
+
+  /// Returns the current instance of a node's speaker according to the API server.
+  private func speakerInstance(on node: String) async throws -> (id: String, isReady: Bool) {
+    let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
+    let speaker = pods.first {
+      $0.spec?.nodeName == node && $0.metadata.labels["component"] == "speaker"
+    }
+    let runs = (speaker?.status?.containerStatuses ?? []).map { "\($0.name) \($0.restartCount)" }
+    return ("\(speaker?.metadata.uid ?? "") \(runs.sorted())", speaker?.isReady ?? false)
+  }
+
+  /// Deletes the MetalLB object and checks for leftovers.
+  func uninstall(
+    _ metalLB: MetalLB, _ before: ObjectSnapshot, _ address: String,
+    _ summary: inout ScenarioSummary
+  ) async throws {
+    let left = try await timeline.step("delete MetalLB resource") {
+      let begin = ContinuousClock.now
+      try await client.delete(metalLB)
+      let left = try await waitForCleanup(of: metalLB, before)
+      let elapsed = ContinuousClock.now - begin
+      let binaries = runningBinaries()
+      guard left.isEmpty, binaries.isEmpty else {
+        let names = left.map(\.description) + binaries.map { "process \($0)" }
+        throw ScenarioError.failed(
+          "the following were not removed: \(names.sorted().joined(separator: ", "))")
+      }
+      let responders = try await host.resolve(address)
+      guard responders.isEmpty else {
+        throw ScenarioError.failed(
+          "ARP requests for \(address) still get replies from "
+            + responders.map(\.description).sorted().joined(separator: ", "))
+      }
+      // The nodes would still forward traffic for a client that has one of them in its neighbor table.
+      try await host.flushNeighbor(address)
+      guard try await host.fetch(address) == nil else {
+        throw ScenarioError.failed("\(address) is still reachable")
+      }
+      return (
+        left.count,
+        .init(
+          "removed after \(elapsed.secondsText); no objects or processes remain, and no host replies to ARP for \(address)",
+          [
+            "goneSeconds": .double(elapsed.roundedSeconds), "objectsLeft": 0, "processesLeft": 0,
+            "arpReplies": 0,
+          ])
+      )
+    }
+    summary.remainingObjectCount = left
+  }
+
+  /// Waits until everything that was created after the MetalLB object is gone. Returns the objects that remain when the
+  /// timeout expires.
+  private func waitForCleanup(
+    of metalLB: MetalLB, _ before: ObjectSnapshot
+  ) async throws -> [ObjectSnapshot.Entry] {
+    let deadline = ContinuousClock.now + .stepTimeout
+    while true {
+      let now = try await ObjectSnapshot.take(
+        client, label: Inventory.label, owner: metalLB.metadata.uid)
+      let left = now.entries.subtracting(before.entries).filter {
+        !belongsToUser($0) && !belongsToOperator($0)
+      }
+      .union(now.labeled.filter { !belongsToOperator($0) }).union(now.owned)
+      if left.isEmpty || ContinuousClock.now >= deadline { return left.sorted() }
+      try await Task.sleep(for: .milliseconds(100))
+    }
+  }
+
+  /// Returns whether the operator writes the object for its own installation, with or without a MetalLB object.
+  private func belongsToOperator(_ entry: ObjectSnapshot.Entry) -> Bool {
+    entry.kind == ConfigMap.resource.kind && entry.name.name == ObjectName.tlsSettings
+      || entry.kind == CustomResourceDefinitions.resource.kind
+  }
+
+  /// Returns whether the object belongs to the user's echo application or pool, which are kept.
+  private func belongsToUser(_ entry: ObjectSnapshot.Entry) -> Bool {
+    entry.name.namespace == ScenarioObjects.namespace
+      || entry.name == NamespacedName(name: ScenarioObjects.namespace)
+      || entry.kind == AddressPool.resource.kind || entry.name.name == RoutedObjects.name
+  }
+
+  /// Returns the names of the running controller and speaker processes. The webhook server also uses the controller
+  /// binary, but it belongs to the operator and keeps running.
+  private func runningBinaries() -> [String] {
+    var result: [String] = []
+    for process in session.topology.nodes.flatMap({ session.cluster.processes(on: $0.name) }) {
+      let words = LabFiles.arguments(ofProcess: process)
+      guard let binary = words.first, binary == "/controller" || binary == "/speaker",
+        !words.contains("--webhook-mode=onlywebhook")
+      else { continue }
+      result.append(binary)
+    }
+    return result
+  }
+
+  /// The time since the Unix epoch, from the clock that timestamps captured frames.
+  static var wallTime: Duration {
+    var now = timespec()
+    clock_gettime(CLOCK_REALTIME, &now)
+    return .seconds(now.tv_sec) + .nanoseconds(now.tv_nsec)
+  }
+}
+
+/// An ARP request and its reply in a capture.
+struct ARPExchange: Sendable, Hashable {
+  var duration: Duration
+
+  /// Finds the first request that the client's kernel sent for the address, and the first reply after it. Returns nil
+  /// unless both are present.
+  init?(_ frames: [CapturedFrame], address: String) {
+    var requestTime: Duration?
+    for frame in frames {
+      guard let packet = ObservedARP(frame: frame.bytes), !packet.isGratuitous else { continue }
+      switch packet.operation {
+      case .request where packet.targetAddress.description == address:
+        if requestTime == nil { requestTime = frame.time }
+      case .reply where packet.senderAddress.description == address:
+        if let requestTime {
+          duration = frame.time - requestTime
+          return
+        }
+      case .request, .reply, .other: continue
+      }
+    }
+    return nil
+  }
+}

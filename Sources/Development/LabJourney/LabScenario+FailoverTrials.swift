@@ -1,0 +1,301 @@
+internal import KubernetesAPI
+internal import KubernetesClient
+internal import LabCluster
+internal import NetworkAddresses
+internal import NetworkLab
+private import Glibc
+private import Synchronization
+
+/// Repeatedly takes an address away from its node, and measures the failover from packets at the client.
+///
+/// The client sends requests continuously, one connection at a time, with a connect timeout of 100 ms. A request that
+/// exceeds the timeout counts as lost. Another node has taken over when its first gratuitous ARP packet reaches the
+/// client. Only a node crash moves the address. While a speaker is restarting or paused, another speaker responds on
+/// its behalf.
+extension LabScenario {
+  /// How long a speaker stays paused after another speaker has taken over.
+  private static let pauseDuration = Duration.seconds(4)
+
+  /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each fault that
+  /// does not move the address the same number of times.
+  package func measureFailovers(
+    rounds: Int, causes: [FailoverResults.Cause] = FailoverResults.Cause.allCases,
+    faults: [FailoverResults.Fault] = FailoverResults.Fault.allCases
+  ) async throws -> FailoverResults {
+    let (address, owner) = try await installAndExpose()
+    try await waitForSpeakers()
+    var results = FailoverResults()
+    for cause in causes {
+      for round in 1...max(1, rounds) {
+        let trial = try await timeline.step("\(cause.rawValue) \(round) of \(rounds)") {
+          let trial = try await self.runFailoverTrial(cause, address, owner)
+          return (
+            trial,
+            .init(
+              "announced after \(trial.timeToAnnouncement.millisecondsText), response after \(trial.timeToResponse.millisecondsText)\nfailover: \(trial.losses.text(of: trial.attempts))\nfailback: \(trial.failbackLosses.text)"
+            )
+          )
+        }
+        results.trials.append(trial)
+      }
+    }
+    for fault in faults {
+      for round in 1...max(1, rounds) {
+        let trial = try await timeline.step("\(fault.rawValue) \(round) of \(rounds)") {
+          let trial = try await self.runFaultTrial(fault, address, owner)
+          return (
+            trial,
+            .init("no speaker exited; \(trial.losses.text(of: trial.attempts))")
+          )
+        }
+        results.faultTrials.append(trial)
+      }
+    }
+    return results
+  }
+
+  /// Performs the first steps of every scenario that measures an installation. Returns a Service's address and its
+  /// owner.
+  func installAndExpose() async throws -> (address: String, owner: String) {
+    var summary = ScenarioSummary()
+    try await waitForNodes()
+    try await installOperator()
+    _ = try await createMetalLB(&summary)
+    try await addPool()
+    try await deployEchoServer()
+    let (address, assigned) = try await exposeService(&summary)
+    return (address, try await verifyReachability(address, since: assigned, &summary))
+  }
+
+  private func runFailoverTrial(
+    _ cause: FailoverResults.Cause, _ address: String, _ owner: String
+  ) async throws -> FailoverResults.Trial {
+    let macAddress = try await self.owner(of: address).hardware
+    return try await host.withARPCapture { capture in
+      let load = LoadGenerator()
+      return try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { [host] in try await load.run(host, address) }
+        try await load.waitForResponse()
+        let speaker = try self.speakerProcessID(on: owner)
+        let (wall, begin) = (Self.wallTime, ContinuousClock.now)
+        switch cause {
+        case .crash: try await session.cluster.crash(owner)
+        case .termination: kill(speaker, SIGTERM)
+        case .pause: kill(speaker, SIGSTOP)
+        }
+        let announced =
+          cause == .crash
+          ? try await waitForAnnouncement(of: address, in: capture, after: wall) {
+            $0 != macAddress
+          } : wall
+        try await load.waitForResponse()
+        let answered = load.lastResponseTime - begin
+        var (attempts, losses) = load.takeCounts()
+        switch cause {
+        // Until then the Service also forwards to the dead echo Pod, regardless of which node has the address.
+        case .crash: try await waitForEndpoints { !$0.contains(owner) }
+        // Measure what is lost when the old owner stops. Its kubelet does not restart it.
+        case .termination:
+          try await replaceSpeaker(on: owner)
+          try await waitForExit(of: speaker)
+        case .pause: try await Task.sleep(for: Self.pauseDuration)
+        }
+        try await load.waitForResponse()
+        let late = load.takeCounts()
+        if cause != .crash { (attempts, losses) = (attempts + late.attempts, losses + late.losses) }
+        let back = Self.wallTime
+        switch cause {
+        case .crash: try await restore(owner)
+        case .termination: break
+        case .pause: kill(speaker, SIGCONT)
+        }
+        _ = try await waitForAnnouncement(of: address, in: capture, after: back) {
+          $0 == macAddress
+        }
+        try await waitForSpeakers()
+        if cause == .crash { try await waitForEndpoints { $0.contains(owner) } }
+        // The other speakers need a moment to return the address to its owner, and must not be made to take over again
+        // in the meantime.
+        try await Task.sleep(for: .seconds(2))
+        try await load.waitForResponse()
+        let failbackLosses = load.takeCounts().losses
+        group.cancelAll()
+        let responders = try await host.resolve(address)
+        guard responders == [macAddress] else {
+          throw ScenarioError.failed(
+            "expected ARP replies for \(address) only from \(macAddress), but received them from \(responders.map(\.description).sorted())"
+          )
+        }
+        return FailoverResults.Trial(
+          cause: cause, timeToAnnouncement: announced - wall, timeToResponse: answered,
+          attempts: attempts,
+          losses: losses, failbackLosses: failbackLosses)
+      }
+    }
+  }
+
+  /// Returns the time at which a matching host first announced the address.
+  private func waitForAnnouncement(
+    of address: String, in capture: PacketCapture, after wall: Duration,
+    by predicate: @escaping @Sendable (MACAddress) -> Bool
+  ) async throws -> Duration {
+    let frame = try await withThrowingTaskGroup(of: CapturedFrame?.self) { group in
+      group.addTask {
+        await capture.first { frame in
+          guard frame.time >= wall, let packet = ObservedARP(frame: frame.bytes) else {
+            return false
+          }
+          return packet.isGratuitous && packet.senderAddress.description == address
+            && predicate(packet.senderMAC)
+        }
+      }
+      group.addTask {
+        try await Task.sleep(for: .stepTimeout)
+        return nil
+      }
+      defer { group.cancelAll() }
+      return try await group.next() ?? nil
+    }
+    guard let frame else {
+      throw ScenarioError.timedOut(
+        what: "a gratuitous ARP packet for \(address)", after: .stepTimeout, last: "")
+    }
+    return frame.time
+  }
+
+  /// Waits until the set of nodes with endpoints of the Service satisfies the predicate.
+  private func waitForEndpoints(_ predicate: (Set<String>) -> Bool) async throws {
+    let end = ContinuousClock.now + .stepTimeout
+    while ContinuousClock.now < end {
+      let slices = try await client.list(EndpointSlice.self, namespace: ScenarioObjects.namespace)
+      let ready = slices.items.flatMap { $0.endpoints ?? [] }.filter {
+        $0.conditions?.ready != false
+      }
+      if predicate(Set(ready.compactMap(\.nodeName))) {
+        // Give the proxies time to read the same EndpointSlices.
+        try await Task.sleep(for: .milliseconds(200))
+        return
+      }
+      try await Task.sleep(for: .milliseconds(100))
+    }
+    throw ScenarioError.timedOut(
+      what: "the endpoints of the Service to change", after: .stepTimeout, last: "")
+  }
+
+  // MARK: Speakers
+
+  /// Returns the process ID of a node's speaker.
+  func speakerProcessID(on node: String) throws -> Int32 {
+    let speaker = session.cluster.processes(on: node).first {
+      LabFiles.arguments(ofProcess: $0).first == "/speaker"
+    }
+    guard let speaker else { throw ScenarioError.failed("no speaker is running on \(node)") }
+    return speaker
+  }
+
+  private func waitForExit(of process: Int32) async throws {
+    for _ in 0..<1500 {
+      guard let stat = try? LabFiles.read("/proc/\(process)/stat"), !stat.contains(") Z ") else {
+        return
+      }
+      try await Task.sleep(for: .milliseconds(20))
+    }
+    throw ScenarioError.timedOut(
+      what: "the speaker to exit", after: .seconds(30), last: "process \(process) is still running")
+  }
+
+  /// Makes the DaemonSet create a new Pod, which avoids the growing restart backoff.
+  func replaceSpeaker(on node: String) async throws {
+    let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
+    for pod in pods
+    where pod.spec?.nodeName == node && pod.metadata.labels["component"] == "speaker" {
+      try await client.delete(pod)
+    }
+  }
+
+  func waitForSpeakers() async throws {
+    let wanted = session.topology.nodes.count
+    _ = try await client.wait(
+      for: DaemonSet.self, "speaker", namespace: objects.operatorNamespace,
+      until: "become ready on all nodes"
+    ) { $0?.status?.numberReady == wanted }
+  }
+}
+
+/// A client that sends requests continuously.
+final class LoadGenerator: Sendable {
+  private struct State {
+    var attempts = 0
+    var losses = FailoverResults.Losses()
+    var lastResponseTime = ContinuousClock.now
+    var lastLoss: ContinuousClock.Instant?
+    var waiters: [(after: ContinuousClock.Instant, gate: CheckedContinuation<Void, Never>)] = []
+    var hasEnded = false
+  }
+
+  private let state = Mutex(State())
+
+  /// Sends requests until the task is canceled.
+  ///
+  /// - Parameter pauseDuration: The delay between requests.
+  func run(_ host: ClientHost, _ address: String, pause: Duration = .zero) async throws {
+    defer { finish() }
+    while !Task.isCancelled {
+      let begin = ContinuousClock.now
+      let outcome = (try? await host.sendRequest(address)) ?? .failedToConnect
+      if Task.isCancelled { return }
+      let ready: [CheckedContinuation<Void, Never>] = state.withLock { state in
+        state.attempts += 1
+        if case .succeeded = outcome {} else { state.lastLoss = .now }
+        switch outcome {
+        case .succeeded: break
+        case .interrupted:
+          state.losses.interrupted += 1
+          return []
+        case .failedToConnect:
+          state.losses.failedToConnect += 1
+          return []
+        }
+        state.lastResponseTime = .now
+        defer { state.waiters.removeAll { $0.after <= begin } }
+        return state.waiters.filter { $0.after <= begin }.map(\.gate)
+      }
+      for continuation in ready { continuation.resume() }
+      if pause > .zero { try await Task.sleep(for: pause) }
+    }
+  }
+
+  private func finish() {
+    let waiters = state.withLock { state in
+      state.hasEnded = true
+      defer { state.waiters = [] }
+      return state.waiters.map(\.gate)
+    }
+    for continuation in waiters { continuation.resume() }
+  }
+
+  /// Waits for a response to a request that started after this call.
+  func waitForResponse() async throws {
+    let now = ContinuousClock.now
+    await withCheckedContinuation { continuation in
+      let hasEnded = state.withLock { state in
+        if !state.hasEnded { state.waiters.append((now, continuation)) }
+        return state.hasEnded
+      }
+      if hasEnded { continuation.resume() }
+    }
+    try Task.checkCancellation()
+  }
+
+  var lastResponseTime: ContinuousClock.Instant { state.withLock { $0.lastResponseTime } }
+  /// The time of the last failed request.
+  var lastLossTime: ContinuousClock.Instant? { state.withLock { $0.lastLoss } }
+
+  /// Returns the number of requests and losses since the last call.
+  func takeCounts() -> (attempts: Int, losses: FailoverResults.Losses) {
+    state.withLock { state in
+      defer { (state.attempts, state.losses) = (0, .init()) }
+      return (state.attempts, state.losses)
+    }
+  }
+}

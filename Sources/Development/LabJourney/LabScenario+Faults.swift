@@ -1,0 +1,163 @@
+internal import KubernetesAPI
+internal import KubernetesClient
+internal import LabCluster
+internal import MetalLBAPI
+internal import NetworkAddresses
+internal import NetworkLab
+
+/// Injects network faults that must not make any speaker exit or any Service lose its address.
+extension LabScenario {
+  /// How long to wait after a fault has ended before checking that everything still works.
+  private static let recoveryTime = Duration.seconds(5)
+  /// The gossip port on all nodes.
+  private static let gossipPort = 7946
+
+  func runFaultTrial(
+    _ fault: FailoverResults.Fault, _ address: String, _ owner: String
+  ) async throws -> FailoverResults.FaultTrial {
+    let services = try await addresses()
+    var speakers = try speakerProcesses()
+    let load = LoadGenerator()
+    return try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask { [host] in try await load.run(host, address) }
+      try await load.waitForResponse()
+      _ = load.takeCounts()
+      switch fault {
+      case .linkDown:
+        try await session.cluster.setLink(of: owner, up: false)
+        try await Task.sleep(for: .milliseconds(700))
+        try await session.cluster.setLink(of: owner, up: true)
+      case .refusal:
+        try await withGossipBlocked(of: owner) { try await Task.sleep(for: .seconds(3)) }
+      case .otherFamily:
+        let node = session.topology.nodes.first { $0.name != owner }?.name ?? owner
+        try await withIPv6Gossip(node) { try await Task.sleep(for: Self.recoveryTime) }
+        speakers[node] = nil
+      case .lateInterface: try await addInterfaceAfterAssignment()
+      }
+      try await Task.sleep(for: Self.recoveryTime)
+      try await load.waitForResponse()
+      let (attempts, losses) = load.takeCounts()
+      group.cancelAll()
+      let now = try speakerProcesses()
+      for (node, process) in speakers where now[node] != process {
+        throw ScenarioError.failed("the speaker on \(node) exited")
+      }
+      for (name, before) in services {
+        let after = try await addresses()[name]
+        guard after == before else {
+          throw ScenarioError.failed(
+            "the address of Service \(name) changed from \(before) to \(after ?? "<none>")")
+        }
+      }
+      try await requireOneOwner(of: address)
+      return FailoverResults.FaultTrial(fault: fault, attempts: attempts, losses: losses)
+    }
+  }
+
+  // MARK: Faults
+
+  /// Makes a node's kernel reject the packets that its speaker sends to other speakers, like a firewall.
+  private func withGossipBlocked(of node: String, _ body: () async throws -> Void) async throws {
+    guard let namespace = session.network.nodes[node] else { return }
+    try await namespace.nft(
+      """
+      table inet lab-refusal {
+        chain output {
+          type filter hook output priority 0
+          meta l4proto { tcp, udp } th dport \(Self.gossipPort) drop
+        }
+      }
+
+      """)
+    try await body()
+    try await namespace.nft("delete table inet lab-refusal\n")
+  }
+
+  /// Restarts a node's speaker with an IPv6 address, and afterwards with its original address.
+  private func withIPv6Gossip(_ node: String, _ body: () async throws -> Void) async throws {
+    guard let namespace = session.network.nodes[node], let ip = IPAddress("fd4c:4200::6") else {
+      return
+    }
+    try await namespace.addAddress(LabAddress(ip, prefixLength: 64), to: "eth0")
+    try await session.cluster.setAddress(of: node, ip)
+    try await replaceSpeaker(on: node)
+    try await waitForSpeakers()
+    try await body()
+    try await session.cluster.setAddress(of: node, nil)
+    try await replaceSpeaker(on: node)
+    try await waitForSpeakers()
+    try await namespace.removeAddress(LabAddress(ip, prefixLength: 64), from: "eth0")
+  }
+
+  /// Assigns a Service an address that is announced only on an interface that no node has, and then adds that interface
+  /// to all nodes.
+  private func addInterfaceAfterAssignment() async throws {
+    let late = objects.lateObjects
+    _ = try await client.create(late.pool)
+    _ = try await client.create(late.advertisement)
+    let service = try await client.create(late.service)
+    func address() async throws -> String? {
+      try await client.get(
+        Service.self, service.metadata.name, namespace: service.metadata.namespace
+      ).status?.loadBalancer?.ingress?.first?.ip
+    }
+    _ = try await client.wait(
+      for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
+      until: "get an address"
+    ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
+    let assigned = try await address()
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for (name, namespace) in session.network.nodes {
+        group.addTask { [session] in
+          try await session.lab.connect(
+            LinkEnd(session.network.bridge, "x-\(name)", bridge: "lan"), LinkEnd(namespace, "ext0"))
+        }
+      }
+      try await group.waitForAll()
+    }
+    try await Task.sleep(for: Self.recoveryTime)
+    let kept = try await address()
+    guard let assigned, kept == assigned else {
+      throw ScenarioError.failed(
+        "the address of the Service changed from \(assigned ?? "<none>") to \(kept ?? "<none>") when the interface appeared"
+      )
+    }
+    _ = try await host.fetchUntilSuccess(assigned)
+    try await requireOneOwner(of: assigned)
+    try await client.delete(service)
+    try await client.delete(late.advertisement)
+    try await client.delete(late.pool)
+    for namespace in session.network.nodes.values {
+      try await namespace.ip(["link delete dev ext0"])
+    }
+  }
+
+  // MARK: Invariants
+
+  private func requireOneOwner(of address: String) async throws {
+    let responders = try await host.resolve(address)
+    guard responders.count == 1 else {
+      throw ScenarioError.failed(
+        "expected ARP replies for \(address) from one host, but received them from \(responders.map(\.description).sorted())"
+      )
+    }
+  }
+
+  private func addresses() async throws -> [String: String] {
+    let services = try await client.list(Service.self).items
+    return Dictionary(
+      services.compactMap { service in
+        service.status?.loadBalancer?.ingress?.first?.ip.map { ("\(service.namespacedName)", $0) }
+      }
+    ) { first, _ in first }
+  }
+
+  private func speakerProcesses() throws -> [String: Int32] {
+    var processes: [String: Int32] = [:]
+    for node in session.topology.nodes {
+      processes[node.name] = try speakerProcessID(on: node.name)
+    }
+    return processes
+  }
+}

@@ -1,0 +1,51 @@
+internal import KubernetesAPI
+internal import LabCluster
+internal import NetworkAddresses
+internal import NetworkLab
+
+/// Changes the kube-proxy mode in the running cluster, and then repeats the steps that involve a client.
+extension LabScenario {
+  func switchProxyMode(_ address: String) async throws {
+    let mode = session.proxyMode.other
+    try await timeline.step("switch kube-proxy mode") {
+      let begin = ContinuousClock.now
+      try await session.cluster.setProxyMode(mode)
+      for node in session.topology.nodes { try await waitForProxy(of: node.name, mode) }
+      let elapsed = ContinuousClock.now - begin
+      return (
+        (),
+        .init(
+          "all nodes use only \(mode.rawValue) rules after \(elapsed.secondsText)",
+          ["proxyMode": .string(mode.rawValue)])
+      )
+    }
+    var again = ScenarioSummary()
+    let owner = try await verifyReachability(address, since: nil, &again)
+    try await failOver(address, from: owner, &again)
+    try await restartCrashedNode(owner, address)
+  }
+
+  /// Waits until a node's proxy reports that it uses the mode, and the node's kernel has only that mode's rules.
+  private func waitForProxy(of node: String, _ mode: ProxyMode) async throws {
+    guard let namespace = session.network.nodes[node] else { return }
+    let deadline = ContinuousClock.now + .stepTimeout
+    while true {
+      let response = try await namespace.runUnchecked([
+        "curl", "--silent", "--noproxy", "*", "--max-time", "2", "http://127.0.0.1:10249/proxyMode",
+      ]).output
+      let rules = try await namespace.run(["nft", "list", "ruleset"])
+      let hasTable = rules.contains("table ip kube-proxy {")
+      let hasChain = rules.contains("chain KUBE-SERVICES {")
+      if response == mode.rawValue, hasTable == (mode == .nftables), hasChain == (mode == .iptables)
+      {
+        return
+      }
+      guard ContinuousClock.now < deadline else {
+        throw ScenarioError.timedOut(
+          what: "kube-proxy on \(node) to switch to \(mode.rawValue) mode", after: .stepTimeout,
+          last: "it reports mode \"\(response)\"")
+      }
+      try await Task.sleep(for: .milliseconds(200))
+    }
+  }
+}

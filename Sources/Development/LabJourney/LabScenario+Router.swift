@@ -1,0 +1,188 @@
+internal import KubernetesAPI
+internal import KubernetesClient
+internal import LabCluster
+internal import MetalLBAPI
+internal import NetworkAddresses
+internal import NetworkLab
+
+/// Announces a Service to a router and removes nodes. Each step is verified with the router's kernel routes and the
+/// responses that the client receives.
+extension LabScenario {
+  private var routedObjects: RoutedObjects {
+    RoutedObjects(namespace: objects.operatorNamespace, topology: session.topology)
+  }
+
+  /// Runs the steps that need a router. Afterwards all nodes are running again, and the objects are kept.
+  func runRouterSteps(_ router: LabRouter) async throws -> RouterResults {
+    let (address, timeToRoutes) = try await announce(to: router)
+    try await verifyECMP(address)
+    let nodes = session.topology.nodes.map(\.name)
+    let crash = try await measureNodeLoss(nodes[0], of: address, router, by: "crash") { node in
+      try await session.cluster.crash(node)
+    } restore: { node in
+      try await session.cluster.restart(node)
+    }
+    let last = nodes[nodes.count - 1]
+    let drain = try await measureNodeLoss(last, of: address, router, by: "drain") { node in
+      try await cordon(node, true)
+    } restore: { node in
+      try await cordon(node, false)
+    }
+    return RouterResults(
+      address: address, timeToRoutes: timeToRoutes, crash: crash, drain: drain,
+      switches: changes.contains(.backend) ? try await switchBackends(address, router) : [])
+  }
+
+  func announce(to router: LabRouter) async throws -> (IPAddress, Duration) {
+    try await timeline.step("advertise to \(router.software.title)") {
+      let objects = routedObjects
+      _ = try await create(objects.profile)
+      _ = try await create(objects.peer)
+      _ = try await create(objects.pool)
+      _ = try await create(objects.advertisement)
+      let service = try await client.create(objects.service(like: self.objects.service))
+      let (object, assigned) = try await client.wait(
+        for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
+        until: "get an address"
+      ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
+      guard let text = object?.status?.loadBalancer?.ingress?.first?.ip,
+        let address = IPAddress(text)
+      else { throw ScenarioError.failed("the Service has no address") }
+      let elapsed =
+        try await waitForNextHops(of: address, router, nodes: session.topology.nodes.map(\.name))
+        - assigned
+      try await waitForBFD()
+      return (
+        (address, elapsed),
+        .init(
+          "the route to \(address) has \(session.topology.nodes.count) next hops \(elapsed.secondsText) after the address was assigned",
+          ["address": .string(text), "routesSeconds": .double(elapsed.roundedSeconds)])
+      )
+    }
+  }
+
+  /// Waits until the BFD sessions between the nodes and the router are up, which happens seconds after the BGP
+  /// sessions.
+  private func waitForBFD() async throws {
+    let deadline = ContinuousClock.now + .stepTimeout
+    while true {
+      let sessions = try await client.list(
+        BGPSessionState.self, namespace: objects.operatorNamespace
+      ).items
+      let watched = sessions.count { $0.status?.bfdStatus == .up }
+      if watched == session.topology.nodes.count { return }
+      guard ContinuousClock.now < deadline else {
+        throw ScenarioError.timedOut(
+          what: "BFD sessions to come up on all nodes", after: .stepTimeout,
+          last: "sessions that are up: \(watched)")
+      }
+      try await Task.sleep(for: .milliseconds(100))
+    }
+  }
+
+  /// Sends requests until every node has responded.
+  private func verifyECMP(_ address: IPAddress) async throws {
+    try await timeline.step("send requests over ECMP") {
+      var responses: [String: Int] = [:]
+      let deadline = ContinuousClock.now + .stepTimeout
+      while responses.count < session.topology.nodes.count {
+        guard ContinuousClock.now < deadline else {
+          throw ScenarioError.timedOut(
+            what: "a response from every node", after: .stepTimeout,
+            last: "nodes that responded: \(responses.keys.sorted())")
+        }
+        if let response = try await host.fetch("\(address)") {
+          responses[response.node ?? "unknown", default: 0] += 1
+        }
+      }
+      let counts = responses.sorted { $0.key < $1.key }
+      return (
+        (),
+        .init(
+          "responses: " + counts.map { "\($0.value) from \($0.key)" }.joined(separator: ", "),
+          [
+            "answers": .object(
+              JSONObject(counts.map { ($0.key, .integer(Int64($0.value))) }))
+          ])
+      )
+    }
+  }
+
+  /// Removes one node while the client sends requests continuously.
+  private func measureNodeLoss(
+    _ node: String, of address: IPAddress, _ router: LabRouter, by cause: String,
+    _ leave: @escaping @Sendable (String) async throws -> Void,
+    restore: @escaping @Sendable (String) async throws -> Void
+  ) async throws -> RouterResults.NodeLoss {
+    let loss = try await timeline.step("\(cause) \(node)") {
+      let load = LoadGenerator()
+      let all = session.topology.nodes.map(\.name)
+      let loss = try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { [host] in try await load.run(host, "\(address)") }
+        defer { group.cancelAll() }
+        try await load.waitForResponse()
+        _ = load.takeCounts()
+        let begin = ContinuousClock.now
+        try await leave(node)
+        let gone = try await waitForNextHops(of: address, router, nodes: all.filter { $0 != node })
+        // Allow for connections that were already in flight to the node.
+        try await Task.sleep(for: .seconds(1))
+        try await load.waitForResponse()
+        let lastLoss = load.lastLossTime.map { max(.zero, $0 - begin) } ?? .zero
+        let (attempts, losses) = load.takeCounts()
+        return RouterResults.NodeLoss(
+          timeToWithdrawal: gone - begin, attempts: attempts, losses: losses, lossDuration: lastLoss
+        )
+      }
+      return (loss, .init(loss.text, loss.measurements))
+    }
+    try await timeline.step("restore \(node)") {
+      let begin = ContinuousClock.now
+      try await restore(node)
+      let back = try await waitForNextHops(
+        of: address, router, nodes: session.topology.nodes.map(\.name))
+      return ((), .init("next hop restored after \((back - begin).secondsText)"))
+    }
+    return loss
+  }
+
+  /// Cordons or uncordons a node, like `kubectl cordon`.
+  private func cordon(_ node: String, _ isCordoned: Bool) async throws {
+    _ = try await client.patch(
+      Node.self, node, .merge(["spec": ["unschedulable": isCordoned ? true : nil]]))
+  }
+
+  /// Waits until the router sends packets for an address to exactly these nodes.
+  func waitForNextHops(
+    of address: IPAddress, _ router: LabRouter, nodes: [String]
+  ) async throws -> ContinuousClock.Instant {
+    let wanted = Set(
+      session.topology.nodes.filter { nodes.contains($0.name) }.map(\.address.address))
+    let deadline = ContinuousClock.now + .stepTimeout
+    while true {
+      let present = try await router.nextHops(of: address)
+      if present == wanted { return .now }
+      guard ContinuousClock.now < deadline else {
+        throw ScenarioError.timedOut(
+          what: nodes.isEmpty
+            ? "the route to \(address) to be withdrawn"
+            : "a route to \(address) through \(nodes.joined(separator: ", "))",
+          after: .stepTimeout,
+          last: present.isEmpty
+            ? "the router has no route" : "the next hops are \(present.sorted())")
+      }
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+
+  /// Waits until the router has removed the route after MetalLB was uninstalled.
+  func verifyRouteWithdrawn(_ address: IPAddress, _ router: LabRouter) async throws {
+    try await timeline.step("check the router") {
+      let begin = ContinuousClock.now
+      let gone = try await waitForNextHops(of: address, router, nodes: [])
+      return (
+        (), .init("the route to \(address) was withdrawn after \((gone - begin).secondsText)")
+      )
+    }
+  }
+}

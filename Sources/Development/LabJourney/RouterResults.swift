@@ -1,0 +1,72 @@
+internal import KubernetesAPI
+package import NetworkAddresses
+
+/// A client's losses while nodes behind a router were removed.
+package struct RouterResults: Sendable, Hashable {
+  package struct NodeLoss: Sendable, Hashable {
+    /// The time from the failure until the router removed the next hop.
+    package var timeToWithdrawal: Duration
+    /// The number of requests that the client started in the meantime.
+    package var attempts: Int
+    package var losses: FailoverResults.Losses
+    /// The time from the failure until the last failed request, or zero if none failed.
+    package var lossDuration: Duration
+
+    var text: String {
+      "next hop removed after \(timeToWithdrawal.secondsText); \(losses.text(of: attempts))"
+        + (lossDuration == .zero ? "" : "; last failure after \(lossDuration.secondsText)")
+    }
+
+    var measurements: JSONObject {
+      [
+        "routedSeconds": .double(timeToWithdrawal.roundedSeconds),
+        "fetches": .integer(Int64(attempts)),
+        "lost": .integer(Int64(losses.failedToConnect)),
+        "broken": .integer(Int64(losses.interrupted)),
+        "lostSeconds": .double(lossDuration.roundedSeconds),
+      ]
+    }
+  }
+
+  /// The results of switching the BGP backend on all nodes.
+  package struct BackendSwitch: Sendable, Hashable {
+    package var backend: String
+    /// The time until all nodes had their new speakers.
+    package var duration: Duration
+    /// The longest time in which the router had no route at all.
+    package var timeWithoutRoute: Duration
+    package var attempts: Int
+    package var losses: FailoverResults.Losses
+
+    var text: String {
+      "completed after \(duration.secondsText) with no overlapping sessions; "
+        + losses.text(of: attempts)
+        + (timeWithoutRoute == .zero
+          ? "" : "; the router had no route for \(timeWithoutRoute.secondsText)")
+    }
+
+    var measurements: JSONObject {
+      [
+        "backend": .string(backend), "seconds": .double(duration.roundedSeconds),
+        "withoutRouteSeconds": .double(timeWithoutRoute.roundedSeconds),
+        "fetches": .integer(Int64(attempts)), "lost": .integer(Int64(losses.failedToConnect)),
+        "broken": .integer(Int64(losses.interrupted)),
+      ]
+    }
+  }
+
+  package var address: IPAddress
+  /// The time from address assignment until the route had all nodes as next hops.
+  package var timeToRoutes: Duration
+  package var crash: NodeLoss
+  package var drain: NodeLoss
+  package var switches: [BackendSwitch] = []
+
+  var json: JSONValue {
+    [
+      "address": .string("\(address)"), "routesSeconds": .double(timeToRoutes.roundedSeconds),
+      "crash": .object(crash.measurements), "drain": .object(drain.measurements),
+      "switches": .array(switches.map { .object($0.measurements) }),
+    ]
+  }
+}

@@ -1,0 +1,66 @@
+package import KubernetesAPI
+
+/// The results of a scenario.
+package struct ScenarioSummary: Sendable, Hashable {
+  package var address: String?
+  package var ownerBefore: String?
+  package var ownerAfter: String?
+  /// The time from the creation of the MetalLB object until it is Available.
+  package var timeToAvailable: Duration?
+  /// The time from the creation of the Service until it has an address.
+  package var timeToAddress: Duration?
+  /// The time from address assignment until the client gets its first response.
+  package var timeToReachable: Duration?
+  /// The time from the crash of the owner until the client gets a response again.
+  package var failoverTime: Duration?
+  /// The router results, or nil if the lab has no router.
+  package var router: RouterResults?
+  /// Resident memory of the operator, in bytes.
+  package var operatorMemory: Int?
+  /// The number of objects that remain after the MetalLB object was deleted.
+  package var remainingObjectCount: Int?
+
+  package init() {}
+
+  /// The results, one per line, aligned.
+  package var text: String {
+    func text(_ duration: Duration?) -> String { duration?.secondsText ?? "-" }
+    let routed = router.map {
+      [
+        ("BGP node crash", $0.crash.losses.text(of: $0.crash.attempts)),
+        ("BGP node drain", $0.drain.losses.text(of: $0.drain.attempts)),
+      ]
+        + $0.switches.map {
+          ("Switch to \($0.backend) backend", $0.losses.text(of: $0.attempts))
+        }
+    }
+    return TimelineText.table(
+      [
+        ("Service address", address ?? "-"),
+        ("Node before failover", ownerBefore ?? "-"),
+        ("Node after failover", ownerAfter ?? "-"),
+        ("Time to deploy MetalLB", text(timeToAvailable)),
+        ("Time to assign address", text(timeToAddress)),
+        ("Time to first response", text(timeToReachable)),
+        ("Failover time", text(failoverTime)),
+      ] + (routed ?? []) + [
+        ("Operator memory", operatorMemory.map(BinaryMemoryUsage.format) ?? "-"),
+        ("Objects remaining", remainingObjectCount.map(String.init) ?? "-"),
+      ])
+  }
+
+  package var json: JSONValue {
+    func seconds(_ duration: Duration?) -> JSONValue {
+      duration.map { .double($0.roundedSeconds) } ?? .null
+    }
+    func string(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
+    return [
+      "address": string(address), "ownerBefore": string(ownerBefore),
+      "ownerAfter": string(ownerAfter), "availableSeconds": seconds(timeToAvailable),
+      "addressSeconds": seconds(timeToAddress), "reachableSeconds": seconds(timeToReachable),
+      "failoverSeconds": seconds(failoverTime), "router": router?.json ?? .null,
+      "operatorMemoryBytes": operatorMemory.map { .integer(Int64($0)) } ?? .null,
+      "objectsLeft": remainingObjectCount.map { .integer(Int64($0)) } ?? .null,
+    ]
+  }
+}

@@ -1,0 +1,77 @@
+internal import Subprocess
+
+/// Runs a command to completion and captures its output.
+package enum CommandRunner {
+  /// The exit status and the output of a program. Output past a megabyte makes `run` throw.
+  package struct Result: Sendable, Hashable {
+    /// `exited(0)`, `signaled(9)`…
+    package var status: Status
+    package var output: String
+    package var error: String
+  }
+
+  package enum Status: Sendable, Hashable, CustomStringConvertible {
+    case exited(Int32)
+    case signaled(Int32)
+
+    package var isSuccess: Bool { self == .exited(0) }
+
+    package var description: String {
+      switch self {
+      case .exited(let code): "exit status \(code)"
+      case .signaled(let signal): "signal \(signal)"
+      }
+    }
+  }
+
+  /// Runs `command` and throws `LabError.commandFailed` unless it succeeds.
+  @discardableResult
+  package static func run(_ command: [String], input: String = "") async throws -> String {
+    let result = try await runUnchecked(command, input: input)
+    guard result.status.isSuccess else {
+      throw LabError.commandFailed(
+        command: command.joined(separator: " "), status: result.status.description,
+        message: result.error.trimmingTrailingNewlines)
+    }
+    return result.output
+  }
+
+  /// Runs `command`, an executable followed by its arguments, and returns the result even if it fails. Throws only if
+  /// the command cannot be started. Canceling the task kills the process with SIGKILL.
+  package static func runUnchecked(_ command: [String], input: String = "") async throws -> Result {
+    guard let name = command.first else { throw LabError.invalidName("") }
+    // Subprocess distinguishes between names and paths, whereas `env` accepts both.
+    let isPath = name.contains("/")
+    let result = try await Subprocess.run(
+      .name(isPath ? "env" : name), arguments: .init(isPath ? command : Array(command.dropFirst())),
+      environment: .inherit.updating([
+        "PATH": LabRequirements.searchPath.joined(separator: ":"), "LC_ALL": "C",
+      ]),
+      input: .inputWriter, output: .string(limit: 1 << 20), error: .string(limit: 1 << 16)
+    ) { execution in
+      // The process may exit before it has read all input. Subprocess always closes the pipe after this closure. If it
+      // writes the input itself, it may leave the pipe open and then crash this process.
+      _ = try? await execution.standardInputWriter.write(Array(input.utf8))
+    }
+    return Result(
+      status: Status(result.terminationStatus), output: result.standardOutput,
+      error: result.standardError)
+  }
+}
+
+extension CommandRunner.Status {
+  init(_ status: TerminationStatus) {
+    switch status {
+    case .exited(let code): self = .exited(code)
+    case .signaled(let signal): self = .signaled(signal)
+    }
+  }
+}
+
+extension String {
+  var trimmingTrailingNewlines: String {
+    var text = self[...]
+    while text.last?.isNewline == true { text.removeLast() }
+    return String(text)
+  }
+}

@@ -1,0 +1,150 @@
+internal import KubernetesAPI
+import Timekeeping
+
+/// The content of an event, excluding its timestamps and count.
+struct EventContent: Sendable, Hashable {
+  var object: ObjectReference
+  var type: EventType
+  var reason: String
+  var message: String
+}
+
+/// Decides whether a recorded event is created, counted or dropped. It never blocks or reads a clock.
+///
+/// - A repeated event increments the count of the existing event.
+/// - Each object is rate limited to a burst of `burst` events, plus one event per `refillInterval`.
+struct EventCorrelator {
+  typealias Instant = ContinuousClock.Instant
+
+  enum Decision: Sendable, Equatable {
+    case create(Event)
+    /// Event `name` has now happened `count` times.
+    case count(EventContent, namespace: String, name: String, count: Int, last: Timestamp)
+    /// The object has exceeded its event rate limit.
+    case drop
+  }
+
+  private struct Entry {
+    var name: String
+    var count: Int
+    var lastUsed: Instant
+  }
+
+  private struct Budget {
+    var limiter = RateLimiter(
+      burst: EventCorrelator.burst, interval: EventCorrelator.refillInterval)
+    var lastUsed: Instant
+  }
+
+  /// The idle time after which a repeated event is created anew. The API server deletes events after an hour.
+  static let entryLifetime = Duration.seconds(10 * 60)
+  static let burst = 25
+  static let refillInterval = Duration.seconds(5 * 60)
+  /// The maximum number of tracked events and objects. Beyond this, the least recently used entries are evicted.
+  static let capacity = 4096
+
+  let component: String
+  let host: String?
+  private var entries: [EventContent: Entry] = [:]
+  private var budgets: [ObjectReference: Budget] = [:]
+  private var counter: UInt64 = 0
+
+  init(component: String, host: String?) {
+    self.component = component
+    self.host = host
+  }
+
+  mutating func decide(_ content: EventContent, now: Instant, wallTime: Timestamp) -> Decision {
+    guard consumeBudget(content.object.withoutVersion, now: now) else { return .drop }
+    let content = content.withoutVersion
+    let namespace = content.namespace
+    if var entry = entries[content], entry.lastUsed.duration(to: now) < Self.entryLifetime {
+      entry.count += 1
+      entry.lastUsed = now
+      self.entries[content] = entry
+      return .count(
+        content, namespace: namespace, name: entry.name, count: entry.count, last: wallTime)
+    }
+    return .create(makeEvent(content, now: now, wallTime: wallTime))
+  }
+
+  /// Returns a replacement for an event that the server has deleted.
+  mutating func recreate(_ content: EventContent, now: Instant, wallTime: Timestamp) -> Event {
+    makeEvent(content, now: now, wallTime: wallTime)
+  }
+
+  private mutating func makeEvent(_ content: EventContent, now: Instant, wallTime: Timestamp)
+    -> Event
+  {
+    let name = nextName(content, wallTime: wallTime)
+    if entries.count >= Self.capacity { evictOldest(now: now) }
+    entries[content] = Entry(name: name, count: 1, lastUsed: now)
+    var event = Event(
+      metadata: ObjectMeta(name: name, namespace: content.namespace), involvedObject: content.object
+    )
+    event.reason = content.reason
+    event.message = content.message
+    event.type = content.type.rawValue
+    event.source = .init(component: component, host: host)
+    event.reportingComponent = component
+    event.reportingInstance = host ?? ""
+    event.firstTimestamp = wallTime
+    event.lastTimestamp = wallTime
+    event.count = 1
+    return event
+  }
+
+  /// Returns the object's name with a unique suffix: the time in nanoseconds, as in other Kubernetes components, with a
+  /// counter in the last digits.
+  private mutating func nextName(_ content: EventContent, wallTime: Timestamp) -> String {
+    counter += 1
+    let number = UInt64(bitPattern: wallTime.microseconds) &* 1000 &+ counter % 1000
+    let suffix = ".\(String(number, radix: 16))"
+    let object = content.object.name ?? ""
+    // Names are limited to 253 characters (RFC 1123 subdomain).
+    return String(object.prefix(253 - suffix.count)) + suffix
+  }
+
+  private mutating func consumeBudget(_ object: ObjectReference, now: Instant) -> Bool {
+    var budget = budgets[object] ?? Budget(lastUsed: now)
+    budget.lastUsed = now
+    let isAllowed = budget.limiter.tryAcquire(at: now)
+    if budgets[object] == nil, budgets.count >= Self.capacity {
+      budgets = budgets.filter { $0.value.lastUsed.duration(to: now) < Self.refillInterval }
+      if budgets.count >= Self.capacity { budgets = [:] }
+    }
+    budgets[object] = budget
+    return isAllowed
+  }
+
+  private mutating func evictOldest(now: Instant) {
+    entries = entries.filter { $0.value.lastUsed.duration(to: now) < Self.entryLifetime }
+    guard entries.count >= Self.capacity else { return }
+    let times = entries.values.map(\.lastUsed).sorted()
+    let median = times[times.count / 2]
+    entries = entries.filter { $0.value.lastUsed >= median }
+    if entries.count >= Self.capacity { entries = [:] }
+  }
+}
+
+extension EventContent {
+  /// The namespace of the event: that of its object, or `default` if the object is cluster-scoped.
+  var namespace: String {
+    object.namespace.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
+  }
+
+  /// A copy without the resource version, so that events about different versions of an object compare equal.
+  var withoutVersion: EventContent {
+    var content = self
+    content.object = object.withoutVersion
+    return content
+  }
+}
+
+extension ObjectReference {
+  var withoutVersion: ObjectReference {
+    var reference = self
+    reference.resourceVersion = nil
+    return reference
+  }
+}

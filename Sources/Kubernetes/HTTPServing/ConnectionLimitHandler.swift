@@ -1,0 +1,120 @@
+import ErrorText
+import Glibc
+package import Logging
+package import NIOCore
+
+/// Enforces ``ConnectionLimits`` on a listening socket, so that a host that opens many connections cannot exhaust the
+/// process's file descriptors. The speaker needs descriptors for its packet sockets, and Swift's thread pool, which
+/// reads its threads' state from files, aborts the process if none are left.
+///
+/// It also catches per-connection errors, which the server would otherwise treat as a failure of the listening socket.
+package final class ConnectionLimitHandler: ChannelDuplexHandler {
+  package typealias InboundIn = any Channel
+  package typealias InboundOut = any Channel
+  package typealias OutboundIn = Never
+  package typealias OutboundOut = Never
+
+  private var table: ConnectionTable
+  /// All connections, including those that are being closed.
+  private var channels: [UInt64: any Channel] = [:]
+  /// The number of open connections at which accepting pauses until a connection closes.
+  private let maximumOpenChannels: Int
+  private let logger: Logger
+  private var isFull = false
+  private var isAcceptPaused = false
+
+  private init(_ limits: ConnectionLimits, logger: Logger) {
+    let limits = limits.scaled(toDescriptorLimit: Self.descriptorLimit)
+    table = ConnectionTable(limits)
+    maximumOpenChannels = limits.total * 5 / 4
+    self.logger = logger
+  }
+
+  private static var descriptorLimit: Int {
+    var limit = rlimit()
+    guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return 1024 }
+    return Int(clamping: limit.rlim_cur)
+  }
+
+  /// Installs the gate as the first handler of a listening socket, and an error handler after the accept handler.
+  package static func install(
+    on channel: any Channel, _ limits: ConnectionLimits, logger: Logger
+  ) async {
+    let installed = channel.eventLoop.submit {
+      let pipeline = channel.pipeline.syncOperations
+      try pipeline.addHandler(ConnectionLimitHandler(limits, logger: logger), position: .first)
+      // This is SwiftNIO's name for the handler that sets up accepted connections.
+      let setup = try pipeline.context(name: "AcceptHandler")
+      try pipeline.addHandler(
+        ConnectionErrorHandler(logger: logger), position: .after(setup.handler))
+    }
+    do {
+      try await installed.get()
+    } catch {
+      // The socket is already closed.
+      logger.debug("cannot apply the connection limit", error: error)
+    }
+  }
+
+  package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    let channel = unwrapInboundIn(data)
+    let client = channel.remoteAddress?.clientIP ?? ""
+    let (id, evictedID) = table.add(from: client)
+    channels[id] = channel
+    let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
+    channel.closeFuture.hop(to: context.eventLoop).whenComplete { _ in
+      bound.value.gate.removeConnection(id, from: client, bound.value.context)
+    }
+    if let evictedID, let old = channels[evictedID] {
+      if !isFull {
+        logger.warning(
+          "too many connections; closing the oldest ones",
+          metadata: ["client": "\(client)"])
+      }
+      isFull = true
+      old.close(promise: nil)
+    } else if table.count <= 1 {
+      isFull = false
+    }
+    context.fireChannelRead(data)
+  }
+
+  private func removeConnection(_ id: UInt64, from client: String, _ context: ChannelHandlerContext)
+  {
+    channels[id] = nil
+    table.remove(id, from: client)
+    guard isAcceptPaused, channels.count < maximumOpenChannels else { return }
+    isAcceptPaused = false
+    context.read()
+  }
+
+  package func read(context: ChannelHandlerContext) {
+    isAcceptPaused = channels.count >= maximumOpenChannels
+    if !isAcceptPaused { context.read() }
+  }
+}
+
+/// Handles errors that concern one connection.
+private final class ConnectionErrorHandler: ChannelInboundHandler {
+  typealias InboundIn = any Channel
+  typealias InboundOut = any Channel
+
+  private let logger: Logger
+
+  init(logger: Logger) { self.logger = logger }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    logger.debug("cannot set up a connection", error: error)
+  }
+}
+
+extension SocketAddress {
+  /// The IP address without the port. An IPv4-mapped address is converted to IPv4 so that it identifies the same
+  /// client.
+  fileprivate var clientIP: String {
+    let text = ipAddress ?? ""
+    let mapped = "::ffff:"
+    return text.hasPrefix(mapped) && text.contains(".")
+      ? String(text.dropFirst(mapped.count)) : text
+  }
+}

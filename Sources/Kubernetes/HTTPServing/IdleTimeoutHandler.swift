@@ -1,0 +1,20 @@
+import NIOCore
+
+/// Closes a connection that makes no progress within the idle timeout, including one whose client does not read the
+/// response.
+final class IdleTimeoutHandler: ChannelInboundHandler, RemovableChannelHandler {
+  typealias InboundIn = Any
+  typealias InboundOut = Any
+
+  /// The handlers of a connection, in order.
+  static func handlers(_ idleTimeout: Duration) -> [any RemovableChannelHandler] {
+    [IdleStateHandler(allTimeout: TimeAmount(idleTimeout)), IdleTimeoutHandler()]
+  }
+
+  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    guard event is IdleStateHandler.IdleStateEvent else {
+      return context.fireUserInboundEventTriggered(event)
+    }
+    context.close(promise: nil)
+  }
+}

@@ -1,0 +1,150 @@
+extension JSONValue: Encodable {
+  /// Encodes a typed value as JSON. `nil` optionals are omitted, and members are in declaration order.
+  package init(encoding value: some Encodable) throws {
+    self = try JSONText(parsing: JSONByteEncoder.bytes(of: value)).value
+  }
+
+  package func encode(to encoder: any Encoder) throws {
+    guard let output = encoder as? JSONByteEncoder else {
+      throw EncodingError.invalidValue(
+        self,
+        .init(
+          codingPath: encoder.codingPath, debugDescription: "JSONValue can only be encoded as JSON")
+      )
+    }
+    write(to: &output.bytes)
+  }
+}
+
+/// Writes typed values straight to JSON text. Each value uses one container, as synthesized conformances do.
+final class JSONByteEncoder: Encoder {
+  fileprivate var bytes: [UInt8] = []
+  /// The bracket that ends the container of the current value.
+  private var closingBracket: UInt8?
+
+  var codingPath: [any CodingKey] { [] }
+  var userInfo: [CodingUserInfoKey: Any] { [:] }
+
+  static func bytes(of value: some Encodable) throws -> [UInt8] {
+    let output = JSONByteEncoder()
+    output.bytes.reserveCapacity(960)
+    try output.encode(value)
+    return output.bytes
+  }
+
+  func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
+    open("{", "}")
+    return KeyedEncodingContainer(JSONKeyedEncodingContainer(output: self))
+  }
+
+  func unkeyedContainer() -> any UnkeyedEncodingContainer {
+    open("[", "]")
+    return JSONUnkeyedEncodingContainer(output: self)
+  }
+
+  func singleValueContainer() -> any SingleValueEncodingContainer { self }
+
+  private func open(_ opening: Unicode.Scalar, _ closing: Unicode.Scalar) {
+    if self.closingBracket == nil { bytes.append(UInt8(ascii: opening)) }
+    self.closingBracket = UInt8(ascii: closing)
+  }
+
+  /// Begins an element of an array, or with a name a member of an object.
+  fileprivate func beginElement(_ name: String? = nil) -> JSONByteEncoder {
+    let last = bytes.last
+    if last != UInt8(ascii: "{"), last != UInt8(ascii: "[") { bytes.append(UInt8(ascii: ",")) }
+    if let name {
+      encode(name)
+      bytes.append(UInt8(ascii: ":"))
+    }
+    return self
+  }
+}
+
+extension JSONByteEncoder: SingleValueEncodingContainer {
+  func encodeNil() { JSONValue.null.write(to: &bytes) }
+  func encode(_ value: Bool) { JSONValue.bool(value).write(to: &bytes) }
+  func encode(_ value: String) { JSONValue.string(value).write(to: &bytes) }
+  func encode(_ value: Double) { JSONValue.double(value).write(to: &bytes) }
+  func encode(_ value: Float) { encode(Double(value)) }
+  func encode(_ value: Int) throws { try encodeInteger(value) }
+  func encode(_ value: Int8) throws { try encodeInteger(value) }
+  func encode(_ value: Int16) throws { try encodeInteger(value) }
+  func encode(_ value: Int32) throws { try encodeInteger(value) }
+  func encode(_ value: Int64) throws { try encodeInteger(value) }
+  func encode(_ value: UInt) throws { try encodeInteger(value) }
+  func encode(_ value: UInt8) throws { try encodeInteger(value) }
+  func encode(_ value: UInt16) throws { try encodeInteger(value) }
+  func encode(_ value: UInt32) throws { try encodeInteger(value) }
+  func encode(_ value: UInt64) throws { try encodeInteger(value) }
+
+  func encode<Value: Encodable>(_ value: Value) throws {
+    let (outer, start) = (closingBracket, bytes.count)
+    closingBracket = nil
+    defer { closingBracket = outer }
+    if Value.self == [String: String].self, let strings = value as? [String: String] {
+      // Sort the keys so that the output is deterministic.
+      open("{", "}")
+      for (name, text) in strings.sorted(by: { $0.key < $1.key }) {
+        beginElement(name).encode(text)
+      }
+    } else {
+      try value.encode(to: self)
+    }
+    if bytes.count == start { open("{", "}") }
+    if let closingBracket { bytes.append(closingBracket) }
+  }
+
+  private func encodeInteger(_ value: some FixedWidthInteger) throws {
+    guard let integer = Int64(exactly: value) else {
+      throw EncodingError.invalidValue(
+        value,
+        .init(codingPath: [], debugDescription: "\(value) does not fit in a signed 64-bit integer"))
+    }
+    JSONValue.integer(integer).write(to: &bytes)
+  }
+}
+
+private struct JSONKeyedEncodingContainer<Key: CodingKey>: KeyedEncodingContainerProtocol {
+  let output: JSONByteEncoder
+  var codingPath: [any CodingKey] { [] }
+
+  func encodeNil(forKey key: Key) { output.beginElement(key.stringValue).encodeNil() }
+  func encode(_ value: String, forKey key: Key) {
+    output.beginElement(key.stringValue).encode(value)
+  }
+  func encode(_ value: some Encodable, forKey key: Key) throws {
+    try output.beginElement(key.stringValue).encode(value)
+  }
+
+  func nestedContainer<Nested: CodingKey>(
+    keyedBy type: Nested.Type, forKey key: Key
+  ) -> KeyedEncodingContainer<Nested> { nestingIsUnsupported() }
+  func nestedUnkeyedContainer(forKey key: Key) -> any UnkeyedEncodingContainer {
+    nestingIsUnsupported()
+  }
+  func superEncoder() -> any Encoder { nestingIsUnsupported() }
+  func superEncoder(forKey key: Key) -> any Encoder { nestingIsUnsupported() }
+}
+
+private struct JSONUnkeyedEncodingContainer: UnkeyedEncodingContainer {
+  let output: JSONByteEncoder
+  var count = 0
+  var codingPath: [any CodingKey] { [] }
+
+  mutating func encodeNil() throws { try encode(JSONValue.null) }
+  mutating func encode(_ value: some Encodable) throws {
+    count += 1
+    try output.beginElement().encode(value)
+  }
+
+  func nestedContainer<Nested: CodingKey>(
+    keyedBy type: Nested.Type
+  ) -> KeyedEncodingContainer<Nested> { nestingIsUnsupported() }
+  func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer { nestingIsUnsupported() }
+  func superEncoder() -> any Encoder { nestingIsUnsupported() }
+}
+
+private func nestingIsUnsupported() -> Never {
+  preconditionFailure("manually nested containers and encoders are not supported")
+}

@@ -1,0 +1,66 @@
+/// Bounds how far aliases can expand a YAML text.
+///
+/// If each anchor refers to the previous anchor several times, a small text expands to more values than fit in memory
+/// ("billion laughs") before the reader can count them. Anchors and aliases are therefore counted in the raw text: `a`
+/// aliases of `l` anchors expand to at most `(a / l)^l` values. Matches in comments and strings are also counted, which
+/// matters only if there are many of them.
+package struct YAMLAliasGuard {
+  private var anchorCount = 0
+  private var aliasCount = 0
+
+  private static let maximumExpansion = 1e7
+
+  package init(_ text: String) {
+    var previous = UInt8(ascii: " ")
+    var sign: UInt8 = 0
+    for byte in text.utf8 {
+      if sign != 0, Self.isAnchorCharacter(byte) {
+        if sign == UInt8(ascii: "&") { anchorCount += 1 } else { aliasCount += 1 }
+      }
+      sign =
+        byte == UInt8(ascii: "&") || byte == UInt8(ascii: "*")
+        ? Self.canPrecedeValue(previous) ? byte : 0 : 0
+      previous = byte
+    }
+  }
+
+  /// Whether the text can be read safely.
+  package var isWithinLimit: Bool {
+    // Fewer levels with more aliases each may expand further.
+    (1...max(1, min(anchorCount, aliasCount))).allSatisfy { levels in
+      Self.power(Double(aliasCount) / Double(levels), min(levels, anchorCount))
+        <= Self.maximumExpansion
+    }
+  }
+
+  private static func power(_ base: Double, _ exponent: Int) -> Double {
+    var result = 1.0
+    var square = base
+    var rest = exponent
+    while rest > 0 {
+      if rest & 1 == 1 { result *= square }
+      square *= square
+      rest >>= 1
+    }
+    return result
+  }
+
+  /// Values start after white space, brackets, commas and colons.
+  private static func canPrecedeValue(_ byte: UInt8) -> Bool {
+    switch byte {
+    case 0x09, 0x0A, 0x0D, 0x20, UInt8(ascii: "["), UInt8(ascii: "{"), UInt8(ascii: ","),
+      UInt8(ascii: ":"):
+      true
+    default: false
+    }
+  }
+
+  private static func isAnchorCharacter(_ byte: UInt8) -> Bool {
+    switch byte {
+    case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
+      UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "-"), UInt8(ascii: "_"), 0x80...:
+      true
+    default: false
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import KubernetesAPI
+import OperatorRendering
+
+/// The annotations that record what the operator applied to an object.
+///
+/// Mutating admission can change any field of an object, so the stored object does not show what was applied. Admission
+/// runs after the API server has updated `managedFields`, and does not change the owner of a field. An object is
+/// therefore up to date if the same content was applied last and no other client has taken over a field since.
+enum AppliedAnnotations {
+  private static let hashAnnotation = "metallb.io/applied-hash"
+
+  /// Returns the object with the annotations added.
+  static func annotated(_ object: RenderedObject) -> JSONValue {
+    var value = object.value
+    value[path: ["metadata", "annotations", hashAnnotation]] = .string(hash(of: object))
+    if let image = image(of: object) {
+      value[path: ["metadata", "annotations", AppliedImage.annotation]] = .string(image)
+    }
+    return value
+  }
+
+  /// Returns whether the live object results from applying `object`, with or without changes by admission.
+  ///
+  /// - Parameter wasApplied: Whether this process applied `object` last, in case a policy removes the annotations.
+  static func isCurrent(_ live: LiveObject, _ object: RenderedObject, wasApplied: Bool) -> Bool {
+    let manager = FieldManager.objects
+    // Objects that earlier versions applied have no annotations, and are not rewritten only to add them.
+    if AppliedState.isCurrent(live.value, desired: object.value, manager: manager) { return true }
+    let applied = annotated(object)
+    let hash = applied[path: ["metadata", "annotations", hashAnnotation]]?.stringValue
+    guard live.metadata.annotations[hashAnnotation].map({ $0 == hash }) ?? wasApplied else {
+      return false
+    }
+    // Compare only the ownership of the fields, by substituting the applied values for the stored values.
+    var unmutated = applied
+    let path = ["metadata", "managedFields"]
+    unmutated[path: path] = live.value[path: path]
+    return AppliedState.isCurrent(unmutated, desired: applied, manager: manager)
+  }
+
+  /// Returns the image of a DaemonSet's main container, or `nil` for other kinds.
+  static func image(of object: RenderedObject) -> String? {
+    guard object.resource == DaemonSet.resource else { return nil }
+    return object.value[path: ["spec", "template", "spec", "containers"]]?[0]?["image"]?.stringValue
+  }
+
+  private static func hash(of object: RenderedObject) -> String {
+    String(sorted(object.value).jsonBytes.stableHash, radix: 16)
+  }
+
+  /// Sorts the members of all objects, because the order of a Swift dictionary differs between processes.
+  private static func sorted(_ value: JSONValue) -> JSONValue {
+    if let items = value.arrayValue { return .array(items.map(sorted)) }
+    guard let members = value.objectValue else { return value }
+    var object = JSONObject(members.map { ($0.key, sorted($0.value)) })
+    object.sort()
+    return .object(object)
+  }
+}

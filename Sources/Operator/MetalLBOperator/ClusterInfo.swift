@@ -1,0 +1,107 @@
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+import OperatorRendering
+import WebhookServer
+
+/// The cluster properties that rendering depends on. They are read once. The cluster's version and TLS settings can
+/// change at runtime and are watched elsewhere.
+struct ClusterInfo: Sendable, Hashable {
+  var platform: Platform
+  /// `nil` when unknown.
+  var version: KubernetesVersion?
+  var apiServerPorts: [Int]
+  /// The owner of cluster-scoped objects when the operator started.
+  var clusterOwner: OwnerReference?
+  /// The operator's Deployment, which owns the operator's own objects. Nil when the operator runs without one.
+  var deployment: OwnerReference?
+  /// The cluster-wide TLS settings of OpenShift. Nil on other platforms, or if there are no such settings.
+  var tls: OperatorEnvironment.TLSOptions?
+
+  /// Reads the properties from the API server. A property that has a default uses it if access is forbidden.
+  /// - Throws: `KubernetesError` if the platform cannot be determined.
+  static func read(
+    _ client: APIClient, environment: OperatorEnvironment
+  ) async throws -> ClusterInfo {
+    let groups = try await client.getJSON("/apis")["groups"]?.arrayValue ?? []
+    let platform = Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue })
+    return ClusterInfo(
+      platform: platform, version: KubernetesVersion(try await client.getJSON("/version")),
+      apiServerPorts: try await apiServerPorts(client, environment),
+      clusterOwner: try await clusterOwner(client, environment),
+      deployment: try await deployment(client, environment),
+      tls: platform == .openshift ? try await tls(client) : nil)
+  }
+
+  private static func tls(_ client: APIClient) async throws -> OperatorEnvironment.TLSOptions? {
+    let profile: JSONValue? = try await ifReadable {
+      try await client.get(TLSProfile.resource, TLSProfile.objectName)
+    }
+    return profile.map(TLSProfile.options)
+  }
+
+  /// The ports of the API server's endpoints, which a network policy has to open for the controller.
+  private static func apiServerPorts(
+    _ client: APIClient, _ environment: OperatorEnvironment
+  ) async throws -> [Int] {
+    let slice: EndpointSlice? = try await ifReadable {
+      try await client.get(EndpointSlice.self, "kubernetes", namespace: "default")
+    }
+    return environment.apiServerPorts(discovered: (slice?.ports ?? []).compactMap(\.port))
+  }
+
+  /// Returns the owner of cluster-scoped objects.
+  ///
+  /// This is the namespace if it is part of the manifest, because uninstalling deletes it. Helm and manifests without a
+  /// Namespace keep the namespace. The owner is then the operator's webhook configuration, which is also cluster-scoped.
+  static func clusterOwner(
+    _ client: APIClient, _ environment: OperatorEnvironment
+  ) async throws -> OwnerReference? {
+    let target = InjectionTarget.validatingWebhooks(
+      environment.names(WebhookServerNames.operator.configuration))
+    let registration: JSONValue? = try await ifReadable {
+      try await client.get(target.resource, target.name)
+    }
+    let namespace: Namespace? = try await ifReadable {
+      try await client.get(Namespace.self, environment.namespace)
+    }
+    let marker = Installation.namespaceMarker
+    if let metadata = try registration?["metadata"]?.decode(ObjectMeta.self),
+      metadata.labels["app.kubernetes.io/managed-by"] == "Helm"
+        || namespace?.metadata.labels[marker.key] != marker.value
+    {
+      return OwnerReference(
+        apiVersion: target.resource.apiVersion, kind: target.resource.kind, name: target.name,
+        uid: metadata.uid ?? "")
+    }
+    return namespace?.ownerReference(controller: false, blockOwnerDeletion: false)
+  }
+
+  private static func deployment(
+    _ client: APIClient, _ environment: OperatorEnvironment
+  ) async throws -> OwnerReference? {
+    // Both exist during an upgrade with OLM, which then deletes the second Deployment.
+    for name in [
+      OperatorDeployment.bundleDeploymentName, environment.names(OperatorDeployment.name),
+    ] {
+      let deployment: Deployment? = try await ifReadable {
+        try await client.get(Deployment.self, name, namespace: environment.namespace)
+      }
+      if let deployment {
+        return deployment.ownerReference(controller: false, blockOwnerDeletion: false)
+      }
+    }
+    return nil
+  }
+
+  /// Runs a request, and returns `nil` if the object is missing or access is forbidden.
+  private static func ifReadable<Value>(
+    _ body: () async throws -> Value
+  ) async throws -> Value? {
+    do {
+      return try await body()
+    } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
+      return nil
+    }
+  }
+}

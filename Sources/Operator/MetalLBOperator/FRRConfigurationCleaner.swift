@@ -1,0 +1,133 @@
+import ErrorText
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import MetalLBAPI
+import OperatorRendering
+import Synchronization
+
+/// Deletes the speakers' `FRRConfiguration metallb-NODE` objects once a backend other than frr-k8s is in use.
+/// Otherwise, FRR would keep its sessions alongside those of the speakers.
+///
+/// Each of our speakers deletes the object for its own node before it starts its own sessions, so the other nodes keep
+/// announcing. This type deletes the remaining objects after the last speaker of the old backend has exited. Upstream
+/// speakers do not delete any, so with them the sweep also runs before the first speaker of the new backend starts. It
+/// also runs when there is no MetalLB resource.
+final class FRRConfigurationCleaner: Sendable {
+  private let client: APIClient
+  /// The operator's namespace.
+  private let namespace: String
+  /// Whether to sweep before the rollout, because the new speakers do not delete the old speakers' objects.
+  private let sweepsBeforeRollout: Bool
+  private let logger: Logger
+  private let state: Mutex<State>
+
+  private struct State {
+    /// The frr-k8s namespaces that remain to be searched.
+    var pending: Set<String>
+    /// The namespaces in which an earlier MetalLB object may have put FRRConfigurations. Used only without a MetalLB
+    /// object.
+    var configured: Set<String>
+  }
+
+  /// - Parameters:
+  ///   - namespace: The operator's namespace, which may contain objects from before a restart.
+  ///   - external: The namespace of an frr-k8s installation that the operator does not manage.
+  ///   - sweepsBeforeRollout: Whether to sweep before the rollout, because the new speakers do not delete the old speakers'
+  ///     objects.
+  init(
+    client: APIClient, namespace: String, external: String?, sweepsBeforeRollout: Bool,
+    logger: Logger
+  ) {
+    self.sweepsBeforeRollout = sweepsBeforeRollout
+    self.client = client
+    self.namespace = namespace
+    self.logger = logger
+    state = Mutex(State(pending: [namespace], configured: Set([external].compactMap(\.self))))
+  }
+
+  /// - Parameters:
+  ///   - speaker: The DaemonSet of the running speakers.
+  ///   - backend: The backend that the speakers are going to use.
+  ///   - target: The namespace in which they will create FRRConfigurations, if any.
+  func run(
+    replacing speaker: DaemonSet?, for backend: BGPBackend, targetNamespace target: String?
+  ) async throws {
+    recordNamespace(of: speaker)
+    if let target { state.withLock { _ = $0.pending.insert(target) } }
+    guard sweepsBeforeRollout, backend == .native || backend == .frr else { return }
+    try await sweepAll(isFinal: false)
+  }
+
+  /// Runs the final sweep. Call this after the rollout of the speakers has completed.
+  func finish(for backend: BGPBackend) async throws {
+    guard backend == .native || backend == .frr else { return }
+    try await sweepAll(isFinal: true)
+  }
+
+  /// Runs the sweep when there is no MetalLB resource.
+  ///
+  /// - Parameters:
+  ///   - speaker: The last known DaemonSet of the speakers.
+  ///   - isFinal: Whether the last speaker has exited.
+  func runWithoutBackend(replacing speaker: DaemonSet?, isFinal: Bool) async throws {
+    recordNamespace(of: speaker)
+    state.withLock { state in
+      state.pending.formUnion(state.configured)
+      state.configured = []
+    }
+    try await sweepAll(isFinal: isFinal)
+  }
+
+  /// Records the namespace of the speakers' objects for frr-k8s.
+  private func recordNamespace(of speaker: DaemonSet?) {
+    guard let speaker else { return }
+    switch BGPBackend(speaker: speaker) {
+    case .native, .frr, nil: return
+    case .frrK8s, .frrK8sExternal:
+      let named = Self.frrK8sNamespace(of: speaker) ?? namespace
+      state.withLock { _ = $0.pending.insert(named) }
+    }
+  }
+
+  private func sweepAll(isFinal: Bool) async throws {
+    for namespace in state.withLock({ $0.pending }).sorted() {
+      try await sweep(namespace)
+      if isFinal { state.withLock { _ = $0.pending.remove(namespace) } }
+    }
+  }
+
+  private func sweep(_ namespace: String) async throws {
+    do {
+      let list = try await client.list(FRRConfiguration.self, namespace: namespace)
+      for object in list.items where Self.isWrittenBySpeaker(object) {
+        guard try await client.deleteIfPresent(object) else { continue }
+        logger.info(
+          "deleted unused speaker FRRConfiguration",
+          metadata: ["object": "\(namespace)/\(object.metadata.name)"])
+      }
+    } catch let error as KubernetesError where error.isNotFound {
+      // frr-k8s was never installed.
+    } catch let error as KubernetesError where error.isForbidden {
+      logger.warning(
+        "cannot clean up unused speaker FRRConfigurations: missing RBAC permissions",
+        metadata: ["namespace": "\(namespace)", "error": "\(error.plainText)"])
+    }
+  }
+
+  /// Returns whether a speaker wrote the object. A user's object either has a different name or does not select the
+  /// node in its name. Our speakers also add a label, because a node's name can differ from its hostname.
+  static func isWrittenBySpeaker(_ object: FRRConfiguration) -> Bool {
+    if object.metadata.labels[StatusLabel.node] != nil { return true }
+    let node = object.spec?.nodeSelector?.matchLabels?["kubernetes.io/hostname"]
+    return node.map { object.metadata.name == "metallb-\($0)" } ?? false
+  }
+
+  private static func frrK8sNamespace(of speaker: DaemonSet) -> String? {
+    let flag = "--frrk8s-namespace="
+    let container = speaker.spec?.template.spec.containers?.first {
+      $0.name == ComponentName.speaker
+    }
+    return container?.args?.first { $0.hasPrefix(flag) }.map { String($0.dropFirst(flag.count)) }
+  }
+}

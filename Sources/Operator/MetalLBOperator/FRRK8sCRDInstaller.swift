@@ -1,0 +1,69 @@
+import ErrorText
+import KubernetesAPI
+import KubernetesClient
+import KubernetesYAML
+import Logging
+import MetalLBAPI
+import OperatorRendering
+import Synchronization
+
+/// Installs the CRDs of frr-k8s. It never deletes them, because a separate frr-k8s installation may use them.
+final class FRRK8sCRDInstaller: Sendable {
+  private let client: APIClient
+  private let logger: Logger
+  /// The backend for which the CRDs were last installed.
+  private let installed = Mutex<(isDone: Bool, backend: BGPBackend?)>((false, nil))
+
+  init(client: APIClient, logger: Logger) {
+    self.client = client
+    self.logger = logger
+  }
+
+  /// Creates the missing CRDs and updates the outdated ones. Sends no request if the backend has not changed.
+  ///
+  /// - Parameter backend: The backend in use, or `nil` if there is no MetalLB resource.
+  func install(for backend: BGPBackend?) async throws {
+    guard !installed.withLock({ $0.isDone && $0.backend == backend }) else { return }
+    for (plural, text) in CustomResourceDefinitions.frrK8s {
+      let name = "\(plural).\(frrK8sGroup)"
+      do {
+        try await install(
+          name, try JSONValue(yaml: text), force: Self.needsSchema(of: plural, backend))
+      } catch let error as KubernetesError where error.isConflict {
+        // Another installation has taken over the CRD.
+      } catch let error as KubernetesError where !error.isTransient {
+        // Policy engines reject requests with various status codes. The other objects must still be installed.
+        logger.warning(
+          "cannot install frr-k8s CRD",
+          metadata: ["object": "\(name)", "error": "\(error.plainText)"])
+      }
+    }
+    installed.withLock { $0 = (true, backend) }
+  }
+
+  /// Returns whether the operator's own Pods write objects of a kind, and therefore need this version's schema.
+  private static func needsSchema(of plural: String, _ backend: BGPBackend?) -> Bool {
+    switch backend {
+    case .frrK8s: true
+    case .native, .frr: plural == BGPSessionState.resource.plural
+    case .frrK8sExternal, nil: false
+    }
+  }
+
+  /// - Parameter force: Whether to update the CRD even if something else installed it.
+  private func install(_ name: String, _ definition: JSONValue, force: Bool) async throws {
+    let resource = CustomResourceDefinitions.resource
+    do {
+      let live = try await client.get(resource, name)
+      let versions = ["spec", "versions"]
+      guard live[path: versions] != definition[path: versions],
+        force || ManagedFields(live).applied(by: FieldManager.objects) != nil
+      else { return }
+    } catch let error as KubernetesError where error.isNotFound {
+      // The CRD is created below.
+    }
+    _ = try await client.apply(
+      definition, resource, fieldManager: FieldManager.objects, force: force)
+    logger.info("installed frr-k8s CRD", metadata: ["object": "\(name)"])
+  }
+}

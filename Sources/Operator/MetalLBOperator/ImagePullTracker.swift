@@ -1,0 +1,95 @@
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
+import OperatorRendering
+import Timekeeping
+
+/// Tracks the progress of pulling a new speaker image onto the nodes. The speakers keep running the old image
+/// meanwhile.
+struct ImagePullTracker: Sendable {
+  enum Progress: Sendable, Hashable {
+    /// The speakers' image has not changed, or their nodes have pulled it.
+    case finished
+    case running
+    /// No node can pull the image, for the given reason.
+    case failed(String)
+  }
+
+  let settings: OperatorSettings
+  let objects: OwnedObjects
+  let client: APIClient
+  let time: TimeSource
+  /// Called with a message when the speakers restart although some nodes may lack the image.
+  let onTimeout: @Sendable (String) -> Void
+
+  /// Images are compared as the operator applied them, because admission policies can rewrite the stored images.
+  ///
+  /// - Parameter running: The DaemonSet of the running speakers.
+  func progress(over running: DaemonSet?) async throws -> Progress {
+    let (images, namespace) = (settings.environment.images, settings.namespace)
+    let image = images.speaker.description
+    // Upstream's image has no command that only waits.
+    guard !images.areUpstreamImages, let running, let speakers = running.status?.numberReady,
+      speakers > 0, let old = objects.appliedImage(of: running), old != image
+    else { return .finished }
+    let name = ComponentName.speakerImage
+    let key = ObjectKey(DaemonSet.resource, NamespacedName(namespace: namespace, name: name))
+    guard let pull = objects.object(key),
+      objects.appliedImage(of: try pull.value.decode(DaemonSet.self)) == image
+    else { return .running }
+    // The DaemonSet can be left over from an attempt with another image.
+    let begin =
+      ManagedFields(pull.value).time(by: FieldManager.objects) ?? pull.metadata.creationTimestamp
+    let pods = try await client.list(
+      Pod.self, namespace: namespace, options: ListOptions(labelSelector: "component=\(name)")
+    ).items.filter { $0.metadata.annotations[AppliedImage.annotation, default: image] == image }
+    // A policy can inject other containers.
+    let states = pods.compactMap { $0.status?.containerStatuses?.first { $0.name == name }?.state }
+    let elapsed = begin.map { time.wallClock.duration(since: $0) } ?? Self.timeout
+    let progress = Self.progress(states: states, speakers: speakers, elapsed: elapsed)
+    if progress == .finished,
+      Self.progress(states: states, speakers: speakers, elapsed: .zero) != .finished
+    {
+      onTimeout(
+        """
+        not every node has pulled the speaker image \(image) within five minutes; restarting the \
+        speakers anyway
+        """)
+    }
+    guard case .failed(let reason) = progress else { return progress }
+    return .failed(
+      """
+      no node can pull the speaker image \(image): \(reason); the speakers continue to run \
+      \(old); check the operator's SPEAKER_IMAGE variable and the imagePullSecrets of \
+      ServiceAccount \(settings.environment.names(ComponentName.speaker))
+      """)
+  }
+
+  /// The timeout after which the speakers restart even if some nodes lack the image, because those nodes may be down.
+  static let timeout = Duration.seconds(300)
+
+  private static let pullErrors: Set = [
+    "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull",
+    "RegistryUnavailable",
+  ]
+
+  /// - Parameters:
+  ///   - states: The states of the containers that use the new image.
+  ///   - speakers: The number of ready speakers.
+  static func progress(states: [JSONValue], speakers: Int, elapsed: Duration) -> Progress {
+    let waiting = states.compactMap { $0["waiting"] }
+    let failed = waiting.filter { pullErrors.contains($0["reason"]?.stringValue ?? "") }
+    let creating = waiting.filter {
+      ["ContainerCreating", "PodInitializing"].contains($0["reason"]?.stringValue ?? "")
+    }
+    // A container that started and then failed must also have pulled the image.
+    let existing = states.count - failed.count - creating.count
+    if existing >= speakers { return .finished }
+    // If no Pod reports a state, the cluster does not run these Pods, and waiting longer would not help.
+    if existing == 0, !states.isEmpty, failed.count >= speakers || elapsed >= timeout {
+      let error = failed.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
+      return .failed(error ?? "no pull has finished within five minutes")
+    }
+    return elapsed < timeout ? .running : .finished
+  }
+}

@@ -1,0 +1,57 @@
+import ControllerRuntime
+import KubernetesAPI
+import Logging
+import MetalLBAPI
+
+/// Writes the status of MetalLB objects, and reports changes in events and the log.
+struct MetalLBStatusReporter: Sendable {
+  let statusWriter: StatusWriter
+  let recorder: EventRecorder
+  let scanner: PlatformScanner
+  let priorities: PriorityClassResolver
+  let speakerReports: SpeakerReports
+  let logger: Logger
+
+  /// - Returns: whether the status changed.
+  @discardableResult
+  func report(
+    _ metalLB: MetalLB, _ workloads: MetalLBConditions.Workloads,
+    _ problem: MetalLBConditions.Problem?
+  ) async throws -> Bool {
+    let conditions = MetalLBConditions(
+      workloads: workloads, problem: problem,
+      platform: PlatformSupport(
+        scanner.platformInfo, loadBalancerClass: metalLB.spec?.loadBalancerClass,
+        rejections: priorities.rejections,
+        extensions: metalLB.spec?.extensions, hostRulesFailures: speakerReports.hostRulesFailures,
+        contestedServices: speakerReports.contestedServices))
+    let change = try await statusWriter.update(
+      metalLB, conditions: metalLB.status?.conditions,
+      observedGeneration: metalLB.metadata.generation
+    ) {
+      conditions.conditions(generation: metalLB.metadata.generation, previous: $0, now: $1)
+    }
+    guard let change else { return false }
+    if let degraded = change.transition(of: MetalLB.ConditionType.degraded.rawValue),
+      degraded.status == .true
+    {
+      recorder.record(.warning, reason: degraded.reason, degraded.message, on: metalLB)
+    }
+    if let platform = change.transition(of: MetalLB.ConditionType.platformSupported.rawValue),
+      platform.status != .true
+        || [.priorityClassRefused, .hostRulesOff].contains(MetalLBReason(rawValue: platform.reason))
+    {
+      recorder.record(.warning, reason: platform.reason, platform.message, on: metalLB)
+    }
+    if let available = change.transition(of: MetalLB.ConditionType.available.rawValue),
+      available.status == .true
+    {
+      recorder.record(
+        .normal, reason: EventReason.available.rawValue, "the controller and speakers are running",
+        on: metalLB)
+    }
+    let held = change.conditions.filter { $0.status == .true }.map(\.type)
+    logger.info("updated status", metadata: ["conditions": "\(held.joined(separator: ","))"])
+    return true
+  }
+}

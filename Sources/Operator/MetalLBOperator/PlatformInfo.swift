@@ -1,0 +1,114 @@
+import ClusterConfiguration
+import KubernetesAPI
+import KubernetesYAML
+import OperatorRendering
+
+/// The input of the platform check. Objects are added one at a time and only the findings are kept, so memory use stays
+/// low in large clusters.
+struct PlatformInfo: Sendable, Hashable {
+  /// `nil` when unknown.
+  var version: KubernetesVersion?
+  /// The number of nodes of each provider.
+  var providers: [NodeProvider: Int] = [:]
+  /// A K3s server node that runs ServiceLB.
+  var serviceLBNode: String?
+  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. Each finding keeps the first match by name.
+  var serviceLBWorkload: String?
+  /// A workload that moves addresses with VRRP.
+  var ipFailover: String?
+  /// Speakers of another installation.
+  var otherMetalLB: String?
+  /// Whether kube-proxy runs in IPVS mode without strict ARP, so that every node answers ARP for every Service.
+  var isStrictARPMissing = false
+
+  init(version: KubernetesVersion? = nil) { self.version = version }
+
+  mutating func add(_ node: Node) {
+    providers[NodeProvider(node), default: 0] += 1
+    if Self.runsServiceLB(node) {
+      serviceLBNode = Self.first(serviceLBNode, node.metadata.name)
+    }
+  }
+
+  /// - Parameters:
+  ///   - workload: A Deployment or DaemonSet in any namespace.
+  ///   - namespace: The operator's namespace.
+  mutating func add(workload: JSONValue, _ kind: ResourceKind, ownNamespace namespace: String) {
+    guard let metadata = try? workload["metadata"]?.decode(ObjectMeta.self) else { return }
+    let name = "\(kind.kind) \(metadata.namespacedName)"
+    if metadata.labels["svccontroller.k3s.cattle.io/svcname"] != nil {
+      serviceLBWorkload = Self.first(serviceLBWorkload, name)
+    }
+    let template = workload[path: ["spec", "template"]]
+    let containers = template?[path: ["spec", "containers"]]?.arrayValue ?? []
+    if containers.contains(where: Self.runsKeepalived) {
+      ipFailover = Self.first(ipFailover, name)
+    }
+    let isOwn =
+      metadata.namespacedName == NamespacedName(namespace: namespace, name: ComponentName.speaker)
+    if kind.kind == "DaemonSet", !isOwn, Self.isSpeaker(template, containers) {
+      otherMetalLB = Self.first(otherMetalLB, name)
+    }
+  }
+
+  /// - Parameter kubeProxy: the ConfigMap `kube-system/kube-proxy`.
+  mutating func add(kubeProxy configMap: ConfigMap) {
+    isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
+  }
+
+  /// K3s writes the arguments of its server, including those of its configuration file, into an annotation. ServiceLB
+  /// is on unless it is disabled.
+  private static func runsServiceLB(_ node: Node) -> Bool {
+    guard let text = node.metadata.annotations["k3s.io/node-args"],
+      let arguments = try? JSONValue(parsing: text).arrayValue?.compactMap(\.stringValue),
+      arguments.first == "server"
+    else { return false }
+    let isDisabled = arguments.indices.contains { index in
+      for flag in ["--disable", "--no-deploy"] {
+        var value: Substring?
+        if arguments[index] == flag, arguments.indices.contains(index + 1) {
+          value = arguments[index + 1][...]
+        } else if arguments[index].hasPrefix("\(flag)=") {
+          value = arguments[index].dropFirst(flag.count + 1)
+        }
+        if value?.split(separator: ",").contains("servicelb") == true { return true }
+      }
+      return false
+    }
+    return !isDisabled
+  }
+
+  /// Returns whether the container runs keepalived, on which OpenShift's IP failover and keepalived-vip are based.
+  private static func runsKeepalived(_ container: JSONValue) -> Bool {
+    let image = imageName(container)
+    let variables = container["env"]?.arrayValue ?? []
+    return image.contains("keepalived")
+      || variables.contains { $0["name"]?.stringValue == "OPENSHIFT_HA_VIRTUAL_IPS" }
+  }
+
+  /// Recognizes a speaker by its image, or by the labels that the manifests, the operator or the chart set.
+  private static func isSpeaker(_ template: JSONValue?, _ containers: [JSONValue]) -> Bool {
+    let labels = template?[path: ["metadata", "labels"]]
+    let isLabeled =
+      labels?["app"] == "metallb" && labels?["component"] == "speaker"
+      || labels?["app.kubernetes.io/name"] == "metallb"
+        && labels?["app.kubernetes.io/component"] == "speaker"
+    return isLabeled
+      || containers.contains {
+        $0["image"]?.stringValue?.contains("metallb") == true && imageName($0) == "speaker"
+      }
+  }
+
+  /// The last part of an image's name, without tag and digest.
+  private static func imageName(_ container: JSONValue) -> String {
+    let reference = container["image"]?.stringValue ?? ""
+    let path = reference.split(separator: "@", maxSplits: 1).first ?? ""
+    let last = path.split(separator: "/").last ?? ""
+    return String(last.split(separator: ":").first ?? "")
+  }
+
+  /// The name that sorts first, so that the result does not depend on the order in which objects are read.
+  private static func first(_ one: String?, _ other: String) -> String {
+    one.map { min($0, other) } ?? other
+  }
+}

@@ -1,0 +1,186 @@
+import ClusterConfiguration
+import MetalLBAPI
+import OperatorRendering
+
+/// The `PlatformSupported` condition. It is advisory and never blocks an installation.
+struct PlatformSupport: Sendable, Hashable {
+  enum Status: String, Sendable, Hashable, Comparable {
+    case supported = "True"
+    /// The platform is unknown.
+    case unknown = "Unknown"
+    case unsupported = "False"
+
+    private var severity: Int {
+      switch self {
+      case .supported: 0
+      case .unknown: 1
+      case .unsupported: 2
+      }
+    }
+
+    static func < (left: Self, right: Self) -> Bool { left.severity < right.severity }
+  }
+
+  var status: Status
+  var reason: MetalLBReason
+  var message: String
+
+  static let supported = PlatformSupport(status: .supported, reason: .supported, message: "")
+
+  /// A problem with the platform, or something that the user should check.
+  private struct Finding {
+    var status: Status
+    var reason: MetalLBReason
+    var message: String
+  }
+
+  /// Creates the verdict. The most severe finding determines the status and reason. The message lists all findings,
+  /// most severe first.
+  ///
+  /// - Parameters:
+  ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, there is no conflict with controllers that
+  ///     handle Services without a class.
+  ///   - rejections: Why the Pods of each component do not get their default priority class.
+  ///   - extensions: The extensions in the MetalLB resource.
+  ///   - hostRulesFailures: Why nodes cannot use nftables rules. Ignored unless an extension needs such rules.
+  ///   - contestedServices: The Services whose status another controller keeps overwriting.
+  init(
+    _ platformInfo: PlatformInfo, loadBalancerClass: String? = nil,
+    rejections: [String: String] = [:],
+    extensions: MetalLB.Extensions? = nil, hostRulesFailures: [String] = [],
+    contestedServices: [ConfigurationState.ContestedService] = []
+  ) {
+    let findings =
+      Self.findings(platformInfo, hasClass: loadBalancerClass?.isEmpty == false)
+      + (rejections.isEmpty ? [] : [Self.finding(rejections)])
+      + Self.findings(hostRulesFailures, affecting: extensions)
+      + (contestedServices.isEmpty ? [] : [Self.finding(contestedServices)])
+    // The sort is stable, so the first of several equally severe findings wins.
+    let ranked = findings.enumerated().sorted {
+      ($1.element.status, $0.offset) < ($0.element.status, $1.offset)
+    }.map(\.element)
+    guard let worst = ranked.first else {
+      self = .supported
+      return
+    }
+    self.init(
+      status: worst.status, reason: worst.reason,
+      message: ranked.map(\.message).joined(separator: "; "))
+  }
+
+  private init(status: Status, reason: MetalLBReason, message: String) {
+    self.status = status
+    self.reason = reason
+    self.message = message
+  }
+
+  private static func finding(_ rejections: [String: String]) -> Finding {
+    let components = rejections.keys.sorted()
+    let fields = components.map { component in
+      let name =
+        component == ComponentName.speaker ? "system-node-critical" : "system-cluster-critical"
+      return "spec.\(component)Config.priorityClassName to \(name)"
+    }
+    return Finding(
+      status: .supported, reason: .priorityClassRefused,
+      message: """
+        the \(components.joined(separator: " and ")) Pods run without a priority class or CPU \
+        request, so they may be starved of CPU on a busy node; their default priority class \
+        was rejected in this namespace (\(rejections[components[0]] ?? "")); allow the class with \
+        a ResourceQuota, then set \(fields.joined(separator: " and "))
+        """)
+  }
+
+  private static func findings(
+    _ hostRulesFailures: [String], affecting extensions: MetalLB.Extensions?
+  ) -> [Finding] {
+    guard let extensions, extensions.needsNftables, !hostRulesFailures.isEmpty else { return [] }
+    var effects: [String] = []
+    if extensions.hostRules == .enabled {
+      effects.append(
+        """
+        spec.extensions.hostRules is Enabled but inactive on some nodes, so addresses on those \
+        nodes neither respond to ping nor reject connections to closed ports
+        """)
+    }
+    if extensions.connectionHandover == .enabled {
+      effects.append(
+        """
+        spec.extensions.connectionHandover is Enabled but inactive on some nodes, so connections \
+        are reset when traffic moves to or from those nodes
+        """)
+    }
+    let message =
+      "\(effects.joined(separator: "; ")): \(hostRulesFailures.joined(separator: "; "))"
+    return [Finding(status: .supported, reason: .hostRulesOff, message: message)]
+  }
+
+  private static func finding(_ conflicts: [ConfigurationState.ContestedService]) -> Finding {
+    Finding(
+      status: .unsupported, reason: .statusOverwritten,
+      message: ConfigurationState.ContestedService.message(for: conflicts))
+  }
+
+  private static func findings(_ platformInfo: PlatformInfo, hasClass: Bool) -> [Finding] {
+    var findings: [Finding] = []
+    func add(_ status: Status, _ reason: MetalLBReason, _ message: String) {
+      findings.append(Finding(status: status, reason: reason, message: message))
+    }
+    if let version = platformInfo.version, version < .oldestSupported {
+      add(
+        .unsupported, .kubernetesTooOld,
+        """
+        Kubernetes \(version) is not supported; upgrade the cluster to \
+        \(KubernetesVersion.oldestSupported) or later
+        """)
+    }
+    for provider in NodeProvider.allCases {
+      guard let count = platformInfo.providers[provider], count > 0 else { continue }
+      let subject = "\(count == 1 ? "1 node is" : "\(count) nodes are") on \(provider.rawValue)"
+      switch provider.support {
+      case .supported: continue
+      case .conditional(let advice):
+        add(.supported, .supportedWithAdvice, "\(subject): \(advice)")
+      case .unsupported(let advice): add(.unsupported, .cloudUnsupported, "\(subject): \(advice)")
+      case .unknown(let advice): add(.unknown, .cloudUnknown, "\(subject): \(advice)")
+      }
+    }
+    if let name = platformInfo.otherMetalLB {
+      add(
+        .unsupported, .otherMetalLBPresent,
+        """
+        \(name) belongs to another MetalLB installation, which would announce the same \
+        addresses and use the same host ports; remove one of the installations
+        """)
+    }
+    if let name = platformInfo.ipFailover {
+      add(
+        .unsupported, .ipFailoverPresent,
+        """
+        \(name) runs IP failover (keepalived), which is incompatible with MetalLB; remove it \
+        before you use MetalLB
+        """)
+    }
+    if !hasClass,
+      let name = platformInfo.serviceLBWorkload ?? platformInfo.serviceLBNode.map({ "Node \($0)" })
+    {
+      add(
+        .unsupported, .serviceLBPresent,
+        """
+        K3s ServiceLB is enabled (see \(name)) and assigns addresses to the same \
+        Services as MetalLB; start the K3s servers with --disable=servicelb, or set \
+        spec.loadBalancerClass
+        """)
+    }
+    if platformInfo.isStrictARPMissing {
+      add(
+        .unsupported, .strictARPRequired,
+        """
+        kube-proxy runs in IPVS mode without strict ARP, so every node replies to ARP \
+        requests for every Service address; in ConfigMap kube-system/kube-proxy, set 'mode' to \
+        'nftables' or set ipvs.strictARP to true, then restart kube-proxy
+        """)
+    }
+    return findings
+  }
+}

@@ -1,0 +1,77 @@
+import KubernetesAPI
+import KubernetesClient
+import OperatorRendering
+
+/// Determines whether the namespace admits the default priority class and CPU request of each workload.
+///
+/// The rules of quotas and admission plugins cannot be read, so this type creates a sample Pod as a dry run. It does so
+/// before the first Pod is created, and again whenever Pods are missing. A rejection is recorded on the workload.
+struct PriorityClassResolver: Sendable {
+  let objects: OwnedObjects
+  let client: APIClient
+  let namespace: String
+
+  /// Fills in the verdicts for the workloads.
+  ///
+  /// - Parameter running: The DaemonSet of the running speakers, which may belong to a previous installation.
+  func resolve(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
+    for component in LiveWorkload.components(of: input.backend) {
+      let live =
+        try component == ComponentName.speaker
+        ? running.map { LiveWorkload($0) } : objects.workload(component, namespace: namespace)
+      let admission = try await admission(component, live, input)
+      input.priorities[component] = admission
+    }
+  }
+
+  /// The API server's rejection message for each component whose Pods do not get their class.
+  var rejections: [String: String] {
+    var messages: [String: String] = [:]
+    for component in [ComponentName.speaker, ComponentName.controller] {
+      let workload = try? objects.workload(component, namespace: namespace)
+      if case .classRejected(let message)? = workload?.priority { messages[component] = message }
+    }
+    return messages
+  }
+
+  private func admission(
+    _ component: String, _ live: LiveWorkload?, _ input: RenderingInput
+  ) async throws -> PriorityAdmission {
+    var current = live?.priority ?? .unknown
+    if case .classRejected = current {
+      guard input.configuredPriorityClass(of: component) != nil else { return current }
+      current = .unknown
+    }
+    if current != .unknown, live?.hasAllPods == true { return current }
+
+    func sample(_ admission: PriorityAdmission) -> Pod {
+      var input = input
+      input.priorities[component] = admission
+      return Workloads.dryRunPod(of: component, input)
+    }
+    // The best verdict that is still possible, followed by the fallbacks.
+    let best = current == .unknown ? .admitted : current
+    let fallbacks: [(String) -> PriorityAdmission] = [
+      PriorityAdmission.requestRejected, PriorityAdmission.classRejected,
+    ]
+    var pod = sample(best)
+    guard fallbacks.contains(where: { sample($0("")) != pod }),
+      let error = try await client.dryRun(pod: pod.jsonValue())
+    else { return best }
+    guard !error.deniesPodCreation else { return current }
+    for fallback in fallbacks where !error.isTransient {
+      let reduced = sample(fallback(""))
+      guard reduced != pod else { continue }
+      if try await client.dryRun(pod: reduced.jsonValue()) == nil {
+        // The cause of the previous rejection may have been unrelated and may have been removed since.
+        guard let repeated = try await client.dryRun(pod: pod.jsonValue()), !repeated.isTransient
+        else { break }
+        return fallback(repeated.message)
+      }
+      pod = reduced
+    }
+    // The defaults are not known to be the cause. Existing Pods are not restarted on a guess, and new workloads get the
+    // defaults now, so that their Pods need no restart later.
+    return (live?.createdCount ?? 0) > 0 ? current : best
+  }
+}

@@ -1,0 +1,88 @@
+import KubernetesAPI
+
+/// Whether the latest version of the workloads has been rolled out.
+enum RolloutState: Sendable, Hashable {
+  case ready
+  /// The rollout is in progress. The value is a user-facing description of what is missing.
+  case waiting(String)
+  /// Everything is ready, but there is no node for a DaemonSet.
+  case noMatchingNodes
+
+  /// Whether the latest version of every workload runs on all matching nodes.
+  var isRolledOut: Bool {
+    switch self {
+    case .ready, .noMatchingNodes: true
+    case .waiting: false
+    }
+  }
+
+  /// Returns the readiness with descriptions of further steps that have not finished.
+  func addingPendingSteps(_ steps: [String]) -> RolloutState {
+    guard !steps.isEmpty else { return self }
+    var all = steps
+    if case .waiting(let workloads) = self { all.append(workloads) }
+    return .waiting(all.joined(separator: "; "))
+  }
+
+  /// A workload with its live object; `nil` if that does not exist yet.
+  enum Workload: Sendable, Hashable {
+    case deployment(String, Deployment?)
+    case daemonSet(String, DaemonSet?)
+  }
+
+  /// Combines the readiness of the workloads, all of which must be ready.
+  init(_ workloads: [Workload]) {
+    let waiting = workloads.compactMap(\.pendingDescription)
+    self =
+      !waiting.isEmpty
+      ? .waiting(waiting.joined(separator: "; "))
+      : workloads.contains(where: \.hasNoMatchingNodes) ? .noMatchingNodes : .ready
+  }
+}
+
+extension RolloutState.Workload {
+  /// A user-facing description of what the workload is waiting for, or nil once it is ready.
+  fileprivate var pendingDescription: String? {
+    let (subject, reason) =
+      switch self {
+      case .deployment(let name, let object): ("Deployment \(name)", Self.reason(object))
+      case .daemonSet(let name, let object): ("DaemonSet \(name)", Self.reason(object))
+      }
+    return reason.map { subject + $0 }
+  }
+
+  fileprivate var hasNoMatchingNodes: Bool {
+    guard case .daemonSet(_, let object) = self else { return false }
+    return object?.status?.desiredNumberScheduled == 0
+  }
+
+  private static let missingMessage = " does not exist yet"
+  private static let notObservedMessage = ": waiting for the spec update to be observed"
+
+  private static func reason(_ deployment: Deployment?) -> String? {
+    guard let deployment else { return missingMessage }
+    guard let status = deployment.status,
+      status.observedGeneration == deployment.metadata.generation
+    else { return notObservedMessage }
+    let desired = deployment.spec?.replicas ?? 1
+    let (ready, updated) = (status.readyReplicas ?? 0, status.updatedReplicas ?? 0)
+    if ready == desired, updated == desired { return nil }
+    return ": \(ready)/\(desired) Pods ready, \(updated) up to date"
+  }
+
+  private static func reason(_ daemonSet: DaemonSet?) -> String? {
+    guard let daemonSet else { return missingMessage }
+    guard let status = daemonSet.status,
+      status.observedGeneration == daemonSet.metadata.generation
+    else { return notObservedMessage }
+    let desired = status.desiredNumberScheduled
+    let updated = status.updatedNumberScheduled ?? 0
+    if status.currentNumberScheduled == desired, status.numberReady == desired, updated == desired {
+      return nil
+    }
+    return """
+      : \(status.numberReady)/\(desired) Pods ready, \(updated) up to date, \
+      \(status.currentNumberScheduled) scheduled
+      """
+  }
+}

@@ -1,0 +1,97 @@
+import ErrorText
+import KubernetesAPI
+import KubernetesClient
+import Logging
+import OperatorRendering
+import Synchronization
+
+/// Deletes objects that only upstream's operator creates.
+///
+/// They have no inventory label, so they are looked up by name. This runs once after each start. It deletes only
+/// objects that a MetalLB resource owns, because users may have objects with the same names.
+final class UpstreamObjectCleaner: Sendable {
+  private let client: APIClient
+  private let platform: Platform
+  private let logger: Logger
+  private let isDone = Mutex(false)
+
+  init(client: APIClient, platform: Platform, logger: Logger) {
+    self.client = client
+    self.platform = platform
+    self.logger = logger
+  }
+
+  func removeObsoleteObjects(namespace: String, keeping kept: Set<ObjectKey>) async throws {
+    guard !isDone.withLock({ $0 }) else { return }
+    for (kind, names) in Self.names(on: platform) {
+      for name in names {
+        let key = ObjectKey(
+          kind, NamespacedName(namespace: kind.isNamespaced ? namespace : "", name: name))
+        if !kept.contains(key) { try await remove(key) }
+      }
+    }
+    isDone.withLock { $0 = true }
+  }
+
+  private func remove(_ key: ObjectKey) async throws {
+    let namespace = key.resource.isNamespaced ? key.name.namespace : nil
+    do {
+      let object = try LiveObject(
+        await client.get(key.resource, key.name.name, namespace: namespace))
+      // Only an operator creates SecurityContextConstraints with this name, and upstream's sets no owner.
+      let isManaged =
+        object.isOwnedByMetalLB || key.resource == SecurityContextConstraints.resource
+      guard isManaged, object.metadata.deletionTimestamp == nil else { return }
+      try await client.delete(
+        key.resource, key.name.name, namespace: namespace,
+        options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
+      logger.info("deleted object left by a previous operator", metadata: ["object": "\(key)"])
+    } catch let error as KubernetesError where error.isNotFound || error.isConflict {
+      return
+    } catch let error as KubernetesError where error.isForbidden {
+      logger.warning(
+        "cannot clean up object left by a previous operator: missing RBAC permissions",
+        metadata: ["object": "\(key)", "error": "\(error.plainText)"])
+    }
+  }
+
+  private static func names(on platform: Platform) -> [(ResourceKind, [String])] {
+    var names: [(ResourceKind, [String])] = [
+      // The webhook comes first, because it rejects every change once its server is gone.
+      (
+        ResourceKind(
+          group: "admissionregistration.k8s.io", version: "v1",
+          kind: "ValidatingWebhookConfiguration", plural: "validatingwebhookconfigurations",
+          isNamespaced: false), ["frr-k8s-validating-webhook-configuration"]
+      ),
+      (monitor("ServiceMonitor"), ["controller-monitor", "speaker-monitor", "frr-k8s-monitor"]),
+      (monitor("PodMonitor"), ["controller", "speaker"]),
+      (Deployment.resource, ["statuscleaner"]),
+      (DaemonSet.resource, ["frr-k8s"]),
+      (
+        Service.resource,
+        [
+          "controller-monitor-service", "speaker-monitor-service", "frr-k8s-webhook-service",
+          "frr-k8s-monitor-service",
+        ]
+      ),
+      (ConfigMap.resource, ["frr-startup"]),
+      (Secret.resource, ["metrics-token", "frr-k8s-webhook-server-cert"]),
+      (ServiceAccount.resource, ["metrics-reader"]),
+      (NetworkPolicy.resource, ["controller"]),
+    ]
+    if platform == .openshift {
+      names.append(
+        (
+          SecurityContextConstraints.resource,
+          [ObjectName.speakerSecurityContextConstraints]
+        ))
+    }
+    return names
+  }
+
+  private static func monitor(_ kind: String) -> ResourceKind {
+    ResourceKind(
+      group: "monitoring.coreos.com", version: "v1", kind: kind, plural: kind.lowercased() + "s")
+  }
+}

@@ -1,0 +1,82 @@
+import KubernetesAPI
+
+/// Checks the `core/v1 Affinity` rules that the MetalLB schema does not enforce: weights, operators and topology keys.
+/// The API server would reject workloads that violate them.
+enum AffinityValidation {
+  private static let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
+  private static let required = "requiredDuringSchedulingIgnoredDuringExecution"
+  private static let labelOperators = ["In", "NotIn", "Exists", "DoesNotExist"]
+  private static let nodeOperators = labelOperators + ["Gt", "Lt"]
+
+  /// - Parameter field: The path of the field, such as `spec.speakerConfig.affinity`.
+  static func problems(_ affinity: JSONValue?, field: String) -> [MetalLBProblem] {
+    let node = FieldValue(affinity, field)["nodeAffinity"]
+    let pods = ["podAffinity", "podAntiAffinity"].map { FieldValue(affinity, field)[$0] }
+    var problems = node[preferred].items.flatMap {
+      weightProblems($0) + nodeTermProblems($0["preference"])
+    }
+    problems += node[required]["nodeSelectorTerms"].items.flatMap(nodeTermProblems)
+    for pod in pods {
+      problems += pod[preferred].items.flatMap {
+        weightProblems($0) + podTermProblems($0["podAffinityTerm"])
+      }
+      problems += pod[required].items.flatMap(podTermProblems)
+    }
+    return problems
+  }
+
+  /// A value with its field.
+  private struct FieldValue {
+    var value: JSONValue?
+    var field: String
+
+    init(_ value: JSONValue?, _ field: String) {
+      self.value = value
+      self.field = field
+    }
+
+    subscript(name: String) -> FieldValue { FieldValue(value?[name], "\(field).\(name)") }
+
+    var items: [FieldValue] {
+      (value?.arrayValue ?? []).enumerated().map { FieldValue($1, "\(field)[\($0)]") }
+    }
+
+    func problem(_ message: String) -> MetalLBProblem {
+      MetalLBProblem(field: field, message: message)
+    }
+  }
+
+  private static func weightProblems(_ term: FieldValue) -> [MetalLBProblem] {
+    let weight = term["weight"].value?.integerValue
+    if let weight, 1...100 ~= weight { return [] }
+    let detail = weight.map { ", got \($0)" } ?? ""
+    return [term["weight"].problem("must be a number from 1 to 100\(detail)")]
+  }
+
+  private static func nodeTermProblems(_ term: FieldValue) -> [MetalLBProblem] {
+    operatorProblems(term["matchExpressions"], nodeOperators)
+      + operatorProblems(term["matchFields"], ["In", "NotIn"])
+  }
+
+  private static func podTermProblems(_ term: FieldValue) -> [MetalLBProblem] {
+    guard term.value != nil else { return [] }
+    let topology = term["topologyKey"]
+    let isMissing = topology.value?.stringValue?.isEmpty ?? true
+    return (isMissing ? [topology.problem("must be set to a node label key")] : [])
+      + ["labelSelector", "namespaceSelector"].flatMap {
+        operatorProblems(term[$0]["matchExpressions"], labelOperators)
+      }
+  }
+
+  private static func operatorProblems(
+    _ expressions: FieldValue, _ allowed: [String]
+  ) -> [MetalLBProblem] {
+    expressions.items.compactMap { expression in
+      let operatorField = expression["operator"]
+      let text = operatorField.value?.stringValue ?? ""
+      if allowed.contains(text) { return nil }
+      return operatorField.problem(
+        "unsupported operator \"\(text)\"; must be one of \(allowed.joined(separator: ", "))")
+    }
+  }
+}

@@ -1,0 +1,80 @@
+import KubernetesAPI
+import KubernetesYAML
+import MetalLBAPI
+
+/// The description of one CRD in the ClusterServiceVersion, for consoles and the lifecycle manager.
+struct OwnedCRD {
+  let definition: JSONValue
+
+  static func all(namespace: String) throws -> [OwnedCRD] {
+    try CustomResourceDefinitions.packaged(namespace: namespace).map {
+      OwnedCRD(definition: try JSONValue(yaml: $0.text))
+    }
+  }
+
+  /// `bgppeers.metallb.io`
+  var name: String { definition[path: ["metadata", "name"]]?.stringValue ?? "" }
+  private var kind: String {
+    definition[path: ["spec", "names", "kind"]]?.stringValue ?? ""
+  }
+
+  /// One entry for each version that is served.
+  var descriptions: [JSONValue] {
+    let versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
+    return versions.filter { $0["served"] == true }.map { version in
+      let schema = version[path: ["schema", "openAPIV3Schema"]] ?? [:]
+      let name = version["name"]?.stringValue ?? ""
+      var entry: JSONValue = [
+        "name": .string(self.name),
+        "version": .string(name),
+        "kind": .string(kind),
+        "displayName": .string(displayName),
+        "description": .string(
+          schema["description"]?.stringValue ?? "MetalLB \(displayName) resource."),
+      ]
+      if kind == MetalLB.resource.kind { entry["resources"] = Self.resources }
+      for (part, key) in [("spec", "specDescriptors"), ("status", "statusDescriptors")] {
+        var fields = SchemaField.all(in: part, ofSchema: schema)
+        if kind == MetalLB.resource.kind, part == "spec" { fields = MetalLBForm.arrange(fields) }
+        if !fields.isEmpty { entry[key] = .array(fields.map(Self.descriptor)) }
+      }
+      return entry
+    }
+  }
+
+  /// Whether users create objects of this kind. Status-only kinds have no spec.
+  var isUserFacing: Bool {
+    let versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
+    return versions.contains { version in
+      let spec = version[path: ["schema", "openAPIV3Schema", "properties", "spec", "properties"]]
+      return spec?.objectValue?.isEmpty == false
+    }
+  }
+
+  private var displayName: String {
+    let known = [
+      "BFDProfile": "BFD Profile", "BGPAdvertisement": "BGP Advertisement", "BGPPeer": "BGP Peer",
+      "IPAddressPool": "IP Address Pool", "L2Advertisement": "L2 Advertisement",
+      "MetalLB": "MetalLB",
+    ]
+    return known[kind] ?? SchemaField.words(kind).joined(separator: " ")
+  }
+
+  private static func descriptor(_ field: SchemaField) -> JSONValue {
+    var descriptor: JSONValue = [
+      "path": .string(field.path), "displayName": .string(field.displayName),
+    ]
+    if let text = field.description { descriptor["description"] = .string(text) }
+    if !field.xDescriptors.isEmpty { descriptor["x-descriptors"] = .strings(field.xDescriptors) }
+    return descriptor
+  }
+
+  /// The kinds of the objects that the operator creates for a MetalLB object.
+  private static let resources: JSONValue = [
+    ["kind": "ConfigMap", "name": "", "version": "v1"],
+    ["kind": "DaemonSet", "name": "", "version": "v1"],
+    ["kind": "Deployment", "name": "", "version": "v1"],
+    ["kind": "NetworkPolicy", "name": "", "version": "v1"],
+    ["kind": "Service", "name": "", "version": "v1"],
+  ]
+}

@@ -1,0 +1,59 @@
+package import KubernetesAPI
+
+/// Tracks which peers have received the routes of each Service, for use in status objects.
+///
+/// A peer whose session is down stays listed for ``timeout``. Otherwise, every router restart would cause two writes
+/// per Service per node.
+package struct AdvertisedPeerTracker: Sendable {
+  /// How long a peer stays listed after its session goes down.
+  package static let timeout = Duration.seconds(30)
+
+  private var peers: [NamespacedName: Set<String>] = [:]
+  /// The peers whose session is down, with the time at which it went down.
+  private var downSince: [String: ContinuousClock.Instant] = [:]
+  /// The time at which the sessions were started. A Service that has not reached any peer is not reported until
+  /// ``timeout`` after this time.
+  private var start: ContinuousClock.Instant
+
+  package init(start: ContinuousClock.Instant) {
+    self.start = start
+  }
+
+  /// The peers that have the routes of a Service, or nil if that is not known yet.
+  package subscript(service: NamespacedName) -> Set<String>? { peers[service] }
+
+  /// Updates which peers have a session.
+  package mutating func updateSessions(
+    established: Set<String>, among all: Set<String>, now: ContinuousClock.Instant
+  ) {
+    downSince = downSince.filter { all.contains($0.key) && !established.contains($0.key) }
+    for peer in all.subtracting(established) where downSince[peer] == nil { downSince[peer] = now }
+  }
+
+  /// Updates which peers have the routes of the announced Services, and returns the Services whose status changes.
+  ///
+  /// - Parameter services: The Services to compare, whether announced or not, or nil for all Services.
+  package mutating func update(
+    _ present: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
+    now: ContinuousClock.Instant
+  ) -> [NamespacedName] {
+    let recentlyDown = Set(downSince.filter { now - $0.value < Self.timeout }.keys)
+    var changed: [NamespacedName] = []
+    for service in services ?? Set(peers.keys).union(present.keys) {
+      let before = peers[service]
+      let after = present[service].flatMap { names -> Set<String>? in
+        let all = names.union((before ?? []).intersection(recentlyDown))
+        return !all.isEmpty || before != nil || now - start >= Self.timeout ? all : nil
+      }
+      guard before != after else { continue }
+      peers[service] = after
+      changed.append(service)
+    }
+    return changed.sorted()
+  }
+
+  /// Whether the result may change after ``timeout`` without an event.
+  package func isWaiting(now: ContinuousClock.Instant) -> Bool {
+    now - start < Self.timeout || downSince.values.contains { now - $0 < Self.timeout }
+  }
+}

@@ -1,0 +1,191 @@
+import KubernetesAPI
+import NetworkAddresses
+
+/// A cache of election candidates and leaders.
+///
+/// In a large cluster, a node that joins or leaves changes the leader of only a few addresses, whereas repeating the
+/// election for all addresses would take seconds.
+///
+/// The results are those of ``Layer2Policy`` and ``Layer2Election``. Services with the same candidates form a group.
+/// Each group records which nodes joined and left since the previous view, so that a cached leader is compared only
+/// with those nodes.
+package struct ElectionCache: Sendable {
+  /// The nodes that may announce a Service, and the one that does.
+  struct Result {
+    var candidates: [Layer2Election.Candidate]
+    /// The names of ``candidates``.
+    var nodes: Set<String>
+    var leader: String?
+  }
+
+  private struct Group {
+    let id: Int
+    /// A counter that increases whenever a view changes ``preferred``.
+    var revision = 0
+    /// The last view that used the group.
+    var viewGeneration: Int
+    var candidates: [Layer2Election.Candidate]
+    /// The names of ``candidates``.
+    var nodes: Set<String>
+    /// The candidates with the highest score.
+    var preferred: Set<String>
+    /// The changes to ``preferred`` in recent turns, oldest first.
+    var changes: [(gone: Set<String>, new: Set<String>)] = []
+  }
+
+  private struct Leader {
+    var group: Int
+    var revision: Int
+    var name: String?
+    /// Whether `name` is the actual leader. If false, it is merely a node that ranks ahead of the local node.
+    var isExact = true
+  }
+
+  /// The number of changes that a group keeps.
+  private static let maximumChanges = 16
+  /// The number of candidates above which any node that ranks ahead of this node is provisionally treated as the
+  /// leader.
+  private static let approximationThreshold = 100
+  /// The number of cached leaders at which the cache is emptied.
+  private static let maximumLeaders = 100_000
+
+  private var cluster = ClusterView()
+  private var viewGeneration = 0
+  private var groups: [AddressOwners.PlacementConstraints: Group] = [:]
+  private var leaders: [IPAddress: Leader] = [:]
+  private var lastGroupID = 0
+  /// The number of comparisons so far, as a measure of the cost.
+  private(set) var comparisonCount = 0
+
+  package init() {}
+
+  /// Returns the candidates for a Service and, optionally, the leader.
+  ///
+  /// In a large cluster, the initial result for an address names any node that ranks ahead of this node instead of the
+  /// actual leader. Otherwise, a starting speaker would compute millions of digests and announce its own addresses too
+  /// late.
+  ///
+  /// - Parameter electsLeader: Whether the caller needs the leader.
+  mutating func result(
+    for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
+    _ policy: Layer2Policy, electsLeader: Bool
+  ) -> Result {
+    let group = group(for: service, endpoints, cluster, policy)
+    return Result(
+      candidates: group.candidates, nodes: group.nodes,
+      leader: electsLeader ? leader(of: service.primaryAddress, group, policy.node) : nil)
+  }
+
+  /// Returns the actual leader for a Service, regardless of the cost.
+  mutating func leader(
+    for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
+    _ policy: Layer2Policy
+  ) -> String? {
+    leader(of: service.primaryAddress, group(for: service, endpoints, cluster, policy), nil)
+  }
+
+  /// True when at least one node may announce the Service.
+  package mutating func hasCandidate(
+    for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
+    _ policy: Layer2Policy
+  ) -> Bool { !group(for: service, endpoints, cluster, policy).candidates.isEmpty }
+
+  /// True when this node is next in the election after the present owner.
+  mutating func isNext(
+    after owner: String, for service: EligibleService, _ endpoints: UsableEndpoints,
+    _ cluster: ClusterView, _ policy: Layer2Policy
+  ) -> Bool {
+    let group = group(for: service, endpoints, cluster, policy)
+    guard group.nodes.contains(policy.node),
+      let own = group.candidates.first(where: { $0.node == policy.node })
+    else { return false }
+    return Layer2Election.predecessor(
+      of: own, for: service.primaryAddress, among: group.candidates.lazy.filter { $0.node != owner }
+    ) == nil
+  }
+
+  private mutating func group(
+    for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
+    _ policy: Layer2Policy
+  ) -> Group {
+    if cluster != self.cluster {
+      self.cluster = cluster
+      viewGeneration += 1
+      // With externalTrafficPolicy: Local, groups change as Pods move, so evict the unused ones.
+      if groups.count > Self.maximumLeaders / 10 {
+        groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
+      }
+    }
+    return group(AddressOwners.PlacementConstraints(service, endpoints), policy)
+  }
+
+  private mutating func group(
+    _ constraints: AddressOwners.PlacementConstraints, _ policy: Layer2Policy
+  ) -> Group {
+    let old = groups[constraints]
+    if let old, old.viewGeneration == viewGeneration { return old }
+    var rejections: [String: NodeRejection]?
+    let candidates = policy.candidates(
+      constraints, cluster: cluster, observedOwners: [], rejections: &rejections)
+    let nodes = Set(candidates.map(\.node))
+    let best = Set(Layer2Election.preferred(candidates))
+    var group: Group
+    if let old {
+      group = old
+      group.candidates = candidates
+      group.nodes = nodes
+      if best != old.preferred {
+        group.revision += 1
+        group.changes.append((old.preferred.subtracting(best), best.subtracting(old.preferred)))
+        group.changes = Array(group.changes.suffix(Self.maximumChanges))
+        group.preferred = best
+      }
+    } else {
+      lastGroupID += 1
+      group = Group(
+        id: lastGroupID, viewGeneration: viewGeneration, candidates: candidates, nodes: nodes,
+        preferred: best)
+    }
+    group.viewGeneration = viewGeneration
+    groups[constraints] = group
+    return group
+  }
+
+  /// Returns the leader for an address, using the cache if possible.
+  ///
+  /// - Parameter node: The local node, if any node that ranks ahead of it is an acceptable result. Pass nil to get the
+  ///   actual leader.
+  private mutating func leader(
+    of address: IPAddress, _ group: Group, _ node: String?
+  ) -> String? {
+    let cached = leaders[address].flatMap { $0.group == group.id ? $0 : nil }
+    if let cached, cached.revision == group.revision, cached.isExact || node != nil {
+      return cached.name
+    }
+    var contenders = group.preferred
+    if let cached, cached.isExact, let name = cached.name {
+      let missed = group.revision - cached.revision
+      let changes = group.changes.suffix(missed)
+      if changes.count == missed, !changes.contains(where: { $0.gone.contains(name) }) {
+        contenders = changes.reduce(into: Set([name])) { $0.formUnion($1.new) }.intersection(
+          group.preferred)
+      }
+    }
+    var leader = Leader(group: group.id, revision: group.revision)
+    if let node, contenders.count > Self.approximationThreshold {
+      let other =
+        contenders.contains(node)
+        ? Layer2Election.predecessor(
+          of: .init(node: node), for: address, among: contenders.lazy.map { .init(node: $0) })
+        : contenders.first
+      leader.name = other ?? node
+      leader.isExact = other == nil
+    } else {
+      comparisonCount += contenders.count
+      leader.name = Layer2Election.leader(of: address, among: contenders.map { .init(node: $0) })
+    }
+    if leaders.count >= Self.maximumLeaders { leaders = [:] }
+    leaders[address] = leader
+    return leader.name
+  }
+}

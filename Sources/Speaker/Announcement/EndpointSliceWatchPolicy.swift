@@ -1,0 +1,68 @@
+/// Decides which EndpointSlices a speaker watches: those of the Services that it needs, or all of them.
+///
+/// Every change of the selection costs the API server one list per speaker. A new Service is added immediately, so that
+/// its announcement is not delayed. If Services arrive in a burst, the speaker watches all EndpointSlices until the burst
+/// is over. Names that are no longer needed are removed only together with another change or in a periodic review.
+package struct EndpointSliceWatchPolicy: Sendable {
+  package enum Scope: Sendable, Hashable {
+    case all
+    /// The EndpointSlices of the Services with these names, in all namespaces.
+    case names(Set<String>)
+  }
+
+  /// The largest number of names in a selector. The API server compares every change with the names of every speaker.
+  package static let nameLimit = 1_000
+  /// The interval of the periodic review, and the time without new Services after which a burst is over.
+  package static let reviewInterval = Duration.seconds(300)
+  /// The number of changes within ``burstWindow`` that count as a burst.
+  private static let burstSize = 10
+  private static let burstWindow = Duration.seconds(60)
+  /// The number of EndpointSlices that a selector must exclude to justify the cost of updating it.
+  private static let minimumSavings = 200
+
+  package private(set) var scope = Scope.all
+  private var needed: Set<String> = []
+  /// The times of the most recent additions, oldest first.
+  private var additions: [ContinuousClock.Instant] = []
+  private var lastBurst: ContinuousClock.Instant?
+
+  package init() {}
+
+  /// Returns whether a selector with this number of names can be worthwhile.
+  /// - Parameter total: The number of EndpointSlices in the cluster.
+  package static func isWorthwhile(names: Int, total: Int) -> Bool {
+    names <= nameLimit && total - names >= max(names, minimumSavings)
+  }
+
+  /// Records that the EndpointSlices of a Service are needed. Returns whether ``scope`` changed.
+  package mutating func add(_ name: String, now: ContinuousClock.Instant) -> Bool {
+    guard needed.insert(name).inserted else { return false }
+    if case .names(let names) = scope, names.contains(name) { return false }
+    additions = additions.suffix(Self.burstSize - 1) + [now]
+    let isBurst = additions.count == Self.burstSize && now - additions[0] < Self.burstWindow
+    if isBurst { lastBurst = now }
+    guard scope != .all else { return false }
+    scope = isBurst || needed.count > Self.nameLimit ? .all : .names(needed)
+    return true
+  }
+
+  /// Chooses the scope at startup and in the periodic review. Returns whether ``scope`` changed.
+  ///
+  /// - Parameters:
+  ///   - names: The names of all Services whose EndpointSlices are needed.
+  ///   - total: The number of EndpointSlices in the cluster.
+  package mutating func review(_ names: Set<String>, total: Int, now: ContinuousClock.Instant)
+    -> Bool
+  {
+    needed = names
+    let old = scope
+    if !Self.isWorthwhile(names: names.count, total: total) {
+      scope = .all
+    } else if case .names(let current) = scope {
+      if !current.isSuperset(of: names) || current.count > 2 * names.count { scope = .names(names) }
+    } else if lastBurst.map({ now - $0 >= Self.reviewInterval }) ?? true {
+      scope = .names(names)
+    }
+    return scope != old
+  }
+}

@@ -1,0 +1,146 @@
+package import KubernetesAPI
+package import MetalLBAPI
+
+/// Decides whether kube-proxy works on this node.
+///
+/// kube-proxy's own health endpoint is not sufficient: in nftables mode, it reports success after its rules have been
+/// flushed. This node therefore makes two checks every few seconds, regardless of the number of Services:
+///
+/// - **Rules.** It connects to the cluster IP of the `kubernetes` Service. If that fails while every API server accepts
+///   direct connections, the node does not translate Service addresses.
+/// - **Liveness.** It sends a request to kube-proxy's health port. The rules of a dead kube-proxy keep working until a
+///   Service changes, so the node gives up its addresses only after a changed Service has failed on it.
+///
+/// A check counts only if it has succeeded before. Nodes without kube-proxy or with a firewall are therefore unaffected.
+///
+/// This type performs no I/O. The caller runs the probes every ``interval`` and passes in the results.
+package struct KubeProxyHealth: Sendable {
+  package static let probeInterval = Duration.seconds(5)
+  package static let retryInterval = Duration.seconds(1)
+  /// How long kube-proxy may be down, for example during an update.
+  package static let restartGracePeriod = Duration.seconds(30)
+  /// How long kube-proxy may take to catch up after an API server has stopped or started. Its watches reconnect with a
+  /// backoff of up to a minute.
+  package static let catchUpGracePeriod = Duration.seconds(90)
+  /// The number of consecutive failed checks after which the rules count as missing.
+  private static let failureThreshold = 5
+  /// The number of consecutive successful checks after which a failure is over.
+  private static let successThreshold = 3
+  /// How many times a changed Service is probed. If only some of its endpoints are outdated, some connections succeed.
+  private static let serviceAttempts = 20
+  private static let serviceFailureThreshold = 3
+
+  /// The recent results of one check.
+  private struct Check {
+    var hasSucceeded = false
+    var hasFailed = false
+    var successes = 0
+    var failures = 0
+    var firstFailure: ContinuousClock.Instant?
+
+    mutating func recordSuccess() {
+      (hasSucceeded, failures, firstFailure) = (true, 0, nil)
+      successes += 1
+      if successes >= KubeProxyHealth.successThreshold { hasFailed = false }
+    }
+
+    /// Returns how long the check has been failing.
+    mutating func recordFailure(now: ContinuousClock.Instant) -> Duration {
+      let first = firstFailure ?? now
+      (successes, firstFailure) = (0, first)
+      failures += 1
+      return now - first
+    }
+
+    /// Whether the latest results contradict `hasFailed`.
+    var isChanging: Bool { hasFailed ? successes > 0 : failures > 0 }
+  }
+
+  private var rules = Check()
+  private var liveness = Check()
+  /// The time until which failed connections to the cluster IP are attributed to the API server.
+  private var catchUpDeadline: ContinuousClock.Instant?
+  /// The Services that have changed since kube-proxy last responded, with the number of probes since the change.
+  private var changedServices: [NamespacedName: Int] = [:]
+  private var serviceFailures = 0
+
+  package init() {}
+
+  package var failure: KubeProxyFailure? {
+    if rules.hasFailed { return .rulesMissing }
+    guard liveness.hasFailed else { return nil }
+    return serviceFailures >= Self.serviceFailureThreshold ? .rulesOutdated : .notResponding
+  }
+
+  /// The delay until the next checks.
+  package var interval: Duration {
+    rules.isChanging || liveness.isChanging || failure == .notResponding
+      ? Self.retryInterval : Self.probeInterval
+  }
+
+  // MARK: Rules
+
+  /// Records that the endpoints of the `kubernetes` Service have changed, or that an API server is unreachable.
+  package mutating func recordAPIServerChange(now: ContinuousClock.Instant) {
+    catchUpDeadline = now + Self.catchUpGracePeriod
+    (rules.failures, rules.firstFailure) = (0, nil)
+  }
+
+  /// Whether a failed connection to the cluster IP has to be compared with direct connections.
+  package var needsDirectProbes: Bool { rules.hasSucceeded }
+
+  /// Records a connection to the cluster IP of the `kubernetes` Service.
+  ///
+  /// - Parameter direct: The results of connections to the Service's endpoints. They are ignored after a success.
+  package mutating func recordClusterIP(
+    _ result: ProbeResult, direct: [ProbeResult], now: ContinuousClock.Instant
+  ) {
+    guard result != .success else { return rules.recordSuccess() }
+    guard rules.hasSucceeded else { return }
+    guard result != .notSent, !direct.isEmpty, direct.allSatisfy({ $0 == .success }) else {
+      return recordAPIServerChange(now: now)
+    }
+    if let catchUpDeadline, now < catchUpDeadline { return }
+    let duration = rules.recordFailure(now: now)
+    // kube-proxy rejects connections to a Service without endpoints, so a refusal may come from a working rule.
+    if rules.failures >= Self.failureThreshold,
+      result != .refused || duration >= Self.catchUpGracePeriod
+    {
+      rules.hasFailed = true
+    }
+  }
+
+  // MARK: Liveness
+
+  /// Records a request to kube-proxy's health port.
+  package mutating func recordLiveness(_ result: ProbeResult, now: ContinuousClock.Instant) {
+    if result == .success {
+      liveness.recordSuccess()
+      if !liveness.hasFailed { (changedServices, serviceFailures) = ([:], 0) }
+    } else if result != .notSent, liveness.hasSucceeded {
+      let duration = liveness.recordFailure(now: now)
+      if duration >= Self.restartGracePeriod, liveness.failures >= Self.failureThreshold {
+        liveness.hasFailed = true
+      }
+    }
+  }
+
+  /// Records a change of a Service that requires new rules on this node.
+  package mutating func recordChange(of service: NamespacedName) {
+    if liveness.hasSucceeded { changedServices[service] = 0 }
+  }
+
+  /// The Services whose rules may be outdated, in the order in which to probe them. Empty while kube-proxy responds.
+  package var servicesToProbe: [NamespacedName] {
+    guard failure == .notResponding, liveness.failures > 0 else { return [] }
+    return changedServices.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
+  }
+
+  /// Records a probe of a Service in ``servicesToProbe``.
+  package mutating func recordProbe(_ result: ProbeResult, of service: NamespacedName) {
+    guard let attempts = changedServices[service] else { return }
+    changedServices[service] = attempts + 1 < Self.serviceAttempts ? attempts + 1 : nil
+    if result != .success, result != .notSent { serviceFailures += 1 }
+    if changedServices.isEmpty, failure != .rulesOutdated { serviceFailures = 0 }
+  }
+}

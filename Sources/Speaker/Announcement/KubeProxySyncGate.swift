@@ -1,0 +1,129 @@
+package import KubernetesAPI
+package import NetworkAddresses
+
+/// Delays the announcement of new addresses until kube-proxy has programmed rules for them on this node.
+///
+/// kube-proxy writes its rules up to two seconds after a Service changes. TCP connections that arrive earlier are
+/// refused. The effect on a UDP sender with a fixed source port is worse: conntrack records its packets as traffic to
+/// the node itself, and every further packet refreshes that entry, so the sender never reaches the Service.
+///
+/// The wait starts on every node when the Service gets the address, or gets the first endpoint that the node may use.
+/// An address that later moves to another node therefore does not wait again.
+///
+/// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, it is assumed to
+/// have done so after 0.5 seconds.
+package struct KubeProxySyncGate: Sendable {
+  package static let timeout = Duration.seconds(2)
+  /// The allowed skew between two processes that receive the same watch event.
+  private static let watchSkew = Duration.milliseconds(50)
+  private static let assumedDeliveryDelay = Duration.milliseconds(500)
+  /// The tolerance for a sync that starts immediately after the change that triggered it.
+  private static let syncStartTolerance = Duration.milliseconds(1)
+
+  private struct Wait {
+    var addresses: Set<IPAddress>
+    var start: ContinuousClock.Instant
+    /// The wall-clock time of `start`, relative to the Unix epoch.
+    var wallClockStart: Duration
+  }
+
+  private let node: String
+  /// The addresses of each Service for which the node had endpoints at the last call.
+  private var servedAddresses: [NamespacedName: [IPAddress]] = [:]
+  private var waits: [NamespacedName: Wait] = [:]
+  private var lastStatus: KubeProxySyncStatus?
+  /// The start of the last sync, relative to the Unix epoch.
+  private var lastSyncStart: [AddressFamily: Duration] = [:]
+
+  package init(node: String) {
+    self.node = node
+  }
+
+  package var isEmpty: Bool { waits.isEmpty }
+
+  /// Returns the addresses of a Service for which kube-proxy has no rules yet.
+  ///
+  /// - Parameters:
+  ///   - isPreexisting: Whether the Service existed before this process started. Such a Service is not delayed.
+  ///   - wallClockStart: The wall-clock time, relative to the Unix epoch.
+  package mutating func pendingAddresses(
+    of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant, time: Duration
+  ) -> Set<IPAddress> {
+    let key = snapshot.key
+    guard let service = try? snapshot.eligibility.get(), let info = snapshot.info else {
+      servedAddresses[key] = nil
+      waits[key] = nil
+      return []
+    }
+    let endpoints = snapshot.endpoints
+    let isServed = info.hasLocalTrafficPolicy ? endpoints.count(on: node) > 0 : endpoints.exist
+    let addresses = isServed ? service.addresses : []
+    let before = servedAddresses.updateValue(addresses, forKey: key) ?? []
+    if !isPreexisting, before != addresses {
+      let new = addresses.filter { !before.contains($0) }
+      if !new.isEmpty {
+        waits[key] = Wait(
+          addresses: (waits[key]?.addresses ?? []).union(new), start: now, wallClockStart: time)
+      }
+    }
+    guard var wait = waits[key] else { return [] }
+    wait.addresses.formIntersection(addresses)
+    waits[key] = wait.addresses.isEmpty ? nil : wait
+    return wait.addresses
+  }
+
+  /// Handles a report from kube-proxy.
+  ///
+  /// - Parameter status: Nil if kube-proxy did not respond. If it has never responded, it is assumed to have been
+  ///   replaced by another implementation, and no address is delayed.
+  /// - Returns: The Services whose wait is over.
+  package mutating func handle(
+    _ status: KubeProxySyncStatus?, now: ContinuousClock.Instant, time: Duration
+  ) -> [NamespacedName] {
+    for (family, rules) in status?.statusByFamily ?? [:] { recordSync(rules, of: family) }
+    let finished = waits.filter { _, wait in
+      guard now - wait.start < Self.timeout else { return true }
+      guard let status else { return lastStatus == nil }
+      return Set(wait.addresses.map(\.family)).allSatisfy { family in
+        guard let rules = status.statusByFamily[family] else { return true }
+        return isSynced(wait, rules, in: family, time: time)
+      }
+    }
+    lastStatus = status ?? lastStatus
+    for key in finished.keys { waits[key] = nil }
+    return finished.keys.sorted()
+  }
+
+  /// Computes when the last sync of a family started. A change that arrives during a sync is applied by the next sync.
+  private mutating func recordSync(
+    _ rules: KubeProxySyncStatus.FamilyStatus, of family: AddressFamily
+  ) {
+    guard let synced = rules.lastSynced else { return }
+    var (syncCount, syncDuration) = (rules.syncCount, rules.totalSyncDuration)
+    if let before = lastStatus?.statusByFamily[family], before.syncCount <= syncCount {
+      syncCount -= before.syncCount
+      syncDuration -= before.totalSyncDuration
+      // kube-proxy reports the duration of a sync shortly after the sync ends.
+      guard syncCount > 0 || rules.lastQueued == nil else { return }
+    }
+    // After several syncs, their total duration is an upper bound for the duration of the last one.
+    lastSyncStart[family] = synced - syncDuration
+  }
+
+  private func isSynced(
+    _ wait: Wait, _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily,
+    time: Duration
+  ) -> Bool {
+    // kube-proxy may receive the change a moment later.
+    guard let began = lastSyncStart[family], time >= wait.wallClockStart + Self.watchSkew else {
+      return false
+    }
+    // If the time of the last change is unknown, only a sync that started after the change proves that the rules exist.
+    guard let queued = rules.lastQueued else { return began >= wait.wallClockStart }
+    if began >= wait.wallClockStart + Self.watchSkew { return true }
+    let isReceived =
+      queued >= wait.wallClockStart - Self.watchSkew
+      || time >= wait.wallClockStart + Self.assumedDeliveryDelay
+    return isReceived && began + Self.syncStartTolerance >= queued
+  }
+}

@@ -1,0 +1,83 @@
+package import KubernetesAPI
+package import NetworkAddresses
+
+/// Schedules the probes with which this node verifies that the owner of a Service answers on the link.
+///
+/// Only the next node in the election order probes, so that each address is probed by one node. After the owner
+/// changes, the probe goes to all hosts. Later probes go to the owner's MAC address every few minutes. An unanswered
+/// probe is retried sooner.
+package struct OwnerProbeSchedule: Sendable {
+  /// The current owner, addresses and interfaces of a Service for which this node is next in the election order.
+  package struct ProbeTarget: Sendable, Hashable {
+    package var owner: String
+    package var addresses: [IPAddress]
+    package var interfaces: NameSelection
+
+    package init(owner: String, addresses: [IPAddress], interfaces: NameSelection) {
+      self.owner = owner
+      self.addresses = addresses
+      self.interfaces = interfaces
+    }
+  }
+
+  package static let interval = Duration.seconds(300)
+  package static let retryInterval = Duration.seconds(30)
+
+  private struct ScheduledProbe: Sendable {
+    var target: ProbeTarget
+    var due: ContinuousClock.Instant
+    /// The hosts that answered last time.
+    var hosts: [IPAddress: MACAddress] = [:]
+  }
+
+  private var entries: [NamespacedName: ScheduledProbe] = [:]
+
+  package init() {}
+
+  /// Starts, updates or stops watching a Service.
+  ///
+  /// - Parameter target: Nil if another node is next, or if no node announces the Service.
+  package mutating func setTarget(
+    for service: NamespacedName, to target: ProbeTarget?, now: ContinuousClock.Instant
+  ) {
+    guard entries[service]?.target != target else { return }
+    entries[service] = target.map { ScheduledProbe(target: $0, due: now) }
+  }
+
+  /// Returns the Services that are due for a check. They all use the same interfaces and have at most about `limit`
+  /// addresses in total.
+  package func dueProbes(
+    limit: Int, now: ContinuousClock.Instant
+  ) -> [(service: NamespacedName, subject: ProbeTarget, hosts: [IPAddress: MACAddress])] {
+    let all = entries.filter { $0.value.due <= now }
+      .sorted { ($0.value.due, $0.key) < ($1.value.due, $1.key) }
+    guard let interfaces = all.first?.value.target.interfaces else { return [] }
+    var count = 0
+    return all.filter { $0.value.target.interfaces == interfaces }.prefix { entry in
+      defer { count += entry.value.target.addresses.count }
+      return count < limit
+    }.map { ($0.key, $0.value.target, $0.value.hosts) }
+  }
+
+  /// The time at which the next check is due, or nil if nothing is watched.
+  package var nextDeadline: ContinuousClock.Instant? { entries.values.map(\.due).min() }
+
+  /// Records which host answered for each address.
+  ///
+  /// - Returns: The addresses that got no reply. Empty if the Service has moved in the meantime.
+  package mutating func recordReplies(
+    _ hosts: [IPAddress: MACAddress], for service: NamespacedName, target: ProbeTarget,
+    now: ContinuousClock.Instant
+  ) -> [IPAddress] {
+    guard entries[service]?.target == target else { return [] }
+    let unanswered = target.addresses.filter { hosts[$0] == nil }
+    entries[service]?.hosts = hosts
+    entries[service]?.due = now + (unanswered.isEmpty ? Self.interval : Self.retryInterval)
+    return unanswered
+  }
+
+  /// Postpones a check because this node currently has no suitable link.
+  package mutating func postpone(_ service: NamespacedName, now: ContinuousClock.Instant) {
+    entries[service]?.due = now + Self.interval
+  }
+}

@@ -1,0 +1,53 @@
+package import MetalLBAPI
+
+/// Rate-limits user queries to a speaker.
+///
+/// At most ``limit`` queries are answered per minute, because each may send frames. A query that its client has
+/// abandoned is removed after a minute.
+package struct QueryRateLimiter: Sendable {
+  package enum Decision: Sendable, Hashable {
+    /// There is no query, or it needs no response. Check again after the given delay, if any.
+    case ignore(requeueAfter: Duration?)
+    case respond(SpeakerQuery)
+    /// Respond that the rate limit was exceeded.
+    case reject(SpeakerQuery)
+    /// Remove the query and its response.
+    case cleanUp
+  }
+
+  package static let limit = 30
+  package static let window = Duration.seconds(60)
+
+  /// The times of the queries within the window that were answered. `rejectionTimes` holds those that were rejected.
+  private var responseTimes: [ContinuousClock.Instant] = []
+  private var rejectionTimes: [ContinuousClock.Instant] = []
+  /// The current query and the time at which it was first seen.
+  private var current: (id: String, since: ContinuousClock.Instant)?
+
+  package init() {}
+
+  /// Decides how to handle the current query.
+  ///
+  /// - Parameter query: The current query, or nil if there is none.
+  package mutating func decide(_ query: SpeakerQuery?, now: ContinuousClock.Instant) -> Decision {
+    guard let query else {
+      current = nil
+      return .ignore(requeueAfter: nil)
+    }
+    if let current, current.id == query.id {
+      let age = now - current.since
+      return age < Self.window ? .ignore(requeueAfter: Self.window - age) : .cleanUp
+    }
+    current = (query.id, now)
+    responseTimes.removeAll { now - $0 >= Self.window }
+    rejectionTimes.removeAll { now - $0 >= Self.window }
+    if responseTimes.count < Self.limit {
+      responseTimes.append(now)
+      return .respond(query)
+    }
+    // Rejections are also limited, because each one is a write to the API server.
+    guard rejectionTimes.count < Self.limit else { return .ignore(requeueAfter: Self.window) }
+    rejectionTimes.append(now)
+    return .reject(query)
+  }
+}

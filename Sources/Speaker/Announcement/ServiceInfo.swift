@@ -1,0 +1,100 @@
+import ClusterConfiguration
+package import KubernetesAPI
+import MetalLBAPI
+package import NetworkAddresses
+
+/// The properties of a Service that affect announcement decisions, extracted from the object once.
+package struct ServiceInfo: Sendable, Hashable {
+  package var key: NamespacedName
+  package var labels: [String: String]
+  package var creationTimestamp: Timestamp?
+  package var isLoadBalancer: Bool
+  package var loadBalancerClass: String?
+  /// The addresses in `status.loadBalancer.ingress`, in its order.
+  package var addresses: [IPAddress]
+  /// The hostnames or invalid strings of the ingress entries that have no valid address.
+  package var entriesWithoutAddress: [String]
+  /// Whether `externalTrafficPolicy` is `Local`, so that only nodes with a local endpoint receive traffic.
+  package var hasLocalTrafficPolicy: Bool
+  /// Whether a sharing annotation is present, whatever its value.
+  package var hasSharingAnnotation: Bool
+  /// Whether the Service requests several addresses per family, which are placed on different nodes.
+  package var hasMultipleAddresses = false
+  /// The nodes on which addresses of the Service are configured, according to the controller. Usually empty.
+  package var configuredOnNodes: [IPAddress: Set<String>] = [:]
+  package var ports = Ports()
+  package var hasOnlyTCPPorts = true
+
+  /// The ports through which speakers probe the Service.
+  package struct Ports: Sendable, Hashable {
+    /// The first TCP port.
+    package var tcp: UInt16?
+    /// The `healthCheckNodePort`, which exists only with `externalTrafficPolicy: Local`.
+    package var healthCheck: UInt16?
+    /// The `loadBalancerSourceRanges`, which may exclude other nodes from the TCP port.
+    package var sourceRanges: [String] = []
+
+    package init(tcp: UInt16? = nil, healthCheck: UInt16? = nil) {
+      self.tcp = tcp
+      self.healthCheck = healthCheck
+    }
+  }
+
+  package init(
+    key: NamespacedName, labels: [String: String] = [:], isLoadBalancer: Bool = true,
+    loadBalancerClass: String? = nil, addresses: [IPAddress] = [],
+    entriesWithoutAddress: [String] = [], hasLocalTrafficPolicy: Bool = false,
+    hasSharingAnnotation: Bool = false
+  ) {
+    self.key = key
+    self.labels = labels
+    self.isLoadBalancer = isLoadBalancer
+    self.loadBalancerClass = loadBalancerClass
+    self.addresses = addresses
+    self.entriesWithoutAddress = entriesWithoutAddress
+    self.hasLocalTrafficPolicy = hasLocalTrafficPolicy
+    self.hasSharingAnnotation = hasSharingAnnotation
+  }
+
+  package init(_ service: Service) {
+    key = service.namespacedName
+    labels = service.metadata.labels
+    creationTimestamp = service.metadata.creationTimestamp
+    isLoadBalancer = service.spec?.type == .loadBalancer
+    loadBalancerClass = service.spec?.loadBalancerClass
+    hasLocalTrafficPolicy = service.spec?.externalTrafficPolicy == .local
+    let annotations = ServiceAnnotations(service.metadata)
+    hasSharingAnnotation = annotations.hasSharingKey
+    hasMultipleAddresses = !hasSharingAnnotation && annotations.addressCount ?? 1 > 1
+    configuredOnNodes = ConfiguredOnNodesAnnotation(annotations).nodesByAddress
+    let tcp = service.spec?.ports?.first { $0.transport == .tcp }
+    ports = Ports(
+      tcp: tcp.flatMap { UInt16(exactly: $0.port) },
+      healthCheck: service.spec?.healthCheckNodePort.flatMap { UInt16(exactly: $0) })
+    hasOnlyTCPPorts = (service.spec?.ports ?? []).allSatisfy { $0.transport == .tcp }
+    addresses = []
+    entriesWithoutAddress = []
+    ports.sourceRanges = service.spec?.loadBalancerSourceRanges ?? []
+    for entry in service.status?.loadBalancer?.ingress ?? [] {
+      if let address = entry.ip.flatMap({ IPAddress($0) })?.unmapped {
+        addresses.append(address)
+      } else {
+        entriesWithoutAddress.append(entry.ip ?? entry.hostname ?? "")
+      }
+    }
+  }
+
+  /// Corrects ``configuredOnNodes`` with the addresses that a node has right now.
+  ///
+  /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's, an
+  /// announcement from the previous node could prevent the controller from ever updating it.
+  package mutating func correctConfiguredAddresses(of node: String, to present: Set<IPAddress>) {
+    for (address, holders) in configuredOnNodes {
+      if !present.contains(address) {
+        configuredOnNodes[address]?.remove(node)
+      } else if !holders.contains(node) {
+        configuredOnNodes[address] = [node]
+      }
+    }
+  }
+}

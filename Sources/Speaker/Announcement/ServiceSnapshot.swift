@@ -1,0 +1,42 @@
+package import ClusterConfiguration
+package import KubernetesAPI
+package import NetworkAddresses
+
+/// A snapshot of one Service, which is the input to every decision about it.
+package struct ServiceSnapshot: Sendable {
+  package var key: NamespacedName
+  /// The Service's properties, or nil if it was deleted.
+  package var info: ServiceInfo?
+  package var endpoints: UsableEndpoints
+  package var eligibility: Result<EligibleService, Ineligibility>
+  /// The addresses for which kube-proxy has no rules on this node yet (``KubeProxySyncGate``).
+  package var pendingAddresses: Set<IPAddress> = []
+
+  /// Creates a snapshot and evaluates the Service's eligibility.
+  ///
+  /// - Parameters:
+  ///   - info: The Service's properties, or nil if it was deleted.
+  ///   - loadBalancerClass: The class of Services to handle, or nil for Services without a class.
+  ///   - servicesWithAddress: Returns the LoadBalancer Services that have an address in their status.
+  package init(
+    _ key: NamespacedName, _ info: ServiceInfo?, endpoints: UsableEndpoints,
+    configuration: ValidatedConfiguration, loadBalancerClass: String? = nil,
+    servicesWithAddress: (IPAddress) -> [ServiceInfo] = { _ in [] }
+  ) {
+    self.key = key
+    self.info = info
+    self.endpoints = endpoints
+    eligibility = Result { () throws(Ineligibility) in
+      try EligibleService(
+        info, loadBalancerClass: loadBalancerClass, configuration: configuration,
+        servicesWithAddress: servicesWithAddress)
+    }
+  }
+}
+
+extension ServiceSnapshot {
+  /// Whether the owners of the Service's addresses are to be recorded, once all speakers support it.
+  package var recordsOwners: Bool {
+    (try? eligibility.get())?.recordsOwners(with: .supported) ?? false
+  }
+}

@@ -1,0 +1,211 @@
+package import KubernetesAPI
+package import NetworkAddresses
+
+/// Decides whether a node still serves traffic while its speaker is down or unresponsive.
+///
+/// Such a node keeps its addresses as long as its kernel responds. However, the kernel also responds after all
+/// containers have stopped or while they hang. This node therefore probes a sample of the Services for which it is next
+/// in the election order.
+///
+/// | Probe | Result | The owner has failed |
+/// |---|---|---|
+/// | HTTP request to `healthCheckNodePort` | accepted by the kernel, but no response | immediately |
+/// | the same | refused | after 2 attempts, unless the SYN probe works |
+/// | SYN to the Service, sent to the owner's MAC address | refused | after 2 attempts, or 5 with the `Cluster` policy |
+/// | the same | timed out | after 4 seconds, or immediately if `healthCheckNodePort` refuses connections |
+///
+/// Only the first row applies while the owner is merely suspected, because a network outage cannot cause that result.
+///
+/// A failure counts only if the same probe succeeded before, so that firewalls and source ranges do not cause moves. The
+/// probes therefore also run every few minutes while the owner is healthy.
+///
+/// This type performs no I/O. The caller runs the probes that it returns and passes in the results.
+package struct ServingProbePolicy: Sendable {
+  /// A Service as served by its owner.
+  package struct Target: Sendable, Hashable {
+    package let service: NamespacedName
+    package let owner: String
+    package let address: IPAddress
+    package let interfaces: NameSelection
+    package let ports: ServiceInfo.Ports
+    let hasLocalTrafficPolicy: Bool
+
+    /// Returns nil if the owner is not expected to serve the Service, or if the Service has no port to probe.
+    package init?(_ snapshot: ServiceSnapshot, owner: String) {
+      guard let eligible = try? snapshot.eligibility.get(), snapshot.endpoints.exist,
+        !eligible.info.hasLocalTrafficPolicy || snapshot.endpoints.count(on: owner) > 0,
+        eligible.info.ports.tcp != nil || eligible.info.ports.healthCheck != nil
+      else { return nil }
+      service = snapshot.key
+      self.owner = owner
+      address = eligible.primaryAddress
+      interfaces = eligible.layer2Interfaces
+      ports = eligible.info.ports
+      hasLocalTrafficPolicy = eligible.info.hasLocalTrafficPolicy
+    }
+
+    /// How much the probes reveal. The `Local` policy matters most, because only the owner's own Pods respond.
+    fileprivate var priority: Int {
+      (hasLocalTrafficPolicy ? 2 : 0) + (ports.tcp != nil && ports.sourceRanges.isEmpty ? 1 : 0)
+    }
+
+    fileprivate var probes: [Probe] {
+      [
+        ports.tcp.map { Probe(kind: .syn, port: $0, target: self) },
+        ports.healthCheck.map { Probe(kind: .healthCheck, port: $0, target: self) },
+      ].compactMap(\.self)
+    }
+  }
+
+  package struct Probe: Sendable, Hashable {
+    package enum Kind: Sendable, Hashable {
+      case syn
+      case healthCheck
+    }
+
+    package let kind: Kind
+    package let port: UInt16
+    package let target: Target
+  }
+
+  private struct History {
+    var hasSucceeded = false
+    /// The number of consecutive failures since the owner's absence last changed.
+    var failures = 0
+    var firstFailure: ContinuousClock.Instant?
+    var lastResult: ProbeResult?
+  }
+
+  /// The number of Services that are probed per owner.
+  package static let sampleSize = 3
+  package static let urgentProbeInterval = Duration.milliseconds(200)
+  package static let probeInterval = Duration.seconds(120)
+  /// How long SYNs may time out. This is longer than the network outages that must not cause a failover.
+  private static let toleratedTimeoutDuration = Duration.seconds(4)
+
+  private var owners: [NamespacedName: String] = [:]
+  /// All targets, keyed by owner.
+  private var targets: [String: [NamespacedName: Target]] = [:]
+  /// The targets that are probed, keyed by owner.
+  private var samples: [String: [Target]] = [:]
+  private var histories: [Probe: History] = [:]
+  private var absences: [String: ServingSummary.Absence] = [:]
+  /// The absent owners that do not serve traffic. An owner is removed when its speaker returns or stops being a member.
+  package private(set) var failedOwners: Set<String> = []
+
+  package init() {}
+
+  /// Whether a probe is still needed.
+  package func contains(_ probe: Probe) -> Bool { histories[probe] != nil }
+
+  /// Updates a Service, and returns the probes to run now.
+  ///
+  /// - Parameter target: Nil unless this node is next in the election order.
+  package mutating func setTarget(_ target: Target?, of service: NamespacedName) -> [Probe] {
+    let old = owners[service].flatMap { targets[$0]?[service] }
+    guard old != target else { return [] }
+    owners[service] = target?.owner
+    var added: [Probe] = []
+    if let old {
+      targets[old.owner]?[service] = nil
+      if samples[old.owner]?.contains(old) == true {
+        removeSample(old)
+        let rest = (targets[old.owner] ?? [:]).values.filter {
+          samples[old.owner]?.contains($0) != true
+        }
+        if let next = rest.max(by: { ($0.priority, $1.service) < ($1.priority, $0.service) }) {
+          added += addSample(next)
+        }
+      }
+    }
+    guard let target else { return added }
+    targets[target.owner, default: [:]][service] = target
+    if let sample = samples[target.owner], sample.count >= Self.sampleSize {
+      guard let worst = sample.min(by: { $0.priority < $1.priority }),
+        worst.priority < target.priority
+      else {
+        return added
+      }
+      removeSample(worst)
+    }
+    return added + addSample(target)
+  }
+
+  private mutating func addSample(_ target: Target) -> [Probe] {
+    samples[target.owner, default: []].append(target)
+    for probe in target.probes { histories[probe] = History() }
+    return target.probes
+  }
+
+  private mutating func removeSample(_ target: Target) {
+    samples[target.owner]?.removeAll { $0 == target }
+    for probe in target.probes { histories[probe] = nil }
+  }
+
+  /// Updates the absent members, and returns the probes to run now.
+  package mutating func setAbsences(_ new: [String: ServingSummary.Absence]) -> [Probe] {
+    let changed = Set(absences.keys).union(new.keys).filter { absences[$0] != new[$0] }
+    absences = new
+    failedOwners.formIntersection(new.keys)
+    let probes = changed.sorted().flatMap { samples[$0] ?? [] }.flatMap(\.probes)
+    for probe in probes {
+      histories[probe] = History(hasSucceeded: histories[probe]?.hasSucceeded ?? false)
+    }
+    return probes.filter(isUrgent)
+  }
+
+  private func isUrgent(_ probe: Probe) -> Bool {
+    switch absences[probe.target.owner] {
+    case nil: false
+    case .suspected: probe.kind == .healthCheck
+    case .down: true
+    }
+  }
+
+  /// Records the result of a probe. Returns the delay until the probe must run again, or nil if it is no longer needed.
+  package mutating func record(
+    _ result: ProbeResult, of probe: Probe, now: ContinuousClock.Instant
+  ) -> Duration? {
+    guard var history = histories[probe] else { return nil }
+    let owner = probe.target.owner
+    if result == .success {
+      history = History(hasSucceeded: true)
+    } else {
+      history.failures = result == history.lastResult ? history.failures + 1 : 1
+      if result != history.lastResult { history.firstFailure = now }
+      // The probe fails although the owner is healthy. One failure is tolerated, because the owner may have just failed
+      // without being reported as absent yet.
+      if absences[owner] == nil, history.lastResult != nil, history.lastResult != .success {
+        history.hasSucceeded = false
+      }
+    }
+    history.lastResult = result
+    histories[probe] = history
+    if isUrgent(probe), history.hasSucceeded, !failedOwners.contains(owner) {
+      guard hasFailed(probe.target, now: now) else { return Self.urgentProbeInterval }
+      failedOwners.insert(owner)
+    }
+    guard result != .success else { return Self.probeInterval }
+    // A new Service may not work yet, so retry soon at first.
+    return min(.seconds(1 << min(history.failures, 8)), Self.probeInterval)
+  }
+
+  private func hasFailed(_ target: Target, now: ContinuousClock.Instant) -> Bool {
+    func history(_ kind: Probe.Kind) -> History? {
+      target.probes.first { $0.kind == kind }.flatMap { histories[$0] }
+        .flatMap { $0.hasSucceeded ? $0 : nil }
+    }
+    let (syn, health) = (history(.syn), history(.healthCheck))
+    if health?.lastResult == .stalled { return true }
+    guard absences[target.owner] == .down else { return false }
+    guard let syn else { return health?.lastResult == .refused && (health?.failures ?? 0) >= 2 }
+    switch syn.lastResult {
+    // With the `Cluster` policy, the SYN may have reached a broken Pod on another node.
+    case .refused: return syn.failures >= (target.hasLocalTrafficPolicy ? 2 : 5)
+    case .timedOut:
+      return health?.lastResult == .refused
+        || (syn.failures > 2 && now - (syn.firstFailure ?? now) >= Self.toleratedTimeoutDuration)
+    case .success, .stalled, .notSent, nil: return false
+    }
+  }
+}

@@ -1,0 +1,40 @@
+/// Tracks the tenure that this speaker publishes, so that a node in a restart loop does not receive addresses after
+/// every restart.
+package struct TenureTracker: Sendable {
+  /// The time after the start in which other speakers may still be starting, too.
+  package static let startupPeriod = Duration.seconds(10)
+  /// The time after which a speaker receives addresses like any other.
+  package static let probationPeriod = Duration.seconds(60)
+
+  private let startTime: ContinuousClock.Instant
+  private var lastJoinTime: ContinuousClock.Instant
+  /// Whether there was another member at the last call.
+  private var hadPeers = false
+  private var wasIsolated = false
+
+  package init(now: ContinuousClock.Instant) {
+    startTime = now
+    lastJoinTime = now
+  }
+
+  /// Records whether this node sees other members. A node that rejoins after a partition counts as new.
+  package mutating func update(hasPeers: Bool, now: ContinuousClock.Instant) {
+    if hasPeers, wasIsolated { lastJoinTime = now }
+    wasIsolated = !hasPeers && (hadPeers || wasIsolated)
+    hadPeers = hasPeers
+  }
+
+  package func tenure(now: ContinuousClock.Instant) -> SpeakerMetadata.Tenure {
+    if now - startTime < Self.startupPeriod { return .starting }
+    return now - lastJoinTime < Self.probationPeriod ? .new : .settled
+  }
+
+  /// Returns the time until the tenure changes, or nil if it is settled.
+  package func timeUntilChange(now: ContinuousClock.Instant) -> Duration? {
+    switch tenure(now: now) {
+    case .starting: Self.startupPeriod - (now - startTime)
+    case .new: Self.probationPeriod - (now - lastJoinTime)
+    case .settled: nil
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package import ClusterConfiguration
+
+/// The reason why no node announces a Service over any protocol, phrased to complete a sentence about the Service.
+///
+/// Each speaker normally decides only for its own node, so one speaker evaluates this for the whole cluster.
+package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
+  package var description: String
+
+  /// Determines why no node announces a Service.
+  ///
+  /// - Parameters:
+  ///   - ignoresExclusionLabel: Whether the speakers run with `--ignore-exclude-lb`.
+  ///   - cache: A cache shared by Services that have the same candidates.
+  /// - Returns: Nil if a node announces the Service, or if this installation does not handle it.
+  package init?(
+    _ snapshot: ServiceSnapshot, cluster: ClusterView, ignoresExclusionLabel: Bool = false,
+    cache: inout ElectionCache
+  ) {
+    let service: EligibleService
+    switch snapshot.eligibility {
+    case .success(let eligible): service = eligible
+    case .failure(let reason):
+      guard reason.descriptor.severity != .intentional else { return nil }
+      description = reason.descriptor.message
+      return
+    }
+    let layer2 = service.l2Advertisements
+    let bgp = service.pool.bgpAdvertisements.filter {
+      $0.selectsService(labels: service.info.labels)
+    }
+    guard !layer2.isEmpty || !bgp.isEmpty else {
+      description =
+        Self.missingAdvertisementMessage(for: service.pool)
+        ?? "the Service does not match the serviceSelectors of any advertisement for pool \(service.pool.name)"
+      return
+    }
+    guard snapshot.endpoints.exist else {
+      description = Layer2WithholdReason.noUsableEndpoint.descriptor.message
+      return
+    }
+    var reasons: [String: String] = [:]
+    if !layer2.isEmpty {
+      let policy = Layer2Policy(node: "", ignoresExclusionLabel: ignoresExclusionLabel)
+      // The cache does not apply to Services that use a node's own address.
+      let isCacheable = cluster.nodesWithAddresses(of: service).isEmpty
+      guard !isCacheable || !cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy),
+        let eligibility = try? policy.eligibility(of: snapshot, cluster: cluster),
+        eligibility.order.isEmpty
+      else { return nil }
+      reasons = eligibility.rejections.mapValues(\.descriptor.message)
+    }
+    if !bgp.isEmpty {
+      for node in cluster.members {
+        let policy = BGPAnnouncementPolicy(node: node, ignoresExclusionLabel: ignoresExclusionLabel)
+        guard case .withhold(let reason) = policy.decide(snapshot, cluster: cluster) else {
+          return nil
+        }
+        reasons[node] = reasons[node] ?? reason.descriptor.message
+      }
+    }
+    description = Self.summary(of: reasons)
+  }
+
+  /// Returns a message if no advertisement selects the pool, and nil otherwise.
+  package static func missingAdvertisementMessage(for pool: ConfiguredPool) -> String? {
+    guard pool.l2Advertisements.isEmpty, pool.bgpAdvertisements.isEmpty else { return nil }
+    return "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
+  }
+
+  /// Groups the nodes by reason, for example `worker-1, worker-2 are not eligible (…); worker-3 is not eligible (…)`.
+  private static func summary(of reasons: [String: String]) -> String {
+    guard !reasons.isEmpty else { return "no node in the cluster runs a speaker" }
+    let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0, default: ""] }
+      .sorted { ($0.value.count, $1.value[0]) > ($1.value.count, $0.value[0]) }
+    let shown = groups.prefix(3).map { reason, nodes in
+      let names = nodes.prefix(3).joined(separator: ", ")
+      let others = nodes.count > 3 ? " and \(nodes.count - 3) more" : ""
+      return "\(names)\(others) \(nodes.count == 1 ? "is" : "are") not eligible (\(reason))"
+    }
+    return shown.joined(separator: "; ")
+  }
+}

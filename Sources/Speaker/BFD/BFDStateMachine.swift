@@ -1,0 +1,283 @@
+package import NetworkAddresses
+
+/// All Bidirectional Forwarding Detection (BFD) sessions of a process.
+///
+/// BFD (RFC 5880) exchanges small packets to detect within milliseconds that the path to or from a neighbor has failed,
+/// over one hop (RFC 5881) or several (RFC 5883).
+///
+/// The table has no sockets and no clock. `BFDTransport` passes in settings, packets and the current time, performs the
+/// resulting ``Action``s, and calls ``advance(now:using:into:)`` at ``deadline``. Each ``Session`` implements the RFC's
+/// state machine, and the table dispatches packets to sessions.
+///
+/// Interoperating with real routers requires three additions to the RFCs (see `Session` and `SessionTiming`): a shorter
+/// interval applies to a running timer immediately, the peer gets extra time to do the same, and a session that is down
+/// adopts the kind of its peer. Authentication, multipoint and local demand mode are not implemented. The peer's demand
+/// mode is honored.
+package struct BFDStateMachine: Sendable {
+  package typealias Instant = ContinuousClock.Instant
+
+  /// The sessions by slot. A session keeps its slot, and free slots are reused.
+  private var sessions: [Entry?] = []
+  private var freeSlots: [Int] = []
+  private var deadlines = DeadlineHeap()
+  private var slotsByKey: [SessionKey: Int] = [:]
+  private var slotsByDiscriminator: [UInt32: Int] = [:]
+  private var slotsByPeer: [IPAddress: [Int]] = [:]
+  private var interfaces: [String: Int32] = [:]
+
+  /// The number of dropped packets by reason.
+  package private(set) var dropCounts: [DropReason: Int] = [:]
+
+  private struct Entry {
+    var session: Session
+    var lastDrop: SessionStatus.Drop?
+    /// The interface on which the last packet of the peer arrived.
+    var interface: Int32?
+  }
+
+  /// The addresses, interface and TTL of a received packet.
+  package struct PacketMetadata: Hashable, Sendable {
+    package var source: IPAddress
+    package var destination: IPAddress
+    /// The kind of session, as determined by the destination port.
+    package var kind: SessionKind
+    /// The index of the interface.
+    package var interface: Int32
+    /// TTL or hop limit; -1 when it is unknown.
+    package var timeToLive: Int32
+    package var vrf: String?
+
+    package init(
+      source: IPAddress, destination: IPAddress, kind: SessionKind, interface: Int32,
+      timeToLive: Int32, vrf: String? = nil
+    ) {
+      self.source = source
+      self.destination = destination
+      self.kind = kind
+      self.interface = interface
+      self.timeToLive = timeToLive
+      self.vrf = vrf
+    }
+  }
+
+  package init() {}
+
+  package var isEmpty: Bool { slotsByDiscriminator.isEmpty }
+
+  /// The time at which ``advance(now:using:into:)`` must be called next, or nil if no timer is running.
+  package var deadline: Instant? { deadlines.first?.due }
+
+  /// Sets the interface indices by name. A session that specifies an interface accepts packets only from that
+  /// interface.
+  package mutating func setInterfaces(_ interfaces: [String: Int32]) {
+    self.interfaces = interfaces
+  }
+
+  // MARK: Sessions
+
+  /// Replaces the settings of all sessions. If several have the same key, the first is used.
+  ///
+  /// Existing sessions keep their state and negotiate the new intervals. Peers of removed sessions are sent AdminDown.
+  package mutating func setSessions(
+    _ desired: [SessionSettings], now: Instant, using generator: inout some RandomNumberGenerator,
+    into actions: inout [Action]
+  ) {
+    let desired = Dictionary(desired.map { ($0.key, $0) }) { first, _ in first }
+    for (key, slot) in slotsByKey where desired[key]?.kind != sessions[slot]?.session.settings.kind
+    {
+      sessions[slot]?.session.shutDown(now: now)
+      sessions[slot]?.session.advance(now: now, using: &generator, into: &actions)
+      updateDeadline(of: slot, into: &actions)
+    }
+    for settings in desired.values {
+      if let slot = slotsByKey[settings.key], sessions[slot]?.session.isShuttingDown == false {
+        sessions[slot]?.session.update(settings, now: now, using: &generator, into: &actions)
+        updateDeadline(of: slot, into: &actions)
+      } else {
+        insert(settings, now: now, using: &generator, into: &actions)
+      }
+    }
+  }
+
+  /// Shuts down all sessions. Each peer is sent AdminDown three times within 100 ms, after which the table is empty.
+  package mutating func shutDown(
+    now: Instant, using generator: inout some RandomNumberGenerator, into actions: inout [Action]
+  ) {
+    setSessions([], now: now, using: &generator, into: &actions)
+  }
+
+  private mutating func insert(
+    _ settings: SessionSettings, now: Instant, using generator: inout some RandomNumberGenerator,
+    into actions: inout [Action]
+  ) {
+    // The peer has already been sent one AdminDown. Another one would take the new session down.
+    for slot in slotsByPeer[settings.key.peer] ?? []
+    where sessions[slot]?.session.isShuttingDown == true {
+      remove(slot, into: &actions)
+    }
+    let session = Session(settings, localDiscr: unusedDiscriminator(&generator), now: now)
+    let slot = freeSlots.popLast() ?? sessions.count
+    if slot == sessions.count { sessions.append(nil) }
+    sessions[slot] = Entry(session: session)
+    slotsByKey[settings.key] = slot
+    slotsByDiscriminator[session.localDiscr] = slot
+    slotsByPeer[settings.key.peer, default: []].append(slot)
+    deadlines.set(slot, due: session.deadline)
+  }
+
+  private mutating func remove(_ slot: Int, into actions: inout [Action]) {
+    guard let session = sessions[slot]?.session else { return }
+    let key = session.settings.key
+    sessions[slot] = nil
+    freeSlots.append(slot)
+    slotsByKey[key] = nil
+    slotsByDiscriminator[session.localDiscr] = nil
+    slotsByPeer[key.peer]?.removeAll { $0 == slot }
+    if slotsByPeer[key.peer]?.isEmpty == true { slotsByPeer[key.peer] = nil }
+    deadlines.set(slot, due: nil)
+    actions.append(.close(session: session.localDiscr))
+  }
+
+  /// Updates the table after each change of a session.
+  private mutating func updateDeadline(of slot: Int, into actions: inout [Action]) {
+    guard let session = sessions[slot]?.session else { return }
+    if session.isShutDown {
+      remove(slot, into: &actions)
+    } else {
+      deadlines.set(slot, due: session.deadline)
+    }
+  }
+
+  /// Returns a discriminator that is unique, nonzero and random, so that an attacker cannot guess it (§6.8.1).
+  private func unusedDiscriminator(_ generator: inout some RandomNumberGenerator) -> UInt32 {
+    while true {
+      let candidate = UInt32.random(in: 1...UInt32.max, using: &generator)
+      if slotsByDiscriminator[candidate] == nil { return candidate }
+    }
+  }
+
+  // MARK: Time
+
+  /// Runs all timers that are due.
+  ///
+  /// Pass in received packets first, so that a delay on a busy host is not mistaken for a failure of the peer.
+  package mutating func advance(
+    now: Instant, using generator: inout some RandomNumberGenerator, into actions: inout [Action]
+  ) {
+    while let first = deadlines.first, first.due <= now {
+      sessions[first.slot]?.session.advance(now: now, using: &generator, into: &actions)
+      updateDeadline(of: first.slot, into: &actions)
+    }
+  }
+
+  // MARK: Packets
+
+  /// Handles the payload of a Control packet.
+  package mutating func receive(
+    _ bytes: RawSpan, _ metadata: PacketMetadata, now: Instant,
+    using generator: inout some RandomNumberGenerator, into actions: inout [Action]
+  ) {
+    do throws(DropReason) {
+      let packet = try ControlPacket(decoding: bytes)
+      let slot = try slot(of: packet, metadata)
+      try validate(metadata, slot)
+      sessions[slot]?.interface = metadata.interface
+      sessions[slot]?.session.receive(packet, now: now, using: &generator, into: &actions)
+      updateDeadline(of: slot, into: &actions)
+    } catch {
+      dropCounts[error, default: 0] += 1
+    }
+  }
+
+  /// Finds the session by discriminator, or by address if the peer has not learned the discriminator yet (§6.3).
+  private func slot(
+    of packet: ControlPacket, _ metadata: PacketMetadata
+  ) throws(DropReason) -> Int {
+    if packet.yourDiscr != 0 {
+      guard let slot = slotsByDiscriminator[packet.yourDiscr], matches(slot, metadata) else {
+        throw .noSession
+      }
+      return slot
+    }
+    let candidates = slotsByPeer[metadata.source] ?? []
+    guard let slot = candidates.first(where: { matches($0, metadata) }) else { throw .noSession }
+    return slot
+  }
+
+  private func matches(_ slot: Int, _ metadata: PacketMetadata) -> Bool {
+    guard let key = sessions[slot]?.session.settings.key, key.peer == metadata.source,
+      key.vrf == metadata.vrf, key.local ?? metadata.destination == metadata.destination
+    else { return false }
+    guard let interface = key.interface else { return true }
+    return interfaces[interface] == metadata.interface
+  }
+
+  /// Checks a packet against the state of its session.
+  private mutating func validate(_ metadata: PacketMetadata, _ slot: Int) throws(DropReason) {
+    guard var entry = sessions[slot] else { throw .noSession }
+    defer { sessions[slot] = entry }
+    let minimumTTL =
+      switch metadata.kind {
+      // RFC 5881 §5: GTSM, as there is no authentication.
+      case .singleHop: 255 as Int32
+      case .multihop: Int32(entry.session.settings.minimumTimeToLive ?? 0)
+      }
+    let reason: DropReason? =
+      if entry.session.isShuttingDown {
+        .administrativelyDown
+      } else if metadata.timeToLive < minimumTTL {
+        .timeToLive
+      } else if !entry.session.accepts(metadata.kind) {
+        .otherKind
+      } else {
+        nil
+      }
+    guard let reason else { return }
+    entry.session.counters.dropped += 1
+    entry.lastDrop = SessionStatus.Drop(reason: reason, timeToLive: metadata.timeToLive)
+    throw reason
+  }
+
+  // MARK: Echoes
+
+  /// Records that an echo packet of a session returned.
+  package mutating func receivedEcho(session discriminator: UInt32, now: Instant) {
+    guard let slot = slotsByDiscriminator[discriminator] else { return }
+    sessions[slot]?.session.receivedEcho(now: now)
+    deadlines.set(slot, due: sessions[slot]?.session.deadline)
+  }
+
+  /// Records that an ``Action/sendEcho(session:)`` failed.
+  package mutating func echoSendFailed(session discriminator: UInt32) {
+    guard let slot = slotsByDiscriminator[discriminator] else { return }
+    sessions[slot]?.session.echoSendFailed()
+    deadlines.set(slot, due: sessions[slot]?.session.deadline)
+  }
+
+  // MARK: Status
+
+  /// The status of all sessions, sorted by peer.
+  package var statuses: [SessionStatus] {
+    sessions.compactMap { entry in
+      entry.map { SessionStatus($0.session, lastDrop: $0.lastDrop) }
+    }.sorted { $0.key.peer < $1.key.peer }
+  }
+
+  package func key(of discriminator: UInt32) -> SessionKey? {
+    slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.session.settings.key }
+  }
+
+  /// The index of the interface on which the last packet of the peer arrived.
+  package func interface(of discriminator: UInt32) -> Int32? {
+    slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.interface }
+  }
+}
+
+extension SessionStatus {
+  fileprivate init(_ session: Session, lastDrop: Drop?) {
+    self.init(
+      key: session.settings.key, kind: session.kind, state: session.sessionState,
+      stateChangedAt: session.stateChangedAt, diagnostic: session.localDiag,
+      detectionTime: session.detectionTime, counters: session.counters, lastDrop: lastDrop)
+  }
+}

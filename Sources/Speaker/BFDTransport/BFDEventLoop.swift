@@ -1,0 +1,198 @@
+import BFD
+import LinuxNetwork
+import NetworkAddresses
+import Synchronization
+
+/// The thread of a ``BFDDaemon``, which owns the sessions and their sockets.
+///
+/// It blocks only to wait for packets, requests and the next deadline. ``BFDObserver`` writes the logs and metrics.
+final class BFDEventLoop {
+  private let daemon: BFDDaemon
+  private let poller: Poller
+  private var stateMachine = BFDStateMachine()
+  private var sockets = ControlSockets()
+  private var echoes = EchoSockets()
+  private var generator = SystemRandomNumberGenerator()
+  private var actions: [Action] = []
+  private var settings: [SessionSettings] = []
+  private var nextMaintenance: ContinuousClock.Instant
+  private var socketErrorMessages: [SessionKey: String] = [:]
+
+  private static let signalToken = UInt64.max
+  private static let maintenanceInterval = Duration.seconds(1)
+
+  init(_ daemon: BFDDaemon) throws(LinuxError) {
+    self.daemon = daemon
+    poller = try Poller()
+    nextMaintenance = ContinuousClock.now
+    try poller.add(daemon.signal.descriptor, token: Self.signalToken)
+  }
+
+  func run() throws(LinuxError) {
+    if daemon.configuration.isRealTime { requestRealTimeScheduling() }
+    var buffers = ReceiveBuffers()
+    var tokens: [UInt64] = []
+    while applyPendingRequests() {
+      let deadline = min(stateMachine.deadline ?? nextMaintenance, nextMaintenance)
+      try poller.wait(timeout: deadline - ContinuousClock.now, into: &tokens)
+      // Read pending packets before running timers, so that a delay on a busy host is not mistaken for a failure of the
+      // peer.
+      let now = ContinuousClock.now
+      try poller.wait(timeout: .zero, into: &tokens)
+      for token in tokens { read(token, &buffers) }
+      stateMachine.advance(now: now, using: &generator, into: &actions)
+      performActions()
+      if now >= nextMaintenance { performMaintenance(now: now) }
+    }
+  }
+
+  private func requestRealTimeScheduling() {
+    do throws(LinuxError) {
+      try NetworkThread.requestRealTimeScheduling()
+    } catch {
+      daemon.eventContinuation.yield(.realTimeUnavailable("\(error)"))
+    }
+  }
+
+  // MARK: Requests
+
+  /// Applies pending requests. Returns whether the thread should keep running.
+  private func applyPendingRequests() -> Bool {
+    let (new, shutdownMode) = daemon.state.withLock { state in
+      defer { state.settings = nil }
+      return (state.settings, state.shutdownMode)
+    }
+    if shutdownMode == .silent || daemon.signal.isStopped { return false }
+    let now = ContinuousClock.now
+    if shutdownMode == .adminDown {
+      stateMachine.shutDown(now: now, using: &generator, into: &actions)
+      performActions()
+      return !stateMachine.isEmpty
+    }
+    guard let new else { return true }
+    settings = new.map(applyingForwardingState)
+    performMaintenance(now: now)
+    stateMachine.setSessions(settings, now: now, using: &generator, into: &actions)
+    performActions()
+    publishStatuses()
+    return true
+  }
+
+  /// Allows the peer to send echo packets only if IP forwarding is enabled, because the kernel loops them back.
+  private func applyingForwardingState(_ settings: SessionSettings) -> SessionSettings {
+    var settings = settings
+    let parameter =
+      settings.key.peer.family == .ipv4
+      ? "net/ipv4/ip_forward" : "net/ipv6/conf/all/forwarding"
+    settings.loopsBackEchoes = (try? KernelParameter.readInteger(parameter)) == 1
+    return settings
+  }
+
+  /// Opens missing sockets, as interfaces and ports may appear late, and publishes the states.
+  private func performMaintenance(now: ContinuousClock.Instant) {
+    nextMaintenance = now + Self.maintenanceInterval
+    var interfaces: [String: Int32] = [:]
+    for name in Set(settings.compactMap(\.key.interface)) {
+      interfaces[name] = NetworkInterface.index(of: name)
+    }
+    stateMachine.setInterfaces(interfaces)
+    sockets.listen(
+      for: settings.map(\.key), portReuseDelay: daemon.configuration.portReuseDelay, now: now,
+      poller)
+    echoes.closeUnused(poller)
+    publishStatuses()
+  }
+
+  // MARK: Packets
+
+  private struct ReceiveBuffers: ~Copyable {
+    var datagrams = ReceivedDatagrams()
+    var frames = ReceivedFrames()
+  }
+
+  private func read(_ token: UInt64, _ buffers: inout ReceiveBuffers) {
+    if token == Self.signalToken {
+      daemon.signal.clear()
+    } else if let listener = sockets.listener(token) {
+      readControlPackets(listener, &buffers.datagrams)
+    } else {
+      echoes.receive(token, &buffers.frames) { session in
+        stateMachine.receivedEcho(session: session, now: ContinuousClock.now)
+      }
+    }
+  }
+
+  private func readControlPackets(
+    _ listener: ControlSockets.Listener, _ received: inout ReceivedDatagrams
+  ) {
+    repeat {
+      do throws(LinuxError) {
+        try listener.socket.receive(into: &received)
+      } catch {
+        // The socket reports this error once, when an interface goes down.
+        return
+      }
+      let now = ContinuousClock.now
+      for index in 0..<received.count {
+        guard let origin = received.metadata(at: index) else { continue }
+        let arrival = BFDStateMachine.PacketMetadata(
+          source: origin.source.address, destination: origin.destination,
+          kind: listener.key.kind, interface: origin.interfaceIndex, timeToLive: origin.timeToLive,
+          vrf: listener.key.vrf)
+        stateMachine.receive(
+          received.bytes(at: index), arrival, now: now, using: &generator, into: &actions)
+      }
+    } while received.isFull
+  }
+
+  // MARK: Actions
+
+  private func performActions() {
+    guard !actions.isEmpty else { return }
+    var transitions: [SessionTransition] = []
+    for action in actions {
+      switch action {
+      case .send(let packet, let session, let kind):
+        sockets.send(packet, session: session, key: stateMachine.key(of: session), kind: kind)
+      case .sendEcho(let session):
+        if let key = stateMachine.key(of: session),
+          let interface = stateMachine.interface(of: session),
+          echoes.send(session: session, to: key.peer, interface: interface, poller)
+        {
+          continue
+        }
+        stateMachine.echoSendFailed(session: session)
+      case .report(let report):
+        transitions.append(report)
+      case .close(let session):
+        sockets.close(session)
+      }
+    }
+    actions.removeAll(keepingCapacity: true)
+    guard !transitions.isEmpty else { return }
+    // The states are published first, so that they match the reports.
+    publishStatuses()
+    for report in transitions {
+      daemon.reportContinuation.yield(report)
+      daemon.eventContinuation.yield(.report(report))
+    }
+  }
+
+  private func publishStatuses() {
+    var statuses = stateMachine.statuses
+    for index in statuses.indices {
+      let socketErrors = sockets.socketErrors(of: statuses[index].key, statuses[index].kind)
+      statuses[index].counters.controlPacketsSent -= socketErrors.count
+      statuses[index].socketError = socketErrors.message
+      statuses[index].conflictingPort = socketErrors.conflictingPort
+    }
+    let socketErrorMessages = Dictionary(
+      statuses.compactMap { status in status.socketError.map { (status.key, $0) } }
+    ) { first, _ in first }
+    let hasChanged = socketErrorMessages != self.socketErrorMessages
+    self.socketErrorMessages = socketErrorMessages
+    daemon.state.withLock { $0.statuses = statuses }
+    daemon.eventContinuation.yield(.statuses(statuses, dropped: stateMachine.dropCounts))
+    if hasChanged { daemon.socketErrorContinuation.yield() }
+  }
+}

@@ -1,0 +1,103 @@
+import BFD
+import LinuxNetwork
+import NetworkAddresses
+
+/// Sends and receives echo packets as complete frames on the interfaces that lead to the peers. The MAC addresses are
+/// taken from the peers' Control packets.
+struct EchoSockets {
+  private struct Key: Hashable {
+    var interface: Int32
+    var family: AddressFamily
+
+    /// The poller token, which never collides with the small tokens of ``ControlSockets``.
+    var token: UInt64 {
+      1 << 40 | UInt64(UInt32(bitPattern: interface)) << 1 | (family == .ipv6 ? 1 : 0)
+    }
+  }
+
+  private final class Link {
+    let socket: PacketSocket
+    /// The last Control packet from each peer to which echo packets are sent.
+    var peers: [IPAddress: EchoFrame?] = [:]
+    var isUsed = true
+
+    init(_ key: Key) throws(LinuxError) {
+      socket = try PacketSocket(
+        interface: key.interface, filter: .bfd(isIPv6: key.family == .ipv6),
+        receiveBufferSize: 1 << 18)
+    }
+  }
+
+  private var links: [Key: Link] = [:]
+
+  /// Sends an echo packet and returns whether it was sent. This fails until a Control packet supplies the peer's MAC.
+  mutating func send(
+    session: UInt32, to peer: IPAddress, interface: Int32, _ poller: borrowing Poller
+  ) -> Bool {
+    let key = Key(interface: interface, family: peer.family)
+    do throws(LinuxError) {
+      let link = if let link = links[key] { link } else { try open(key, poller) }
+      link.isUsed = true
+      guard let lastControlFrame = link.peers[peer] else {
+        link.peers[peer] = .some(nil)
+        return false
+      }
+      guard let lastControlFrame else { return false }
+      var frames = OutgoingFrames()
+      EchoFrame(toSenderOf: lastControlFrame, session: session).encode(into: &frames.bytes)
+      frames.endFrame()
+      return try link.socket.send(frames) == 1
+    } catch {
+      return false
+    }
+  }
+
+  private mutating func open(
+    _ key: Key, _ poller: borrowing Poller
+  ) throws(LinuxError) -> Link {
+    let link = try Link(key)
+    try poller.add(link.socket.descriptor, token: key.token)
+    links[key] = link
+    return link
+  }
+
+  /// Calls `body` with the session of each echo packet that came back.
+  mutating func receive(
+    _ token: UInt64, _ received: inout ReceivedFrames, _ body: (UInt32) -> Void
+  ) {
+    guard let link = links.first(where: { $0.key.token == token })?.value else { return }
+    repeat {
+      do throws(LinuxError) {
+        try link.socket.receive(into: &received)
+      } catch {
+        // The socket reports this error once, when the interface goes down.
+        return
+      }
+      for index in 0..<received.count {
+        // The peer's kernel decrements the TTL at most once, so a lower value indicates a forged frame.
+        guard let frame = EchoFrame(decoding: received.frame(at: index)), frame.timeToLive >= 254
+        else { continue }
+        switch frame.content {
+        case .control:
+          if link.peers[frame.source] != nil { link.peers[frame.source] = frame }
+        case .echo(let session):
+          if link.peers.values.contains(where: { $0?.destination == frame.source }) {
+            body(session)
+          }
+        }
+      }
+    } while received.isFull
+  }
+
+  /// Closes sockets from which nothing has been sent since the last call.
+  mutating func closeUnused(_ poller: borrowing Poller) {
+    for (key, link) in links {
+      if link.isUsed {
+        link.isUsed = false
+      } else {
+        poller.remove(link.socket.descriptor)
+        links[key] = nil
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+extension BGPStateMachine {
+  /// An action that the I/O shell must perform. Actions must be performed in order.
+  package enum Action: Sendable, Hashable {
+    /// Initiate a connection, then call ``connected(_:_:now:)`` or ``closed(_:_:now:)``.
+    case connect(ConnectionID, PeerSettings)
+    /// Write the bytes, then call ``sent(_:on:now:)`` once the kernel has accepted them.
+    case send([UInt8], on: ConnectionID)
+    /// Close the connection (FIN) after all pending bytes are written. The shell does not report this close to the
+    /// engine.
+    case close(ConnectionID)
+    /// Call ``timerFired(_:now:)`` after a random delay in the range. The jitter keeps speakers from synchronizing. If
+    /// the timer is already running, it is replaced.
+    case setTimer(Timer, after: ClosedRange<Duration>)
+    case cancelTimer(Timer)
+    case report(PeerReport)
+  }
+
+  /// The engine's timers. The first four are defined in RFC 4271 §8.1.3.
+  package enum Timer: Sendable, Hashable {
+    /// Starts the next connection attempt, or abandons the current attempt.
+    case connectRetry(PeerID)
+    case openDelay(ConnectionID)
+    case hold(ConnectionID)
+    case keepalive(ConnectionID)
+    /// RFC 9687.
+    case sendHold(ConnectionID)
+    /// Ends the period in which routers move traffic to other nodes.
+    case drain
+  }
+}
+
+/// The context for handling one event: the time of the event and the resulting actions.
+struct BGPEventContext {
+  let now: ContinuousClock.Instant
+  private(set) var actions: [BGPStateMachine.Action] = []
+
+  init(now: ContinuousClock.Instant) {
+    self.now = now
+  }
+
+  mutating func append(_ action: BGPStateMachine.Action) {
+    actions.append(action)
+  }
+
+  mutating func setTimer(_ timer: BGPStateMachine.Timer, after delay: Duration) {
+    setTimer(timer, after: delay...delay)
+  }
+
+  mutating func setTimer(_ timer: BGPStateMachine.Timer, after delay: ClosedRange<Duration>) {
+    actions.append(.setTimer(timer, after: delay))
+  }
+
+  mutating func cancelTimer(_ timer: BGPStateMachine.Timer) {
+    actions.append(.cancelTimer(timer))
+  }
+}

@@ -1,0 +1,74 @@
+import BGP
+import LinuxNetwork
+import Logging
+import NIOCore
+import NetworkAddresses
+
+/// Tracking this node's addresses, from which next hops are selected.
+extension BGPEventLoop {
+  /// Updates which addresses belong to this node.
+  func setAddressOwnership(_ ownership: AddressOwnership) {
+    guard ownership != self.ownership else { return }
+    self.ownership = ownership
+    updateNextHops()
+  }
+
+  /// Watches the interfaces until the calling task is canceled.
+  func watchAddresses(_ watch: InterfaceWatcher) async {
+    await withTaskGroup { [log] tasks in
+      tasks.addTask {
+        do {
+          try await watch.run()
+        } catch {
+          log.warn("cannot watch the node's addresses", error: error)
+        }
+      }
+      for await interfaces in watch.changes { updateNextHops(interfaces) }
+    }
+  }
+
+  /// Updates the next hops of all connections.
+  ///
+  /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
+  private func updateNextHops(_ interfaces: [NetworkInterface]? = nil) {
+    let open = connections.open
+    guard !open.isEmpty, let interfaces = interfaces ?? (try? NetworkInterface.all()) else {
+      return
+    }
+    for (id, channel) in open { updateNextHops(of: id, channel, interfaces) }
+  }
+
+  /// Updates the next hops of one connection.
+  ///
+  /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
+  func updateNextHops(
+    of id: ConnectionID, _ channel: any Channel, _ interfaces: [NetworkInterface]? = nil
+  ) {
+    guard let (old, settings) = connectionInfo(for: id),
+      let new = addresses(of: channel, settings, since: old, interfaces), new != old
+    else { return }
+    dispatch { $0.addressesChanged(of: id, to: new, now: $1) }
+  }
+
+  /// The addresses of both ends, and the next hops for the peer. Nil when the connection is gone.
+  ///
+  /// - Parameters:
+  ///   - settings: the settings of the peer; nil while the peer is unknown.
+  ///   - old: the previous result.
+  func addresses(
+    of channel: any Channel, _ settings: PeerSettings?, since old: ConnectionAddresses? = nil,
+    _ interfaces: [NetworkInterface]? = nil
+  ) -> ConnectionAddresses? {
+    guard let local = channel.localAddress?.ip, let remote = channel.remoteAddress?.ip else {
+      return nil
+    }
+    let interfaces = interfaces ?? (try? NetworkInterface.all()) ?? []
+    return ConnectionAddresses(
+      NextHopSelector(
+        from: local, to: remote,
+        over: PeerLink(
+          from: local, to: remote, device: settings?.connection.device, interfaces),
+        among: LocalAddress.all(of: interfaces), ownership,
+        isSourceAddressConfigured: settings?.connection.sourceAddress == local), since: old)
+  }
+}

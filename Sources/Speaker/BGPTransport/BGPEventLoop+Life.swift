@@ -1,0 +1,180 @@
+import BGP
+import ErrorText
+import Glibc
+import LinuxNetwork
+import Logging
+import NIOCore
+import NIOPosix
+import NetworkAddresses
+
+extension BGPEventLoop {
+  /// The interval between attempts to acquire the lock while another speaker holds it.
+  private static let lockRetryInterval = TimeAmount.milliseconds(100)
+
+  /// Starts the loop. It stays idle without peers.
+  func start(with configuration: BGPDaemon.Configuration) {
+    self.configuration = configuration
+    activateIfPossible()
+  }
+
+  /// Starts connecting once there are peers and no other speaker in the network namespace has sessions.
+  ///
+  /// Two speakers with the same address would keep resetting each other's sessions, because a router closes the old
+  /// session when a new connection arrives.
+  func activateIfPossible() {
+    guard let configuration, !isClosed, !isShutDown, !isActive, !peers.isEmpty else { return }
+    if let name = configuration.lockName {
+      do {
+        guard let lock = try NamespaceLock(name) else {
+          if lockRetryTask == nil {
+            log.warn("another speaker on this node holds the BGP sessions; waiting for it to exit")
+          }
+          lockRetryTask?.cancel()
+          lockRetryTask = eventLoop.scheduleTask(in: Self.lockRetryInterval) {
+            self.assumeIsolated { $0.activateIfPossible() }
+          }
+          return
+        }
+        self.lock = consume lock
+      } catch {
+        log.warn(
+          "cannot determine whether another speaker on this node holds BGP sessions", error: error)
+      }
+    }
+    isActive = true
+    lockRetryTask = nil
+    acceptsFromAllVRFs = (try? KernelParameter.readInteger("net/ipv4/tcp_l3mdev_accept")) == 1
+    updateListeners()
+    if bmp == nil, let station = configuration.bmpStation { startMonitoring(to: station) }
+    dispatch { $0.start(now: $1) }
+  }
+
+  /// Releases the lock after the last peer is removed, so that another speaker can acquire it.
+  func pause() {
+    isActive = false
+    lockRetryTask?.cancel()
+    lockRetryTask = nil
+    dispatch { stateMachine, _ in
+      stateMachine.pause()
+      return []
+    }
+    lock = nil
+  }
+
+  /// Listens only in the VRFs of peers that may connect.
+  func updateListeners() {
+    let accepting = peers.filter(\.acceptsConnections)
+    var wanted: Set<String?> = []
+    if isActive, configuration?.listeningPort != nil, !accepting.isEmpty {
+      wanted = acceptsFromAllVRFs ? [nil] : Set(accepting.map(\.connection.device))
+    }
+    for device in listeners.keys where !wanted.contains(device) {
+      listeners[device]?.close()
+      listeners.removeValue(forKey: device)
+    }
+    // The default VRF comes first, because a listener bound to a non-VRF interface would block its port.
+    let new = wanted.subtracting(listeners.keys).sorted { ($0 ?? "") < ($1 ?? "") }
+    for device in new { listeners[device] = BGPListener() }
+    updateMD5Keys()
+    for device in new { listen(on: device) }
+  }
+
+  /// Tries to listen, without retrying. The port may belong to a routing daemon that would lose it during a restart.
+  private func listen(on device: String?, at host: String = "::") {
+    guard let port = configuration?.listeningPort else { return }
+    ServerBootstrap(group: eventLoop)
+      .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+      .serverChannelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture {
+          // Pauses accepting when the process runs out of file descriptors.
+          try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())
+          try channel.withDescriptor { try TCPOptions(device: device).apply(to: $0) }
+          // The keys are set before listening, so that no unsigned connection is accepted.
+          self.assumeIsolated { loop in
+            do {
+              try loop.listeners[device]?.attach(channel)
+            } catch {
+              loop.log.warn(Self.md5KeyErrorMessage, error: error)
+            }
+          }
+        }
+      }
+      .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+      .childChannelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(ConnectionHandler(loop: self))
+        }
+      }
+      .bind(host: host, port: Int(port)).whenComplete { result in
+        self.assumeIsolated { loop in
+          switch result {
+          case .success(let channel):
+            // The last peer in the VRF may have been removed in the meantime.
+            if loop.listeners[device]?.channel !== channel { channel.close(promise: nil) }
+          // A kernel without IPv6.
+          case .failure(let error as IOError) where error.errnoCode == EAFNOSUPPORT && host == "::":
+            loop.listen(on: device, at: "0.0.0.0")
+          case .failure(let error): loop.failedToListen(on: device, error, port: port)
+          }
+        }
+      }
+  }
+
+  private func failedToListen(on device: String?, _ error: any Error, port: UInt16) {
+    guard listeners[device] != nil, !isClosed else { return }
+    listeners[device]?.close()
+    let isAddressInUse = (error as? IOError)?.errnoCode == EADDRINUSE
+    let problem =
+      isAddressInUse ? "TCP port \(port) is in use by another process" : error.plainText
+    listeners[device]?.listenError = problem
+    log.recordListenFailure(on: device, reason: problem)
+    report(
+      peers.filter { listenError(of: $0) != nil }
+        .map { PeerReport(peer: $0.name, event: .cannotAccept) })
+  }
+
+  /// Why a peer cannot connect although its settings allow it.
+  func listenError(of peer: PeerSettings) -> String? {
+    guard peer.acceptsConnections else { return nil }
+    return listeners[acceptsFromAllVRFs ? nil : peer.connection.device]?.listenError
+  }
+
+  private static let md5KeyErrorMessage: Logger.Message =
+    "cannot accept connections from a password-protected BGP peer"
+
+  /// Updates the TCP MD5 keys of the listeners after passwords or neighbors have changed.
+  func updateMD5Keys() {
+    for device in listeners.keys {
+      var keys: [TCPMD5Signature.Peers: BGPPassword] = [:]
+      for peer in peers
+      where peer.acceptsConnections && (acceptsFromAllVRFs || peer.connection.device == device) {
+        let vrf = acceptsFromAllVRFs ? peer.connection.device : nil
+        let index = vrf.flatMap { InterfaceAddresses.index(of: $0) } ?? 0
+        if let peers = peer.md5Peers(links, vrf: Int32(index)) {
+          keys[peers] = peer.connection.password
+        }
+      }
+      do { try listeners[device]?.setKeys(keys) } catch {
+        log.warn(Self.md5KeyErrorMessage, error: error)
+      }
+    }
+  }
+
+  /// Tracks the routers on unnumbered links until the calling task is canceled.
+  func discoverRouters() async {
+    await withTaskGroup { [discovery, log] tasks in
+      tasks.addTask {
+        do {
+          try await discovery.run()
+        } catch {
+          log.warn("cannot discover routers on unnumbered links", error: error)
+        }
+      }
+      for await links in discovery.changes {
+        self.links = links
+        updateMD5Keys()
+        dispatch { $0.networkChanged(now: $1) }
+      }
+    }
+  }
+}

@@ -1,0 +1,237 @@
+import BGP
+import BGPMessages
+import Logging
+package import NetworkAddresses
+import NIOCore
+import NIOPosix
+import Timekeeping
+
+/// A monitoring station (BMP, RFC 7854): a TCP server that collects the routes of many speakers.
+package struct BMPStation: Sendable, Hashable {
+  package var address: IPAddress
+  package var port: UInt16
+  /// The name under which this speaker appears at the station, which is the node name.
+  package var systemName: String
+  package var version: String
+
+  package init(address: IPAddress, port: UInt16, systemName: String, version: String = "") {
+    self.address = address
+    self.port = port
+    self.systemName = systemName
+    self.version = version
+  }
+
+  /// Parses the address of a station. Returns nil if it is invalid.
+  ///
+  /// - Parameter text: `192.0.2.1:5000` or `[2001:db8::1]:5000`.
+  package init?(_ text: String, systemName: String, version: String = "") {
+    guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...])
+    else { return nil }
+    var host = text[..<colon]
+    if host.first == "[", host.last == "]" { host = host.dropFirst().dropLast() }
+    guard port > 0, let address = IPAddress(String(host)) else { return nil }
+    self.init(address: address, port: port, systemName: systemName, version: version)
+  }
+}
+
+/// The connection to a monitoring station, and the sessions that have been reported to it.
+struct BMPConnection {
+  let station: BMPStation
+  var channel: (any Channel)?
+  var sessions: [ConnectionID: BMPSession] = [:]
+  /// The number of bytes that the kernel has not accepted yet.
+  var unsentBytes = 0
+  var failures = 0
+}
+
+/// Sends a copy of all announced routes to a monitoring station.
+///
+/// Sessions never wait for the station. A station that reads too slowly is disconnected, and receives all routes again
+/// on the next connection.
+extension BGPEventLoop {
+  /// The maximum backlog in bytes, which is enough for two full tables of a large cluster.
+  private static let maximumBMPBacklog = 32 << 20
+  private static let stationBackoff = Backoff(initial: .seconds(1), cap: .seconds(60), jitter: 0.5)
+
+  func startMonitoring(to station: BMPStation) {
+    bmp = BMPConnection(station: station)
+    connectToStation()
+  }
+
+  private func connectToStation() {
+    guard let station = bmp?.station, !isClosed else { return }
+    let target: SocketAddress
+    do {
+      target = try SocketAddress(ipAddress: "\(station.address)", port: Int(station.port))
+    } catch {
+      return log.warn("cannot send routes to the BMP collector", error: error)
+    }
+    ClientBootstrap(group: eventLoop)
+      .connectTimeout(.seconds(5))
+      .channelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(StationHandler(loop: self))
+        }
+      }
+      .connect(to: target).whenComplete { result in
+        self.assumeIsolated { loop in
+          switch result {
+          case .success(let channel): loop.stationConnected(channel)
+          case .failure(let error): loop.scheduleStationRetry(error)
+          }
+        }
+      }
+  }
+
+  private func stationConnected(_ channel: any Channel) {
+    guard let station = bmp?.station, !isClosed, channel.isActive else {
+      return channel.close(promise: nil)
+    }
+    bmp?.channel = channel
+    bmp?.failures = 0
+    log.warn("connected to the BMP collector")
+    var bytes: [UInt8] = []
+    let version = station.version.isEmpty ? "" : " \(station.version)"
+    BMPMessage.initiation(
+      systemName: station.systemName, description: "MetalLB speaker\(version)"
+    ).encode(into: &bytes)
+    for (session, updates) in bmpSnapshot() {
+      bmp?.sessions[session.connection] = session
+      peerUpMessage(for: session).encode(into: &bytes)
+      BMPMessage.encodeRouteMonitoring(
+        for: session.peer.withCurrentTime, messages: updates, into: &bytes)
+    }
+    sendToStation(bytes)
+  }
+
+  private func scheduleStationRetry(_ error: (any Error)?) {
+    guard var bmp, !isClosed else { return }
+    if bmp.failures == 0 {
+      log.warn("cannot reach the BMP collector; retrying", error: error)
+    }
+    bmp.failures += 1
+    bmp.channel = nil
+    bmp.sessions = [:]
+    bmp.unsentBytes = 0
+    self.bmp = bmp
+    var generator = SystemRandomNumberGenerator()
+    let delay = Self.stationBackoff.delay(
+      afterFailures: bmp.failures, using: &generator)
+    eventLoop.scheduleTask(in: TimeAmount(delay)) {
+      self.assumeIsolated { $0.connectToStation() }
+    }
+  }
+
+  /// Handles the loss of the connection to the station.
+  func stationClosed(_ channel: any Channel) {
+    guard bmp?.channel === channel else { return }
+    scheduleStationRetry(nil)
+  }
+
+  func stopMonitoring() {
+    guard let channel = bmp?.channel else { return }
+    var bytes: [UInt8] = []
+    BMPMessage.termination.encode(into: &bytes)
+    bmp = nil
+    channel.writeAndFlush(ByteBuffer(bytes: bytes)).whenComplete { _ in
+      channel.close(promise: nil)
+    }
+  }
+
+  // MARK: Events
+
+  /// Sends the station a copy of the UPDATEs for a peer.
+  func mirrorToStation(_ messages: [UInt8], on connection: ConnectionID) {
+    guard bmp?.channel != nil, let session = bmp?.sessions[connection] else { return }
+    var bytes: [UInt8] = []
+    BMPMessage.encodeRouteMonitoring(
+      for: session.peer.withCurrentTime, messages: messages, into: &bytes)
+    if !bytes.isEmpty { sendToStation(bytes) }
+  }
+
+  func reportToStation(_ report: PeerReport) {
+    guard bmp?.channel != nil else { return }
+    let message: BMPMessage
+    switch report.event {
+    case .established:
+      guard let session = bmpSession(of: report.peer) else { return }
+      bmp?.sessions[session.connection] = session
+      message = peerUpMessage(for: session)
+    case .lost(let failure):
+      // The peer may have been renamed since the session started, so look for the connection that has closed.
+      guard let closed = bmp?.sessions.keys.first(where: { connectionInfo(for: $0) == nil }),
+        let session = bmp?.sessions.removeValue(forKey: closed)
+      else { return }
+      message = .peerDown(session.peer.withCurrentTime, BMPMessage.PeerDownReason(failure))
+    case .failed, .noNextHop, .synchronized, .cannotAccept: return
+    }
+    var bytes: [UInt8] = []
+    message.encode(into: &bytes)
+    sendToStation(bytes)
+  }
+
+  private func peerUpMessage(for session: BMPSession) -> BMPMessage {
+    let channel = connections[session.connection]
+    return .peerUp(
+      session.peer.withCurrentTime,
+      BMPMessage.PeerUpInfo(
+        localAddress: session.addresses.local,
+        localPort: UInt16(clamping: channel?.localAddress?.port ?? 0),
+        remotePort: UInt16(clamping: channel?.remoteAddress?.port ?? 0),
+        sentOpen: session.sentOpen, receivedOpen: session.receivedOpen))
+  }
+
+  private func sendToStation(_ bytes: [UInt8]) {
+    guard let channel = bmp?.channel else { return }
+    guard (bmp?.unsentBytes ?? 0) < Self.maximumBMPBacklog else {
+      log.warn("the BMP collector is reading too slowly; reconnecting")
+      return channel.close(promise: nil)
+    }
+    bmp?.unsentBytes += bytes.count
+    channel.writeAndFlush(ByteBuffer(bytes: bytes)).whenSuccess {
+      self.assumeIsolated { loop in
+        guard loop.bmp?.channel === channel else { return }
+        loop.bmp?.unsentBytes -= bytes.count
+      }
+    }
+  }
+}
+
+/// Notifies the loop when a station closes its connection. Data from the station is discarded.
+private final class StationHandler: ChannelInboundHandler {
+  typealias InboundIn = ByteBuffer
+
+  private let loop: BGPEventLoop
+
+  init(loop: BGPEventLoop) { self.loop = loop }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {}
+
+  func channelInactive(context: ChannelHandlerContext) {
+    let channel = context.channel
+    loop.assumeIsolated { $0.stationClosed(channel) }
+  }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    context.close(promise: nil)
+  }
+}
+
+extension BMPMessage.PerPeerHeader {
+  /// A copy of the header with the current time as its timestamp.
+  fileprivate var withCurrentTime: Self {
+    var copy = self
+    copy.time = TimeSource.system.sinceEpoch
+    return copy
+  }
+}
+
+extension BMPMessage.PeerDownReason {
+  fileprivate init(_ failure: SessionFailure) {
+    switch failure {
+    case .notification(let message): self = .remote(message)
+    case .connectionLost: self = .remote(nil)
+    default: self = .local(failure.notification)
+    }
+  }
+}

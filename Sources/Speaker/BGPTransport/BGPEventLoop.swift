@@ -1,0 +1,244 @@
+import BGP
+import CoreMetrics
+import LinuxNetwork
+import Logging
+import NIOCore
+import NetworkAddresses
+
+/// Drives one `BGPStateMachine` on one event loop: passes it connections, bytes and timers, and performs its actions.
+///
+/// The actor's executor is the event loop, so that channel handlers and timers call it without waiting.
+actor BGPEventLoop {
+  nonisolated let eventLoop: any EventLoop
+  nonisolated var unownedExecutor: UnownedSerialExecutor {
+    eventLoop.executor.asUnownedSerialExecutor()
+  }
+
+  /// Receives the status of all peers, and the events since the last call.
+  typealias Observer = @Sendable ([PeerStatus], [PeerReport]) -> Void
+
+  private var stateMachine = BGPStateMachine()
+  private var generator = SystemRandomNumberGenerator()
+  private var timers: [BGPStateMachine.Timer: Scheduled<Void>] = [:]
+  /// Actions that are queued behind earlier actions.
+  private var actions: [BGPStateMachine.Action] = []
+  private var isPerformingActions = false
+  private var reports: [PeerReport] = []
+  private var publishTask: Scheduled<Void>?
+  private var metrics: BGPMetrics
+  let log: BGPEventLogger
+  private let observer: Observer
+  private var shutdownWaiters: [CheckedContinuation<Void, Never>] = []
+  var connections = ConnectionTable()
+  /// Nil until ``start(with:)``.
+  var configuration: BGPDaemon.Configuration?
+  var lock: NamespaceLock?
+  /// The next attempt to get the lock.
+  var lockRetryTask: Scheduled<Void>?
+  /// Whether the loop connects to peers, which requires that peers exist and that this speaker holds the lock.
+  var isActive = false
+  /// The listeners, keyed by VRF, with nil for the default VRF. A VRF has no listener unless a peer in it may connect.
+  var listeners: [String?: BGPListener] = [:]
+  /// Whether the kernel delivers connections from all VRFs to a single listener (`net.ipv4.tcp_l3mdev_accept`).
+  var acceptsFromAllVRFs = false
+  private(set) var peers: [PeerSettings] = []
+  var ownership = AddressOwnership()
+  let discovery: RouterDiscoveryDaemon
+  /// The routers at the other ends of unnumbered links, by interface.
+  var links: [String: RouterDiscoveryDaemon.LinkState] = [:]
+  private(set) var isClosed = false
+  var bmp: BMPConnection?
+
+  /// The maximum age of published counters. Session events are published immediately.
+  private static let publishingInterval = TimeAmount.milliseconds(250)
+
+  init(
+    eventLoop: any EventLoop, discovery: RouterDiscoveryDaemon, metrics: any MetricsFactory,
+    logger: Logger,
+    observer: @escaping Observer
+  ) {
+    self.eventLoop = eventLoop
+    self.discovery = discovery
+    self.observer = observer
+    self.metrics = BGPMetrics(factory: metrics)
+    log = BGPEventLogger(logger: logger)
+  }
+
+  // MARK: Lifecycle
+
+  /// Closes all sessions. Returns when they are closed or `duration` has elapsed.
+  func shutDown(_ mode: BGPShutdownMode, within duration: Duration) async {
+    guard !isClosed else { return }
+    // Connections need a moment to close.
+    let drainPeriod = max(.zero, duration - .milliseconds(500))
+    dispatch { $0.shutDown(mode, after: drainPeriod, now: $1) }
+    let limit = eventLoop.scheduleTask(in: TimeAmount(duration)) {
+      self.assumeIsolated { $0.resumeShutdownWaiters() }
+    }
+    await withCheckedContinuation { continuation in
+      shutdownWaiters.append(continuation)
+      completeShutdownIfDone()
+    }
+    limit.cancel()
+  }
+
+  /// Closes all connections without a NOTIFICATION.
+  func close() {
+    isClosed = true
+    for timer in timers.values { timer.cancel() }
+    timers = [:]
+    lockRetryTask?.cancel()
+    publishTask?.cancel()
+    stopMonitoring()
+    for device in listeners.keys { listeners[device]?.close() }
+    for channel in connections.removeAll() { channel.close(promise: nil) }
+    lock = nil
+    resumeShutdownWaiters()
+  }
+
+  var isShutDown: Bool { stateMachine.isShutDown }
+
+  func completeShutdownIfDone() {
+    if stateMachine.isShutDown, connections.isEmpty { resumeShutdownWaiters() }
+  }
+
+  private func resumeShutdownWaiters() {
+    for continuation in shutdownWaiters { continuation.resume() }
+    shutdownWaiters = []
+  }
+
+  // MARK: Events
+
+  func setPeers(_ peers: [PeerSettings]) {
+    self.peers = peers
+    updateListeners()
+    discovery.setInterfaces(
+      Set(
+        peers.compactMap { peer in
+          if case .interface(let name) = peer.endpoint { name } else { nil }
+        }))
+    dispatch { $0.setPeers(peers, now: $1) }
+    if peers.isEmpty { pause() } else { activateIfPossible() }
+  }
+
+  func setRoutes(_ changes: [(source: RouteSource, announcements: [RouteAnnouncement])]) {
+    dispatch { $0.setRoutes(changes, now: $1) }
+  }
+
+  func completeInitialRoutes() {
+    dispatch { $0.completeInitialRoutes(now: $1) }
+  }
+
+  func bfdChanged(peer: String, to change: PathChange) {
+    dispatch { $0.bfdChanged(peer: peer, to: change, now: $1) }
+  }
+
+  /// Returns the addresses and settings of a connection, or nil if it is not yet connected or already closed.
+  func connectionInfo(for id: ConnectionID) -> (
+    addresses: ConnectionAddresses, settings: PeerSettings
+  )? {
+    guard let addresses = stateMachine.addresses(of: id),
+      let settings = stateMachine.settings(of: id.peer)
+    else { return nil }
+    return (addresses, settings)
+  }
+
+  func bmpSession(of peer: String) -> BMPSession? {
+    stateMachine.bmpSession(of: peer)
+  }
+
+  /// Returns the Established sessions, each with the UPDATEs for the routes advertised on it.
+  func bmpSnapshot() -> [(session: BMPSession, updates: [UInt8])] {
+    stateMachine.statuses.compactMap { peer in
+      stateMachine.bmpSession(of: peer.name).map {
+        ($0, stateMachine.announcedUpdates(to: peer.name))
+      }
+    }
+  }
+
+  func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
+    Dictionary(sources.map { ($0, stateMachine.peers(announcing: $0)) }) { first, _ in first }
+  }
+
+  var announcedRoutes: [String: [AnnouncedRoute]] { stateMachine.announcedRoutes }
+
+  /// Passes an event to the engine and performs the resulting actions after any that are already queued.
+  func dispatch(
+    _ event: (inout BGPStateMachine, ContinuousClock.Instant) -> [BGPStateMachine.Action]
+  ) {
+    guard !isClosed else { return }
+    actions += event(&stateMachine, .now)
+    guard !isPerformingActions else { return }
+    isPerformingActions = true
+    // An action may trigger another event, which appends more actions.
+    var next = 0
+    while next < actions.count {
+      perform(actions[next])
+      next += 1
+    }
+    actions = []
+    isPerformingActions = false
+    if reports.isEmpty { schedulePublish() } else { publish() }
+    completeShutdownIfDone()
+  }
+
+  // MARK: Actions
+
+  private func perform(_ action: BGPStateMachine.Action) {
+    switch action {
+    case .connect(let id, let settings): connect(id, settings)
+    case .send(let bytes, let id):
+      send(bytes, on: id)
+      mirrorToStation(bytes, on: id)
+    case .close(let id): closeGracefully(id)
+    case .setTimer(let timer, let delay):
+      timers[timer]?.cancel()
+      let span = (delay.upperBound - delay.lowerBound) / .nanoseconds(1)
+      let nanoseconds = span > 0 ? Int64.random(in: 0...Int64(span), using: &generator) : 0
+      timers[timer] = eventLoop.scheduleTask(
+        in: TimeAmount(delay.lowerBound + .nanoseconds(nanoseconds))
+      ) {
+        self.assumeIsolated { $0.timerFired(timer) }
+      }
+    case .cancelTimer(let timer): timers.removeValue(forKey: timer)?.cancel()
+    case .report(let report):
+      log.record(report)
+      reports.append(report)
+      reportToStation(report)
+    }
+  }
+
+  private func timerFired(_ timer: BGPStateMachine.Timer) {
+    timers[timer] = nil
+    dispatch { $0.timerFired(timer, now: $1) }
+  }
+
+  private func schedulePublish() {
+    guard publishTask == nil else { return }
+    publishTask = eventLoop.scheduleTask(in: Self.publishingInterval) {
+      self.assumeIsolated { $0.publish() }
+    }
+  }
+
+  /// Publishes events that do not originate in the engine.
+  func report(_ events: [PeerReport]) {
+    reports += events
+    publish()
+  }
+
+  private func publish() {
+    publishTask?.cancel()
+    publishTask = nil
+    let events = reports
+    reports = []
+    var statuses = stateMachine.statuses
+    for peer in peers {
+      guard let problem = listenError(of: peer),
+        let index = statuses.firstIndex(where: { $0.name == peer.name })
+      else { continue }
+      statuses[index].listenError = problem
+    }
+    metrics.update(statuses)
+    observer(statuses, events)
+  }
+}

@@ -1,0 +1,101 @@
+import MetalLBAPI
+
+/// Brings up sessions that FRR 10.2 and 10.3 would never start.
+///
+/// These releases delay a BGP session until BFD is up. A router that accepts dynamic neighbors from a range starts BFD
+/// only with the BGP session, so the two sides deadlock. The workaround is to remove BFD until BGP is up:
+///
+/// ```
+///            path down for 5 s                     session up, or 10 s over
+/// waiting ─────────────────────▶ released (no bfd) ─────────────────────────▶ waiting
+/// ```
+package struct BFDDeadlockWorkaround: Sendable {
+  static let disableDelay: Int64 = 5
+  static let connectTimeout: Int64 = 10
+
+  private enum Phase {
+    case waiting(since: Int64)
+    case bfdDisabled(since: Int64)
+  }
+
+  /// Keyed by VRF and neighbor name.
+  private var phases: [[String]: Phase] = [:]
+
+  package init() {}
+
+  /// Whether a release of FRR has the problem.
+  ///
+  /// - Parameter version: the output of `show version`: `FRRouting 10.3 (worker-1) on Linux…`.
+  package static func isNeeded(forVersion version: String) -> Bool {
+    let number = version.split(separator: " ").dropFirst().first ?? ""
+    return ["10.2", "10.3"].contains { number == $0 || number.hasPrefix("\($0).") }
+  }
+
+  /// Returns the commands to send to bgpd next, as one list per connection.
+  ///
+  /// - Parameters:
+  ///   - text: FRR's current configuration.
+  ///   - now: The current time in seconds.
+  package mutating func commands(
+    for text: String, _ sessions: [FRRSessionState], now: Int64
+  ) -> [[String]] {
+    let known = Dictionary(sessions.map { ([$0.vrf, $0.neighbor], $0) }) { first, _ in first }
+    var next: [[String]: Phase] = [:]
+    var commands: [[String]] = []
+    for neighbor in Self.neighbors(in: text) {
+      let key = [neighbor.vrf, neighbor.name]
+      guard let session = known[key] else { continue }
+      let isUp = session.state == .established
+      switch phases[key] ?? .waiting(since: now) {
+      case .bfdDisabled(let since):
+        guard isUp || now - since >= Self.connectTimeout else {
+          next[key] = .bfdDisabled(since: since)
+          continue
+        }
+        commands.append([neighbor.router] + neighbor.lines + ["end"])
+        next[key] = .waiting(since: now)
+      case .waiting(let since):
+        if isUp || session.isPathUp == true {
+          next[key] = .waiting(since: now)
+        } else if now - since < Self.disableDelay {
+          next[key] = .waiting(since: since)
+        } else {
+          let vrf = neighbor.vrf.isEmpty ? "" : "vrf \(neighbor.vrf) "
+          commands.append([
+            neighbor.router, "no neighbor \(neighbor.name) bfd", "end",
+            "clear bgp \(vrf)\(neighbor.name)",
+          ])
+          next[key] = .bfdDisabled(since: now)
+        }
+      }
+    }
+    phases = next
+    return commands
+  }
+
+  private struct Neighbor {
+    var router: String
+    var vrf: String
+    var name: String
+    /// The neighbor's BFD configuration lines.
+    var lines: [String] = []
+  }
+
+  /// Returns the neighbors that have BFD enabled.
+  private static func neighbors(in text: String) -> [Neighbor] {
+    var neighbors: [Neighbor] = []
+    var router = ""
+    for line in text.split(separator: "\n") {
+      let words = line.split(separator: " ").map { String($0) }
+      if words.first == "router" { router = String(line) }
+      guard words.count > 2, words[0] == "neighbor", words[2] == "bfd" else { continue }
+      if neighbors.last?.name != words[1] || neighbors.last?.router != router {
+        let parts = router.split(separator: " ")
+        let vrf = parts.count > 4 ? String(parts[4]) : ""
+        neighbors.append(Neighbor(router: router, vrf: vrf, name: words[1]))
+      }
+      neighbors[neighbors.count - 1].lines.append(words.joined(separator: " "))
+    }
+    return neighbors
+  }
+}

@@ -1,0 +1,79 @@
+package import MetalLBAPI
+
+/// Chooses the spec of a node's `FRRConfiguration`, and rolls back if frr-k8s rejects the desired spec.
+///
+/// While any object for its node is invalid, frr-k8s keeps its current routes but has none after a restart. A spec that
+/// turns out to be invalid is therefore replaced with the last good spec.
+///
+/// ```
+/// good ──desired spec changes──▶ on trial ──5 s without an error──▶ good
+///                                    │ error
+///                                    ▼
+///                             last good spec ──error persists──▶ another object is invalid: restore the desired spec
+/// ```
+package struct FRRK8sRollbackPolicy: Sendable {
+  package typealias Spec = FRRConfiguration.Spec
+
+  /// How long to wait for frr-k8s to report an error about a new spec.
+  static let trialPeriod = Duration.seconds(5)
+  /// How long to wait for frr-k8s to clear an error after a rollback.
+  static let rollbackTimeout = Duration.seconds(10)
+  /// The delay before a rejected spec is retried, for example because a missing Secret may have been created.
+  static let retryDelay = Duration.seconds(300)
+
+  private struct Trial {
+    var spec: Spec
+    var start: ContinuousClock.Instant
+    /// Whether an error can be attributed to this spec alone.
+    var isOnlySuspect: Bool
+  }
+
+  private struct Rollback {
+    var spec: Spec
+    var errorMessage: String
+    var time: ContinuousClock.Instant
+  }
+
+  private var lastGoodSpec: Spec?
+  private var trial: Trial?
+  private var rollback: Rollback?
+
+  package init() {}
+
+  /// Returns the spec to write, and the error that frr-k8s reported for `desired`, if any.
+  ///
+  /// - Parameters:
+  ///   - current: The object's current spec.
+  ///   - errorMessage: The error that frr-k8s reports for the node's objects, or nil if it accepts them.
+  package mutating func choose(
+    _ desired: Spec, current: Spec?, errorMessage: String?, now: ContinuousClock.Instant
+  ) -> (spec: Spec, complaint: String?) {
+    if errorMessage == nil, let current {
+      let isOnTrial =
+        trial.map { $0.spec == current && now - $0.start < Self.trialPeriod } ?? false
+      if !isOnTrial { (lastGoodSpec, trial) = (current, nil) }
+    }
+    if let rollback, let lastGoodSpec, rollback.spec == desired {
+      if let errorMessage, now - rollback.time >= Self.rollbackTimeout {
+        // The error persisted after the rollback, so another object is causing it.
+        self.rollback = nil
+        trial = Trial(spec: desired, start: now, isOnlySuspect: false)
+        return (desired, errorMessage)
+      }
+      if now - rollback.time < Self.retryDelay { return (lastGoodSpec, rollback.errorMessage) }
+    }
+    rollback = nil
+    guard current == desired else {
+      trial = Trial(spec: desired, start: now, isOnlySuspect: errorMessage == nil && current != nil)
+      return (desired, errorMessage)
+    }
+    guard let errorMessage, let lastGoodSpec, lastGoodSpec != desired, let trial,
+      trial.isOnlySuspect
+    else {
+      return (desired, errorMessage)
+    }
+    rollback = Rollback(spec: desired, errorMessage: errorMessage, time: now)
+    self.trial = nil
+    return (lastGoodSpec, errorMessage)
+  }
+}

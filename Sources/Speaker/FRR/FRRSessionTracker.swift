@@ -1,0 +1,130 @@
+package import BGP
+package import ClusterConfiguration
+import MetalLBAPI
+import NetworkAddresses
+
+/// Tracks the sessions that FRR runs for a speaker, and derives events from successive reports.
+package struct FRRSessionTracker: Sendable {
+  /// How long a session may fail to come up before an event is reported.
+  package static let reportDelay = Duration.seconds(10)
+
+  fileprivate struct Entry {
+    var status: PeerStatus
+    var establishedAt: Int64?
+    /// The last reported failure.
+    var reportedFailure: SessionFailure?
+  }
+
+  /// Keyed by VRF and neighbor, which stay the same when a peer is renamed.
+  private var entries: [[String]: Entry] = [:]
+
+  package init() {}
+
+  /// The peers that are configured in FRR, sorted by name.
+  package var peers: [PeerStatus] {
+    entries.values.map(\.status).sorted { $0.name < $1.name }
+  }
+
+  /// Records the latest session states.
+  ///
+  /// - Parameter sinceEpoch: The wall-clock time at `now`, measured from the Unix epoch.
+  /// - Returns: The events since the last call.
+  package mutating func update(
+    _ sessions: [FRRSessionState], of peers: [ConfiguredPeer], now: ContinuousClock.Instant,
+    sinceEpoch: Duration
+  ) -> [PeerReport] {
+    let known = Dictionary(sessions.map { ([$0.vrf, $0.neighbor], $0) }) { first, _ in first }
+    var updated: [[String]: Entry] = [:]
+    var reports: [PeerReport] = []
+    for peer in peers {
+      let key = [peer.vrf, peer.frrName]
+      guard let session = known[key] else { continue }
+      let before = entries[key]
+      var entry = Entry(session, of: peer, before: before, now: now, sinceEpoch: sinceEpoch)
+      if let event = entry.event(since: before, now: now) {
+        reports.append(PeerReport(peer: peer.name, event: event))
+      }
+      updated[key] = entry
+    }
+    entries = updated
+    return reports
+  }
+}
+
+extension FRRSessionTracker.Entry {
+  fileprivate init(
+    _ session: FRRSessionState, of peer: ConfiguredPeer, before: Self?,
+    now: ContinuousClock.Instant, sinceEpoch: Duration
+  ) {
+    let state = SessionState(rawValue: session.state.rawValue) ?? .idle
+    establishedAt = session.establishedAt
+    // FRR derives this time from the session's uptime, so it can be off by a second.
+    if let known = before?.establishedAt, let new = establishedAt, abs(known - new) <= 2 {
+      establishedAt = known
+    }
+    let isSame = before?.status.state == state && before?.establishedAt == establishedAt
+    let age = session.establishedAt.map { max(.zero, sinceEpoch - .seconds($0)) } ?? .zero
+    status = PeerStatus(
+      name: peer.name, port: peer.port, state: state,
+      // Keep the time stable, because it is visible to users.
+      stateChangedAt: isSame ? before?.status.stateChangedAt ?? now : now - age)
+    status.hasCounters = false
+    if case .address(let address) = peer.endpoint { status.address = address }
+    status.isPathUp = session.isPathUp
+    status.lastFailure = session.lastReset.map { SessionFailure(frr: $0) }
+    // FRR keeps reporting the reason why it had to wait before the first session.
+    if state == .established, case .notConnected = status.lastFailure { status.lastFailure = nil }
+    if state != .established {
+      status.failingSince = before?.status.failingSince ?? now
+    }
+    reportedFailure = before?.reportedFailure
+  }
+
+  /// Returns the event for the change since the last report. A session that is already up in the first report yields
+  /// only `synchronized`.
+  fileprivate mutating func event(
+    since before: Self?, now: ContinuousClock.Instant
+  ) -> PeerReport.Event? {
+    let failure = status.lastFailure ?? .connectionLost
+    guard let failingSince = status.failingSince else {
+      reportedFailure = nil
+      guard let before else { return .synchronized }
+      let isSame =
+        before.status.state == .established && before.establishedAt == establishedAt
+      // BFD comes up some time after the BGP session, and has no event type of its own.
+      let isNewPath = before.status.isPathUp != status.isPathUp
+      return isSame ? isNewPath ? .synchronized : nil : .established(nil)
+    }
+    if before?.status.state == .established {
+      reportedFailure = failure
+      return .lost(failure)
+    }
+    guard reportedFailure != failure, now - failingSince >= FRRSessionTracker.reportDelay else {
+      return before.map { $0.status.isPathUp != status.isPathUp } == true ? .synchronized : nil
+    }
+    reportedFailure = failure
+    return .failed(failure)
+  }
+}
+
+extension SessionFailure {
+  /// Converts FRR's reason for a reset.
+  fileprivate init(frr reset: String) {
+    self =
+      switch reset {
+      case "Waiting for NHT", "No path to specified Neighbor": .notConnected(.unreachable)
+      case "Waiting for peer OPEN": .notConnected(.timedOut)
+      case "Waiting for Peer IPv6 LLA": .notConnected(.noNeighbor)
+      case "BFD down received": .bfdDown
+      case "Peer closed the session": .connectionLost
+      default: .reportedByFRR("FRR reported: \(reset)")
+      }
+  }
+}
+
+extension ConfiguredPeer {
+  /// Whether FRR announces a route to the peer.
+  package func isAdvertisedByFRR(_ route: RouteAnnouncement) -> Bool {
+    route.peers.contains(name) && families.contains(route.prefix.family)
+  }
+}

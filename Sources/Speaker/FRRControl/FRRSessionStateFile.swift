@@ -1,0 +1,75 @@
+package import FRR
+internal import FoundationEssentials
+internal import KubernetesAPI
+
+/// The file through which the reloader reports FRR's session states to the speaker. The speaker's container has neither
+/// FRR's sockets nor its binaries.
+package struct FRRSessionStateFile: Sendable {
+  /// The maximum interval between writes, in seconds. A much older file means that the reloader has stopped.
+  private static let maximumWriteInterval: Int64 = 5
+
+  private let path: String
+  private let bgp: DaemonSocket
+  private let bfd: DaemonSocket
+  /// The file that FRR's daemons read when they start.
+  private let startupFile: String
+  private var lastWrite: (text: String, time: Int64)?
+  private var deadlockWorkaround = BFDDeadlockWorkaround()
+  /// Whether FRR's release needs `BFDDeadlockWorkaround`; nil until the release is known.
+  private var needsDeadlockWorkaround: Bool?
+
+  /// - Parameters:
+  ///   - directory: the directory that speaker and reloader share.
+  ///   - startupFile: the file with FRR's configuration.
+  ///   - sockets: the directory of the daemons' sockets.
+  package init(
+    directory: String, startupFile: String = "/etc/frr/frr.conf", sockets: String = "/var/run/frr"
+  ) {
+    self.startupFile = startupFile
+    path = "\(directory)/.sessions"
+    bgp = DaemonSocket("bgpd", in: sockets)
+    bfd = DaemonSocket("bfdd", in: sockets)
+  }
+
+  /// Queries FRR and updates the file. Called by the reloader.
+  ///
+  /// - Parameter now: The current time in seconds since the Unix epoch.
+  package mutating func refresh(now: Int64) async throws {
+    // FRR may run without bfdd.
+    let paths = (try? await bfd.run(["enable", FRRSessions.bfdCommand])) ?? ""
+    let sessions = try await FRRSessions(
+      bgp: bgp.run(["enable", FRRSessions.bgpCommand]), bfd: paths, bfdCounters: "")
+    let states = sessions.states
+    try await resolveBFDDeadlocks(states, now: now)
+    let text = try JSONValue(encoding: states).jsonText
+    if let lastWrite, lastWrite.text == text, now - lastWrite.time < Self.maximumWriteInterval {
+      return
+    }
+    try Data(text.utf8).write(to: URL(filePath: path), options: .atomic)
+    lastWrite = (text, now)
+  }
+
+  private mutating func resolveBFDDeadlocks(_ states: [FRRSessionState], now: Int64) async throws {
+    if needsDeadlockWorkaround == nil {
+      needsDeadlockWorkaround = BFDDeadlockWorkaround.isNeeded(
+        forVersion: try await bgp.run(["enable", "show version"]))
+    }
+    guard needsDeadlockWorkaround == true,
+      let text = try? String(contentsOf: URL(filePath: startupFile), encoding: .utf8)
+    else { return }
+    for commands in deadlockWorkaround.commands(for: text, states, now: now) {
+      try await bgp.run(["enable", "configure terminal"] + commands)
+    }
+  }
+
+  /// Returns the reloader's latest report, or nil if it is stale or missing. Called by the speaker.
+  package static func read(
+    from directory: String, now: Int64
+  ) -> [FRRSessionState]? {
+    let path = "\(directory)/.sessions"
+    guard let time = FileStamp(path)?.seconds, now - Int64(time) <= 3 * maximumWriteInterval,
+      let text = try? String(contentsOf: URL(filePath: path), encoding: .utf8)
+    else { return nil }
+    return try? JSONValue(parsing: text).decode([FRRSessionState].self)
+  }
+}

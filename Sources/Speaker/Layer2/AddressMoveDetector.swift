@@ -1,0 +1,69 @@
+package import NetworkAddresses
+
+/// Passively tracks which host announces each IPv4 address, and how long clients' requests went unanswered.
+///
+/// A switch delivers replies only to the client. Other hosts see only gratuitous ARP and requests, which a client
+/// repeats every second until it gets a reply.
+package struct AddressMoveDetector: Sendable {
+  /// An announcement by a different host than before, or one that clients were waiting for.
+  package struct Move: Hashable, Sendable {
+    package var address: IPv4Address
+    /// The previous owner, or nil if no announcement was seen before.
+    package var from: MACAddress?
+    package var to: MACAddress
+    /// The time from the first unanswered request to the announcement, or nil if no client was waiting.
+    package var outage: Duration?
+
+    package init(
+      address: IPv4Address, from: MACAddress?, to: MACAddress, outage: Duration? = nil
+    ) {
+      self.address = address
+      self.from = from
+      self.to = to
+      self.outage = outage
+    }
+  }
+
+  private struct PendingRequest {
+    var first: ContinuousClock.Instant
+    var last: ContinuousClock.Instant
+  }
+
+  /// A request that is repeated within this time is considered unanswered. Linux retries after 1 s.
+  package static let retryWindow = Duration.seconds(2)
+  private static let maximumEntries = 4096
+
+  private var owners: [IPv4Address: MACAddress] = [:]
+  private var pendingRequests: [IPv4Address: [MACAddress: PendingRequest]] = [:]
+
+  package init() {}
+
+  package mutating func receive(_ packet: ARPPacket, now: ContinuousClock.Instant) -> Move? {
+    let (client, address) = (packet.senderHardwareAddress, packet.targetProtocolAddress)
+    guard packet.senderProtocolAddress == address else {
+      // Skip probes, which have the sender 0.0.0.0 (RFC 5227 §2.1.1) and are repeated when the address is free.
+      if packet.operation == .request, packet.senderProtocolAddress != .unspecified {
+        recordRequest(from: client, for: address, now: now)
+      }
+      return nil
+    }
+    let outage = (pendingRequests.removeValue(forKey: address) ?? [:]).values
+      .filter { $0.first != $0.last && now - $0.last <= Self.retryWindow }
+      .map { now - $0.first }.max()
+    if owners.count >= Self.maximumEntries { owners = [:] }
+    let before = owners.updateValue(client, forKey: address)
+    guard before != client || outage != nil else { return nil }
+    return Move(address: address, from: before, to: client, outage: outage)
+  }
+
+  private mutating func recordRequest(
+    from client: MACAddress, for address: IPv4Address, now: ContinuousClock.Instant
+  ) {
+    if pendingRequests.count >= Self.maximumEntries { pendingRequests = [:] }
+    var clients = pendingRequests[address] ?? [:]
+    if clients.count >= 64 { clients = [:] }
+    let old = clients[client].flatMap { now - $0.last <= Self.retryWindow ? $0 : nil }
+    clients[client] = PendingRequest(first: old?.first ?? now, last: now)
+    pendingRequests[address] = clients
+  }
+}

@@ -1,0 +1,32 @@
+import Algorithms
+
+/// A queue ordered by due time, and by insertion order for equal times.
+///
+/// Most insertions append, because each kind of timer has a fixed duration. The others use a binary search.
+struct DeadlineQueue<Element: Sendable>: Sendable {
+  private var entries: [(due: ContinuousClock.Instant, element: Element)] = []
+  private var head = 0
+
+  var first: (due: ContinuousClock.Instant, element: Element)? {
+    head < entries.count ? entries[head] : nil
+  }
+
+  mutating func insert(_ element: Element, due: ContinuousClock.Instant) {
+    guard let last = entries.last, head < entries.count, due < last.due else {
+      entries.append((due, element))
+      return
+    }
+    entries.insert((due, element), at: entries[head...].partitioningIndex { $0.due > due })
+  }
+
+  @discardableResult
+  mutating func popFirst() -> Element? {
+    guard let entry = first else { return nil }
+    head += 1
+    if head * 2 >= entries.count {
+      entries.removeFirst(head)
+      head = 0
+    }
+    return entry.element
+  }
+}

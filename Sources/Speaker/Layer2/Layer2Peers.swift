@@ -1,0 +1,54 @@
+package import NetworkAddresses
+
+/// The hosts that may legitimately reply for the same addresses as this node, identified by IP and MAC address.
+package struct Layer2Peers: Hashable, Sendable {
+  /// The peer name for each IP address.
+  package var addresses: [IPAddress: String]
+  /// The peer name for each MAC address that a peer has published.
+  package var macAddresses: [MACAddress: String]
+  /// False while a running peer is unreachable by gossip, in which case an unknown host may be that peer.
+  package var isComplete: Bool
+
+  package init(
+    addresses: [IPAddress: String] = [:], macAddresses: [MACAddress: String] = [:],
+    isComplete: Bool = true
+  ) {
+    self.addresses = addresses
+    self.macAddresses = macAddresses
+    self.isComplete = isComplete
+  }
+}
+
+/// The MAC addresses of peers, both published and learned from their ARP packets and solicitations.
+struct PeerTable: Sendable {
+  var peers = Layer2Peers() {
+    didSet {
+      // An address may have moved from one peer to another.
+      learned = learned.compactMapValues { addresses in
+        let kept = addresses.filter {
+          peers.addresses[$0] != nil && peers.addresses[$0] == oldValue.addresses[$0]
+        }
+        return kept.isEmpty ? nil : kept
+      }
+    }
+  }
+  private var learned: [MACAddress: Set<IPAddress>] = [:]
+
+  /// The name of the peer that has a MAC address. A host that replies for several peers is a proxy ARP router, not a
+  /// peer. A VRRP MAC address identifies no peer, because hosts outside the cluster may use it too.
+  subscript(macAddress: MACAddress) -> String? {
+    guard !macAddress.isVirtualRouter else { return nil }
+    if let published = peers.macAddresses[macAddress] { return published }
+    let names = Set((learned[macAddress] ?? []).compactMap { peers.addresses[$0] })
+    return names.count == 1 ? names.first : nil
+  }
+
+  /// Records the sender of a frame if the IP address belongs to a peer.
+  mutating func learn(_ macAddress: MACAddress, for address: IPAddress) {
+    guard peers.addresses[address] != nil, learned[macAddress]?.contains(address) != true
+    else { return }
+    // Each peer has only a few MAC addresses, so this many must be forged.
+    if learned.count > 8 * peers.addresses.count + 64 { learned = [:] }
+    learned[macAddress, default: []].insert(address)
+  }
+}

@@ -1,0 +1,290 @@
+package import NetworkAddresses
+
+/// Finds the hosts that reply for addresses on a link, and checks their TCP ports as an external client would.
+///
+/// Each address is requested three times on every interface, 100 ms apart, and all replies within half a second are
+/// recorded. The first host to reply is sent a SYN for each port, with one retransmission. A connection that is
+/// accepted is reset immediately. ARP probes (RFC 5227 §1.1) and solicitations do not update neighbor caches. An ordinary
+/// connection would prove nothing, because kube-proxy redirects it before any frame leaves the node.
+///
+/// This value type does no I/O. The caller passes in frames and the current time, and sends the returned frames.
+package struct LinkProbe: Sendable {
+  /// An interface on which to send requests.
+  package struct Link: Hashable, Sendable {
+    package var interface: ResponderInterface
+    /// The local addresses on the link, used as the source of SYNs. Ports are not checked for a family without one.
+    package var ipv4Address: IPv4Address?
+    package var ipv6Address: IPv6Address?
+
+    package init(
+      interface: ResponderInterface, ipv4Address: IPv4Address? = nil,
+      ipv6Address: IPv6Address? = nil
+    ) {
+      self.interface = interface
+      self.ipv4Address = ipv4Address
+      self.ipv6Address = ipv6Address
+    }
+
+    package func source(_ family: AddressFamily) -> IPAddress? {
+      switch family {
+      case .ipv4: ipv4Address.map { .v4($0) }
+      case .ipv6: (ipv6Address ?? interface.linkLocalAddress).map { .v6($0) }
+      }
+    }
+  }
+
+  /// A host that replied for an address.
+  package struct Reply: Hashable, Sendable {
+    package var address: IPAddress
+    /// The index of the interface.
+    package var interface: Int32
+    package var macAddress: MACAddress
+    /// The time between the most recent request and the reply.
+    package var delay: Duration
+  }
+
+  package struct Connection: Hashable, Sendable {
+    package enum Outcome: Hashable, Sendable {
+      case open(after: Duration)
+      case refused(after: Duration)
+      case timedOut
+    }
+
+    package var address: IPAddress
+    package var port: UInt16
+    package var outcome: Outcome
+
+    package init(address: IPAddress, port: UInt16, outcome: Outcome) {
+      self.address = address
+      self.port = port
+      self.outcome = outcome
+    }
+  }
+
+  package struct Frame: Hashable, Sendable {
+    package var interface: Int32
+    package var family: AddressFamily
+    package var bytes: [UInt8]
+  }
+
+  package static let requestCount = 3
+  package static let requestInterval = Duration.milliseconds(100)
+  package static let replyTimeout = Duration.milliseconds(500)
+  package static let retransmissionInterval = Duration.milliseconds(300)
+  private static let maximumSYNCount = 2
+
+  package let addresses: [IPAddress]
+  package let links: [Link]
+  /// The source port of the SYNs, which identifies the responses.
+  package let sourcePort: UInt16
+  private let ports: [UInt16]
+  /// The host to try first for each address. Requests for other addresses go to all hosts.
+  private let hosts: [IPAddress: MACAddress]
+  /// Whether to stop requesting an address after the first reply.
+  private let stopsAtFirstReply: Bool
+  /// Whether the ports are checked at a given node, without address resolution.
+  private let skipsAddressResolution: Bool
+  private let sequence: UInt32
+  private let start: ContinuousClock.Instant
+  private var requestsSent = 0
+  private var lastRequestTime: ContinuousClock.Instant
+  /// The replies in order of arrival, with one entry per host, address and interface.
+  package private(set) var replies: [Reply] = []
+  private var portChecks: [PortCheck] = []
+
+  /// The check of one port of one address, at the first host that replied for the address.
+  private struct PortCheck {
+    var address: IPAddress
+    var port: UInt16
+    var link: Link
+    var host: MACAddress
+    var sent = 0
+    var lastSent: ContinuousClock.Instant
+    var outcome: Connection.Outcome?
+  }
+
+  /// Creates an inquiry.
+  ///
+  /// - Parameters:
+  ///   - links: The links on which to send requests. There must be at least one.
+  ///   - hosts: The known host of each address. For such an address, only the last request goes to all hosts.
+  ///   - stopsAtFirstReply: Whether to finish early, once each address has one reply.
+  ///   - node: The MAC addresses of a node. If set, no address is requested, and the ports are checked at that node on
+  ///     every link. The inquiry then finishes at the first response.
+  ///   - generator: Chooses the source port and the sequence number.
+  package init(
+    _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
+    hosts: [IPAddress: MACAddress] = [:], stopsAtFirstReply: Bool = false,
+    node: NodeMACAddresses? = nil,
+    now: ContinuousClock.Instant,
+    using generator: inout some RandomNumberGenerator
+  ) {
+    self.addresses = addresses
+    self.ports = ports
+    self.hosts = hosts
+    self.stopsAtFirstReply = stopsAtFirstReply
+    self.links = links
+    // Use the upper dynamic ports (RFC 6335 §6), because the kernel's ephemeral range ends at 60999.
+    sourcePort = UInt16.random(in: 61_000...65_535, using: &generator)
+    sequence = UInt32.random(in: .min ... .max, using: &generator)
+    start = now
+    lastRequestTime = now
+    skipsAddressResolution = node != nil
+    guard let node else { return }
+    requestsSent = Self.requestCount
+    for link in links {
+      guard let host = node.address(onLinkOf: link.interface.name) else { continue }
+      for address in addresses where link.source(address.family) != nil {
+        portChecks += ports.map {
+          PortCheck(address: address, port: $0, link: link, host: host, lastSent: now)
+        }
+      }
+    }
+  }
+
+  // MARK: Time
+
+  /// The time at which ``takeFrames(now:)`` must be called next, or nil when the inquiry is finished.
+  package var nextDeadline: ContinuousClock.Instant? {
+    var times: [ContinuousClock.Instant] = []
+    if requestsSent < Self.requestCount {
+      times.append(start + Self.requestInterval * requestsSent)
+    } else if !isResolutionFinished {
+      times.append(start + Self.replyTimeout)
+    }
+    for check in portChecks where check.outcome == nil {
+      times.append(check.sent == 0 ? check.lastSent : check.lastSent + Self.retransmissionInterval)
+    }
+    return isFinished ? nil : times.min()
+  }
+
+  /// Whether all replies have arrived or timed out.
+  package private(set) var isFinished = false
+  private var isResolutionFinished = false
+
+  /// The frames to send now.
+  package mutating func takeFrames(now: ContinuousClock.Instant) -> [Frame] {
+    var frames: [Frame] = []
+    if requestsSent < Self.requestCount, now >= start + Self.requestInterval * requestsSent {
+      requestsSent += 1
+      lastRequestTime = now
+      for link in links {
+        for address in addresses
+        where link.interface.supports(address.family) && !(stopsAtFirstReply && hasReply(address)) {
+          frames.append(makeRequest(for: address, on: link.interface))
+        }
+      }
+    }
+    isResolutionFinished =
+      skipsAddressResolution || now >= start + Self.replyTimeout
+      || stopsAtFirstReply && addresses.allSatisfy { hasReply($0) }
+    for index in portChecks.indices where portChecks[index].outcome == nil {
+      let isDue = now >= portChecks[index].lastSent + Self.retransmissionInterval
+      guard portChecks[index].sent == 0 || isDue else { continue }
+      guard portChecks[index].sent < Self.maximumSYNCount else {
+        portChecks[index].outcome = .timedOut
+        continue
+      }
+      portChecks[index].sent += 1
+      portChecks[index].lastSent = now
+      frames += makeSegment(for: portChecks[index], flags: .syn, sequence: sequence)
+    }
+    isFinished =
+      isResolutionFinished && portChecks.allSatisfy { $0.outcome != nil }
+      || skipsAddressResolution && portChecks.contains { $0.outcome != nil }
+    return frames
+  }
+
+  private func hasReply(_ address: IPAddress) -> Bool {
+    replies.contains { $0.address == address }
+  }
+
+  private func makeRequest(for address: IPAddress, on interface: ResponderInterface) -> Frame {
+    let host = requestsSent < Self.requestCount ? hosts[address] : nil
+    return Frame(
+      interface: interface.index, family: address.family,
+      bytes: AddressRequest(
+        address, from: interface, solicitationSource: interface.linkLocalAddress, to: host
+      ).frame)
+  }
+
+  private func makeSegment(
+    for check: PortCheck, flags: TCPSegment.Flags, sequence: UInt32
+  ) -> [Frame] {
+    guard let source = check.link.source(check.address.family) else { return [] }
+    var bytes: [UInt8] = []
+    TCPSegment(
+      from: source, sourcePort, to: check.address, check.port, sequence: sequence, flags: flags
+    ).encodeFrame(from: check.link.interface.macAddress, to: check.host, into: &bytes)
+    return [
+      Frame(
+        interface: check.link.interface.index, family: check.address.family, bytes: bytes)
+    ]
+  }
+
+  // MARK: Replies
+
+  /// Handles any received frame. Returns the frames to send immediately.
+  package mutating func receive(
+    _ frame: RawSpan, receivedOn interface: Int32, now: ContinuousClock.Instant
+  ) -> [Frame] {
+    guard let link = links.first(where: { $0.interface.index == interface }) else { return [] }
+    if let (address, host) = AddressRequest.claim(in: frame), addresses.contains(address),
+      host != link.interface.macAddress, !host.isMulticast, host != .zero
+    {
+      recordReply(for: address, from: host, on: link, now: now)
+      return []
+    }
+    guard let response = TCPSegment(decodingFrame: frame) else { return [] }
+    return handleSegment(response, now: now)
+  }
+
+  private mutating func recordReply(
+    for address: IPAddress, from host: MACAddress, on link: Link, now: ContinuousClock.Instant
+  ) {
+    let isKnown = replies.contains {
+      $0.address == address && $0.macAddress == host && $0.interface == link.interface.index
+    }
+    guard !isKnown, !skipsAddressResolution, !isResolutionFinished, replies.count < 64 else {
+      return
+    }
+    replies.append(
+      Reply(
+        address: address, interface: link.interface.index, macAddress: host,
+        delay: now - lastRequestTime))
+    let isChecked = portChecks.contains { $0.address == address }
+    guard !isChecked, link.source(address.family) != nil else { return }
+    portChecks += ports.map {
+      PortCheck(address: address, port: $0, link: link, host: host, lastSent: now)
+    }
+  }
+
+  /// Handles the response to a SYN. Any MAC address is accepted, because with direct server return another host
+  /// responds.
+  private mutating func handleSegment(_ response: TCPSegment, now: ContinuousClock.Instant)
+    -> [Frame]
+  {
+    guard response.destinationPort == sourcePort, response.acknowledgement == sequence &+ 1,
+      let index = portChecks.firstIndex(where: {
+        $0.address == response.source && $0.port == response.sourcePort && $0.outcome == nil
+          && $0.link.source(response.source.family) == response.destination
+      })
+    else { return [] }
+    let delay = now - portChecks[index].lastSent
+    if response.flags.contains(.rst) {
+      portChecks[index].outcome = .refused(after: delay)
+      return []
+    }
+    guard response.flags.isSuperset(of: [.syn, .ack]) else { return [] }
+    portChecks[index].outcome = .open(after: delay)
+    // The RST avoids a half-open connection, and the application never sees the connection.
+    return makeSegment(for: portChecks[index], flags: .rst, sequence: sequence &+ 1)
+  }
+
+  /// The result for each port of each address that got a reply.
+  package var connections: [Connection] {
+    portChecks.map {
+      Connection(address: $0.address, port: $0.port, outcome: $0.outcome ?? .timedOut)
+    }
+  }
+}

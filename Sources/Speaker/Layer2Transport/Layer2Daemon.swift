@@ -1,0 +1,204 @@
+package import Layer2
+package import LinuxNetwork
+package import Logging
+package import Metrics
+package import NetworkAddresses
+import Synchronization
+
+/// Announces addresses on this node's links.
+///
+/// It replies to ARP requests and neighbor solicitations, and sends gratuitous frames when an address moves here.
+///
+/// `Layer2Responder` decides what to send and is protected by a lock. A dedicated thread, ``Layer2EventLoop``, owns all
+/// sockets. It reads frames and netlink notifications, passes them to the responder and sends the result. Callers only
+/// change the responder's state and wake the thread, so ``announce(_:interfaces:options:)`` returns immediately and no other
+/// work in the process delays a reply. The lock is held for at most one batch of frames.
+package final class Layer2Daemon: Sendable {
+  package struct Configuration: Sendable {
+    /// Regular expressions; an interface whose name matches one is ignored.
+    package var excludedInterfaces = InterfaceExclusion.defaultPatterns
+    /// The network namespace of the links. Defaults to the namespace of the process.
+    package var namespace: NetworkNamespace?
+    package var timing = GratuitousSchedule<IPAddress>.Timing()
+    /// The rate limit per requester, or nil to reply to every request.
+    package var requesterLimit: ReplyRateLimit? = ReplyRateLimit()
+    /// The interval at which interfaces are read again, in case a notification was lost.
+    package var resynchronizationInterval: Duration = .seconds(60)
+
+    package init() {}
+  }
+
+  struct State {
+    var responder: Layer2Responder
+    var kernelAddresses = KernelAddresses()
+    var recorder = FlightRecorder()
+  }
+
+  /// The thread holds this lock while it sends.
+  let state: Mutex<State>
+  /// The interfaces, sorted by name. They have a separate lock, because every decision about a Service reads them.
+  let knownInterfaces = Mutex<[InterfaceStatus]>([])
+  let signal: ThreadSignal
+  let configuration: Configuration
+  let logger: Logger
+  let metricsFactory: any MetricsFactory
+  let interfaceContinuation: AsyncStream<[InterfaceStatus]>.Continuation
+
+  /// The interfaces, sorted by name: first when they have been read and replying starts, then after each change of the
+  /// interfaces or of the addresses on the node.
+  ///
+  /// The stream supports one consumer, keeps only the newest state, and finishes when ``run()`` returns.
+  package let interfaceChanges: AsyncStream<[InterfaceStatus]>
+
+  let linkProbes = LinkProbeQueue()
+  let frameCounters = SentFrameCounters()
+  let eventContinuation: AsyncStream<AddressEvent>.Continuation
+
+  /// The address events caused by received frames or timers.
+  ///
+  /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest events if the consumer
+  /// falls thousands behind.
+  package let events: AsyncStream<AddressEvent>
+
+  /// Creates an announcer.
+  ///
+  /// - Throws: `InterfaceExclusion.InvalidPattern`, or `LinuxError` if the process is out of file descriptors.
+  package init(
+    configuration: Configuration = Configuration(), logger: Logger,
+    metricsFactory: any MetricsFactory
+  ) throws {
+    _ = try InterfaceExclusion(configuration.excludedInterfaces)
+    self.configuration = configuration
+    self.logger = logger
+    self.metricsFactory = metricsFactory
+    signal = try ThreadSignal()
+    state = Mutex(
+      State(
+        responder: Layer2Responder(
+          timing: configuration.timing, requesterLimit: configuration.requesterLimit)))
+    (interfaceChanges, interfaceContinuation) = AsyncStream.makeStream(
+      bufferingPolicy: .bufferingNewest(1))
+    (events, eventContinuation) = AsyncStream.makeStream(
+      bufferingPolicy: .bufferingNewest(4096))
+  }
+
+  /// Announces an address on the selected interfaces, including those that appear later.
+  ///
+  /// Repeating the call has no effect. If the selection changes, gratuitous frames are sent only on the added
+  /// interfaces. Changed options take effect immediately.
+  package func announce(
+    _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions = .init()
+  ) {
+    state.withLock { state in
+      let now = ContinuousClock.now
+      let wasOwned = state.responder.owns(address)
+      state.responder.announce(address, on: interfaces, options: options, now: now)
+      if !wasOwned, state.responder.owns(address) {
+        state.recorder.startRecording(address, now: now)
+      }
+    }
+    signal.wake()
+  }
+
+  /// Stops replying for an address. No further frame for it is sent after this method returns.
+  package func withdraw(_ address: IPAddress) {
+    updateResponder { $0.withdraw(address) }
+  }
+
+  /// Keeps replying for an address until its next owner announces it or the duration elapses. A report gives the
+  /// outcome.
+  package func handOver(_ address: IPAddress, within duration: Duration) {
+    updateResponder {
+      let now = ContinuousClock.now
+      $0.handOver(address, until: now + duration, now: now)
+    }
+  }
+
+  /// Stops replying for an address and periodically reports its owner.
+  package func watch(_ address: IPAddress, interfaces: NameSelection) {
+    updateResponder { $0.watch(address, on: interfaces, now: ContinuousClock.now) }
+  }
+
+  /// Replies for an address on behalf of a node whose speaker is temporarily down, using that node's MAC address.
+  package func assist(
+    _ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses
+  ) {
+    updateResponder { $0.assist(address, on: interfaces, as: owner) }
+  }
+
+  /// Stops assisting once the owner announces the address itself or the duration elapses.
+  package func endAssistance(_ address: IPAddress, within duration: Duration) {
+    updateResponder { $0.endAssistance(address, until: ContinuousClock.now + duration) }
+  }
+
+  /// Repeats the gratuitous frames of an announced address, after another host has claimed it.
+  package func defend(_ address: IPAddress) {
+    updateResponder { $0.defend(address, now: ContinuousClock.now) }
+  }
+
+  /// Sets the hosts that may legitimately reply for the same addresses as this node.
+  package func setPeers(_ peers: Layer2Peers) {
+    updateResponder { $0.setPeers(peers) }
+  }
+
+  /// Finds the hosts that reply for addresses on this node's links, and checks whether their TCP ports are open.
+  ///
+  /// Inquiries run one at a time, take up to about a second each, and do not delay announcements.
+  package func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
+    await withCheckedContinuation { continuation in
+      guard linkProbes.enqueue(request, continuation) else {
+        continuation.resume(returning: LinkProbeResult())
+        return
+      }
+      signal.wake()
+    }
+  }
+
+  /// Returns the number of frames sent for the addresses since startup.
+  package func sentFrames(for addresses: [IPAddress]) -> SentFrameCount {
+    frameCounters.count(addresses)
+  }
+
+  /// Returns the frames recorded when the addresses last moved to this node, at most 64 per address.
+  package func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] {
+    let frames = state.withLock { state in addresses.flatMap { state.recorder.frames(about: $0) } }
+    let interfaces = interfaces
+    return frames.sorted { $0.time < $1.time }.map { frame in
+      let name = interfaces.first { $0.index == frame.interface }?.name
+      return LinkFrame(time: frame.time, interface: name ?? "", bytes: frame.bytes)
+    }
+  }
+
+  private func updateResponder(_ body: (inout Layer2Responder) -> Void) {
+    state.withLock { body(&$0.responder) }
+    signal.wake()
+  }
+
+  /// The interfaces that are not excluded, sorted by name, with their usability. Empty until ``run()`` has read them.
+  package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
+
+  /// The addresses of the kernel. ``KernelAddresses/configured`` is always current, and the rest is updated at each
+  /// resynchronization of interfaces.
+  package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
+
+  /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.
+  ///
+  /// - Throws: `LinuxError` at startup if the namespace cannot be entered, or if netlink or packet sockets are not
+  ///   permitted. Later errors do not stop the announcer; see ``Layer2EventLoop``.
+  package func run() async throws {
+    defer {
+      linkProbes.close()
+      interfaceContinuation.finish()
+      eventContinuation.finish()
+    }
+    try await NetworkThread.run(name: "layer2", in: configuration.namespace, signal: signal) {
+      [self] in
+      try Layer2EventLoop(self).run()
+    }
+  }
+
+  /// Makes ``run()`` return. No frames are sent, because the next owner of each address announces it.
+  package func stop() {
+    signal.stop()
+  }
+}

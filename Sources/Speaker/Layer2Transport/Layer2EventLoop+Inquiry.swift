@@ -1,0 +1,125 @@
+import Layer2
+import LinuxNetwork
+import NetworkAddresses
+import Synchronization
+
+/// Runs link inquiries alongside announcing.
+extension Layer2EventLoop {
+  /// The base of the poller tokens for inquiries, above all tokens of interface sockets.
+  static let linkProbeTokenBase: UInt64 = 1 << 40
+
+  /// Starts, continues or finishes an inquiry. Returns when this method must be called next.
+  func advanceLinkProbe(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
+    let now = ContinuousClock.now
+    if activeLinkProbe == nil { startNextLinkProbe(now: now) }
+    guard let running = activeLinkProbe else { return nil }
+    sendLinkProbeFrames(running.takeFrames(now: now), &buffers)
+    guard running.probe.isFinished else { return running.probe.nextDeadline }
+    for socket in running.sockets.values { poller.remove(socket.socket.descriptor) }
+    running.finish(makeResult(of: running.probe))
+    activeLinkProbe = nil
+    // Another inquiry may be queued.
+    return now
+  }
+
+  private func startNextLinkProbe(now: ContinuousClock.Instant) {
+    guard let (request, continuation) = daemon.linkProbes.dequeue() else { return }
+    let links = daemon.interfaces.compactMap(\.responderInterface)
+      .filter { $0.hasCarrier && $0.isSelected(by: request.interfaces) }.map { link(of: $0) }
+    guard !links.isEmpty, !request.addresses.isEmpty else {
+      continuation.resume(returning: LinkProbeResult())
+      return
+    }
+    var generator = SystemRandomNumberGenerator()
+    let running = ActiveLinkProbe(
+      LinkProbe(
+        request.addresses, ports: request.ports, on: links, hosts: request.hosts,
+        stopsAtFirstReply: request.stopsAtFirstReply, node: request.node, now: now,
+        using: &generator), continuation)
+    if !request.ports.isEmpty {
+      for link in links {
+        for family in Set(request.addresses.map(\.family)) where link.source(family) != nil {
+          let token = SocketKey(interface: link.interface.index, family: family).token
+          running.listen(
+            link.interface.index, family, token: Self.linkProbeTokenBase | token, poller)
+        }
+      }
+    }
+    activeLinkProbe = running
+  }
+
+  private func link(of interface: ResponderInterface) -> LinkProbe.Link {
+    let addresses = monitor.interfaces.first { $0.index == interface.index }?.addresses ?? []
+    var link = LinkProbe.Link(interface: interface)
+    for candidate in addresses where candidate.isUsable {
+      switch candidate.address {
+      case .v4(let address): link.ipv4Address = link.ipv4Address ?? address
+      case .v6(let address) where !address.isLinkLocal:
+        link.ipv6Address = link.ipv6Address ?? address
+      case .v6: break
+      }
+    }
+    return link
+  }
+
+  private func sendLinkProbeFrames(_ frames: [LinkProbe.Frame], _ buffers: inout FrameBuffers) {
+    for frame in frames {
+      guard let box = sockets[SocketKey(interface: frame.interface, family: frame.family)] else {
+        continue
+      }
+      buffers.outgoing.removeAll()
+      buffers.outgoing.bytes += frame.bytes
+      buffers.outgoing.endFrame()
+      _ = send(buffers.outgoing, on: box)
+    }
+  }
+
+  /// Passes received frames to the current inquiry.
+  func forwardToLinkProbe(
+    _ received: borrowing ReceivedFrames, on interface: Int32, _ buffers: inout OutgoingFrames
+  ) {
+    guard let running = activeLinkProbe else { return }
+    let now = ContinuousClock.now
+    for index in 0..<received.count {
+      for frame in running.receive(received.frame(at: index), receivedOn: interface, now: now) {
+        guard let box = sockets[SocketKey(interface: frame.interface, family: frame.family)] else {
+          continue
+        }
+        buffers.removeAll()
+        buffers.bytes += frame.bytes
+        buffers.endFrame()
+        _ = send(buffers, on: box)
+      }
+    }
+  }
+
+  /// Reads the responses to SYNs.
+  func readLinkProbeSocket(_ token: UInt64, _ buffers: inout FrameBuffers) {
+    guard let socket = activeLinkProbe?.sockets[token] else { return }
+    do throws(LinuxError) {
+      try socket.socket.receive(into: &buffers.received)
+    } catch {
+      // The interface went down, so the port check times out.
+      return
+    }
+    forwardToLinkProbe(buffers.received, on: socket.interface, &buffers.outgoing)
+  }
+
+  private func makeResult(of probe: LinkProbe) -> LinkProbeResult {
+    let names = Dictionary(probe.links.map { ($0.interface.index, $0.interface.name) }) { name, _ in
+      name
+    }
+    var result = LinkProbeResult()
+    result.interfaces = names.values.sorted()
+    result.connections = probe.connections
+    result.replies = daemon.state.withLock { state in
+      probe.replies.map { reply in
+        LinkProbeResult.Reply(
+          address: reply.address, interface: names[reply.interface] ?? "",
+          macAddress: reply.macAddress,
+          peer: state.responder.peerName(for: reply.macAddress), delay: reply.delay)
+      }
+    }
+    return result
+  }
+}

@@ -1,0 +1,509 @@
+import Layer2
+import LinuxNetwork
+import Logging
+import NetworkAddresses
+import Synchronization
+
+/// The event loop of a ``Layer2Daemon``, confined to its thread.
+///
+/// It owns the sockets and waits for frames, netlink notifications, wakeups and the next gratuitous round.
+///
+/// Startup fails if interfaces cannot be read or packet sockets are not permitted. Later errors do not stop the loop.
+/// Each is logged once and counted, and the operation is retried at the next resynchronization.
+final class Layer2EventLoop {
+  let daemon: Layer2Daemon
+  private let logger: Logger
+  private let exclusion: InterfaceExclusion
+  let poller: Poller
+  private(set) var monitor: InterfaceMonitor
+  private var memberships = GroupMemberships()
+  private(set) var sockets: [SocketKey: SocketBox] = [:]
+  /// The inquiry in progress. Only one runs at a time.
+  var activeLinkProbe: ActiveLinkProbe?
+  private var metrics: Layer2Metrics
+  private var nextResynchronization: ContinuousClock.Instant
+  private var nextNeighborTableRead: ContinuousClock.Instant
+  private var isRunning = false
+  private var isMonitoringInterfaces = true
+  private var retryTracker = RetryTracker()
+  private var unjoinedGroups: Set<MulticastMembership> = []
+
+  private static let neighborTableReadInterval = Duration.seconds(5)
+
+  /// Tokens of the poller that belong to no packet socket.
+  private static let signalToken = UInt64.max
+  private static let monitorToken = UInt64.max - 1
+
+  /// The maximum number of batches read from one socket before the other sockets are served.
+  private static let batchesPerTurn = 8
+
+  init(_ daemon: Layer2Daemon) throws {
+    self.daemon = daemon
+    logger = daemon.logger
+    exclusion = try InterfaceExclusion(daemon.configuration.excludedInterfaces)
+    metrics = Layer2Metrics(factory: daemon.metricsFactory, sent: daemon.frameCounters)
+    poller = try Poller()
+    monitor = try InterfaceMonitor()
+    nextResynchronization = ContinuousClock.now
+    nextNeighborTableRead = ContinuousClock.now
+    try poller.add(daemon.signal.descriptor, token: Self.signalToken)
+    try poller.add(monitor.descriptor, token: Self.monitorToken)
+  }
+
+  func run() throws {
+    var buffers = FrameBuffers()
+    var tokens: [UInt64] = []
+    try resynchronize()
+    isRunning = true
+    while !daemon.signal.isStopped {
+      if ContinuousClock.now >= nextResynchronization { withMonitorRecovery(resynchronize) }
+      applyGroupChanges()
+      sendGratuitousRounds(&buffers)
+      sendProbes(&buffers)
+      deliverEvents()
+      let next = advanceLinkProbe(&buffers)
+      try poller.wait(timeout: timeout(next), into: &tokens)
+      for token in tokens {
+        switch token {
+        case Self.signalToken: daemon.signal.clear()
+        case Self.monitorToken: withMonitorRecovery(processNotifications)
+        case Self.linkProbeTokenBase...: readLinkProbeSocket(token, &buffers)
+        default: readFrames(of: token, &buffers)
+        }
+      }
+    }
+  }
+
+  /// Returns the time until the earliest deadline.
+  ///
+  /// - Parameter next: An additional deadline to consider.
+  private func timeout(_ next: ContinuousClock.Instant?) -> Duration {
+    let now = ContinuousClock.now
+    let nextRound = daemon.state.withLock { $0.responder.nextDeadline(now: now) }
+    let times = [nextRound, next].compactMap(\.self)
+    return times.reduce(nextResynchronization, min) - now
+  }
+
+  // MARK: Failures
+
+  private func withMonitorRecovery(_ body: () throws(LinuxError) -> Void) {
+    do throws(LinuxError) {
+      try body()
+    } catch {
+      recordFailure(error, "cannot watch network interfaces")
+      // A failed socket may stay readable forever.
+      poller.remove(monitor.descriptor)
+      isMonitoringInterfaces = false
+    }
+  }
+
+  private func recordFailure(
+    _ error: LinuxError, _ message: Logger.Message, _ metadata: Logger.Metadata = [:]
+  ) {
+    metrics.countFailure()
+    let now = ContinuousClock.now
+    let (isNew, next) = retryTracker.recordFailure("\(message) \(metadata)", now: now)
+    nextResynchronization = min(nextResynchronization, next)
+    guard isNew else { return }
+    logger.warning(message, metadata: metadata.merging(["error": "\(error)"]) { $1 })
+  }
+
+  // MARK: Interfaces
+
+  private func processNotifications() throws(LinuxError) {
+    try apply(try monitor.processNotifications())
+  }
+
+  private func resynchronize() throws(LinuxError) {
+    nextResynchronization = ContinuousClock.now + daemon.configuration.resynchronizationInterval
+    retryTracker.beginAttempt()
+    if !isMonitoringInterfaces {
+      try monitor.reopen()
+      try poller.add(monitor.descriptor, token: Self.monitorToken)
+      isMonitoringInterfaces = true
+    }
+    let isFirst = daemon.interfaces.isEmpty
+    let changes = try monitor.resynchronize()
+    // Changes may have been lost before a failure, so all interfaces are applied again.
+    let removedIndexes = Set(daemon.interfaces.map(\.index)).subtracting(
+      monitor.interfaces.map(\.index))
+    try apply(
+      changes + monitor.interfaces.map { .updated($0) }
+        + removedIndexes.map { .removed(index: $0) },
+      publishes: isFirst)
+    // Missing sockets are tried again.
+    for status in daemon.interfaces { try openSockets(for: status) }
+    let links = daemon.interfaces.filter { $0.responderInterface != nil }.map(\.name)
+    let kernelAddresses = KernelAddresses(monitor.interfaces, links: links)
+    let isChanged = daemon.state.withLock { state in
+      defer { state.kernelAddresses = kernelAddresses }
+      return state.kernelAddresses.repliesForServices != kernelAddresses.repliesForServices
+    }
+    if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
+    for group in unjoinedGroups { join(group) }
+    retryTracker.endAttempt()
+  }
+
+  private func apply(
+    _ changes: [InterfaceTable.Change], publishes: Bool = false
+  ) throws(LinuxError) {
+    var isChanged = publishes
+    for change in changes {
+      switch change {
+      case .updated(let interface) where !exclusion.excludes(interface.name):
+        let master = interface.master.flatMap { index in
+          monitor.interfaces.first { $0.index == index }?.name
+        }
+        isChanged = try update(InterfaceStatus(interface, master: master)) || isChanged
+      case .updated(let interface):
+        isChanged = remove(interface.index) || isChanged
+      case .removed(let index):
+        isChanged = remove(index) || isChanged
+      }
+    }
+    if !changes.isEmpty {
+      let interfaces = monitor.interfaces
+      let own = Set(interfaces.compactMap(\.macAddress)).subtracting([.zero])
+      let configured = KernelAddresses.configured(on: interfaces)
+      daemon.state.withLock { state in
+        state.responder.setLocalMACAddresses(own)
+        if state.kernelAddresses.configured != configured { isChanged = true }
+        state.kernelAddresses.configured = configured
+      }
+    }
+    if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
+  }
+
+  /// Returns whether the interface changed in a relevant way.
+  private func update(_ status: InterfaceStatus) throws(LinuxError) -> Bool {
+    // Open the sockets first, because hosts send requests in response to gratuitous frames.
+    try openSockets(for: status)
+    daemon.state.withLock { state in
+      if let interface = status.responderInterface {
+        state.responder.update(interface, now: ContinuousClock.now)
+      } else {
+        state.responder.removeInterface(status.index)
+      }
+    }
+    let old = publish(status, at: status.index)
+    closeSockets(notNeededFor: status)
+    guard old != status else { return false }
+    log(status)
+    return true
+  }
+
+  private func remove(_ index: Int32) -> Bool {
+    daemon.state.withLock { $0.responder.removeInterface(index) }
+    let old = publish(nil, at: index)
+    for family in AddressFamily.allCases { close(SocketKey(interface: index, family: family)) }
+    guard let old else { return false }
+    logger.info("interface was removed", metadata: ["interface": "\(old.name)"])
+    return true
+  }
+
+  /// Replaces or removes the status of an interface for other threads, and returns the previous one.
+  private func publish(_ status: InterfaceStatus?, at index: Int32) -> InterfaceStatus? {
+    daemon.knownInterfaces.withLock { known in
+      let old = known.firstIndex { $0.index == index }.map { known.remove(at: $0) }
+      if let status {
+        known.insert(status, at: known.firstIndex { status.name < $0.name } ?? known.count)
+      }
+      return old
+    }
+  }
+
+  private func log(_ status: InterfaceStatus) {
+    switch status.usability {
+    case .usable(let interface):
+      logger.info(
+        "interface is usable",
+        metadata: [
+          "interface": "\(interface.name)", "mac": "\(interface.macAddress)",
+          "carrier": "\(interface.hasCarrier)", "arp": "\(interface.supportsARP)",
+          "ndp": "\(interface.linkLocalAddress != nil)",
+        ])
+    case .unusable(let reason):
+      logger.info(
+        "interface is not usable",
+        metadata: ["interface": "\(status.name)", "reason": "\(reason.rawValue)"])
+    }
+  }
+
+  // MARK: Sockets
+
+  /// Opens the missing sockets of an interface. Throws if the process lacks the privilege at startup.
+  private func openSockets(for status: InterfaceStatus) throws(LinuxError) {
+    guard let interface = status.responderInterface else { return }
+    for family in AddressFamily.allCases where interface.supports(family) {
+      let key = SocketKey(interface: interface.index, family: family)
+      guard sockets[key] == nil else { continue }
+      do throws(LinuxError) {
+        let box = SocketBox(
+          try PacketSocket(
+            interface: interface.index,
+            filter: family == .ipv4 ? .arp : .neighborDiscovery),
+          interfaceName: interface.name)
+        try poller.add(box.socket.descriptor, token: key.token)
+        sockets[key] = box
+      } catch {
+        guard isRunning || !error.isPermissionDenied else { throw error }
+        recordFailure(
+          error, "cannot listen on interface",
+          ["interface": "\(interface.name)", "family": "\(family)"])
+      }
+    }
+  }
+
+  private func closeSockets(notNeededFor status: InterfaceStatus) {
+    for family in AddressFamily.allCases
+    where status.responderInterface.map({ !$0.supports(family) }) ?? true {
+      close(SocketKey(interface: status.index, family: family))
+    }
+  }
+
+  private func close(_ key: SocketKey) {
+    guard let box = sockets.removeValue(forKey: key) else { return }
+    poller.remove(box.socket.descriptor)
+  }
+
+  /// Applies the responder's multicast group changes. Without a membership, the interface still receives whatever its
+  /// filter and the switch let through.
+  private func applyGroupChanges() {
+    for change in daemon.state.withLock({ $0.responder.takeGroupChanges() }) {
+      switch change {
+      case .join(let group): join(group)
+      case .leave(let group):
+        unjoinedGroups.remove(group)
+        memberships.leave(group)
+      }
+    }
+  }
+
+  private func join(_ group: MulticastMembership) {
+    do throws(LinuxError) {
+      try memberships.join(group)
+      unjoinedGroups.remove(group)
+    } catch {
+      unjoinedGroups.insert(group)
+      recordFailure(error, "cannot join multicast group")
+    }
+  }
+
+  // MARK: Frames
+
+  private func readFrames(of token: UInt64, _ buffers: inout FrameBuffers) {
+    let key = SocketKey(token: token)
+    // A notification may have closed the socket in the same loop iteration.
+    guard let box = sockets[key] else { return }
+    for _ in 0..<Self.batchesPerTurn {
+      do throws(LinuxError) {
+        try box.socket.receive(into: &buffers.received)
+      } catch {
+        // ENETDOWN: the socket reports it once when the interface goes down. Netlink reports the change, too.
+        logger.debug(
+          "cannot receive frames",
+          metadata: ["interface": "\(box.interfaceName)", "error": "\(error)"])
+        return
+      }
+      reply(
+        to: buffers.received, from: box, interface: key.interface, &buffers.outgoing,
+        &buffers.outcomes)
+      guard buffers.received.isFull else { return }
+    }
+  }
+
+  private func reply(
+    to received: borrowing ReceivedFrames, from box: SocketBox, interface: Int32,
+    _ outgoing: inout OutgoingFrames, _ outcomes: inout [Layer2Responder.Outcome]
+  ) {
+    outgoing.removeAll()
+    outcomes.removeAll(keepingCapacity: true)
+    // Hold the lock while sending, so that no reply is sent after a withdrawal.
+    let now = ContinuousClock.now
+    let sent = daemon.state.withLock { state in
+      for index in 0..<received.count {
+        let start = outgoing.bytes.count
+        let outcome = state.responder.handleFrame(
+          received.frame(at: index), receivedOn: interface, now: now, into: &outgoing.bytes)
+        if state.recorder.shouldRecord(outcome, now: now) {
+          state.recorder.record(Array(received.frame(at: index)), on: interface, now: now)
+          if outgoing.bytes.count > start {
+            state.recorder.record(Array(outgoing.bytes[start...]), on: interface, now: now)
+          }
+        }
+        outgoing.endFrame()
+        outcomes.append(outcome)
+      }
+      return send(outgoing, on: box)
+    }
+    recordMetrics(for: outcomes, sent: sent)
+    forwardToLinkProbe(received, on: interface, &outgoing)
+    if logger.logLevel <= .debug { log(outcomes, on: box) }
+  }
+
+  private func recordMetrics(for outcomes: [Layer2Responder.Outcome], sent: Int) {
+    var replies = 0
+    for outcome in outcomes {
+      switch outcome {
+      case .replied(let address):
+        replies += 1
+        metrics.countRequest(address, didReply: replies <= sent)
+      case .ignored(let reason):
+        metrics.countIgnored(reason)
+      }
+    }
+  }
+
+  private func log(_ outcomes: [Layer2Responder.Outcome], on box: SocketBox) {
+    for outcome in outcomes {
+      switch outcome {
+      case .replied(let address):
+        logger.debug(
+          address.family == .ipv4
+            ? "got ARP request for service IP, sending response"
+            : "got NDP request for service IP, sending response",
+          metadata: ["interface": "\(box.interfaceName)", "ip": "\(address)"])
+      case .ignored(let reason):
+        logger.trace(
+          "ignored frame",
+          metadata: [
+            "interface": "\(box.interfaceName)", "reason": "\(reason.rawValue)",
+          ])
+      }
+    }
+  }
+
+  private func sendGratuitousRounds(_ buffers: inout FrameBuffers) {
+    daemon.state.withLock { state in
+      let now = ContinuousClock.now
+      for target in state.responder.takeDueRounds(now: now) {
+        let key = SocketKey(interface: target.interface, family: target.address.family)
+        guard let box = sockets[key] else { continue }
+        buffers.outgoing.removeAll()
+        for frame in state.responder.gratuitousFrames(for: target) {
+          buffers.outgoing.bytes += frame
+          buffers.outgoing.endFrame()
+          if state.recorder.isRecording(now: now) {
+            state.recorder.record(frame, on: target.interface, now: now)
+          }
+        }
+        metrics.countGratuitous(target.address, frames: send(buffers.outgoing, on: box))
+      }
+    }
+  }
+
+  /// Sends requests for the addresses that are probed or watched.
+  private func sendProbes(_ buffers: inout FrameBuffers) {
+    let now = ContinuousClock.now
+    let targets = daemon.state.withLock { $0.responder.takeDueProbes(now: now) }
+    guard !targets.isEmpty else { return }
+    learnNeighbors()
+    daemon.state.withLock { state in
+      for target in targets {
+        let key = SocketKey(interface: target.interface, family: target.address.family)
+        guard let box = sockets[key], let frame = state.responder.probeFrame(for: target) else {
+          continue
+        }
+        buffers.outgoing.removeAll()
+        buffers.outgoing.bytes += frame
+        buffers.outgoing.endFrame()
+        _ = send(buffers.outgoing, on: box)
+      }
+    }
+  }
+
+  // MARK: Other hosts
+
+  /// Delivers address reports. For a claim by an unknown host, it first reads the kernel's neighbor table, which
+  /// contains most peers.
+  private func deliverEvents() {
+    let events = daemon.state.withLock { $0.responder.takeEvents() }
+    for event in events {
+      guard case .claimed(var claim) = event, claim.peer == nil else {
+        daemon.eventContinuation.yield(event)
+        continue
+      }
+      learnNeighbors()
+      claim.peer = daemon.state.withLock { $0.responder.peerName(for: claim.macAddress) }
+      daemon.eventContinuation.yield(.claimed(claim))
+    }
+  }
+
+  private func learnNeighbors() {
+    let now = ContinuousClock.now
+    guard daemon.state.withLock({ $0.responder.hasPeerAddresses }), now >= nextNeighborTableRead
+    else {
+      return
+    }
+    nextNeighborTableRead = now + Self.neighborTableReadInterval
+    do throws(LinuxError) {
+      let neighbors = try NetworkNeighbor.all()
+      daemon.state.withLock { state in
+        for neighbor in neighbors {
+          state.responder.learn(neighbor.macAddress, for: neighbor.address)
+        }
+      }
+    } catch {
+      logger.debug("cannot read the neighbor table", metadata: ["error": "\(error)"])
+    }
+  }
+
+  /// Sends frames and returns how many the kernel accepted.
+  func send(_ frames: borrowing OutgoingFrames, on box: SocketBox) -> Int {
+    do throws(LinuxError) {
+      return try box.socket.send(frames)
+    } catch {
+      logger.debug(
+        "cannot send frames",
+        metadata: ["interface": "\(box.interfaceName)", "error": "\(error)"])
+      return 0
+    }
+  }
+}
+
+/// Memory that is reused from batch to batch.
+struct FrameBuffers: ~Copyable {
+  var received = ReceivedFrames()
+  var outgoing = OutgoingFrames()
+  /// One for each received frame.
+  var outcomes: [Layer2Responder.Outcome] = []
+}
+
+/// One packet socket of one interface.
+struct SocketKey: Hashable {
+  var interface: Int32
+  var family: AddressFamily
+
+  init(interface: Int32, family: AddressFamily) {
+    self.interface = interface
+    self.family = family
+  }
+
+  /// The interface's index and one bit for the family.
+  var token: UInt64 {
+    UInt64(UInt32(bitPattern: interface)) << 1 | (family == .ipv6 ? 1 : 0)
+  }
+
+  init(token: UInt64) {
+    interface = Int32(truncatingIfNeeded: token >> 1)
+    family = token & 1 == 1 ? .ipv6 : .ipv4
+  }
+}
+
+/// Wraps a noncopyable socket so that it can be stored in a dictionary.
+final class SocketBox {
+  let socket: PacketSocket
+  let interfaceName: String
+
+  init(_ socket: consuming PacketSocket, interfaceName: String) {
+    self.socket = socket
+    self.interfaceName = interfaceName
+  }
+}
+
+extension [UInt8] {
+  /// Copies a frame, whose buffer is reused for the next batch.
+  fileprivate init(_ frame: RawSpan) {
+    self = frame.withUnsafeBytes { [UInt8]($0) }
+  }
+}

@@ -1,0 +1,52 @@
+package import Layer2
+package import NetworkAddresses
+
+/// A request to find which hosts reply for addresses on this node's links, and whether their TCP ports are open.
+package struct LinkProbeRequest: Sendable, Hashable {
+  package var addresses: [IPAddress]
+  package var ports: [UInt16]
+  package var interfaces: NameSelection
+  /// The known host of each address, which is tried first.
+  package var hosts: [IPAddress: MACAddress] = [:]
+  /// Whether to stop requesting an address after the first reply.
+  package var stopsAtFirstReply = false
+  /// The MAC addresses of a node at which to check the ports, instead of resolving the addresses.
+  package var node: NodeMACAddresses?
+
+  package init(addresses: [IPAddress], ports: [UInt16], interfaces: NameSelection) {
+    self.addresses = addresses
+    self.ports = ports
+    self.interfaces = interfaces
+  }
+}
+
+/// The result of a ``LinkProbeRequest``.
+package struct LinkProbeResult: Sendable, Hashable {
+  package struct Reply: Sendable, Hashable {
+    package var address: IPAddress
+    /// The name of the interface.
+    package var interface: String
+    package var macAddress: MACAddress
+    /// The name of the peer that has this MAC address.
+    package var peer: String?
+    package var delay: Duration
+
+    package init(
+      address: IPAddress, interface: String, macAddress: MACAddress, peer: String?,
+      delay: Duration
+    ) {
+      self.address = address
+      self.interface = interface
+      self.macAddress = macAddress
+      self.peer = peer
+      self.delay = delay
+    }
+  }
+
+  /// The names of the interfaces on which requests were sent.
+  package var interfaces: [String] = []
+  package var replies: [Reply] = []
+  package var connections: [LinkProbe.Connection] = []
+
+  package init() {}
+}

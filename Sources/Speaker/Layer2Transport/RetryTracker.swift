@@ -1,0 +1,32 @@
+import Timekeeping
+
+/// Decides when to retry failed operations, and tracks which failures have been logged.
+///
+/// All failed operations are retried together, with a delay that grows as long as any of them fails.
+struct RetryTracker {
+  private let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(60))
+  private var generator = SystemRandomNumberGenerator()
+  /// The failures since the last complete success.
+  private var loggedFailures: Set<String> = []
+  private var failedAttempts = 0
+  private var hasFailed = false
+
+  /// Records a failure. Returns whether it still needs to be logged, and when to retry.
+  mutating func recordFailure(
+    _ failure: String, now: ContinuousClock.Instant
+  ) -> (isNews: Bool, next: ContinuousClock.Instant) {
+    if !hasFailed { failedAttempts += 1 }
+    hasFailed = true
+    let delay = backoff.delay(afterFailures: failedAttempts, using: &generator)
+    return (loggedFailures.insert(failure).inserted, now + delay)
+  }
+
+  /// Starts another attempt for all operations.
+  mutating func beginAttempt() { hasFailed = false }
+
+  /// Ends the attempt.
+  mutating func endAttempt() {
+    guard !hasFailed else { return }
+    (loggedFailures, failedAttempts) = ([], 0)
+  }
+}

@@ -1,0 +1,44 @@
+import NetworkAddresses
+import Synchronization
+
+/// The number of frames sent for each address since startup. One thread counts, and others read.
+final class SentFrameCounters: Sendable {
+  final class Tally: Sendable {
+    let replies = Atomic(0)
+    let gratuitous = Atomic(0)
+  }
+
+  private let tallies = Mutex<[IPAddress: Tally]>([:])
+
+  /// The counter of an address, for the thread that counts.
+  func tally(_ address: IPAddress) -> Tally {
+    tallies.withLock { tallies in
+      if let existing = tallies[address] { return existing }
+      let created = Tally()
+      tallies[address] = created
+      return created
+    }
+  }
+
+  func count(_ addresses: [IPAddress]) -> SentFrameCount {
+    tallies.withLock { tallies in
+      addresses.compactMap { tallies[$0] }.reduce(into: SentFrameCount()) { count, tally in
+        count.replies += tally.replies.load(ordering: .relaxed)
+        count.gratuitous += tally.gratuitous.load(ordering: .relaxed)
+      }
+    }
+  }
+}
+
+/// The number of frames sent for a set of addresses since startup.
+package struct SentFrameCount: Sendable, Hashable {
+  /// Replies to ARP requests and neighbor solicitations.
+  package var replies = 0
+  /// Gratuitous ARP packets and unsolicited advertisements.
+  package var gratuitous = 0
+
+  package init(replies: Int = 0, gratuitous: Int = 0) {
+    self.replies = replies
+    self.gratuitous = gratuitous
+  }
+}

@@ -1,0 +1,39 @@
+/// The local member as it describes itself to others. Only a member itself increases its incarnation.
+struct LocalMember: Sendable {
+  let name: String
+  let address: MemberAddress
+  let versions: ProtocolVersions
+  var metadata: [UInt8]
+  /// The highest incarnation so far.
+  private(set) var incarnation: UInt32 = 0
+
+  init(
+    name: String, address: MemberAddress, versions: ProtocolVersions, metadata: [UInt8]
+  ) {
+    self.name = name
+    self.address = address
+    self.versions = versions
+    self.metadata = metadata
+  }
+
+  /// Increases the incarnation. After the maximum it wraps to 1, which other members accept from the member itself.
+  mutating func incrementIncarnation(above other: UInt32 = 0) {
+    let highest = max(incarnation, other)
+    incarnation = highest == .max ? 1 : highest + 1
+  }
+
+  /// The metadata to send, or nil if it is empty, which matches upstream.
+  var wireMetadata: [UInt8]? { metadata.isEmpty ? nil : metadata }
+
+  var alive: Alive {
+    Alive(
+      incarnation: incarnation, node: name, address: address, metadata: wireMetadata,
+      versions: versions)
+  }
+
+  var member: Member {
+    Member(
+      name: name, address: address, metadata: metadata, incarnation: incarnation, state: .alive,
+      versions: versions)
+  }
+}

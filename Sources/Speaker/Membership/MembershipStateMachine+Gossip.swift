@@ -1,0 +1,168 @@
+// Receiving datagrams, piggybacking broadcasts on them, and periodic gossip.
+extension MembershipStateMachine {
+  /// The deadlines of the periodic timers. Each is computed from the previous deadline, so that the timers do not
+  /// drift.
+  struct PeriodicTimers: Sendable {
+    private var deadlines: [Timer: ContinuousClock.Instant] = [:]
+
+    var areRunning: Bool { deadlines[.gossip] != nil || deadlines[.probe] != nil }
+
+    /// Starts a timer after a random fraction of its interval, so that members that start together are not
+    /// synchronized. An interval of zero disables the timer.
+    mutating func start(
+      _ timer: Timer, _ interval: Duration,
+      _ context: inout EventContext<some RandomNumberGenerator>
+    ) {
+      guard interval > .zero else { return }
+      let fraction = Double.random(in: 0..<1, using: &context.generator)
+      deadlines[timer] = context.now + interval * fraction
+      context.setTimer(timer, after: interval * fraction)
+    }
+
+    /// Schedules the next tick, skipping any that were missed.
+    mutating func scheduleNext(
+      _ timer: Timer, _ interval: Duration,
+      _ context: inout EventContext<some RandomNumberGenerator>
+    ) {
+      guard interval > .zero else { return }
+      let regular = (deadlines[timer] ?? context.now) + interval
+      let time = regular > context.now ? regular : context.now + interval
+      deadlines[timer] = time
+      context.setTimer(timer, at: time)
+    }
+  }
+
+  mutating func startPeriodicTimers(_ context: inout EventContext<some RandomNumberGenerator>) {
+    periodicTimers.start(.probe, parameters.probeInterval, &context)
+    if parameters.gossipNodes > 0 {
+      periodicTimers.start(.gossip, parameters.gossipInterval, &context)
+    }
+    periodicTimers.start(.pushPull, parameters.pushPullInterval, &context)
+    periodicTimers.start(.rejoin, parameters.rejoinInterval, &context)
+  }
+
+  // MARK: Receiving
+
+  package mutating func receive(
+    datagram: [UInt8], from sender: MemberAddress, now: ContinuousClock.Instant,
+    using generator: inout some RandomNumberGenerator
+  ) -> [Action] {
+    perform(now: now, using: &generator) { machine, context in
+      guard machine.phase != .notStarted else { return }
+      do throws(WireError) {
+        let read = try machine.format.messages(of: datagram)
+        machine.failureDetector.recordDatagram(from: sender, now: context.now)
+        for message in read.messages { machine.handle(message, from: sender, &context) }
+        if let error = read.errors.first { throw error }
+      } catch {
+        context.report(.ignored(.undecodable(error), from: sender))
+      }
+    }
+  }
+
+  private mutating func handle(
+    _ message: Message, from sender: MemberAddress,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    switch message {
+    case .ping(let ping): handle(ping, from: sender, &context)
+    case .indirectPing(let ping): handle(ping, from: sender, &context)
+    case .ack(let sequenceNumber, _): handleAck(sequenceNumber, &context)
+    case .nack(let sequenceNumber): handleNack(sequenceNumber)
+    case .suspect(let accusation): handleSuspect(accusation, from: sender, &context)
+    case .alive(let alive): handle(alive, from: sender, &context)
+    case .dead(let accusation): handleDead(accusation, from: sender, &context)
+    case .user: context.report(.ignored(.userMessage, from: sender))
+    }
+  }
+
+  // MARK: Sending
+
+  /// Sends a message and piggybacks as many broadcasts as fit in the datagram.
+  mutating func send(
+    _ message: Message, to address: MemberAddress,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    let encoded = message.encoded
+    let broadcasts = takeBroadcasts(reserving: encoded.count)
+    send([encoded] + broadcasts, to: address, knownAs: nil, &context)
+  }
+
+  /// Sends messages in one datagram, with a checksum for receivers that are known to understand it.
+  mutating func send(
+    _ messages: [[UInt8]], to address: MemberAddress, knownAs receiver: Member?,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    let payload = messages.count == 1 ? messages[0] : CompoundMessage.encode(messages)
+    let datagram = format.datagram(
+      payload, withChecksum: receiver?.versions.supportsChecksum ?? false,
+      using: &context.generator)
+    context.append(.send(datagram, to: address))
+  }
+
+  private mutating func takeBroadcasts(reserving length: Int) -> [[UInt8]] {
+    guard !broadcastQueue.isEmpty else { return [] }
+    let free =
+      parameters.maximumDatagramSize - length - CompoundMessage.frameOverhead
+      - format.datagramOverhead
+    return broadcastQueue.take(
+      limit: free, overhead: CompoundMessage.partOverhead,
+      transmitLimit: retransmitLimit(
+        multiplier: parameters.retransmitMultiplier, memberCount: table.count))
+  }
+
+  mutating func gossipTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+    periodicTimers.scheduleNext(.gossip, parameters.gossipInterval, &context)
+    guard !broadcastQueue.isEmpty else { return }
+    let now = context.now
+    let receivers = table.random(parameters.gossipNodes, using: &context.generator) { record in
+      guard record.member.name != name else { return false }
+      switch record.member.state {
+      case .alive, .suspect: return true
+      case .dead: return now - record.stateChangeTime <= parameters.gossipToTheDeadTime
+      case .left: return false
+      }
+    }
+    for receiver in receivers {
+      let broadcasts = takeBroadcasts(reserving: 0)
+      guard !broadcasts.isEmpty else { return }
+      send(broadcasts, to: receiver.member.address, knownAs: receiver.member, &context)
+    }
+  }
+
+  /// Sends a message about this member directly to up to `limit` other members.
+  ///
+  /// Gossip occasionally misses a member, which would otherwise be out of date until the next push/pull exchange.
+  ///
+  /// - Returns: Whether there are other members.
+  @discardableResult
+  mutating func sendToMembers(
+    _ message: Message, limit: Int = Limits.maximumDirectRecipients,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) -> Bool {
+    let others = table.random(limit, using: &context.generator) {
+      $0.member.name != name && $0.member.state.isPresent
+    }
+    for other in others {
+      send([message.encoded], to: other.member.address, knownAs: other.member, &context)
+    }
+    return !others.isEmpty
+  }
+
+  // MARK: Leaving
+
+  /// Announces that this member is leaving, directly to a limited number of members and by gossip to the rest.
+  mutating func broadcastLeave(_ context: inout EventContext<some RandomNumberGenerator>) {
+    let leaveMessage = Accusation(incarnation: localMember.incarnation, node: name, from: name)
+    handleDead(leaveMessage, &context)
+    guard sendToMembers(.dead(leaveMessage), &context) else { return finishLeaving(&context) }
+    context.setTimer(.leave, after: Limits.leaveTimeout)
+  }
+
+  mutating func finishLeaving(_ context: inout EventContext<some RandomNumberGenerator>) {
+    guard phase == .leaving else { return }
+    phase = .left
+    context.cancelTimer(.leave)
+    context.report(.hasLeft)
+  }
+}

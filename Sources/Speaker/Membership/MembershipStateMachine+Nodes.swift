@@ -1,0 +1,109 @@
+// Probing the nodes of unresponsive members. See ``NodeFailureDetector``.
+extension MembershipStateMachine {
+  /// The verdicts of the node watch by member name, for members whose gossip state they override.
+  package var verdicts: [String: NodeVerdict] { failureDetector.verdicts }
+
+  /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up.
+  ///
+  /// Enable them only if every member does. Other members would treat the accusations as failures of their own.
+  package mutating func setKernelProbesEnabled(
+    _ isEnabled: Bool, now: ContinuousClock.Instant,
+    using generator: inout some RandomNumberGenerator
+  ) -> [Action] {
+    perform(now: now, using: &generator) { machine, context in
+      guard isEnabled, machine.phase == .running else { return machine.failureDetector.stop() }
+      machine.failureDetector.start(members: machine.members, now: context.now)
+    }
+  }
+
+  /// Sets the addresses at which unresponsive members are probed in addition to their gossip addresses.
+  ///
+  /// - Parameter addresses: Each member's addresses on the links that it announces on, by member name.
+  package mutating func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
+    failureDetector.linkAddresses = addresses
+  }
+
+  /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/unreachableTimeout``.
+  package mutating func setFastFailover(_ isEnabled: Bool) {
+    failureDetector.unreachableTimeout = isEnabled ? .zero : parameters.unreachableTimeout
+  }
+
+  /// Handles the result of ``Action/probeKernel(_:at:)``. Do not call this method if there was no response.
+  package mutating func kernelProbeCompleted(
+    _ result: KernelProbeResult, for id: KernelProbeID, now: ContinuousClock.Instant,
+    using generator: inout some RandomNumberGenerator
+  ) -> [Action] {
+    perform(now: now, using: &generator) { machine, context in
+      if let link = id.link {
+        machine.failureDetector.handleProbeResult(result, for: id.number, onLink: link)
+      } else {
+        machine.failureDetector.handleProbeResult(result, for: id.number, now: context.now)
+      }
+    }
+  }
+
+  /// Performs the pending commands of the node watch and sets its timer.
+  mutating func runFailureDetectorCommands(
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    // An accusation may lead to further commands.
+    while case let commands = failureDetector.takeCommands(), !commands.isEmpty {
+      for command in commands {
+        switch command {
+        case .sendHeartbeat(let address): sendHeartbeat(to: address, &context)
+        case .probeKernel(let number, let address):
+          context.append(.probeKernel(KernelProbeID(number: number), at: address))
+        case .probeLink(let number, let address):
+          context.append(.probeKernel(KernelProbeID(number: number, link: address), at: address))
+        case .resendSuspicion(let member): resendSuspicion(to: member, &context)
+        case .ping(let member):
+          let ping = Ping(
+            sequenceNumber: relays.nextSequenceNumber(), node: member.name, origin: origin)
+          send([Message.ping(ping).encoded], to: member.address, knownAs: member, &context)
+        case .raiseSuspicion(let name): raiseSuspicion(name, &context)
+        case .verdictChanged(let member):
+          context.report(.verdictChanged(member, failureDetector.verdicts[member.name]))
+        }
+      }
+    }
+    if let next = failureDetector.takeTimerUpdate() { context.setTimer(.failureDetector, at: next) }
+  }
+
+  /// Sends a heartbeat: an ack without fields, which is the shortest message that every member parses and ignores.
+  ///
+  /// Broadcasts are not piggybacked. They would not spread, because heartbeats always go to the same member.
+  private mutating func sendHeartbeat(
+    to address: MemberAddress, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    var message = [MessageType.ack.rawValue]
+    message.append(mapOf: 0)
+    let datagram = format.datagram(message, withChecksum: false, using: &context.generator)
+    context.append(.send(datagram, to: address))
+  }
+
+  private mutating func resendSuspicion(
+    to member: Member, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    let incarnation = table[member.name]?.member.incarnation ?? member.incarnation
+    let suspicion = Accusation(incarnation: incarnation, node: member.name, from: localMember.name)
+    send([Message.suspect(suspicion).encoded], to: member.address, knownAs: member, &context)
+  }
+
+  /// Marks a member as suspect and notifies the other members, which then also probe its kernel.
+  ///
+  /// Some members are asked to ping it, because the failure may affect only the path from this node.
+  private mutating func raiseSuspicion(
+    _ name: String, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let member = table[name]?.member, member.state.isPresent else { return }
+    let accusation = Accusation(
+      incarnation: member.incarnation, node: name, from: localMember.name)
+    handleSuspect(accusation, &context)
+    // If the member was already suspect, the other members have already been notified. Otherwise all of them are
+    // notified directly, because gossip would delay the verdict in a large cluster.
+    if member.state == .alive { sendToMembers(.suspect(accusation), limit: table.count, &context) }
+    let sequenceNumber = relays.nextSequenceNumber()
+    failureDetector.setPing(sequenceNumber, of: name)
+    requestIndirectPings(of: member, sequenceNumber, &context)
+  }
+}

@@ -1,0 +1,173 @@
+// Failure detection: direct pings, indirect pings, pings over TCP.
+extension MembershipStateMachine {
+  /// The probe in progress. Only one probe runs at a time.
+  struct Probe: Sendable {
+    var target: Member
+    var sequenceNumber: UInt32
+    /// The deadline after which the probe fails.
+    var deadline: ContinuousClock.Instant
+    /// The number of helpers that send a nack on failure, or nil before indirect pings have been requested.
+    var expectedNacks: Int?
+    var nacks = 0
+    var stream: StreamID?
+    var receivedTCPAck = false
+  }
+
+  /// Probes the next member.
+  ///
+  /// A probe can outlast the interval if the local health score is high. The next probe then starts as soon as it
+  /// finishes.
+  mutating func probeTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+    periodicTimers.scheduleNext(.probe, parameters.probeInterval, &context)
+    if probe == nil { startProbe(&context) } else { isProbeDue = true }
+  }
+
+  private mutating func startProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
+    isProbeDue = false
+    guard
+      let target = table.nextToProbe(
+        except: name, now: context.now, retention: parameters.gossipToTheDeadTime)?.member
+    else { return }
+    let interval = awareness.scale(parameters.probeInterval)
+    let sequenceNumber = relays.nextSequenceNumber()
+    probe = Probe(target: target, sequenceNumber: sequenceNumber, deadline: context.now + interval)
+    let ping = Message.ping(
+      Ping(sequenceNumber: sequenceNumber, node: target.name, origin: origin))
+    if target.state == .suspect {
+      // The target gets the suspicion, too, so that it can refute it.
+      let suspect = Message.suspect(
+        Accusation(incarnation: target.incarnation, node: target.name, from: name))
+      send([ping.encoded, suspect.encoded], to: target.address, knownAs: target, &context)
+    } else {
+      send(ping, to: target.address, &context)
+    }
+    if parameters.probeTimeout < interval {
+      context.setTimer(.probeTimeout, after: parameters.probeTimeout)
+    }
+    context.setTimer(.probeDeadline, after: interval)
+  }
+
+  /// Falls back to indirect pings and a TCP ping after the direct ping has timed out.
+  mutating func startIndirectProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
+    guard var probe, probe.expectedNacks == nil else { return }
+    let target = probe.target
+    probe.expectedNacks = requestIndirectPings(of: target, probe.sequenceNumber, &context)
+    self.probe = probe
+    guard parameters.usesTCPPings, target.versions.supportsTCPPing else { return }
+    let ping = Ping(sequenceNumber: probe.sequenceNumber, node: target.name, origin: origin)
+    let stream = openStream(
+      .ping(sequenceNumber: probe.sequenceNumber), to: target.address, .ping(ping),
+      timeout: probe.deadline - context.now, &context)
+    self.probe?.stream = stream
+  }
+
+  /// Asks some other members to ping the target. Returns how many of them send a nack if it does not respond.
+  @discardableResult
+  mutating func requestIndirectPings(
+    of target: Member, _ sequenceNumber: UInt32,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) -> Int {
+    let helpers = table.random(parameters.indirectChecks, using: &context.generator) {
+      $0.member.state == .alive && $0.member.name != name && $0.member.name != target.name
+    }
+    for helper in helpers {
+      let ping = IndirectPing(
+        sequenceNumber: sequenceNumber, target: target.address, node: target.name,
+        wantsNack: helper.member.versions.supportsNack, origin: origin)
+      send(.indirectPing(ping), to: helper.member.address, &context)
+    }
+    return helpers.count { $0.member.versions.supportsNack }
+  }
+
+  mutating func handleAck(
+    _ sequenceNumber: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    if let relay = relays.remove(sequenceNumber) {
+      context.cancelTimer(.relay(sequenceNumber))
+      send(.ack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &context)
+      return
+    }
+    // Any other ack is a response for the node watch, a late response, or a heartbeat.
+    guard let probe, probe.sequenceNumber == sequenceNumber else {
+      return failureDetector.handleAck(sequenceNumber, now: context.now)
+    }
+    // Only a direct ack shows that this node is healthy.
+    if probe.expectedNacks == nil { awareness.apply(-1) }
+    finishProbe(&context)
+  }
+
+  mutating func handleNack(_ sequenceNumber: UInt32) {
+    guard probe?.sequenceNumber == sequenceNumber, probe?.expectedNacks != nil else { return }
+    probe?.nacks += 1
+  }
+
+  /// Handles the end of a probe that received no ack over UDP.
+  mutating func failProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
+    guard let probe else { return }
+    guard probe.deadline <= context.now else {
+      return context.setTimer(.probeDeadline, at: probe.deadline)
+    }
+    defer { finishProbe(&context) }
+    if probe.receivedTCPAck { return context.report(.reachableOnlyOverTCP(probe.target)) }
+    // Missing nacks from the helpers indicate a problem on this node.
+    let expected = probe.expectedNacks ?? 0
+    awareness.apply(expected > 0 ? max(0, expected - probe.nacks) : 1)
+    handleSuspect(
+      Accusation(
+        incarnation: probe.target.incarnation, node: probe.target.name, from: name), &context)
+  }
+
+  private mutating func finishProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
+    cancelProbe(&context)
+    if isProbeDue { startProbe(&context) }
+  }
+
+  mutating func cancelProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
+    guard let probe else { return }
+    if probe.expectedNacks == nil { context.cancelTimer(.probeTimeout) }
+    context.cancelTimer(.probeDeadline)
+    if let stream = probe.stream { close(stream, &context) }
+    self.probe = nil
+  }
+
+  // MARK: Pings from other members
+
+  mutating func handle(
+    _ ping: Ping, from sender: MemberAddress,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard ping.node.isEmpty || ping.node == name else {
+      return context.report(.ignored(.wrongRecipient(ping.node), from: sender))
+    }
+    send(
+      .ack(sequenceNumber: ping.sequenceNumber), to: ping.origin?.address ?? sender, &context)
+  }
+
+  mutating func handle(
+    _ request: IndirectPing, from sender: MemberAddress,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard !relays.isFull else {
+      return context.report(.ignored(.tooBusy, from: sender))
+    }
+    var target = request.target
+    if target.port == 0 { target.port = localMember.address.port }
+    let sequenceNumber = relays.add(
+      RelayedPings.Relay(
+        sequenceNumber: request.sequenceNumber, requester: request.origin?.address ?? sender,
+        wantsNack: request.wantsNack))
+    context.setTimer(.relay(sequenceNumber), after: parameters.probeTimeout)
+    send(
+      .ping(Ping(sequenceNumber: sequenceNumber, node: request.node, origin: origin)),
+      to: target, &context)
+  }
+
+  mutating func relayTimedOut(
+    _ sequenceNumber: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let relay = relays.remove(sequenceNumber), relay.wantsNack else { return }
+    send(.nack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &context)
+  }
+
+  var origin: Origin { Origin(address: localMember.address, node: name) }
+}

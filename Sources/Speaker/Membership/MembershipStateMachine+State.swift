@@ -1,0 +1,366 @@
+// The states of members, and how messages change them.
+extension MembershipStateMachine {
+  // MARK: Alive
+
+  /// Announces this member with its current metadata.
+  mutating func announceSelf(_ context: inout EventContext<some RandomNumberGenerator>) {
+    localMember.incrementIncarnation()
+    if table[name] == nil {
+      table.insert(
+        MemberTable.Record(
+          member: localMember.member, metadata: localMember.wireMetadata,
+          versions: localMember.versions, stateChangeTime: context.now),
+        using: &context.generator)
+    }
+    broadcastSelf()
+    sendToMembers(.alive(localMember.alive), &context)
+  }
+
+  /// Updates the local member's record and queues it for broadcast.
+  private mutating func broadcastSelf() {
+    table[name]?.member.incarnation = localMember.incarnation
+    table[name]?.member.metadata = localMember.metadata
+    table[name]?.metadata = localMember.wireMetadata
+    broadcastQueue.add(Message.alive(localMember.alive).encoded, about: name)
+  }
+
+  /// Refutes a message about this member, with a higher incarnation.
+  private mutating func refute(
+    accused: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    localMember.incrementIncarnation(above: accused)
+    // A member that has to refute a message may have been too slow to respond.
+    awareness.apply(1)
+    broadcastSelf()
+    context.report(.refuted(incarnation: localMember.incarnation))
+    if failureDetector.isEnabled { sendToMembers(.alive(localMember.alive), &context) }
+  }
+
+  /// Corrects a member that holds an impossibly high incarnation for this member.
+  ///
+  /// Members running this implementation revert to the real incarnation. Other implementations need a higher one.
+  private mutating func correctIncarnation(
+    _ incarnation: UInt32, heldBy peer: MemberAddress?,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard phase == .running, let peer else { return }
+    var higher = localMember.alive
+    higher.incarnation = incarnation
+    var replies = [Message.alive(localMember.alive).encoded]
+    if incarnation < .max {
+      higher.incarnation += 1
+      replies.insert(Message.alive(higher).encoded, at: 0)
+    }
+    send(replies, to: peer, knownAs: nil, &context)
+  }
+
+  /// Handles an `alive` message.
+  ///
+  /// - Parameter source: The sender of the message, if known.
+  mutating func handle(
+    _ alive: Alive, from source: MemberAddress?,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    if let versions = alive.versions, !versions.isValid {
+      return context.report(.ignored(.invalidVersions(alive.node), from: nil))
+    }
+    guard alive.node != name else { return handleAliveSelf(alive, from: source, &context) }
+    guard alive.address.isOfSameFamily(as: localMember.address) else {
+      return context.report(.ignored(.otherFamily(alive.node), from: nil))
+    }
+    if let known = table[alive.node] {
+      var isReplaced = false
+      if known.member.address != alive.address {
+        guard canReclaim(known, at: alive.address, now: context.now) else {
+          return context.report(.conflict(known.member, claimed: alive.address))
+        }
+        isReplaced = true
+      }
+      if !isReplaced {
+        switch Self.compareIncarnation(alive.incarnation, with: known.member, from: source) {
+        case .newer: break
+        case .same, .older: return
+        case .invalid:
+          return context.report(.ignored(.invalidIncarnation(alive.node), from: nil))
+        }
+      }
+    } else {
+      guard alive.incarnation > 0 else { return }
+      guard table.count < Limits.maximumMembers else {
+        return context.report(.ignored(.tooManyMembers, from: nil))
+      }
+      let member = Member(
+        name: alive.node, address: alive.address, metadata: [], incarnation: 0, state: .dead,
+        versions: .unknown)
+      table.insert(
+        MemberTable.Record(member: member, stateChangeTime: context.now), using: &context.generator)
+    }
+    accept(alive, &context)
+  }
+
+  /// The incarnation of a message compared with the known one.
+  private enum IncarnationOrder {
+    case newer
+    case same
+    case older
+    /// No member can have reached this incarnation. If it were accepted, the member could not refute it.
+    case invalid
+  }
+
+  /// Compares an incarnation with the known one. If they are impossibly far apart, only a message from the member
+  /// itself is accepted.
+  private static func compareIncarnation(
+    _ incarnation: UInt32, with member: Member, from source: MemberAddress?
+  ) -> IncarnationOrder {
+    guard incarnation != member.incarnation else { return .same }
+    let isHigher = incarnation > member.incarnation
+    let distance =
+      isHigher ? incarnation - member.incarnation : member.incarnation - incarnation
+    guard distance >= Limits.forgedIncarnationThreshold else { return isHigher ? .newer : .older }
+    guard source == member.address else { return isHigher ? .invalid : .older }
+    return .newer
+  }
+
+  private mutating func accept(
+    _ alive: Alive, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard var record = table[alive.node] else { return }
+    let before = record.member
+    if record.suspicion != nil {
+      record.suspicion = nil
+      context.cancelTimer(.suspicion(alive.node))
+    }
+    record.member.incarnation = alive.incarnation
+    record.member.address = alive.address
+    record.member.metadata = alive.metadata ?? []
+    record.metadata = alive.metadata
+    if let versions = alive.versions {
+      record.versions = versions
+      record.member.versions = versions
+    }
+    if before.state != .alive {
+      record.member.state = .alive
+      record.stateChangeTime = context.now
+    }
+    table[alive.node] = record
+    broadcastQueue.add(Message.alive(alive).encoded, about: alive.node)
+    failureDetector.handleAlive(record.member, now: context.now)
+    if !before.state.isPresent {
+      context.report(.joined(record.member))
+    } else if before.metadata != record.member.metadata || before.address != record.member.address {
+      context.report(.updated(record.member))
+    }
+  }
+
+  /// Returns whether a known name may be reused with a different address.
+  private func canReclaim(
+    _ known: MemberTable.Record, at address: MemberAddress, now: ContinuousClock.Instant
+  ) -> Bool {
+    if let expectedAddress = peers.address(of: known.member.name) {
+      return expectedAddress == address
+    }
+    return switch known.member.state {
+    case .left: true
+    case .dead:
+      parameters.deadNodeReclaimTime > .zero
+        && now - known.stateChangeTime > parameters.deadNodeReclaimTime
+    case .alive, .suspect: false
+    }
+  }
+
+  /// Handles a forwarded `alive` message about this member, which may originate from a previous process.
+  private mutating func handleAliveSelf(
+    _ alive: Alive, from source: MemberAddress?,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    // The message is out of date if this member is leaving.
+    guard phase == .running, let known = table[name] else { return }
+    guard alive.address == localMember.address else {
+      return context.report(.conflict(known.member, claimed: alive.address))
+    }
+    switch Self.compareIncarnation(alive.incarnation, with: known.member, from: nil) {
+    case .newer, .same: break
+    case .older: return
+    case .invalid:
+      context.report(.ignored(.invalidIncarnation(name), from: source))
+      return correctIncarnation(alive.incarnation, heldBy: source, &context)
+    }
+    // A message from before a restart can have the same incarnation but different contents.
+    if alive.incarnation == localMember.incarnation, alive.metadata ?? [] == localMember.metadata,
+      alive.versions == localMember.versions
+    {
+      return
+    }
+    refute(accused: alive.incarnation, &context)
+    sendToMembers(.alive(localMember.alive), &context)
+  }
+
+  // MARK: Suspect
+
+  /// The accused member; nil when it is unknown or has already refuted the accusation.
+  private mutating func accusedRecord(
+    for accusation: Accusation, from source: MemberAddress?,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) -> MemberTable.Record? {
+    guard let record = table[accusation.node] else { return nil }
+    let isLocal = accusation.node == name
+    switch Self.compareIncarnation(
+      accusation.incarnation, with: record.member, from: isLocal ? nil : source)
+    {
+    case .newer, .same: return record
+    case .older: return nil
+    case .invalid:
+      context.report(.ignored(.invalidIncarnation(accusation.node), from: nil))
+      if isLocal { correctIncarnation(accusation.incarnation, heldBy: source, &context) }
+      return nil
+    }
+  }
+
+  mutating func handleSuspect(
+    _ accusation: Accusation, from source: MemberAddress? = nil,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    if failureDetector.isEnabled, accusation.node == name,
+      accusation.incarnation < localMember.incarnation, let source
+    {
+      // The sender has missed the refutation.
+      return send([Message.alive(localMember.alive).encoded], to: source, knownAs: nil, &context)
+    }
+    guard let record = accusedRecord(for: accusation, from: source, &context) else { return }
+    if record.suspicion != nil { return confirm(accusation, &context) }
+    guard record.member.state == .alive else { return }
+    guard accusation.node != name else {
+      if phase == .running { refute(accused: accusation.incarnation, &context) }
+      return
+    }
+    let minimum = suspicionTimeout(
+      multiplier: parameters.suspicionMultiplier, memberCount: table.count,
+      probeInterval: parameters.probeInterval)
+    let suspicion = Suspicion(
+      by: accusation.from,
+      expectedConfirmations: expectedConfirmations(
+        suspicionMultiplier: parameters.suspicionMultiplier, memberCount: table.count),
+      minimum: minimum, maximum: minimum * parameters.suspicionMaxTimeoutMultiplier,
+      now: context.now)
+    table[accusation.node]?.member.incarnation = accusation.incarnation
+    table[accusation.node]?.member.state = .suspect
+    table[accusation.node]?.stateChangeTime = context.now
+    table[accusation.node]?.suspicion = suspicion
+    context.setTimer(.suspicion(accusation.node), at: suspicion.deadline)
+    broadcastQueue.add(Message.suspect(accusation).encoded, about: accusation.node)
+    failureDetector.handleSuspicion(of: accusation.node, now: context.now)
+    if let member = table[accusation.node]?.member {
+      context.report(.suspected(member, by: accusation.from))
+    }
+  }
+
+  private mutating func confirm(
+    _ accusation: Accusation, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard table[accusation.node]?.suspicion?.confirm(by: accusation.from) == true,
+      let deadline = table[accusation.node]?.suspicion?.deadline
+    else { return }
+    context.setTimer(.suspicion(accusation.node), at: deadline)
+    broadcastQueue.add(Message.suspect(accusation).encoded, about: accusation.node)
+  }
+
+  /// Declares a member dead if it did not refute a suspicion in time.
+  mutating func suspicionTimedOut(
+    of name: String, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let record = table[name], let suspicion = record.suspicion else { return }
+    // The suspicion may have been extended since the timer was set.
+    guard suspicion.deadline <= context.now else {
+      return context.setTimer(.suspicion(name), at: suspicion.deadline)
+    }
+    handleDead(
+      Accusation(incarnation: record.member.incarnation, node: name, from: self.name), &context)
+  }
+
+  mutating func restartSuspicions(_ context: inout EventContext<some RandomNumberGenerator>) {
+    for record in Array(table.all) where record.suspicion != nil {
+      let name = record.member.name
+      table[name]?.suspicion?.restart(now: context.now)
+      if let deadline = table[name]?.suspicion?.deadline {
+        context.setTimer(.suspicion(name), at: deadline)
+      }
+    }
+  }
+
+  // MARK: Dead
+
+  mutating func handleDead(
+    _ accusation: Accusation, from source: MemberAddress? = nil,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let record = accusedRecord(for: accusation, from: source, &context) else { return }
+    if record.suspicion != nil {
+      table[accusation.node]?.suspicion = nil
+      context.cancelTimer(.suspicion(accusation.node))
+    }
+    guard record.member.state.isPresent else { return }
+    if accusation.node == name, phase == .running {
+      return refute(accused: accusation.incarnation, &context)
+    }
+    broadcastQueue.add(Message.dead(accusation).encoded, about: accusation.node)
+    table[accusation.node]?.member.incarnation = accusation.incarnation
+    table[accusation.node]?.member.state = accusation.node == accusation.from ? .left : .dead
+    table[accusation.node]?.stateChangeTime = context.now
+    guard accusation.node != name, let member = table[accusation.node]?.member else { return }
+    failureDetector.handleDeparture(of: member, now: context.now)
+    context.report(.left(member))
+    // Gossip does not reach members that left, so the member gets this message directly, in case it did not leave.
+    if member.state == .left, source != member.address {
+      send([Message.dead(accusation).encoded], to: member.address, knownAs: member, &context)
+    }
+  }
+
+  // MARK: Whole tables
+
+  /// Merges the table of another member. Members that it lists as dead only become suspect, so that they can refute it.
+  ///
+  /// - Parameter source: The address of the other member, if known.
+  mutating func merge(
+    _ rows: [PushPull.Row], from source: MemberAddress? = nil,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    let departed = rows.filter { $0.state == .left && table[$0.name] == nil }
+    if !departed.isEmpty {
+      earlierDepartures = Dictionary(departed.map { ($0.name, $0.metadata ?? []) }) { $1 }
+    }
+    for row in rows {
+      switch row.state {
+      case .alive:
+        handle(
+          Alive(
+            incarnation: row.incarnation, node: row.name, address: row.address,
+            metadata: row.metadata, versions: row.versions), from: source, &context)
+      case .left:
+        handleDead(
+          Accusation(incarnation: row.incarnation, node: row.name, from: row.name), from: source,
+          &context)
+      case .suspect, .dead:
+        handleSuspect(
+          Accusation(incarnation: row.incarnation, node: row.name, from: name), from: source,
+          &context)
+      }
+    }
+    // After a restart, the other members ignore this member until they receive its refutation. Send it now that they
+    // are all known, because gossip can miss one of them for seconds.
+    let isMisreported = rows.contains { $0.name == name && $0.state != .alive }
+    if isMisreported, phase == .running { sendToMembers(.alive(localMember.alive), &context) }
+  }
+
+  /// Returns the local member table as a push/pull message.
+  func pushPullMessage(isJoin: Bool) -> StreamMessage {
+    .pushPull(
+      PushPull(
+        isJoin: isJoin,
+        rows: table.all.map { record in
+          PushPull.Row(
+            name: record.member.name, address: record.member.address, metadata: record.metadata,
+            incarnation: record.member.incarnation, state: record.member.state,
+            versions: record.versions)
+        }))
+  }
+}

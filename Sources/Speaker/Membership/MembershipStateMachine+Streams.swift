@@ -1,0 +1,293 @@
+// Streams: exchanging whole tables, joining, and pings over TCP.
+extension MembershipStateMachine {
+  struct Stream: Sendable {
+    enum Role: Hashable, Sendable {
+      /// Another member opened the connection and sends the first message.
+      case inbound
+      case pushPull(MemberAddress, isJoin: Bool)
+      case ping(sequenceNumber: UInt32)
+      /// The final response is being sent.
+      case finishing
+    }
+
+    var role: Role
+    var decoder: StreamDecoder
+    /// The format at the start of the stream, as keys may change during it.
+    let format: WireFormat
+  }
+
+  // MARK: Peers
+
+  /// Sets the addresses that should be members.
+  ///
+  /// A push/pull exchange with each missing peer starts immediately and is retried every
+  /// ``MemberlistParameters/rejoinInterval``. Each attempt results in ``Event/peerJoined(_:)`` or
+  /// ``Event/peerFailed(_:_:)``. A peer that is already a member is reported as joined immediately. Addresses in the
+  /// other IP family are skipped; see ``MemberAddress/isOfSameFamily(as:)``.
+  ///
+  /// - Parameter names: The expected address of each member name. This lets a replacement machine reuse a name at a new
+  ///   address immediately.
+  package mutating func setPeers(
+    _ addresses: some Sequence<MemberAddress>, names: [String: MemberAddress] = [:],
+    now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
+  ) -> [Action] {
+    let addresses = Set(addresses)
+    return perform(now: now, using: &generator) { machine, context in
+      let localAddress = machine.localMember.address
+      machine.peers.set(
+        addresses.subtracting([localAddress]).filter { $0.isOfSameFamily(as: localAddress) },
+        names: names)
+      guard machine.phase == .running else { return }
+      let nonMembers = machine.nonMembers(among: machine.peers.addresses)
+      for address in machine.peers.addresses where !nonMembers.contains(address) {
+        context.report(.peerJoined(address))
+      }
+      machine.joinPeers(&context)
+    }
+  }
+
+  mutating func rejoinTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+    periodicTimers.scheduleNext(.rejoin, parameters.rejoinInterval, &context)
+    if phase == .running { joinPeers(&context) }
+  }
+
+  /// Starts a round of join attempts with all peers that are not members, a few at a time.
+  private mutating func joinPeers(_ context: inout EventContext<some RandomNumberGenerator>) {
+    peers.beginRound(nonMembers(among: peers.addresses))
+    joinNextPeers(&context)
+  }
+
+  /// Continues the round, skipping peers that have become members in the meantime.
+  private mutating func joinNextPeers(_ context: inout EventContext<some RandomNumberGenerator>) {
+    guard !peers.pending.isEmpty, phase == .running else { return }
+    let nonMembers = nonMembers(among: peers.pending)
+    var joining = streams.joining
+    while joining.count < Limits.maximumConcurrentJoins, let address = peers.next() {
+      guard !joining.contains(address) else { continue }
+      if nonMembers.contains(address) {
+        joining.insert(address)
+        openPushPull(to: address, isJoin: true, &context)
+      } else {
+        context.report(.peerJoined(address))
+      }
+    }
+  }
+
+  /// Returns the addresses that do not belong to a present member.
+  private func nonMembers(among addresses: some Sequence<MemberAddress>) -> Set<MemberAddress> {
+    var nonMembers = Set(addresses)
+    for record in table.all where record.member.state.isPresent {
+      // Usually all addresses are found early, even in clusters with thousands of members.
+      guard !nonMembers.isEmpty else { break }
+      nonMembers.remove(record.member.address)
+    }
+    return nonMembers
+  }
+
+  // MARK: Outbound streams
+
+  mutating func pushPullTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+    periodicTimers.scheduleNext(
+      .pushPull,
+      pushPullInterval(parameters.pushPullInterval, memberCount: table.count), &context)
+    startPushPull(&context)
+  }
+
+  /// Exchanges tables with a random member.
+  mutating func startPushPull(_ context: inout EventContext<some RandomNumberGenerator>) {
+    let members = table.random(1, using: &context.generator) {
+      $0.member.state == .alive && $0.member.name != name
+    }
+    for record in members { openPushPull(to: record.member.address, isJoin: false, &context) }
+  }
+
+  private mutating func openPushPull(
+    to address: MemberAddress, isJoin: Bool,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    _ = openStream(
+      .pushPull(address, isJoin: isJoin), to: address, pushPullMessage(isJoin: isJoin),
+      timeout: parameters.streamTimeout, &context)
+  }
+
+  mutating func openStream(
+    _ role: Stream.Role, to address: MemberAddress, _ message: StreamMessage, timeout: Duration,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) -> StreamID {
+    let id = addStream(role, timeout: timeout, &context)
+    let bytes = format.streamMessage(message.encoded, using: &context.generator)
+    context.append(.openStream(id, to: address, sending: format.labelHeader + bytes))
+    return id
+  }
+
+  private mutating func addStream(
+    _ role: Stream.Role, timeout: Duration,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) -> StreamID {
+    let id = streams.add(
+      Stream(
+        role: role, decoder: StreamDecoder(format: format, isInitiator: role != .inbound),
+        format: format))
+    context.setTimer(.stream(id), after: timeout)
+    return id
+  }
+
+  // MARK: Events
+
+  /// Accepts an inbound connection. If the returned ID is nil, the caller must close the connection, because there are
+  /// too many or the member has not started.
+  package mutating func acceptStream(
+    now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
+  ) -> (id: StreamID?, actions: [Action]) {
+    var id: StreamID?
+    let actions = perform(now: now, using: &generator) { machine, context in
+      guard machine.phase != .notStarted,
+        machine.streams.inboundCount < Limits.maximumInboundStreams
+      else { return context.report(.ignored(.tooBusy, from: nil)) }
+      id = machine.addStream(.inbound, timeout: machine.parameters.streamTimeout, &context)
+    }
+    return (id, actions)
+  }
+
+  package mutating func receive(
+    _ bytes: [UInt8], on id: StreamID, now: ContinuousClock.Instant,
+    using generator: inout some RandomNumberGenerator
+  ) -> [Action] {
+    perform(now: now, using: &generator) { machine, context in
+      // Bytes that arrive after the response was sent are ignored.
+      guard let role = machine.streams[id]?.role, role != .finishing else { return }
+      do throws(WireError) {
+        guard let message = try machine.streams.receive(bytes, on: id) else { return }
+        machine.handle(message, role, id, &context)
+      } catch {
+        machine.handleDecodingError(error, role, id, &context)
+      }
+    }
+  }
+
+  /// Handles a stream that was closed or could not be opened.
+  package mutating func streamClosed(
+    _ id: StreamID, now: ContinuousClock.Instant,
+    using generator: inout some RandomNumberGenerator
+  ) -> [Action] {
+    perform(now: now, using: &generator) { machine, context in
+      guard let stream = machine.streams.remove(id) else { return }
+      context.cancelTimer(.stream(id))
+      machine.reportFailure(.closed, stream.role, &context)
+    }
+  }
+
+  mutating func streamTimedOut(
+    _ id: StreamID, _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let stream = streams.remove(id) else { return }
+    context.append(.closeStream(id))
+    reportFailure(.timedOut, stream.role, &context)
+  }
+
+  // MARK: Messages
+
+  private mutating func handle(
+    _ message: StreamMessage, _ role: Stream.Role, _ id: StreamID,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    switch (role, message) {
+    case (.inbound, .pushPull(let table)):
+      // Respond with the table from before the merge, because the peer already has the rest.
+      finish(id, pushPullMessage(isJoin: table.isJoin), &context)
+      if let conflict = versionConflict(with: table.rows) {
+        context.report(.ignored(.invalidVersions(conflict.name), from: nil))
+      } else {
+        merge(table.rows, &context)
+      }
+    case (.inbound, .ping(let ping)):
+      guard ping.node.isEmpty || ping.node == name else {
+        context.report(.ignored(.wrongRecipient(ping.node), from: nil))
+        return close(id, &context)
+      }
+      finish(id, .ack(sequenceNumber: ping.sequenceNumber), &context)
+    case (.inbound, .user), (.inbound, .ack), (.inbound, .error):
+      context.report(.ignored(.userMessage, from: nil))
+      close(id, &context)
+    case (.pushPull(let address, let isJoin), .pushPull(let table)):
+      close(id, &context)
+      if let conflict = versionConflict(with: table.rows) {
+        let failure = StreamFailure.incompatible(
+          member: conflict.name, conflict.versions)
+        return reportFailure(failure, role, &context)
+      }
+      merge(table.rows, from: address, &context)
+      if isJoin {
+        context.report(.peerJoined(address))
+        joinNextPeers(&context)
+      }
+    case (.pushPull, .error(let text)):
+      close(id, &context)
+      reportFailure(.rejected(text), role, &context)
+    case (.pushPull, .ping), (.pushPull, .ack), (.pushPull, .user):
+      close(id, &context)
+      reportFailure(.unexpectedMessage, role, &context)
+    case (.ping(let sequenceNumber), .ack(let ackedNumber)):
+      if ackedNumber == sequenceNumber, probe?.sequenceNumber == sequenceNumber {
+        probe?.receivedTCPAck = true
+      }
+      close(id, &context)
+    case (.ping, .ping), (.ping, .pushPull), (.ping, .user), (.ping, .error), (.finishing, _):
+      close(id, &context)
+    }
+  }
+
+  private func versionConflict(
+    with rows: [PushPull.Row]
+  ) -> (name: String, versions: ProtocolVersions)? {
+    ProtocolVersions.conflict(
+      among: rows.map { ($0.name, $0.state == .alive, $0.versions) }
+        + table.all.map { ($0.member.name, $0.member.state == .alive, $0.versions) })
+  }
+
+  private mutating func handleDecodingError(
+    _ error: WireError, _ role: Stream.Role, _ id: StreamID,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    switch role {
+    case .inbound:
+      context.report(.ignored(.undecodable(error), from: nil))
+      // Members of another cluster get no response.
+      if error == .labelMismatch { return close(id, &context) }
+      finish(id, .error("\(error)"), &context)
+    case .pushPull, .ping:
+      close(id, &context)
+      reportFailure(.undecodable(error), role, &context)
+    case .finishing: break
+    }
+  }
+
+  private mutating func finish(
+    _ id: StreamID, _ message: StreamMessage,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    guard let format = streams[id]?.format else { return }
+    streams.finish(id)
+    let bytes = format.streamMessage(message.encoded, using: &context.generator)
+    context.append(.finishStream(id, sending: bytes))
+  }
+
+  mutating func close(_ id: StreamID, _ context: inout EventContext<some RandomNumberGenerator>) {
+    guard streams.remove(id) != nil else { return }
+    context.cancelTimer(.stream(id))
+    context.append(.closeStream(id))
+  }
+
+  /// Reports a failed join. Other failed exchanges are not reported, because they are repeated with another member.
+  private mutating func reportFailure(
+    _ failure: StreamFailure, _ role: Stream.Role,
+    _ context: inout EventContext<some RandomNumberGenerator>
+  ) {
+    switch role {
+    case .pushPull(let address, isJoin: true):
+      context.report(.peerFailed(address, failure))
+      joinNextPeers(&context)
+    case .pushPull, .ping, .inbound, .finishing: break
+    }
+  }
+}

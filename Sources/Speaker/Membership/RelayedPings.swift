@@ -1,0 +1,32 @@
+/// The pings in progress on behalf of other members, keyed by local sequence number.
+///
+/// All pings that this member sends take their sequence numbers from here.
+struct RelayedPings: Sendable {
+  /// A ping for another member.
+  struct Relay: Sendable {
+    var sequenceNumber: UInt32
+    var requester: MemberAddress
+    var wantsNack: Bool
+  }
+
+  private var relays: [UInt32: Relay] = [:]
+  private var lastSequenceNumber: UInt32 = 0
+
+  var isFull: Bool { relays.count >= Limits.maximumRelayedPings }
+
+  mutating func nextSequenceNumber() -> UInt32 {
+    lastSequenceNumber &+= 1
+    return lastSequenceNumber
+  }
+
+  /// Returns the sequence number for the ping.
+  mutating func add(_ relay: Relay) -> UInt32 {
+    let sequenceNumber = nextSequenceNumber()
+    relays[sequenceNumber] = relay
+    return sequenceNumber
+  }
+
+  mutating func remove(_ sequenceNumber: UInt32) -> Relay? {
+    relays.removeValue(forKey: sequenceNumber)
+  }
+}

@@ -1,0 +1,72 @@
+import Membership
+
+/// Tracks whether the initial attempt to join the cluster has finished.
+///
+/// A member that has just started has no information about other members, and must not assume that it is alone. It
+/// therefore waits until every peer has responded or failed. After the first response it waits only briefly, because
+/// that peer's table contains the others. An overall timeout limits the wait.
+struct InitialJoin {
+  /// The timeout after the first response, and the overall timeout.
+  struct Timeouts {
+    var afterFirstResponse: Duration
+    var total: Duration
+  }
+
+  enum Step: Hashable {
+    case wait
+    /// Call ``timedOut()`` after this delay.
+    case waitAtMost(Duration)
+    case complete
+  }
+
+  private enum State {
+    case waitingForPeers
+    case joining(missing: Set<MemberAddress>, hasResponse: Bool)
+    case complete
+  }
+
+  private let timeouts: Timeouts
+  private var state = State.waitingForPeers
+
+  init(timeouts: Timeouts) {
+    self.timeouts = timeouts
+  }
+
+  var isComplete: Bool {
+    if case .complete = state { true } else { false }
+  }
+
+  /// Starts waiting for the initial set of peers. Later calls have no effect.
+  mutating func begin(_ peers: Set<MemberAddress>) -> Step {
+    guard case .waitingForPeers = state else { return .wait }
+    guard !peers.isEmpty else { return finish() }
+    state = .joining(missing: peers, hasResponse: false)
+    return .waitAtMost(timeouts.total)
+  }
+
+  mutating func peerResponded(_ peer: MemberAddress) -> Step {
+    guard case .joining(var missing, let hadResponse) = state else { return .wait }
+    missing.remove(peer)
+    guard !missing.isEmpty else { return finish() }
+    state = .joining(missing: missing, hasResponse: true)
+    return hadResponse ? .wait : .waitAtMost(timeouts.afterFirstResponse)
+  }
+
+  mutating func peerFailed(_ peer: MemberAddress) -> Step {
+    guard case .joining(var missing, let hasResponse) = state else { return .wait }
+    missing.remove(peer)
+    guard !missing.isEmpty else { return finish() }
+    state = .joining(missing: missing, hasResponse: hasResponse)
+    return .wait
+  }
+
+  mutating func timedOut() -> Step {
+    guard case .joining = state else { return .wait }
+    return finish()
+  }
+
+  private mutating func finish() -> Step {
+    state = .complete
+    return .complete
+  }
+}

@@ -1,0 +1,52 @@
+import Membership
+
+/// Estimates when departed members were last alive, which bounds how long their addresses had no owner.
+///
+/// In a small cluster, this member receives datagrams from every other member each second. In a large cluster they are
+/// rare, but each member is probed by some other member about once per interval. A member that becomes suspect was
+/// therefore alive a few intervals earlier.
+struct LastSeenTracker {
+  /// The number of intervals that may pass without a probe of a member.
+  private static let maximumUnprobedIntervals = 5
+
+  private let probeInterval: Duration
+  /// The time of the last datagram from each address. Only members are tracked, because any host can send datagrams.
+  private var lastDatagram: [MemberAddress: ContinuousClock.Instant] = [:]
+  /// The last suspicion of each member, by name.
+  private var lastSuspicion: [String: ContinuousClock.Instant] = [:]
+
+  init(probeInterval: Duration) { self.probeInterval = probeInterval }
+
+  mutating func recordDatagram(from sender: MemberAddress, now: ContinuousClock.Instant) {
+    if lastDatagram[sender] != nil { lastDatagram[sender] = now }
+  }
+
+  mutating func record(_ event: MembershipStateMachine.Event, now: ContinuousClock.Instant) {
+    switch event {
+    case .joined(let member), .updated(let member): lastDatagram[member.address] = now
+    case .suspected(let member, _): lastSuspicion[member.name] = now
+    // Leaving is a sign of life.
+    case .left(let member) where member.state == .left: lastDatagram[member.address] = now
+    case .left, .verdictChanged, .conflict, .refuted, .reachableOnlyOverTCP, .stalled, .peerJoined,
+      .peerFailed,
+      .ignored, .hasLeft:
+      break
+    }
+  }
+
+  /// Returns the last sign of life of each departed member by name, and discards the entries of removed members.
+  mutating func lastSeen(of members: [Member]) -> [String: ContinuousClock.Instant] {
+    let addresses = Set(members.map(\.address))
+    lastDatagram = lastDatagram.filter { addresses.contains($0.key) }
+    let names = Set(members.map(\.name))
+    lastSuspicion = lastSuspicion.filter { names.contains($0.key) }
+    let departed = members.filter { !$0.state.isPresent }.compactMap { member in
+      [
+        lastDatagram[member.address],
+        lastSuspicion[member.name].map { $0 - probeInterval * Self.maximumUnprobedIntervals },
+      ]
+      .compactMap(\.self).max().map { (member.name, $0) }
+    }
+    return Dictionary(departed) { first, _ in first }
+  }
+}

@@ -1,0 +1,168 @@
+package import Logging
+package import Membership
+import NIOCore
+import NIOPosix
+import ServiceLifecycle
+import Synchronization
+
+/// A member of a memberlist cluster on the network. It runs a `MembershipStateMachine` on a dedicated thread.
+///
+/// ```
+///  UDP ──▶ DatagramReceiver ─┐                    ┌─▶ UDP
+///  TCP ──▶ StreamHandler ────┼─▶ MembershipEventLoop ──┼─▶ TCP
+///  timers ───────────────────┘    (Memberlist)    └─▶ MembershipView, events ─▶ observer
+/// ```
+///
+/// The resources that other hosts can consume are bounded. The state machine limits nesting, decompression, message
+/// sizes, the table size, and the number and duration of open streams. ``StreamTable`` limits the connections per host
+/// and their total memory. Datagrams that cannot be sent immediately are dropped, because the protocol tolerates loss.
+/// Messages about misbehaving peers are logged once per minute.
+///
+/// Only the caller can stop a running member. An error affects only its own datagram or stream, and lost sockets are
+/// reopened.
+package final class MembershipDaemon: ServiceLifecycle.Service {
+  private struct DesiredState {
+    var peers: (addresses: Set<MemberAddress>, names: [String: MemberAddress])?
+    var metadata: [UInt8]?
+    var keys: [GossipKey]?
+    var areKernelProbesEnabled: Bool?
+    var hasFastFailover = false
+    var linkAddresses: [String: Set<MemberAddress>] = [:]
+    var loop: MembershipEventLoop?
+  }
+
+  private let configuration: MembershipConfiguration
+  private let metrics: MembershipMetrics
+  private let logger: Logger
+  private let observer: @Sendable (MembershipView, [MembershipStateMachine.Event]) -> Void
+  private let desiredState = Mutex(DesiredState())
+  private let lastView = Mutex(MembershipView())
+
+  /// Creates a member.
+  ///
+  /// - Parameter observer: Called on the member's thread after each change, with the new view and the events. It must
+  ///   not block.
+  package init(
+    _ configuration: MembershipConfiguration, metrics: MembershipMetrics, logger: Logger,
+    observer: @escaping @Sendable (MembershipView, [MembershipStateMachine.Event]) -> Void
+  ) {
+    self.configuration = configuration
+    self.metrics = metrics
+    self.logger = logger
+    self.observer = observer
+  }
+
+  /// The latest view of the cluster, which is empty before ``run()``.
+  package var view: MembershipView { lastView.withLock { $0 } }
+
+  /// Sets the addresses that should be members. This member does not join before the first call.
+  ///
+  /// - Parameter names: The expected address of each member name. A name that appears at its new address is accepted
+  ///   immediately.
+  package func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress] = [:]) {
+    updateDesiredState { $0.peers = (peers, names) }
+  }
+
+  /// Changes the metadata that all members receive. It must not exceed `Limits.maximumMetadataSize` bytes.
+  package func setMetadata(_ metadata: [UInt8]) {
+    guard metadata.count <= Limits.maximumMetadataSize else {
+      return assertionFailure("metadata must not exceed the size limit")
+    }
+    updateDesiredState { $0.metadata = metadata }
+  }
+
+  /// Replaces the keys. The first key encrypts, and any key can decrypt.
+  package func setKeys(_ keys: [GossipKey]) {
+    updateDesiredState { $0.keys = keys }
+  }
+
+  /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up. Enable them only
+  /// if every member does.
+  package func setKernelProbesEnabled(_ isEnabled: Bool) {
+    guard desiredState.withLock({ $0.areKernelProbesEnabled }) != isEnabled else { return }
+    updateDesiredState { $0.areKernelProbesEnabled = isEnabled }
+  }
+
+  /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/unreachableTimeout``.
+  package func setFastFailover(_ isEnabled: Bool) {
+    guard desiredState.withLock({ $0.hasFastFailover }) != isEnabled else { return }
+    updateDesiredState { $0.hasFastFailover = isEnabled }
+  }
+
+  /// Sets each member's addresses on the links that it announces on, at which its kernel is also probed.
+  package func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
+    guard desiredState.withLock({ $0.linkAddresses }) != addresses else { return }
+    updateDesiredState { $0.linkAddresses = addresses }
+  }
+
+  /// Leaves the cluster, and returns once the leave message has spread or after one second.
+  ///
+  /// This member keeps responding until ``run()`` returns.
+  package func leave() async {
+    await desiredState.withLock { $0.loop }?.leave()
+  }
+
+  /// Runs the member until graceful shutdown or cancellation.
+  ///
+  /// On graceful shutdown, the member leaves the cluster unless ``leave()`` has already done so. On cancellation, it
+  /// stops without leaving.
+  ///
+  /// - Throws: ``MembershipError`` if the member cannot start listening.
+  package func run() async throws {
+    let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    let loop = MembershipEventLoop(
+      configuration, eventLoop: group.next(), metrics: metrics, logger: logger
+    ) { [self] view, events in
+      lastView.withLock { $0 = view }
+      observer(view, events)
+    }
+    do {
+      try await runMember(loop)
+      await loop.close()
+    } catch {
+      await loop.close()
+      updateDesiredState { $0.loop = nil }
+      try? await group.shutdownGracefully()
+      throw error
+    }
+    updateDesiredState { $0.loop = nil }
+    try await group.shutdownGracefully()
+  }
+
+  private func runMember(_ loop: MembershipEventLoop) async throws {
+    try await loop.start(configuration)
+    updateDesiredState { $0.loop = loop }
+    await withTaskCancellationHandler {
+      await withGracefulShutdownHandler {
+        await loop.maintainSockets(configuration)
+      } onGracefulShutdown: {
+        loop.eventLoop.execute { loop.assumeIsolated { $0.leaveAndClose() } }
+      }
+    } onCancel: {
+      loop.eventLoop.execute { loop.assumeIsolated { $0.close() } }
+    }
+  }
+
+  /// Records a change to the desired state. The event loop applies all recorded changes together.
+  private func updateDesiredState(_ change: (inout DesiredState) -> Void) {
+    let loop = desiredState.withLock { desiredState in
+      change(&desiredState)
+      return desiredState.loop
+    }
+    guard let loop else { return }
+    loop.eventLoop.execute { [self] in
+      loop.assumeIsolated { loop in
+        let (peers, metadata, keys, areKernelProbesEnabled) = desiredState.withLock {
+          ($0.peers, $0.metadata, $0.keys, $0.areKernelProbesEnabled)
+        }
+        if let keys { loop.setKeys(keys) }
+        // ``setMetadata(_:)`` has checked the length.
+        if let metadata { try? loop.setMetadata(metadata) }
+        loop.setLinkAddresses(desiredState.withLock { $0.linkAddresses })
+        loop.setFastFailover(desiredState.withLock { $0.hasFastFailover })
+        if let areKernelProbesEnabled { loop.setKernelProbesEnabled(areKernelProbesEnabled) }
+        if let peers { loop.setPeers(peers.addresses, names: peers.names) }
+      }
+    }
+  }
+}

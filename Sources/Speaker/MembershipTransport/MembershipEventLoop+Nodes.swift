@@ -1,0 +1,52 @@
+import Membership
+import NIOCore
+import LinuxNetwork
+
+/// Checks whether the kernel of an unresponsive node is still up, by briefly connecting to its gossip port.
+extension MembershipEventLoop {
+  struct PendingKernelProbe {
+    let id: KernelProbeID
+    let probe: KernelProbe
+    let start = ContinuousClock.now
+  }
+
+  /// The timeout after which the socket is closed. The state machine reaches its verdict much earlier.
+  private static let kernelProbeTimeout = Duration.milliseconds(500)
+  private static let initialPollInterval = Duration.milliseconds(1)
+  private static let maximumPollInterval = Duration.milliseconds(20)
+
+  func startKernelProbe(_ id: KernelProbeID, at address: MemberAddress) {
+    guard let target = address.socketAddress else { return }
+    let probe = target.withSockAddr(KernelProbe.init)
+    pendingKernelProbes.append(PendingKernelProbe(id: id, probe: probe))
+    pollKernelProbes(after: Self.initialPollInterval)
+  }
+
+  /// Passes completed probe results to the state machine. Call it before any timer that could time out a probe.
+  func collectKernelProbeResults() {
+    let now = ContinuousClock.now
+    var results: [(KernelProbeID, KernelProbeResult)] = []
+    pendingKernelProbes.removeAll { open in
+      switch open.probe.outcome {
+      case .pending: return now - open.start >= Self.kernelProbeTimeout
+      case .unreachable: break
+      case .accepted: results.append((open.id, .accepted))
+      case .refused: results.append((open.id, .refused))
+      case .notSent: results.append((open.id, .notSent))
+      }
+      return true
+    }
+    for (id, result) in results { handleKernelProbeResult(result, for: id) }
+  }
+
+  private func pollKernelProbes(after delay: Duration) {
+    kernelProbePollTimer?.cancel()
+    kernelProbePollTimer = eventLoop.scheduleTask(in: TimeAmount(delay)) {
+      self.assumeIsolated { loop in
+        loop.collectKernelProbeResults()
+        guard !loop.pendingKernelProbes.isEmpty else { return }
+        loop.pollKernelProbes(after: min(delay * 2, Self.maximumPollInterval))
+      }
+    }
+  }
+}

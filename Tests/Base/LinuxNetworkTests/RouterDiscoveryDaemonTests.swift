@@ -1,0 +1,61 @@
+import LinuxNetwork
+import NamespaceTesting
+import NetworkAddresses
+import Testing
+
+@Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
+struct LinkRouterDiscoveryNamespaceTests {
+  /// Runs a discovery in each namespace.
+  private func withDiscoveries(
+    _ namespaces: [TestNamespace], interface: String,
+    _ body: ([RouterDiscoveryDaemon]) async throws -> Void
+  ) async throws {
+    let discoveries = try namespaces.map {
+      try RouterDiscoveryDaemon(interfaces: [interface], namespace: $0.networkNamespace)
+    }
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for discovery in discoveries { group.addTask { try await discovery.run() } }
+      try await body(discoveries)
+      for discovery in discoveries { discovery.stop() }
+      try await group.waitForAll()
+    }
+  }
+
+  private func wait(
+    _ discovery: RouterDiscoveryDaemon, until isReached: (RouterDiscoveryDaemon.LinkState?) -> Bool
+  ) async {
+    for await links in discovery.changes where isReached(links["x0"]) { return }
+    Issue.record("the discovery ended")
+  }
+
+  private func address(_ link: RouterDiscoveryDaemon.LinkState?) -> String? {
+    if case .found(let address, _) = link { "\(address)" } else { nil }
+  }
+
+  @Test func `Both ends of a link discover each other whenever the link comes up`() async throws {
+    try await TestNamespace.with(2) { namespaces in
+      for namespace in namespaces {
+        try await namespace.run(
+          "sh", "-c", "echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad")
+      }
+      try await withDiscoveries(namespaces, interface: "x0") { discoveries in
+        await wait(discoveries[0]) { $0 == .noInterface }
+        try await TestNamespace.connect(
+          (namespaces[0], "x0", "02:00:00:00:00:01"), (namespaces[1], "x0", "02:00:00:00:00:02"))
+        await wait(discoveries[0]) { address($0) == "fe80::ff:fe00:2" }
+        await wait(discoveries[1]) { address($0) == "fe80::ff:fe00:1" }
+        // Verify with an independent tool that the advertisement does not offer a gateway.
+        let output = try await namespaces[1].run("rdisc6", "-1", "-r", "10", "x0")
+        #expect(output.contains("Router lifetime           :            0"))
+        #expect(output.contains("fe80::ff:fe00:1"))
+        #expect(try await namespaces[1].ip("-6", "route", "show", "default") == "")
+        try await namespaces[1].ip("link", "set", "x0", "down")
+        await wait(discoveries[0]) { $0 == .down }
+        try await namespaces[1].ip("link", "set", "x0", "up")
+        await wait(discoveries[0]) { address($0) == "fe80::ff:fe00:2" }
+        discoveries[0].setInterfaces([])
+        await wait(discoveries[0]) { $0 == nil }
+      }
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import ClusterInspection
+import KubernetesAPI
+import KubernetesClient
+import Testing
+
+@Suite struct ClusterReaderTests {
+  private let reader = ClusterReader(
+    client: APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1")))
+  private static let timeoutError = KubernetesError(.timeout, detail: "no answer within 5 s")
+
+  private func read(_ kind: ResourceKind, _ failure: KubernetesError?) async throws -> Bool {
+    let source = try await reader.read(kind, in: nil) { if let failure { throw failure } }
+    return source.value != nil
+  }
+
+  @Test func `A kind that hangs times out only once`() async throws {
+    #expect(try await !read(Pod.resource, Self.timeoutError))
+    #expect(try await !read(Pod.resource, nil))
+    #expect(reader.readIssues.failed == ["pods: no answer within 5 s"])
+    #expect(reader.unreadableKinds == [Pod.resource])
+  }
+
+  @Test func `An unresponsive server stops the command, but a server that denies access does not`()
+    async throws
+  {
+    _ = try await read(Pod.resource, Self.timeoutError)
+    #expect(throws: Self.timeoutError) { try reader.checkServer() }
+    _ = try await read(Node.resource, KubernetesError(.forbidden))
+    try reader.checkServer()
+  }
+
+  /// Only forbidden kinds can be fixed by granting a role.
+  @Test func `Forbidden, unanswered and absent kinds are distinguished`() async throws {
+    func status(_ message: String) throws -> APIStatus {
+      try JSONValue.object(["kind": "Status", "message": .string(message)]).decode(APIStatus.self)
+    }
+    let denied = try status(#"admission webhook "policy" denied the request: no"#)
+    let failures: [(ResourceKind, KubernetesError)] = [
+      (Node.resource, KubernetesError(.forbidden)), (Pod.resource, Self.timeoutError),
+      (Service.resource, KubernetesError(.serverError, code: 502)),
+      (Event.resource, KubernetesError(.tooManyRequests, detail: "slow down")),
+      (Namespace.resource, KubernetesError(.forbidden, status: denied)),
+      (ConfigMap.resource, KubernetesError(.notFound)),
+    ]
+    for (kind, error) in failures {
+      #expect(try await !read(kind, error))
+    }
+    #expect(reader.readIssues.forbidden == ["nodes"])
+    #expect(
+      reader.readIssues.failed == [
+        "pods: no answer within 5 s", "services: HTTP status 502", "events: slow down",
+        #"namespaces: admission webhook "policy" denied the request: no"#,
+      ])
+    #expect(
+      reader.failedKinds == [Pod.resource, Service.resource, Event.resource, Namespace.resource])
+    #expect(!reader.unreadableKinds.contains(ConfigMap.resource))
+  }
+
+  @Test(arguments: [KubernetesError.Failure.connection, .credentials, .unauthorized])
+  func `An error that affects all kinds stops the command`(failure: KubernetesError.Failure) async {
+    let error = KubernetesError(failure)
+    await #expect(throws: error) { try await read(Pod.resource, error) }
+  }
+}

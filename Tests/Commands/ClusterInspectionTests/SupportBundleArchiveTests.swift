@@ -1,0 +1,64 @@
+import Foundation
+import KubernetesAPI
+import Testing
+
+@testable import ClusterInspection
+
+/// Tests of the support bundle archive that need no cluster.
+@Suite struct SupportBundleArchiveTests {
+  @Test func `The archive is in tar format`() throws {
+    var archive = TarArchive(modificationTime: 1_700_000_000)
+    archive.add("hello\n", path: "case/a.txt")
+    let long = String(repeating: "n", count: 90)
+    archive.add(String(repeating: "x", count: 1000), path: "\(long)/\(long)")
+    let bytes = archive.bytes
+    // Two headers, files of 6 and 1000 bytes padded to whole blocks, and two blocks of zeros.
+    #expect(bytes.count == 512 * (1 + 1 + 1 + 2 + 2))
+    #expect(bytes.prefix(10).elementsEqual("case/a.txt".utf8))
+    #expect(bytes[257..<265].elementsEqual(Array("ustar".utf8) + [0] + Array("00".utf8)))
+    #expect(bytes[512..<518].elementsEqual("hello\n".utf8))
+    let sum = (0..<512).reduce(0) { $0 + (148..<156 ~= $1 ? 32 : Int(bytes[$1])) }
+    #expect(Int(String(decoding: bytes[148..<154], as: UTF8.self), radix: 8) == sum)
+    let second = bytes[1024...]
+    #expect(second.prefix(91).elementsEqual(Array(long.utf8) + [0]))
+    #expect(second[(1024 + 345)...].prefix(91).elementsEqual(Array(long.utf8) + [0]))
+  }
+
+  @Test(arguments: [
+    ("password: secret", "password: (removed)"),
+    ("password: \"two words\"\nholdTime: 90s", "password: (removed)\nholdTime: 90s"),
+    (#"{"password":"x","myASN":1}"#, #"{"password":(removed),"myASN":1}"#),
+    (#"{\"password\":\"x\"}"#, #"{\"password\":(removed)}"#),
+    (" neighbor 192.0.2.1 password x\n", " neighbor 192.0.2.1 password (removed)\n"),
+    ("the router refused the password of peer a", "the router refused the password of peer a"),
+  ])
+  func `Only passwords are redacted from text`(text: String, expected: String) {
+    #expect(SecretRedactor.redact(text: text) == expected)
+  }
+
+  @Test func `Passwords and the last applied configuration are removed from objects`() {
+    let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+    let peer: JSONValue = [
+      "metadata": ["annotations": [annotation: "{}", "a": "b"]],
+      "spec": ["password": "x", "passwordSecret": ["name": "router"], "peerASN": 64512],
+    ]
+    #expect(
+      SecretRedactor.redact(peer) == [
+        "metadata": ["annotations": ["a": "b"]],
+        "spec": ["password": "(removed)", "passwordSecret": ["name": "router"], "peerASN": 64512],
+      ])
+  }
+
+  @Test func `A full archive keeps the end of oversized files and lists what is missing`() {
+    var files = SupportBundle(limit: 20)
+    files.add("0123456789", path: "first")
+    files.add("one\ntwo\nthree\n", path: "second")
+    files.add("more", path: "third", maximumSize: 0)
+    files.finish(omissions: ["nodes: forbidden"])
+    #expect(files.files.map(\.path) == ["first", "second", "missing.txt"])
+    #expect(files.files[1].text == "three\n")
+    let gaps = files.files[2].text.split(separator: "\n")
+    #expect(gaps.map { $0.prefix { $0 != ":" } } == ["nodes", "second", "third"])
+    #expect(gaps.contains { $0.contains("6 of 14") })
+  }
+}

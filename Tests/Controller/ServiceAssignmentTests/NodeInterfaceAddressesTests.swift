@@ -1,0 +1,81 @@
+import ClusterConfiguration
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import Testing
+
+@testable import ServiceAssignment
+
+/// Tests the handling of addresses that are configured on the network interfaces of nodes.
+struct NodeInterfaceAddressesTests {
+  private let gold = pool("gold", ["203.0.113.0/29"])
+  private let requesting = service(annotations: ["metallb.io/loadBalancerIPs": "203.0.113.0"])
+
+  /// - Parameter reports: The addresses that each speaker reports, by node.
+  private func occupied(
+    _ reports: [String: [String]], nodes: [String] = ["a", "b"]
+  ) -> OccupiedAddresses {
+    let states = reports.map { node, addresses in
+      var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-\(node)"), status: .init())
+      state.status?.extensions = .init()
+      state.status?.extensions?.nodeAddresses = addresses
+      return state
+    }
+    var occupied = OccupiedAddresses()
+    occupied.interfaceAddresses = NodeInterfaceAddresses(
+      states, nodes: nodes.map { Node(metadata: ObjectMeta(name: $0)) })
+    return occupied
+  }
+
+  private func annotation(of service: Service) -> String? {
+    ServiceAnnotations(service.metadata).configuredOnNodes
+  }
+
+  @Test func `An address is not assigned automatically, even while the speaker restarts`() {
+    var convergence = ServiceConvergence(gold)
+    _ = convergence.setOccupied(occupied(["a": ["203.0.113.0"]]))
+    #expect(convergence.settle(service("first")).service.ingressIPs == ["203.0.113.1"])
+    _ = convergence.setOccupied(occupied([:]))
+    #expect(convergence.settle(service("second")).service.ingressIPs == ["203.0.113.2"])
+    _ = convergence.setOccupied(occupied(["a": []]))
+    #expect(convergence.settle(service("third")).service.ingressIPs == ["203.0.113.0"])
+  }
+
+  @Test func `A request is honored with a warning, and the annotation follows the address`() {
+    var convergence = ServiceConvergence(gold)
+    _ = convergence.setOccupied(occupied(["a": ["203.0.113.0"], "b": []]))
+    let decision = convergence.converge(requesting)
+    #expect(decision.reasons.contains(.addressOfNode))
+    #expect(decision.update?.ingressIPs == ["203.0.113.0"])
+    #expect(decision.update.flatMap(annotation) == "203.0.113.0=a")
+    var web = convergence.settle(requesting).service
+    #expect(convergence.setOccupied(occupied(["a": [], "b": ["203.0.113.0"]])).count == 1)
+    web = convergence.settle(web).service
+    #expect(annotation(of: web) == "203.0.113.0=b")
+    #expect(convergence.setOccupied(occupied(["a": [], "b": []])).count == 1)
+    web = convergence.settle(web).service
+    #expect(annotation(of: web) == nil && web.ingressIPs == ["203.0.113.0"])
+  }
+
+  @Test(arguments: [(["a": []], ["a", "b"]), ([:], ["b"])] as [([String: [String]], [String])])
+  func `The annotation survives restarts until the node reports again or is deleted`(
+    reports: [String: [String]], nodes: [String]
+  ) {
+    var convergence = ServiceConvergence(gold)
+    _ = convergence.setOccupied(occupied(["a": ["203.0.113.0"]]))
+    let web = convergence.settle(requesting).service
+    var restarted = ServiceConvergence(gold)
+    _ = restarted.setOccupied(occupied(["b": []]))
+    #expect(annotation(of: restarted.settle(web).service) == "203.0.113.0=a")
+    #expect(restarted.setOccupied(occupied(reports, nodes: nodes)).count == 1)
+    #expect(annotation(of: restarted.settle(web).service) == nil)
+  }
+
+  @Test func `The annotation is removed with the address`() {
+    var convergence = ServiceConvergence(gold)
+    _ = convergence.setOccupied(occupied(["a": ["203.0.113.0"]]))
+    var web = convergence.settle(requesting).service
+    web.spec?.type = "ClusterIP"
+    #expect(annotation(of: convergence.settle(web).service) == nil)
+  }
+}

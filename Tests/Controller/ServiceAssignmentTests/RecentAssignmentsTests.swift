@@ -1,0 +1,60 @@
+import IPAllocation
+import NetworkAddresses
+import ServiceAssignment
+import Testing
+
+@Suite struct RecentAssignmentsTests {
+  private let start = ContinuousClock.now
+  private let service = ServiceKey(namespace: "ns", name: "web")
+  private let address = IPAddress("203.0.113.7") ?? .v4(.unspecified)
+
+  private func withAssignment() -> RecentAssignments {
+    var addresses = RecentAssignments()
+    addresses.recordAssignment([address], to: service, now: start)
+    return addresses
+  }
+
+  private func isReplaced(_ addresses: RecentAssignments, after time: Duration) -> Bool {
+    var addresses = addresses
+    return addresses.tryReplace(address, of: service, now: start + time)
+  }
+
+  @Test func `An assigned address that has not been announced can be replaced once`() {
+    var addresses = withAssignment()
+    #expect(!isReplaced(RecentAssignments(), after: .zero))
+    #expect(isReplaced(addresses, after: .seconds(600)))
+    #expect(!isReplaced(addresses, after: .seconds(640)))
+    let first = addresses.tryReplace(address, of: service, now: start)
+    #expect(first && !isReplaced(addresses, after: .zero))
+  }
+
+  @Test func `An announced address cannot be replaced`() {
+    var addresses = withAssignment()
+    // An announcement for another Service has no effect.
+    addresses.recordAnnouncement(
+      of: ServiceKey(namespace: "ns", name: "other"), [address], isConfirmed: true, now: start)
+    #expect(isReplaced(addresses, after: .seconds(1)))
+    addresses.recordAnnouncement(of: service, [address], isConfirmed: true, now: start)
+    #expect(!isReplaced(addresses, after: .seconds(1)))
+  }
+
+  @Test func `With recorded owners, an address can be replaced while its owner is probing it`() {
+    var addresses = withAssignment()
+    for second in 0..<3 {
+      addresses.recordAnnouncement(
+        of: service, [address], isConfirmed: false, now: start + .seconds(second))
+    }
+    #expect(isReplaced(addresses, after: .seconds(4)))
+    #expect(!isReplaced(addresses, after: .seconds(5)))
+  }
+
+  @Test func `The number of replacements per Service is limited`() {
+    var addresses = RecentAssignments()
+    let exchanges = (0..<20).count { second in
+      let now = start + .seconds(second)
+      addresses.recordAssignment([address], to: service, now: now)
+      return addresses.tryReplace(address, of: service, now: now)
+    }
+    #expect(exchanges == RecentAssignments.maximumReplacements)
+  }
+}

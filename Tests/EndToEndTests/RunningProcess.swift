@@ -1,0 +1,85 @@
+import Subprocess
+
+/// The shipped binary while it runs during a test.
+struct RunningProcess: Sendable {
+  /// The lines of its standard output.
+  let lines: AsyncStream<String>
+  let processID: Int32
+  private let signal: @Sendable (Signal) throws -> Void
+
+  /// Sends SIGTERM, as the kubelet does.
+  func terminate() throws { try signal(.terminate) }
+
+  /// Waits until a line contains the text. Only one caller may wait at a time.
+  ///
+  /// - Throws: ``ExitedError`` if the process exits without printing the text.
+  func waitForLine(_ text: String) async throws {
+    for await line in lines where line.contains(text) { return }
+    throw ExitedError(awaited: text)
+  }
+
+  struct ExitedError: Error {
+    var awaited: String
+  }
+
+  /// How the process exited.
+  struct ExitStatus: Sendable {
+    /// The exit code, or nil if the process was killed by a signal.
+    var exitCode: Int32?
+    var isSuccess: Bool { exitCode == 0 }
+    /// The time from `terminate` until the process exited.
+    var took: Duration
+  }
+
+  /// Starts the binary, passes it to `body`, and then terminates it and waits for it to exit.
+  ///
+  /// - Parameter variables: Additional environment variables.
+  static func run(
+    executable: String = "metallb", _ arguments: [String], variables: [String: String] = [:],
+    _ body: @escaping @Sendable (RunningProcess) async throws -> Void
+  ) async throws -> ExitStatus {
+    let words =
+      variables.map { "\($0.key)=\($0.value)" } + [try MetalLBBinary.path(of: executable)]
+      + arguments
+    let outcome = try await Subprocess.run(
+      .name("env"), arguments: Arguments(words), input: .none, output: .sequence,
+      error: .discarded
+    ) { execution in
+      let (lines, continuation) = AsyncStream.makeStream(of: String.self)
+      let program = RunningProcess(
+        lines: lines, processID: execution.processIdentifier.value
+      ) { try execution.send(signal: $0) }
+      return try await withThrowingTaskGroup(of: ContinuousClock.Instant?.self) { group in
+        group.addTask {
+          defer { continuation.finish() }
+          var rest = ""
+          for try await chunk in execution.standardOutput {
+            rest += chunk.withUnsafeBytes { String(decoding: $0, as: UTF8.self) }
+            while let end = rest.firstIndex(of: "\n") {
+              continuation.yield(String(rest[..<end]))
+              rest = String(rest[rest.index(after: end)...])
+            }
+          }
+          return nil
+        }
+        group.addTask {
+          do {
+            try await body(program)
+          } catch {
+            try? execution.send(signal: .kill)
+            throw error
+          }
+          let begin = ContinuousClock.now
+          // Terminate the process unless the test has already done so.
+          try? program.terminate()
+          return begin
+        }
+        var begin: ContinuousClock.Instant?
+        // The output ends when the process exits.
+        for try await result in group { begin = begin ?? result }
+        return begin.map { ContinuousClock.now - $0 } ?? .zero
+      }
+    }
+    return ExitStatus(exitCode: outcome.terminationStatus.exitCode, took: outcome.closureResult)
+  }
+}

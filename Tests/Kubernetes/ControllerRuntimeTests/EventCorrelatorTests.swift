@@ -1,0 +1,111 @@
+import KubernetesAPI
+import Testing
+
+@testable import ControllerRuntime
+
+@Suite struct EventCorrelatorTests {
+  private let start = ContinuousClock.now
+  private let wallClockTime = Timestamp(seconds: 1_800_000_000)
+
+  private func eventDetails(
+    _ message: String = "hello", object: String = "svc", namespace: String? = "ns",
+    version: String? = nil, type: EventType = .normal, reason: String = "Greeted"
+  ) -> EventContent {
+    EventContent(
+      object: ObjectReference(
+        apiVersion: "v1", kind: "Service", namespace: namespace, name: object, uid: "u-\(object)",
+        resourceVersion: version), type: type, reason: reason, message: message)
+  }
+
+  private func created(_ decision: EventCorrelator.Decision) -> Event? {
+    if case .create(let event) = decision { event } else { nil }
+  }
+
+  @Test func `a new event has all its fields set`() {
+    var aggregation = EventCorrelator(component: "metallb-controller", host: "node1")
+    let event = created(
+      aggregation.decide(eventDetails(type: .warning), now: start, wallTime: wallClockTime))
+    #expect(event?.metadata.namespace == "ns")
+    #expect(event?.metadata.name.hasPrefix("svc.") == true)
+    #expect(event?.involvedObject.name == "svc")
+    #expect(event?.involvedObject.uid == "u-svc")
+    #expect(event?.type == "Warning")
+    #expect(event?.reason == "Greeted")
+    #expect(event?.message == "hello")
+    #expect(event?.source == Event.Source(component: "metallb-controller", host: "node1"))
+    #expect(event?.reportingComponent == "metallb-controller")
+    #expect(event?.count == 1)
+    #expect(event?.firstTimestamp == wallClockTime)
+    #expect(event?.lastTimestamp == wallClockTime)
+  }
+
+  @Test func `a repeated event increments the count, and a different event is created`() {
+    var aggregation = EventCorrelator(component: "c", host: nil)
+    let name =
+      created(aggregation.decide(eventDetails(), now: start, wallTime: wallClockTime))?.metadata
+      .name ?? ""
+    let later = wallClockTime.advanced(by: .seconds(3))
+    #expect(
+      aggregation.decide(eventDetails(version: "8"), now: start, wallTime: later)
+        == .count(eventDetails(), namespace: "ns", name: name, count: 2, last: later))
+    #expect(
+      aggregation.decide(eventDetails(version: "9"), now: start, wallTime: later)
+        == .count(eventDetails(), namespace: "ns", name: name, count: 3, last: later))
+    var names: Set<String> = [name]
+    for other in [
+      eventDetails("other"), eventDetails(object: "svc2"), eventDetails(type: .warning),
+      eventDetails(reason: "Left"),
+    ] {
+      let event = created(aggregation.decide(other, now: start, wallTime: wallClockTime))
+      #expect(event?.count == 1)
+      names.insert(event?.metadata.name ?? "")
+    }
+    #expect(names.count == 5)
+  }
+
+  @Test func `a repeat after ten minutes creates a new event`() {
+    var aggregation = EventCorrelator(component: "c", host: nil)
+    _ = aggregation.decide(eventDetails(), now: start, wallTime: wallClockTime)
+    let late = start.advanced(by: .seconds(600))
+    #expect(created(aggregation.decide(eventDetails(), now: late, wallTime: wallClockTime)) != nil)
+  }
+
+  @Test func `each object has its own rate limit`() {
+    var aggregation = EventCorrelator(component: "c", host: nil)
+    for index in 0..<25 {
+      #expect(
+        aggregation.decide(eventDetails("\(index)"), now: start, wallTime: wallClockTime) != .drop)
+    }
+    #expect(
+      aggregation.decide(eventDetails("one more"), now: start, wallTime: wallClockTime) == .drop)
+    #expect(aggregation.decide(eventDetails("0"), now: start, wallTime: wallClockTime) == .drop)
+    #expect(
+      aggregation.decide(eventDetails(object: "b"), now: start, wallTime: wallClockTime) != .drop)
+    let later = start.advanced(by: .seconds(300))
+    #expect(
+      aggregation.decide(eventDetails("one more"), now: later, wallTime: wallClockTime) != .drop)
+    #expect(
+      aggregation.decide(eventDetails("and more"), now: later, wallTime: wallClockTime) == .drop)
+  }
+
+  @Test func `memory is bounded`() {
+    var aggregation = EventCorrelator(component: "c", host: nil)
+    for index in 0..<(EventCorrelator.capacity * 2 + 10) {
+      _ = aggregation.decide(eventDetails(object: "o\(index)"), now: start, wallTime: wallClockTime)
+    }
+    let mirror = Mirror(reflecting: aggregation)
+    for child in mirror.children where child.label == "known" || child.label == "budgets" {
+      #expect(Mirror(reflecting: child.value).children.count <= EventCorrelator.capacity)
+    }
+  }
+
+  @Test func `cluster-scoped events go to the default namespace, and long names are truncated`() {
+    var aggregation = EventCorrelator(component: "c", host: nil)
+    let name = String(repeating: "x", count: 253)
+    let event = created(
+      aggregation.decide(
+        eventDetails(object: name, namespace: nil), now: start, wallTime: wallClockTime))
+    #expect(event?.metadata.namespace == "default")
+    #expect(event?.metadata.name.count == 253)
+  }
+}

@@ -1,0 +1,41 @@
+import HTTPServing
+import Logging
+import Testing
+
+@Suite(.timeLimit(.minutes(3))) struct ServerSupervisorTests {
+  private struct ServerError: Error, Equatable {
+    var number: Int
+  }
+
+  private let server = ServerSupervisor(
+    name: "test", logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+
+  @Test func `An error before the server first listens is thrown`() async {
+    await #expect(throws: ServerError(number: 1)) {
+      try await server.run { _ in throw ServerError(number: 1) }
+    }
+  }
+
+  @Test func `A stopped server is restarted, even if the first restart fails`() async throws {
+    let (starts, startContinuation) = AsyncStream.makeStream(of: Int.self)
+    let running = Task {
+      var number = 0
+      try await server.run { listens in
+        number += 1
+        startContinuation.yield(number)
+        switch number {
+        case 1:
+          // The server stops without an error.
+          listens()
+        case 2: throw ServerError(number: 2)
+        default:
+          listens()
+          try await Task.sleep(for: .seconds(3600))
+        }
+      }
+    }
+    for await number in starts where number == 3 { break }
+    running.cancel()
+    try await running.value
+  }
+}

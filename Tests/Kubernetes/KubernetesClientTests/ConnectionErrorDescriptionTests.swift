@@ -1,0 +1,42 @@
+import AsyncHTTPClient
+import ErrorText
+import KubernetesClient
+import NIOSSL
+import Testing
+
+/// Tests the user-facing descriptions of HTTP and TLS errors.
+@Suite struct ConnectionErrorDescriptionTests {
+  struct ErrorCase: CustomTestStringConvertible {
+    var testDescription: String
+    var text: String
+    var cause: @Sendable () throws -> Void
+  }
+
+  static let errorCases = [
+    ErrorCase(
+      testDescription: "a certificate that is none", text: "cannot load the certificate"
+    ) {
+      _ = try NIOSSLCertificate.fromPEMBytes(Array("nothing".utf8))
+    },
+    ErrorCase(testDescription: "a missing file", text: "no such file or directory") {
+      throw NIOSSLError.noSuchFilesystemObject
+    },
+    ErrorCase(
+      testDescription: "a handshake that broke off",
+      text: "the TLS handshake failed: the peer closed the connection"
+    ) {
+      throw NIOSSLError.handshakeFailed(.zeroReturn)
+    },
+    ErrorCase(testDescription: "a deadline", text: "deadline exceeded") {
+      throw HTTPClientError.deadlineExceeded
+    },
+  ]
+
+  @Test(arguments: errorCases)
+  func `An error is described in plain text without its type name`(errorCase: ErrorCase) throws {
+    let error = #expect(throws: (any Error).self) { try errorCase.cause() }
+    let text = try #require(error?.plainText)
+    #expect(text == errorCase.text)
+    #expect(!text.contains(String(describing: type(of: try #require(error)))))
+  }
+}

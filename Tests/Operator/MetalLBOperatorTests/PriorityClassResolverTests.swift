@@ -1,0 +1,103 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import MetalLBAPI
+import OperatorRendering
+import Testing
+import WebhookServer
+import WebhookTesting
+
+/// The built-in priority classes, in namespaces that do and do not admit them.
+@Suite(.serialized, .timeLimit(.minutes(3))) struct PriorityClassResolverTests {
+  private static let rejection = "insufficient quota to match these scopes"
+
+  /// Rejects Pods with a priority class while `body` runs, as a quota might.
+  private func withQuota<Result: Sendable>(
+    _ fixture: OperatorFixture, _ body: () async throws -> Result
+  ) async throws -> Result {
+    var webhook = ValidatingWebhookDescriptor.metalLB
+    webhook.name = "quota.example.com"
+    webhook.resource = Pod.resource
+    webhook.operations = ["CREATE"]
+    var names = WebhookServerNames.operator
+    names.webhooks = [webhook]
+    let handler = WebhookHandler.admission { request in
+      request.object?[path: ["spec", "priorityClassName"]] == nil
+        ? .allowed() : .denied(Self.rejection)
+    }
+    return try await withRegisteredWebhooks(
+      names, [webhook.path: handler], in: fixture.cluster, body)
+  }
+
+  private func speaker(_ fixture: OperatorFixture) async throws -> DaemonSet {
+    try await fixture.eventuallyExists(DaemonSet.self, "speaker")
+  }
+
+  @Test func `Speakers get their priority class if the namespace admits it`() async throws {
+    try await withOperatorFixture { fixture in
+      try await fixture.withOperator {
+        try await fixture.createMetalLB()
+        let template = try await speaker(fixture).spec?.template
+        #expect(template?.spec.priorityClassName == "system-node-critical")
+        let controller = try await fixture.eventuallyExists(Deployment.self, "controller")
+        #expect(controller.spec?.template.spec.priorityClassName == "system-cluster-critical")
+      }
+    }
+  }
+
+  @Test func `If a quota forbids the class, MetalLB reports it and keeps running without it`()
+    async throws
+  {
+    try await withOperatorFixture { fixture in
+      try await withQuota(fixture) {
+        try await fixture.withOperator {
+          try await fixture.createMetalLB()
+          let refused = try await speaker(fixture)
+          #expect(refused.spec?.template.spec.priorityClassName == nil)
+          #expect(
+            refused.metadata.annotations[PriorityAdmission.classAnnotation]?.contains(
+              Self.rejection)
+              == true
+          )
+          try await fixture.cluster.eventually(MetalLB.self, "metallb", "says why") { metalLB in
+            metalLB?.status?.conditions?.contains {
+              $0.type == "PlatformSupported" && $0.message.contains(Self.rejection)
+            } ?? false
+          }
+        }
+      }
+      // The quota has room again, but the operator cannot determine whether there is room for all Pods.
+      try await fixture.withOperator {
+        try await fixture.reportWorkloadsReady()
+        try await fixture.eventuallyCondition("Available", "True")
+        #expect(try await speaker(fixture).spec?.template.spec.priorityClassName == nil)
+        // A user sets the class explicitly.
+        _ = try await fixture.client.patch(
+          MetalLB.self, "metallb", namespace: fixture.namespace,
+          .merge(["spec": ["speakerConfig": ["priorityClassName": "system-node-critical"]]]))
+        try await fixture.cluster.eventually(DaemonSet.self, "speaker", "has the class") {
+          $0?.spec?.template.spec.priorityClassName == "system-node-critical"
+            && $0?.metadata.annotations[PriorityAdmission.classAnnotation] == nil
+        }
+      }
+    }
+  }
+
+  @Test func `Pods that a quota blocks later are recreated without the class`() async throws {
+    try await withOperatorFixture { fixture in
+      try await fixture.withOperator {
+        try await fixture.createMetalLB()
+        #expect(try await speaker(fixture).spec?.template.spec.priorityClassName != nil)
+        try await fixture.eventuallyExists(Deployment.self, "controller")
+        try await fixture.reportWorkloadsReady()
+        try await fixture.eventuallyCondition("Available", "True")
+        try await withQuota(fixture) {
+          try await fixture.patchStatus(DaemonSet.self, "speaker", ["currentNumberScheduled": 1])
+          try await fixture.cluster.eventually(DaemonSet.self, "speaker", "goes without") {
+            $0?.spec?.template.spec.priorityClassName == nil
+          }
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,72 @@
+import Foundation
+import KubernetesAPI
+import KubernetesYAML
+import OperatorRendering
+import Testing
+
+@Suite struct UnusedObjectsTests {
+  private static func leftovers(_ manifest: String) throws -> [String] {
+    let installation = Installation(
+      platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
+    return try installation.obsoleteObjects(in: JSONValue.documents(yaml: manifest)).map { object in
+      let metadata = object["metadata"]
+      return [object["kind"], metadata?["namespace"], metadata?["name"]]
+        .compactMap { $0?.stringValue }.joined(separator: " ")
+    }
+  }
+
+  /// A chart release with prefixed names, few explicit namespaces, CRDs and a pool.
+  @Test func `Lists unused objects, with webhooks first`() throws {
+    let release = """
+      apiVersion: v1
+      kind: ServiceAccount
+      metadata: {name: release-speaker, namespace: metallb-system}
+      ---
+      apiVersion: v1
+      kind: Secret
+      metadata: {name: metallb-webhook-cert}
+      ---
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {name: release-frr-startup}
+      ---
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      metadata: {name: ipaddresspools.metallb.io}
+      ---
+      apiVersion: metallb.io/v1beta1
+      kind: IPAddressPool
+      metadata: {name: gold}
+      ---
+      apiVersion: rbac.authorization.k8s.io/v1
+      kind: ClusterRole
+      metadata: {name: "release:speaker", namespace: metallb-system}
+      ---
+      apiVersion: apps/v1
+      kind: DaemonSet
+      metadata: {name: release-speaker}
+      ---
+      ---
+      apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingWebhookConfiguration
+      metadata: {name: frr-k8s-validating-webhook-configuration}
+      ---
+      apiVersion: admissionregistration.k8s.io/v1
+      kind: ValidatingWebhookConfiguration
+      metadata: {name: metallb-webhook-configuration}
+      """
+    #expect(
+      try Self.leftovers(release) == [
+        "ValidatingWebhookConfiguration frr-k8s-validating-webhook-configuration",
+        "DaemonSet metallb-system release-speaker",
+        "ServiceAccount metallb-system release-speaker",
+        "ConfigMap metallb-system release-frr-startup", "ClusterRole release:speaker",
+      ])
+  }
+
+  @Test func `The installation's own manifest has no leftovers`() throws {
+    let installation = Installation(
+      platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
+    #expect(try Self.leftovers(installation.manifest()) == [])
+  }
+}

@@ -1,0 +1,385 @@
+import Announcement
+import BGP
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+import Testing
+
+/// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
+/// the Service.
+struct BGPScenario: CustomTestStringConvertible {
+  /// A decision without the route attributes, which are tested separately.
+  enum Outcome: Hashable {
+    case announce([String])
+    case leave(BGPWithholdReason)
+    case withhold(BGPWithholdReason)
+  }
+
+  var testDescription: String
+  var expected: Outcome
+  var policy = BGPAnnouncementPolicy(node: "node1")
+  var service: ServiceInfo? = .web
+  var endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
+  var advertisements = [ConfiguredBGPAdvertisement(source: .object)]
+  var cluster = ClusterView(
+    nodes: [
+      "node1": NodeInfo(labels: ["zone": "a"]), "node2": NodeInfo(labels: ["zone": "a"]),
+      "node3": NodeInfo(labels: ["zone": "b"]),
+    ],
+    members: ["node1", "node2", "node3"])
+
+  init(
+    _ description: String, _ expected: Outcome, change: (inout BGPScenario) -> Void = { _ in }
+  ) {
+    testDescription = description
+    self.expected = expected
+    change(&self)
+  }
+
+  private var situation: ServiceSnapshot {
+    let pool = ConfiguredPool(
+      name: "gold", source: .object,
+      ranges: ["192.168.1.0/24", "fc00:f853:ccd:e799::/64"].compactMap { AddressRange($0) },
+      bgpAdvertisements: advertisements)
+    return ServiceSnapshot(
+      ServiceInfo.web.key, service, endpoints: endpoints,
+      configuration: ValidatedConfiguration(pools: [pool]))
+  }
+
+  var decision: BGPDecision { policy.decide(situation, cluster: cluster) }
+
+  var isAnnouncedElsewhere: Bool { policy.isAnnouncedElsewhere(situation, cluster: cluster) }
+
+  var outcome: Outcome {
+    switch decision {
+    case .announce(let announcement): .announce(announcement.routes.map(\.prefix.description))
+    case .drain(_, let reason): .leave(reason)
+    case .withhold(let reason): .withhold(reason)
+    }
+  }
+}
+
+extension BGPScenario {
+  /// Assigns an address to the second node and marks that node as down. This node gets the first address of `network`.
+  fileprivate mutating func placeNodes(_ address: String, on network: String?) {
+    cluster.members = ["node1", "node3"]
+    cluster.nodes["node2"]?.addresses = [address].compactMap { IPAddress($0) }
+    guard let block = network.flatMap({ CIDRBlock($0) }) else { return }
+    policy.networks = [block]
+    cluster.nodes["node1"]?.addresses = [block.first]
+  }
+}
+
+extension ConfiguredBGPAdvertisement {
+  fileprivate static func length(_ length: Int) -> Self { with { $0.aggregationLength = length } }
+
+  fileprivate static func with(_ change: (inout Self) -> Void) -> Self {
+    var advertisement = Self(source: .object)
+    change(&advertisement)
+    return advertisement
+  }
+
+  fileprivate static func zone(_ zone: String) -> Self {
+    with { $0.nodeSelectors = [LabelSelector(matchLabels: ["zone": zone])] }
+  }
+
+  fileprivate static func localPref(_ value: UInt32) -> Self {
+    with { $0.attributes.localPref = value }
+  }
+
+  fileprivate static let draining = with { $0.drainTriggers = [.cordoned] }
+}
+
+@Suite struct BGPAnnouncementPolicyTests {
+  private static let web = ["192.168.1.240/32"]
+
+  static let scenarios = [
+    BGPScenario("announces", .announce(web)),
+    BGPScenario("every selected node announces", .announce(web)) { $0.policy.node = "node3" },
+    BGPScenario("service is gone", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
+    BGPScenario("pool is not advertised", .withhold(.notOwner)) { $0.advertisements = [] },
+    BGPScenario("no advertisement selects this node", .withhold(.notOwner)) {
+      $0.advertisements = [.zone("b")]
+    },
+    BGPScenario("this node is unknown", .withhold(.notOwner)) { $0.cluster.nodes["node1"] = nil },
+    BGPScenario("no advertisement selects the service", .withhold(.noMatchingAdvertisement)) {
+      $0.advertisements = [
+        .with { $0.serviceSelectors = [LabelSelector(matchLabels: ["app": "db"])] }
+      ]
+    },
+    BGPScenario("two values of localPref", .withhold(.conflictingAdvertisements)) {
+      $0.advertisements = [.localPref(1), .localPref(2)]
+    },
+    BGPScenario("two values, for different prefixes", .announce(web + ["192.168.1.0/24"])) {
+      $0.advertisements = [
+        .localPref(1),
+        .with {
+          $0.attributes.localPref = 2
+          $0.aggregationLength = 24
+        },
+      ]
+    },
+    BGPScenario("an aggregate", .announce(["192.168.1.192/26"])) {
+      $0.advertisements = [.length(26)]
+    },
+    BGPScenario("an aggregate, with policy Local", .announce(web)) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.advertisements = [.length(26)]
+    },
+    BGPScenario("the same beside single addresses", .announce(web + ["192.168.1.192/26"])) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.advertisements = [ConfiguredBGPAdvertisement(source: .object), .length(26)]
+    },
+    BGPScenario("the same, with single addresses for one peer", .announce(web + web)) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.advertisements = [.with { $0.peers = ["a"] }, .length(26)]
+    },
+    BGPScenario("an aggregate that holds a node of the link", .announce(web)) {
+      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.advertisements = [.length(26)]
+    },
+    BGPScenario("the same beside single addresses", .announce(web)) {
+      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.advertisements = [ConfiguredBGPAdvertisement(source: .object), .length(26)]
+    },
+    BGPScenario("an aggregate beside the nodes", .announce(["192.168.1.192/26"])) {
+      $0.placeNodes("192.168.1.100", on: "192.168.1.0/24")
+      $0.advertisements = [.length(26)]
+    },
+    BGPScenario("an aggregate as long as the link's prefix", .announce(["192.168.1.0/24"])) {
+      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.advertisements = [.length(24)]
+    },
+    BGPScenario("an aggregate that holds many links", .announce(["192.168.0.0/16"])) {
+      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.advertisements = [.length(16)]
+    },
+    BGPScenario("nodes of another link, which is like ours", .announce(web)) {
+      $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
+      $0.advertisements = [.length(26)]
+    },
+    BGPScenario("the same, and the aggregate is shorter", .announce(["192.168.0.0/20"])) {
+      $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
+      $0.advertisements = [.length(20)]
+    },
+    BGPScenario("a cloud where each node is a network", .announce(["192.168.1.192/26"])) {
+      $0.placeNodes("192.168.1.200", on: "192.168.9.1/32")
+      $0.advertisements = [.length(26)]
+    },
+    BGPScenario("unknown links", .announce(web)) {
+      $0.placeNodes("192.168.1.200", on: nil)
+      $0.advertisements = [.length(26)]
+    },
+    BGPScenario("two values, for different peers", .announce(web + web)) {
+      $0.advertisements = [
+        .with {
+          $0.attributes.localPref = 1
+          $0.peers = ["a"]
+        },
+        .with {
+          $0.attributes.localPref = 2
+          $0.peers = ["b"]
+        },
+      ]
+    },
+    BGPScenario("a conflict comes before the node's state", .withhold(.conflictingAdvertisements)) {
+      $0.advertisements = [.localPref(1), .localPref(2)]
+      $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"]
+    },
+    BGPScenario("network of the node is unavailable", .withhold(.node(.networkUnavailable))) {
+      $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"]
+    },
+    BGPScenario("node is excluded", .withhold(.node(.excluded))) {
+      $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
+    },
+    BGPScenario("the address is that of another node", .withhold(.node(.addressOfOtherNode))) {
+      $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
+    },
+    BGPScenario("the address is that of this node", .announce(web)) {
+      $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
+    },
+    BGPScenario("the address is configured on another node", .withhold(.node(.addressOfOtherNode)))
+    {
+      $0.service?.configure(on: ["node2"])
+    },
+    BGPScenario("the address is configured on this node and another", .announce(web)) {
+      $0.service?.configure(on: ["node1", "node2"])
+    },
+    BGPScenario("the exclusion is ignored", .announce(web)) {
+      $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
+      $0.policy.ignoresExclusionLabel = true
+    },
+    BGPScenario("local, and the endpoints are elsewhere", .withhold(.node(.noLocalEndpoint))) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.endpoints = UsableEndpoints(exist: true, nodes: ["node2"])
+    },
+    BGPScenario("local, without any endpoint", .withhold(.node(.noLocalEndpoint))) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.endpoints = .none
+    },
+    BGPScenario("local, with an endpoint here", .announce(web)) {
+      $0.service?.hasLocalTrafficPolicy = true
+    },
+    BGPScenario("endpoints are elsewhere", .announce(web)) {
+      $0.endpoints = UsableEndpoints(exist: true, nodes: ["node2"])
+    },
+    BGPScenario("no endpoint", .withhold(.noEndpoints)) { $0.endpoints = .none },
+    BGPScenario("no speaker is known to be alive", .announce(web)) { $0.cluster.members = [] },
+    BGPScenario("kube-proxy has failed", .leave(.node(.kubeProxyFailed))) {
+      $0.cluster.kubeProxyFailed = ["node1"]
+    },
+    BGPScenario("kube-proxy has failed on all nodes with an endpoint", .announce(web)) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.cluster.kubeProxyFailed = ["node1", "node2"]
+    },
+    BGPScenario("node is drained, and kube-proxy has failed on the others", .announce(web)) {
+      $0.advertisements = [.draining]
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+      $0.cluster.kubeProxyFailed = ["node2", "node3"]
+    },
+    BGPScenario("node is drained", .leave(.node(.draining))) {
+      $0.advertisements = [.draining]
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+    },
+    BGPScenario("node is drained, and no advertisement asks for it", .announce(web)) {
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+    },
+    BGPScenario("node is drained, and one of two advertisements asks for it", .announce(web)) {
+      $0.advertisements = [.draining, ConfiguredBGPAdvertisement(source: .object)]
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+    },
+    BGPScenario("all nodes are drained", .announce(web)) {
+      $0.advertisements = [.draining]
+      for name in ["node1", "node2", "node3"] {
+        $0.cluster.nodes[name]?.drainTriggers = [.cordoned]
+      }
+    },
+    BGPScenario("node is drained, and no other speaker is alive", .announce(web)) {
+      $0.advertisements = [.draining]
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+      $0.cluster.members = ["node1"]
+    },
+    BGPScenario("node is drained, and has the only local endpoint", .announce(web)) {
+      $0.advertisements = [.draining]
+      $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
+    },
+  ]
+
+  @Test(arguments: scenarios) func `Makes the expected decision`(situation: BGPScenario) {
+    #expect(situation.outcome == situation.expected)
+  }
+
+  /// The layer 2 election order for the address is node3, node1, node2.
+  @Test(
+    arguments: [
+      (1, ["node3"]), (2, ["node3", "node1"]), (3, ["node3", "node1", "node2"]),
+      (9, ["node3", "node1", "node2"]),
+    ])
+  func `All speakers agree that the first nodes in the layer 2 order announce`(
+    count: Int, announcing: [String]
+  ) {
+    for node in ["node1", "node2", "node3"] {
+      let situation = BGPScenario("", .announce([])) {
+        $0.policy.node = node
+        $0.advertisements = [.with { $0.maxNextHops = count }]
+      }
+      #expect(
+        situation.outcome
+          == (announcing.contains(node) ? .announce(Self.web) : .leave(.maxNextHopsReached)))
+    }
+  }
+
+  @Test func `The next node takes the place of one that is drained`() {
+    let announcing = ["node1", "node2", "node3"].filter { node in
+      let situation = BGPScenario("", .announce([])) {
+        $0.policy.node = node
+        $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned]
+        $0.advertisements = [
+          .with {
+            $0.maxNextHops = 1
+            $0.drainTriggers = [.cordoned]
+          }
+        ]
+      }
+      return situation.outcome == .announce(Self.web)
+    }
+    #expect(announcing == ["node1"])
+  }
+
+  @Test func `A route carries the attributes of its advertisement`() throws {
+    let standard = try BGPCommunity("65000:1")
+    let extended = try BGPExtendedCommunity("rt:65000:2")
+    let situation = BGPScenario("", .announce([])) {
+      $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"]
+        .compactMap { IPAddress($0) }
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.advertisements = [
+        .with {
+          $0.communities = [standard]
+          $0.extendedCommunities = [extended]
+          $0.attributes.localPref = 5
+          $0.attributes.med = 6
+          $0.attributes.asPathPrepend = 7
+          $0.attributes.linkBandwidth = .endpoints
+          $0.peers = ["a", "b"]
+        }
+      ]
+    }
+    let attributes = AnnouncementAttributes(
+      localPref: 5, multiExitDiscriminator: 6, asPathPrepend: 7, communities: [standard],
+      extendedCommunities: [extended], linkBandwidth: 1)
+    guard case .announce(let announcement) = situation.decision else {
+      Issue.record("\(situation.decision)")
+      return
+    }
+    #expect(
+      announcement.routes
+        == ["192.168.1.240/32", "fc00:f853:ccd:e799::1/128"].compactMap { text in
+          CIDRBlock(text).map {
+            RouteAnnouncement(prefix: $0, attributes: attributes, peers: .named(["a", "b"]))
+          }
+        })
+  }
+
+  @Test func `A declined aggregate is reported with its reason`() throws {
+    let situation = BGPScenario("", .announce([])) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.advertisements = [.length(26)]
+    }
+    guard case .announce(let announcement) = situation.decision else {
+      Issue.record("\(situation.decision)")
+      return
+    }
+    let aggregate = try #require(CIDRBlock("192.168.1.192/26"))
+    #expect(
+      announcement.suppressedAggregates
+        == [SuppressedAggregate(aggregate, of: .object, .localPolicy)])
+    let text = announcement.suppressedAggregates[0].explanation
+    #expect(text.contains("192.168.1.192/26"))
+    #expect(text.contains("spec.aggregationLength"))
+  }
+
+  @Test
+  func `Detects whether a Service is announced by another node as well or only by the local node`()
+  {
+    var situation = BGPScenario("", .announce([]))
+    #expect(situation.isAnnouncedElsewhere)
+    situation.service?.hasLocalTrafficPolicy = true
+    situation.endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
+    #expect(!situation.isAnnouncedElsewhere)
+    situation.endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
+    #expect(situation.isAnnouncedElsewhere)
+    situation.cluster.members = ["node1", "node3"]
+    #expect(!situation.isAnnouncedElsewhere)
+  }
+
+  @Test func `Link bandwidth is set only for Services with the Local traffic policy`() {
+    let situation = BGPScenario("", .announce([])) {
+      $0.advertisements = [.with { $0.attributes.linkBandwidth = .endpoints }]
+    }
+    guard case .announce(let announcement) = situation.decision else { return }
+    #expect(announcement.routes.map(\.attributes.linkBandwidth) == [nil])
+  }
+}

@@ -1,0 +1,158 @@
+import ClusterConfiguration
+import KubernetesAPI
+import Layer2
+import NetworkAddresses
+import SeededRandomness
+import Testing
+
+@testable import Announcement
+
+@Suite struct ElectionCacheTests {
+  private static func service(_ index: Int) -> NamespacedName {
+    NamespacedName(namespace: "ns", name: "web\(index)")
+  }
+
+  private static func address(_ index: Int) -> IPAddress {
+    .v4(IPv4Address(rawValue: 0xc0a8_0100 + UInt32(index)))
+  }
+
+  private func situation(
+    _ index: Int, _ configuration: ValidatedConfiguration, local: Set<String>? = nil
+  ) -> ServiceSnapshot {
+    ServiceSnapshot(
+      Self.service(index),
+      ServiceInfo(
+        key: Self.service(index), addresses: [Self.address(index)],
+        hasLocalTrafficPolicy: local != nil),
+      endpoints: UsableEndpoints(exist: true, nodes: local ?? []), configuration: configuration)
+  }
+
+  private static let plainConfiguration = ValidatedConfiguration(pools: [
+    ConfiguredPool(
+      name: "gold", source: .object, ranges: ["192.168.0.0/16"].compactMap { AddressRange($0) },
+      l2Advertisements: [.everywhere])
+  ])
+
+  /// The cache must be transparent: the uncached rules give the same result after any sequence of changes.
+  @Test(arguments: 0..<40 as Range<UInt64>)
+  func `The cached result matches a full election (long)`(seed: UInt64) throws {
+    var generator = SeededGenerator(seed: seed)
+    let names = (0..<12).map { "node\($0)" }
+    let advertisements = [
+      ConfiguredL2Advertisement.on(preferring: [(10, zone: "a")]),
+      .on(zone: Bool.random(using: &generator) ? "b" : nil),
+    ]
+    let configuration = ValidatedConfiguration(pools: [
+      ConfiguredPool(
+        name: "gold", source: .object,
+        ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) }, l2Advertisements: advertisements
+      )
+    ])
+    var cluster = ClusterView(
+      nodes: Dictionary(
+        uniqueKeysWithValues: names.map { name in
+          (
+            name,
+            NodeInfo(labels: ["zone": ["a", "b", "c"].randomElement(using: &generator) ?? ""])
+          )
+        }), members: Set(names.prefix(6)))
+    let rules = Layer2Policy(node: "node0")
+    var memory = ElectionCache()
+    let local = (0..<20).map { _ in
+      Int.random(in: 0..<4, using: &generator) == 0
+        ? Set(names.shuffled(using: &generator).prefix(4)) : nil
+    }
+    for _ in 0..<60 {
+      let name = names.randomElement(using: &generator) ?? ""
+      switch Int.random(in: 0..<4, using: &generator) {
+      case 0: cluster.members.insert(name)
+      case 1: cluster.members.remove(name)
+      case 2: cluster.nodes[name]?.conditions.formSymmetricDifference(["NetworkUnavailable"])
+      default: break
+      }
+      // Only some Services are reconciled before the next change.
+      for index in 0..<20 where Bool.random(using: &generator) {
+        let situation = situation(index, configuration, local: local[index])
+        guard let service = try? situation.eligibility.get() else { continue }
+        let known = memory.result(
+          for: service, situation.endpoints, cluster, rules, electsLeader: true)
+        #expect(
+          rules.decide(situation, cluster: cluster, owners: nil, cachedElection: known)
+            == rules.decide(situation, cluster: cluster))
+        let order = try rules.eligibility(of: situation, cluster: cluster).order
+        #expect(
+          memory.hasCandidate(for: service, situation.endpoints, cluster, rules) == !order.isEmpty)
+        for owner in order.prefix(2) {
+          let isNext = memory.isNext(
+            after: owner, for: service, situation.endpoints, cluster, rules)
+          #expect(isNext == (order.first { $0 != owner } == rules.node) || owner == rules.node)
+        }
+      }
+    }
+  }
+
+  /// Without the cache, this would take more than a second per thousand nodes.
+  @Test func `One node failure in a large cluster requires few comparisons`() throws {
+    let names = (0..<60).map { "worker-\($0)" }
+    let configuration = Self.plainConfiguration
+    var cluster = ClusterView(
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
+      members: Set(names))
+    let rules = Layer2Policy(node: "worker-7")
+    var memory = ElectionCache()
+    func reconcile() throws {
+      for index in 0..<100 {
+        let situation = situation(index, configuration)
+        _ = memory.result(
+          for: try situation.eligibility.get(), situation.endpoints, cluster, rules,
+          electsLeader: true)
+      }
+    }
+    try reconcile()
+    #expect(memory.comparisonCount == 100 * 60)
+    cluster.members.remove("worker-9")
+    try reconcile()
+    #expect(memory.comparisonCount < 100 * 60 + 600)
+  }
+
+  /// Nodes join and leave while Services are reconciled, first with provisional leaders and then with exact ones.
+  @Test(arguments: 0..<3 as Range<UInt64>)
+  func `A large cluster finds its own addresses first and other owners later (long)`(
+    seed: UInt64
+  ) throws {
+    var generator = SeededGenerator(seed: seed)
+    let names = (0..<150).map { "worker-\($0)" }
+    let configuration = Self.plainConfiguration
+    var cluster = ClusterView(
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
+      members: Set(names))
+    let rules = Layer2Policy(node: "worker-7")
+    var ownership = Layer2Ownership(policy: rules)
+    let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
+    let now = ContinuousClock.now
+    for round in 0..<6 {
+      for index in 0..<30 {
+        let situation = situation(index, configuration)
+        let change = ownership.reconcile(
+          situation, cluster: cluster, interfaces: interfaces, now: now)
+        let expected = rules.decide(situation, cluster: cluster)
+        if case .announce = expected {
+          #expect(change?.outcome.announcement != nil)
+        } else {
+          #expect(change?.outcome.announcement == nil)
+        }
+        guard round > 2, case .withhold(let reason) = expected else { continue }
+        let order = try rules.eligibility(of: situation, cluster: cluster).order
+        let isNext = order.dropFirst().first == rules.node
+        #expect(
+          ownership.ownerToMonitor(of: situation, cluster: cluster, now: now)
+            == (isNext ? order.first : nil))
+        #expect(ownership[situation.key] == .withheld(reason))
+      }
+      for _ in 0..<4 {
+        let name = names.randomElement(using: &generator) ?? ""
+        if cluster.members.remove(name) == nil { cluster.members.insert(name) }
+      }
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import Announcement
+import Testing
+
+@Suite struct EndpointSliceWatchPolicyTests {
+  private let start = ContinuousClock.now
+
+  private func names(_ count: Int) -> Set<String> { Set((0..<count).map { "s\($0)" }) }
+
+  @Test(arguments: [
+    (100, 10_000, true), (1, 150, false), (600, 1_000, false), (1_001, 100_000, false),
+  ])
+  func `A selector is used only if it is short and excludes most EndpointSlices`(
+    count: Int, total: Int, isUsed: Bool
+  ) {
+    var selection = EndpointSliceWatchPolicy()
+    _ = selection.review(names(count), total: total, now: start)
+    #expect(selection.scope == (isUsed ? .names(names(count)) : .all))
+  }
+
+  @Test func `Occasional new Services are added immediately`() {
+    var selection = EndpointSliceWatchPolicy()
+    _ = selection.review(names(1), total: 10_000, now: start)
+    for index in 1..<50 {
+      let hasChanged = selection.add("s\(index)", now: start + .seconds(10 * index))
+      #expect(hasChanged && selection.scope == .names(names(index + 1)))
+    }
+  }
+
+  @Test
+  func `1000 new Services in a minute cause ten changes, and the selector returns afterwards`() {
+    var selection = EndpointSliceWatchPolicy()
+    _ = selection.review([], total: 10_000, now: start)
+    let changes = (0..<1_000).count { selection.add("s\($0)", now: start + .milliseconds(60 * $0)) }
+    #expect(changes == 10 && selection.scope == .all)
+    _ = selection.review(names(1_000), total: 11_000, now: start + .seconds(120))
+    #expect(selection.scope == .all)
+    _ = selection.review(names(1_000), total: 11_000, now: start + .seconds(420))
+    #expect(selection.scope == .names(names(1_000)))
+  }
+
+  @Test func `Deleted Services cause a change only when most names are stale`() {
+    var selection = EndpointSliceWatchPolicy()
+    let changes = [100, 60, 40].map { selection.review(names($0), total: 10_000, now: start) }
+    #expect(changes == [true, false, true])
+  }
+}

@@ -1,0 +1,588 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import Layer2
+import NetworkAddresses
+import Testing
+
+/// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
+/// the Service.
+struct Scenario: CustomTestStringConvertible {
+  var testDescription: String
+  var expected: Layer2Decision
+  var policy = Layer2Policy(node: "node3")
+  var loadBalancerClass: String?
+  var service: ServiceInfo? = .web
+  var endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
+  var advertisements = [ConfiguredL2Advertisement.everywhere]
+  var observedOwners: Set<String> = []
+  var cluster = ClusterView(
+    nodes: [
+      "node1": NodeInfo(labels: ["zone": "a"]), "node2": NodeInfo(labels: ["zone": "a"]),
+      "node3": NodeInfo(labels: ["zone": "b"]),
+    ],
+    members: ["node1", "node2", "node3"])
+
+  init(
+    _ description: String, _ expected: Layer2Decision = .withhold(.noCandidate),
+    change: (inout Scenario) -> Void = { _ in }
+  ) {
+    testDescription = description
+    self.expected = expected
+    change(&self)
+  }
+
+  var decision: Layer2Decision {
+    policy.decide(situation, cluster: cluster, observedOwners: observedOwners)
+  }
+
+  private var situation: ServiceSnapshot {
+    ServiceSnapshot(
+      ServiceInfo.web.key, service, endpoints: endpoints, configuration: configuration,
+      loadBalancerClass: loadBalancerClass)
+  }
+
+  /// The eligibility of each node, or nil if the Service itself is ineligible.
+  var eligibility: Layer2Eligibility? {
+    try? policy.eligibility(of: situation, cluster: cluster)
+  }
+
+  private var configuration: ValidatedConfiguration {
+    ValidatedConfiguration(pools: [
+      ConfiguredPool(
+        name: "gold", source: .object,
+        ranges: ["192.168.1.0/24", "fc00:f853:ccd:e799::/64"]
+          .compactMap { AddressRange($0) }, l2Advertisements: advertisements),
+      ConfiguredPool(
+        name: "other", source: .object, ranges: ["10.0.0.0/24"].compactMap { AddressRange($0) },
+        l2Advertisements: advertisements),
+    ])
+  }
+
+  static func announced(
+    _ addresses: [String] = ["192.168.1.240"], on interfaces: NameSelection = .all,
+    ignoring entries: [String] = []
+  ) -> Layer2Decision {
+    .announce(
+      Layer2Announcement(
+        pool: "gold", addresses: addresses.compactMap { IPAddress($0) },
+        settings: AnnouncementSettings(interfaces: interfaces), ignoredEntries: entries))
+  }
+}
+
+extension Node {
+  static func node(_ name: String, _ address: String) -> Node {
+    var status = Status()
+    status.addresses = [
+      NodeAddress(type: "Hostname", address: name),
+      NodeAddress(type: "InternalIP", address: address),
+    ]
+    return Node(metadata: ObjectMeta(name: name), status: status)
+  }
+}
+
+extension ServiceInfo {
+  /// Marks the Service's addresses as configured on nodes.
+  mutating func configure(on nodes: Set<String>) {
+    for address in addresses { configuredOnNodes[address] = nodes }
+  }
+}
+
+extension NodeAddresses {
+  static func of(_ node: String, _ address: String) -> NodeAddresses {
+    NodeAddresses([Node.node(node, address)])
+  }
+}
+
+extension ConfigurationObject {
+  static let object = ConfigurationObject(
+    reference: ObjectReference(apiVersion: "v1", kind: "Test", name: "test"))
+}
+
+extension ConfiguredL2Advertisement {
+  static let everywhere = ConfiguredL2Advertisement(source: .object)
+
+  static func on(
+    zone: String? = nil, interfaces: [String] = [], services: LabelSelector? = nil,
+    preferring preferred: [(Int, zone: String)] = []
+  ) -> ConfiguredL2Advertisement {
+    let selector = { (zone: String) in LabelSelector(matchLabels: ["zone": zone]) }
+    return ConfiguredL2Advertisement(
+      source: .object, nodeSelectors: zone.map { [selector($0)] } ?? [], interfaces: interfaces,
+      serviceSelectors: services.map { [$0] } ?? [],
+      preferredNodes: preferred.map { PreferredNodes(weight: $0.0, selector: selector($0.zone)) })
+  }
+}
+
+extension ConfiguredL2Advertisement {
+  static let draining: ConfiguredL2Advertisement = {
+    var advertisement = everywhere
+    advertisement.drainTriggers = [.cordoned, .drainInProgress]
+    return advertisement
+  }()
+}
+
+extension [String: Set<AddressFamily>] {
+  static let eth0: Self = ["eth0": .both]
+}
+
+extension Set<AddressFamily> {
+  static let both: Self = [.ipv4, .ipv6]
+}
+
+extension SpeakerMetadata.Capabilities {
+  static let families: Self = [.interfaceAvailability, .familyAvailability]
+}
+
+extension ServiceInfo {
+  static let web = ServiceInfo(
+    key: NamespacedName(namespace: "ns", name: "web"), labels: ["app": "web"],
+    addresses: [IPAddress("192.168.1.240")].compactMap(\.self))
+}
+
+@Suite struct Layer2PolicyTests {
+  static let scenarios = [
+    Scenario("leads", Scenario.announced()),
+    Scenario("is not this node's turn", .withhold(.ownedByOtherNode("node3"))) {
+      $0.policy.node = "node1"
+    },
+    Scenario("service is gone", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
+    Scenario("is no load balancer", .withhold(.ineligible(.notLoadBalancer))) {
+      $0.service?.isLoadBalancer = false
+    },
+    Scenario("has a class, and none is ours", .withhold(.ineligible(.otherLoadBalancerClass))) {
+      $0.service?.loadBalancerClass = "other"
+    },
+    Scenario("has no class, and one is ours", .withhold(.ineligible(.otherLoadBalancerClass))) {
+      $0.loadBalancerClass = "ours"
+    },
+    Scenario("has our class", Scenario.announced()) {
+      $0.loadBalancerClass = "ours"
+      $0.service?.loadBalancerClass = "ours"
+    },
+    Scenario("has no address", .withhold(.ineligible(.noIPAllocated))) {
+      $0.service?.addresses = []
+    },
+    Scenario("has no entry that is an address", .withhold(.ineligible(.invalidIP))) {
+      $0.service?.addresses = []
+      $0.service?.entriesWithoutAddress = ["lb.example"]
+    },
+    Scenario(
+      "has entries of others, too", Scenario.announced(ignoring: ["10.9.9.9", "lb.example"])
+    ) {
+      $0.service?.addresses = ["10.9.9.9", "192.168.1.240"].compactMap { IPAddress($0) }
+      $0.service?.entriesWithoutAddress = ["lb.example"]
+    },
+    Scenario("address is in no pool", .withhold(.ineligible(.ipNotAllowed))) {
+      $0.service?.addresses = [IPAddress("192.168.2.1")].compactMap(\.self)
+    },
+    Scenario("addresses are in two pools", .withhold(.ineligible(.ipNotAllowed))) {
+      $0.service?.addresses = ["192.168.1.240", "10.0.0.1"].compactMap { IPAddress($0) }
+    },
+    Scenario("no endpoint anywhere", .withhold(.noUsableEndpoint)) { $0.endpoints = .none },
+    Scenario("pool is not advertised", .withhold(.noMatchingAdvertisement(leader: nil))) {
+      $0.advertisements = []
+    },
+    Scenario(
+      "no advertisement selects the service", .withhold(.noMatchingAdvertisement(leader: nil))
+    ) {
+      $0.advertisements = [.on(services: LabelSelector(matchLabels: ["app": "db"]))]
+    },
+    Scenario("no advertisement selects any node", .withhold(.noMatchingAdvertisement(leader: nil)))
+    {
+      $0.advertisements = [.on(zone: "c")]
+    },
+    Scenario(
+      "no advertisement selects this node", .withhold(.noMatchingAdvertisement(leader: "node1"))
+    ) {
+      $0.advertisements = [.on(zone: "a")]
+    },
+    Scenario(
+      "this node is unknown", .withhold(.noMatchingAdvertisement(leader: "node1"))
+    ) {
+      $0.cluster.nodes["node3"] = nil
+    },
+    Scenario(
+      "shares, and an advertisement selects services",
+      .withhold(.sharedIPWithServiceSelector(leader: "node3"))
+    ) {
+      $0.service?.hasSharingAnnotation = true
+      $0.advertisements = [.everywhere, .on(services: LabelSelector(matchLabels: ["app": "web"]))]
+    },
+    Scenario("shares, and the selecting advertisement is for others", Scenario.announced()) {
+      $0.service?.hasSharingAnnotation = true
+      $0.advertisements = [.everywhere, .on(services: LabelSelector(matchLabels: ["app": "db"]))]
+    },
+    Scenario("an advertisement selects the service", Scenario.announced()) {
+      $0.advertisements = [.on(services: LabelSelector(matchLabels: ["app": "web"]))]
+    },
+    Scenario(
+      "first address decides for both",
+      Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
+    ) {
+      $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"]
+        .compactMap { IPAddress($0) }
+    },
+    Scenario("the other first address decides otherwise", .withhold(.ownedByOtherNode("node2"))) {
+      $0.service?.addresses = ["fc00:f853:ccd:e799::1", "192.168.1.240"]
+        .compactMap { IPAddress($0) }
+    },
+    Scenario("nodes outside all advertisements do not stand", Scenario.announced()) {
+      // Without the selectors, node2 would lead this address.
+      $0.service?.addresses = [IPAddress("fc00:f853:ccd:e799::1")].compactMap(\.self)
+      $0.advertisements = [.on(zone: "b")]
+      $0.expected = Scenario.announced(["fc00:f853:ccd:e799::1"])
+    },
+    Scenario("no member is alive", .withhold(.noCandidate)) { $0.cluster.members = [] },
+    Scenario("only others are alive", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.members = ["node1", "node2"]
+    },
+    Scenario("a member without a Node does not stand", Scenario.announced()) {
+      $0.cluster.members = ["node3", "node9"]
+    },
+    Scenario("network of this node is unavailable", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.nodes["node3"]?.conditions = ["NetworkUnavailable"]
+    },
+    Scenario("this node is excluded", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = ""
+    },
+    Scenario("this node is excluded, and that is ignored", Scenario.announced()) {
+      $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = "true"
+      $0.policy.ignoresExclusionLabel = true
+    },
+    Scenario("local, and the endpoint is elsewhere", .withhold(.ownedByOtherNode("node1"))) {
+      $0.service?.hasLocalTrafficPolicy = true
+    },
+    Scenario("local, and the endpoint is here", Scenario.announced()) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.endpoints.nodes = ["node2", "node3"]
+    },
+    Scenario("local, and endpoints have no node", .withhold(.noCandidate)) {
+      $0.service?.hasLocalTrafficPolicy = true
+      $0.endpoints.nodes = []
+    },
+    Scenario("another node is preferred", .withhold(.ownedByOtherNode("node1"))) {
+      $0.advertisements = [.on(preferring: [(1, zone: "a")])]
+    },
+    Scenario("preferences of all advertisements add up", Scenario.announced()) {
+      $0.advertisements = [
+        .on(preferring: [(50, zone: "a")]), .on(preferring: [(30, zone: "b")]),
+        .on(preferring: [(30, zone: "b")]),
+      ]
+    },
+    Scenario("a preference for a node that is not selected does not count", Scenario.announced()) {
+      $0.advertisements = [.everywhere, .on(zone: "b", preferring: [(50, zone: "a")])]
+    },
+    Scenario("interfaces add up", Scenario.announced(on: .named(["eth0", "eth1"]))) {
+      $0.advertisements = [.on(interfaces: ["eth0"]), .on(zone: "b", interfaces: ["eth1"])]
+    },
+    Scenario("interfaces of other nodes do not count", Scenario.announced(on: .named(["eth0"]))) {
+      $0.advertisements = [.on(interfaces: ["eth0"]), .on(zone: "a")]
+    },
+    Scenario(
+      "an advertisement without interfaces means all",
+      Scenario.announced(on: .allIncluding(["eth0"]))
+    ) {
+      $0.advertisements = [.on(interfaces: ["eth0"]), .everywhere]
+    },
+    Scenario("a node that answers on the link is alive", .withhold(.ownedByOtherNode("node3"))) {
+      $0.policy.node = "node1"
+      $0.cluster.members = ["node1", "node2"]
+      $0.observedOwners = ["node3"]
+    },
+    Scenario("a node that answers and comes later changes nothing", Scenario.announced()) {
+      $0.cluster.members = ["node3"]
+      $0.observedOwners = ["node1"]
+    },
+    Scenario("a node that answers and may not announce does not stand", Scenario.announced()) {
+      $0.policy.node = "node1"
+      $0.cluster.members = ["node1"]
+      $0.advertisements = [.on(zone: "a")]
+      $0.observedOwners = ["node3", "stranger"]
+    },
+    Scenario("the address is that of another node", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
+    },
+    Scenario("the address is that of this node", Scenario.announced()) {
+      $0.policy.node = "node1"
+      $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
+    },
+    Scenario("the address is that of a node without a speaker", .withhold(.addressOfNode("node1")))
+    {
+      $0.cluster.members.remove("node1")
+      $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
+    },
+    Scenario(
+      "several nodes report the address, so that it is none of theirs", Scenario.announced()
+    ) {
+      $0.cluster.nodeAddresses = NodeAddresses(
+        ["node1", "node2"].map { .node($0, "192.168.1.240") })
+    },
+    Scenario("kube-proxy has failed on this node", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.kubeProxyFailed = ["node3"]
+    },
+    Scenario("kube-proxy has failed on all nodes", Scenario.announced()) {
+      $0.cluster.kubeProxyFailed = ["node1", "node2", "node3"]
+    },
+    Scenario("kube-proxy has failed on the only node with an interface", Scenario.announced()) {
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node3": .eth0]
+      $0.cluster.kubeProxyFailed = ["node3"]
+    },
+    Scenario("the address is configured on another node", .withhold(.ownedByOtherNode("node1"))) {
+      $0.service?.configure(on: ["node1"])
+    },
+    Scenario("the address is configured on this node and another", Scenario.announced()) {
+      $0.service?.configure(on: ["node1", "node3"])
+    },
+    Scenario("the address has just left this node") {
+      $0.service?.configure(on: ["node3"])
+      $0.service?.correctConfiguredAddresses(of: "node3", to: [])
+    },
+    Scenario("the address has just moved to this node", Scenario.announced()) {
+      $0.service?.configure(on: ["node1"])
+      $0.service?.correctConfiguredAddresses(of: "node3", to: Set(ServiceInfo.web.addresses))
+    },
+    Scenario("this node is drained", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.extensions = .draining
+      $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned, .outOfService]
+      $0.advertisements = [.draining, .everywhere]
+    },
+    Scenario("drained for a reason that nobody asked for", Scenario.announced()) {
+      $0.cluster.extensions = .draining
+      $0.cluster.nodes["node3"]?.drainTriggers = [.outOfService]
+      $0.advertisements = [.draining]
+    },
+    Scenario("drained, but not all members know that", Scenario.announced()) {
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": .eth0]
+      $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned]
+      $0.advertisements = [.draining]
+    },
+    Scenario("a condition of the node drains it", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.extensions = [.draining, .drainConditions]
+      $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
+      $0.advertisements = [.draining]
+    },
+    Scenario("a condition that not all members know as a reason", Scenario.announced()) {
+      $0.cluster.extensions = .draining
+      $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
+      $0.advertisements = [.draining]
+    },
+    Scenario("the last one goes on announcing while it is drained", Scenario.announced()) {
+      $0.cluster.extensions = .draining
+      for node in ["node1", "node2", "node3"] {
+        $0.cluster.nodes[node]?.drainTriggers = [.cordoned]
+      }
+      $0.advertisements = [.draining]
+    },
+    Scenario("this node has no interface that works", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
+    },
+    Scenario("this node lacks the interfaces", .withhold(.ownedByOtherNode("node2"))) {
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node1": .eth0, "node2": ["eth1": .both], "node3": .eth0]
+      $0.advertisements = [.on(interfaces: ["eth1", "eth2"])]
+    },
+    Scenario("who answers on the link has an interface", .withhold(.ownedByOtherNode("node3"))) {
+      $0.policy.node = "node1"
+      $0.cluster.members = ["node1", "node2"]
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
+      $0.observedOwners = ["node3"]
+    },
+    Scenario("nobody has the interfaces", Scenario.announced(on: .named(["eth1"]))) {
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node1": .eth0, "node3": .eth0]
+      $0.advertisements = [.on(interfaces: ["eth1"])]
+    },
+    Scenario("this node cannot answer for the family", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.extensions = .families
+      $0.cluster.interfaces = [
+        "node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6], "eth1": [.ipv4]],
+      ]
+      $0.advertisements = [.on(interfaces: ["eth0"])]
+    },
+    Scenario("not all members tell families", Scenario.announced(on: .named(["eth0"]))) {
+      $0.cluster.extensions = .interfaceAvailability
+      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6]]]
+      $0.advertisements = [.on(interfaces: ["eth0"])]
+    },
+    Scenario("nobody can answer for the family", Scenario.announced()) {
+      $0.cluster.extensions = .families
+      $0.cluster.interfaces = ["node1": ["eth0": [.ipv6]], "node3": ["eth0": [.ipv6]]]
+    },
+    Scenario("one node can answer for both families", .withhold(.ownedByOtherNode("node2"))) {
+      $0.cluster.extensions = .families
+      $0.cluster.interfaces = [
+        "node1": ["eth0": [.ipv4]], "node2": ["eth0": [.ipv4], "eth1": [.ipv6]],
+        "node3": ["eth0": [.ipv4]],
+      ]
+      $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"].compactMap {
+        IPAddress($0)
+      }
+    },
+    Scenario(
+      "no node can answer for both families",
+      Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
+    ) {
+      $0.cluster.extensions = .families
+      $0.cluster.interfaces = ["node1": [:], "node2": [:], "node3": ["eth0": [.ipv4]]]
+      $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"].compactMap {
+        IPAddress($0)
+      }
+    },
+    Scenario("not all members tell their interfaces", Scenario.announced()) {
+      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
+    },
+  ]
+
+  @Test func `The announcement terms are merged from all advertisements`() {
+    var quick = ConfiguredL2Advertisement.everywhere
+    quick.refreshInterval = .seconds(30)
+    var slow = quick
+    slow.refreshInterval = .seconds(60)
+    slow.detectsDuplicates = false
+    let situation = Scenario("refreshed", Scenario.announced()) {
+      $0.advertisements = [slow, quick]
+    }
+    guard case .announce(let announcement) = situation.decision else {
+      Issue.record("not announced")
+      return
+    }
+    #expect(announcement.settings.refreshInterval == .seconds(30))
+    #expect(!announcement.settings.detectsDuplicates)
+  }
+
+  @Test func `Advertisements without an interval use the speaker's default`() {
+    var quick = ConfiguredL2Advertisement.everywhere
+    quick.refreshInterval = .seconds(30)
+    for (advertisement, expected) in [
+      (quick, 30), (ConfiguredL2Advertisement.everywhere, 90),
+    ] {
+      var situation = Scenario("refreshed", Scenario.announced())
+      situation.advertisements = [advertisement]
+      situation.policy.refreshInterval = .seconds(90)
+      guard case .announce(let announcement) = situation.decision else {
+        Issue.record("not announced")
+        return
+      }
+      #expect(announcement.settings.refreshInterval == .seconds(expected))
+    }
+  }
+
+  @Test(arguments: scenarios)
+  func `Makes the expected decision`(situation: Scenario) {
+    #expect(situation.decision == situation.expected)
+  }
+
+  /// The explanation shown to users must be consistent with the decision.
+  @Test(arguments: scenarios)
+  func `The standing lists the announcer first and rejects no candidate`(situation: Scenario) {
+    guard situation.observedOwners.isEmpty, let eligibility = situation.eligibility else { return }
+    #expect(Set(eligibility.order).isDisjoint(with: eligibility.rejections.keys))
+    #expect(
+      Set(eligibility.order).union(eligibility.rejections.keys) == Set(situation.cluster.nodes.keys)
+    )
+    switch situation.decision {
+    case .announce: #expect(eligibility.order.first == situation.policy.node)
+    case .withhold(.ownedByOtherNode(let leader)), .withhold(.noMatchingAdvertisement(let leader?)),
+      .withhold(.sharedIPWithServiceSelector(let leader?)):
+      #expect(eligibility.order.first == leader)
+    case .withhold(.noCandidate), .withhold(.addressOfNode),
+      .withhold(.noMatchingAdvertisement(nil)),
+      .withhold(.sharedIPWithServiceSelector(nil)):
+      #expect(eligibility.order == [])
+    case .withhold(.noUsableEndpoint): break
+    case .withhold(let reason): Issue.record("\(reason) keeps all nodes from announcing")
+    }
+  }
+
+  /// Cases in which node1 is ineligible, with the expected reason.
+  static let rejections: [(NodeRejection, Scenario)] = [
+    (.noSpeaker, Scenario("has no speaker") { $0.cluster.members.remove("node1") }),
+    (.notSelected, Scenario("is not selected") { $0.advertisements = [.on(zone: "b")] }),
+    (
+      .excluded,
+      Scenario("is excluded") { $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = "" }
+    ),
+    (
+      .networkUnavailable,
+      Scenario("has no network") { $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"] }
+    ),
+    (
+      .noLocalEndpoint,
+      Scenario("has no endpoint") {
+        $0.service?.hasLocalTrafficPolicy = true
+        $0.endpoints.nodes = ["node2"]
+      }
+    ),
+    (
+      .noInterface,
+      Scenario("has no interface") {
+        $0.cluster.extensions = .families
+        $0.cluster.interfaces = ["node1": [:], "node2": .eth0, "node3": .eth0]
+      }
+    ),
+    (
+      .addressOfOtherNode,
+      Scenario("would take the address of another node") {
+        $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
+      }
+    ),
+    (
+      .draining,
+      Scenario("is being drained") {
+        $0.advertisements = [.draining]
+        $0.cluster.extensions = [.draining]
+        $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
+      }
+    ),
+  ]
+
+  @Test(arguments: rejections)
+  func `Reports why a node may not announce`(rejection: NodeRejection, situation: Scenario) {
+    #expect(situation.eligibility?.rejections["node1"] == rejection)
+  }
+
+  @Test func `Exactly one node decides to announce each address`() {
+    for number in 0..<200 as Range<UInt128> {
+      let address = IPAddress(family: .ipv4, number: 0xc0a8_0100 + number)
+      let announcing = ["node1", "node2", "node3"].filter { node in
+        var situation = Scenario("", .withhold(.noCandidate))
+        situation.policy.node = node
+        situation.service?.addresses = [address].compactMap(\.self)
+        if case .announce = situation.decision { return true }
+        return false
+      }
+      #expect(announcing.count == 1)
+    }
+  }
+
+  /// Two nodes are partitioned from each other's gossip but share a link. One of them supports only one address family.
+  @Test(arguments: [true, false])
+  func `Partitioned nodes with different interfaces agree on one owner`(remember: Bool) {
+    for number in 1..<100 as Range<UInt128> {
+      let addresses = [
+        IPAddress(family: .ipv4, number: 0xc0a8_0100 + number), IPAddress("fc00:f853:ccd:e799::1"),
+      ].compactMap(\.self)
+      let interfaces: [String: [String: Set<AddressFamily>]] = [
+        "node1": ["eth0": [.ipv4]], "node2": .eth0,
+      ]
+      let announcing = ["node1", "node2"].filter { node in
+        var situation = Scenario("", .withhold(.noCandidate))
+        situation.policy.node = node
+        situation.service?.addresses = addresses
+        situation.cluster.members = [node]
+        situation.cluster.extensions = .families
+        situation.cluster.interfaces =
+          remember ? interfaces : interfaces.filter { $0.key == node }
+        situation.observedOwners = Set(["node1", "node2"]).subtracting([node])
+        if case .announce = situation.decision { return true }
+        return false
+      }
+      #expect(remember ? announcing == ["node2"] : announcing.count == 1)
+    }
+  }
+}

@@ -1,0 +1,55 @@
+import Announcement
+import KubernetesAPI
+import MetalLBAPI
+import Testing
+
+@Suite struct QueryRateLimiterTests {
+  private let start = ContinuousClock.now
+
+  private func query(_ id: String) -> SpeakerQuery {
+    SpeakerQuery(id: id, about: NamespacedName(namespace: "shop", name: "web"), want: [.answer])
+  }
+
+  @Test func `A query is answered once and removed after a minute`() {
+    var gate = QueryRateLimiter()
+    #expect(gate.decide(nil, now: start) == .ignore(requeueAfter: nil))
+    #expect(gate.decide(query("a"), now: start) == .respond(query("a")))
+    #expect(
+      gate.decide(query("a"), now: start + .seconds(20))
+        == .ignore(requeueAfter: .seconds(40)))
+    #expect(gate.decide(query("a"), now: start + .seconds(60)) == .cleanUp)
+    #expect(gate.decide(nil, now: start + .seconds(60)) == .ignore(requeueAfter: nil))
+  }
+
+  @Test func `Only the first thirty queries in a minute are answered`() {
+    var gate = QueryRateLimiter()
+    for number in 0..<90 {
+      let query = query("\(number)")
+      let decision = gate.decide(query, now: start + .milliseconds(number))
+      switch number {
+      case ..<30: #expect(decision == .respond(query))
+      case ..<60: #expect(decision == .reject(query))
+      default: #expect(decision == .ignore(requeueAfter: QueryRateLimiter.window))
+      }
+    }
+    #expect(gate.decide(query("late"), now: start + .seconds(61)) == .respond(query("late")))
+  }
+
+  @Test(arguments: ["", "{}", #"{"id":""}"#, #"{"id":"a","about":3}"#, "[", "\u{0}"])
+  func `Invalid annotations are not parsed as queries`(text: String) {
+    #expect(SpeakerQuery(annotation: text) == nil)
+  }
+
+  @Test func `A query can name only a Service`() throws {
+    let written = query("a")
+    #expect(written.annotationValue == #"{"id":"a","about":"shop/web","want":["answer"]}"#)
+    let read = try #require(SpeakerQuery(annotation: written.annotationValue))
+    #expect(read == written)
+    #expect(read.service == NamespacedName(namespace: "shop", name: "web"))
+    for about in ["", "web", "/web", "shop/", "a/b/c", "192.0.2.3"] {
+      var query = read
+      query.about = about
+      #expect(query.service == nil, "\(about)")
+    }
+  }
+}

@@ -1,0 +1,39 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+import Testing
+
+@Suite struct ServiceAnnouncementStateTests {
+  private static let web = NamespacedName(namespace: "shop", name: "web")
+
+  private func presence(
+    _ addresses: [String] = ["192.168.1.240"],
+    endpoints: UsableEndpoints = UsableEndpoints(exist: true, nodes: ["node1"]),
+    advertisements: [ConfiguredL2Advertisement] = [.everywhere],
+    node: NodeInfo = NodeInfo(), isLoadBalancer: Bool = true
+  ) -> ServiceAnnouncementState? {
+    let info = ServiceInfo(
+      key: Self.web, isLoadBalancer: isLoadBalancer,
+      addresses: addresses.compactMap { IPAddress($0) })
+    let pool = ConfiguredPool(
+      name: "gold", source: .object, ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
+      l2Advertisements: advertisements)
+    let situation = ServiceSnapshot(
+      Self.web, info, endpoints: endpoints, configuration: ValidatedConfiguration(pools: [pool]))
+    let cluster = ClusterView(nodes: ["node1": node], members: ["node1"])
+    var memory = ElectionCache()
+    return situation.announcementState(
+      reason: UnannouncedReason(situation, cluster: cluster, cache: &memory))
+  }
+
+  @Test func `Every handled Service has one state and other Services have none`() {
+    #expect(presence() == .announced)
+    #expect(presence([]) == .waiting)
+    #expect(presence(endpoints: .none) == .idle)
+    #expect(presence(advertisements: []) == .unannounced)
+    #expect(presence(node: NodeInfo(labels: [NodeInfo.exclusionLabel: ""])) == .unannounced)
+    #expect(presence(["10.9.9.9"]) == .unannounced)
+    #expect(presence(isLoadBalancer: false) == nil)
+  }
+}

@@ -1,0 +1,124 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+import Testing
+
+@Suite struct ServingProbePolicyTests {
+  private static func target(
+    _ name: String = "web", isLocal: Bool = true, tcp: UInt16? = 80, sourceRanges: [String] = []
+  ) throws -> ServingProbePolicy.Target {
+    var info = ServiceInfo.web
+    info.key = NamespacedName(namespace: "default", name: name)
+    info.hasLocalTrafficPolicy = isLocal
+    info.ports = .init(tcp: tcp, healthCheck: isLocal ? 30_000 : nil)
+    info.ports.sourceRanges = sourceRanges
+    let pool = ConfiguredPool(
+      name: "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
+      l2Advertisements: [.everywhere])
+    let situation = ServiceSnapshot(
+      info.key, info, endpoints: UsableEndpoints(exist: true, nodes: ["node1", "node2"]),
+      configuration: ValidatedConfiguration(pools: [pool]))
+    return try #require(ServingProbePolicy.Target(situation, owner: "node1"))
+  }
+
+  /// A node that probes one Service of `node1` on a virtual clock.
+  private struct Prober {
+    var probes = ServingProbePolicy()
+    var now = ContinuousClock.now
+    var active: [ServingProbePolicy.Probe] = []
+
+    mutating func setTarget(_ target: ServingProbePolicy.Target) {
+      active = probes.setTarget(target, of: target.service)
+    }
+
+    /// Runs rounds of probes, and returns the number of the first round after which the owner has failed.
+    @discardableResult
+    mutating func run(_ rounds: Int, syn: ProbeResult, health: ProbeResult) -> Int? {
+      for round in 1...rounds {
+        for probe in active {
+          _ = probes.record(probe.kind == .syn ? syn : health, of: probe, now: now)
+        }
+        if probes.failedOwners == ["node1"] { return round }
+        now += .milliseconds(500)
+      }
+      return nil
+    }
+  }
+
+  struct Row: Sendable, CustomTestStringConvertible {
+    var testDescription: String
+    var absence: ServingSummary.Absence? = .down
+    var isLocal = true
+    var tcp: UInt16? = 80
+    var syn = ProbeResult.success
+    var health = ProbeResult.success
+    /// The round after which the owner has failed, or nil if it never does.
+    var round: Int?
+  }
+
+  private static let rows = [
+    Row(testDescription: "only the speaker is down"),
+    Row(testDescription: "the Pods have stopped", syn: .refused, round: 2),
+    Row(testDescription: "the Cluster policy", isLocal: false, syn: .refused, round: 5),
+    Row(testDescription: "kube-proxy restarts at the same time", health: .refused),
+    Row(testDescription: "kube-proxy has stopped, UDP only", tcp: nil, health: .refused, round: 2),
+    Row(testDescription: "everything has stopped", syn: .timedOut, health: .refused, round: 1),
+    Row(testDescription: "packets are lost", syn: .timedOut, health: .timedOut, round: 9),
+    Row(testDescription: "this node has no link", syn: .notSent, health: .notSent),
+    Row(testDescription: "the node hangs", absence: .suspected, health: .stalled, round: 1),
+    Row(testDescription: "a partition", absence: .suspected, syn: .timedOut, health: .timedOut),
+    Row(testDescription: "a Pod crashes during a suspicion", absence: .suspected, syn: .refused),
+    Row(testDescription: "the speaker is healthy", absence: nil, syn: .refused, health: .stalled),
+  ]
+
+  @Test(arguments: rows)
+  func `The verdict depends on the absence and on the results`(row: Row) throws {
+    var prober = Prober()
+    prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
+    prober.run(1, syn: .success, health: .success)
+    _ = prober.probes.setAbsences(row.absence.map { ["node1": $0] } ?? [:])
+    #expect(prober.run(60, syn: row.syn, health: row.health) == row.round)
+    _ = prober.probes.setAbsences([:])
+    #expect(prober.probes.failedOwners == [])
+  }
+
+  @Test(arguments: rows)
+  func `Probes that already failed while the owner was healthy do not count`(row: Row) throws {
+    var prober = Prober()
+    prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
+    prober.run(1, syn: .success, health: .success)
+    prober.run(2, syn: row.syn, health: row.health)
+    _ = prober.probes.setAbsences(["node1": .down])
+    #expect(prober.run(60, syn: row.syn, health: row.health) == nil)
+  }
+
+  @Test func `An earlier success does not count after the source ranges have changed`() throws {
+    var prober = Prober()
+    prober.setTarget(try Self.target())
+    prober.run(1, syn: .success, health: .success)
+    prober.setTarget(try Self.target(sourceRanges: ["198.51.100.0/24"]))
+    _ = prober.probes.setAbsences(["node1": .down])
+    #expect(prober.run(60, syn: .timedOut, health: .success) == nil)
+  }
+
+  @Test func `Only a sample of an owner's Services is probed, preferably with the Local policy`()
+    throws
+  {
+    var probes = ServingProbePolicy()
+    for index in 0..<20 {
+      let target = try Self.target("web\(index)", isLocal: index == 10)
+      _ = probes.setTarget(target, of: target.service)
+    }
+    func sample() -> Set<NamespacedName> {
+      _ = probes.setAbsences([:])
+      return Set(probes.setAbsences(["node1": .down]).map(\.target.service))
+    }
+    let local = NamespacedName(namespace: "default", name: "web10")
+    let first = sample()
+    #expect(first.count == ServingProbePolicy.sampleSize && first.contains(local))
+    _ = probes.setTarget(nil, of: local)
+    let second = sample()
+    #expect(second.count == ServingProbePolicy.sampleSize && !second.contains(local))
+  }
+}

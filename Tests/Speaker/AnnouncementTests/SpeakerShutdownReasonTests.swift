@@ -1,0 +1,88 @@
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import Testing
+
+@Suite struct SpeakerShutdownReasonTests {
+  struct Row: Sendable, CustomTestStringConvertible {
+    var testDescription: String
+    var node: NodeInfo?
+    var isReplaced = false
+    var expected: SpeakerShutdownReason
+  }
+
+  @Test(arguments: [
+    Row(testDescription: "in service", node: NodeInfo(), expected: .restart),
+    Row(
+      testDescription: "cordoned", node: NodeInfo(drainTriggers: [.cordoned]), expected: .nodeDrain),
+    Row(
+      testDescription: "under maintenance",
+      node: NodeInfo(drainTriggers: [.maintenanceInProgress]),
+      expected: .nodeDrain),
+    Row(
+      testDescription: "cordoned, and the speaker is updated",
+      node: NodeInfo(drainTriggers: [.cordoned]), isReplaced: true, expected: .restart),
+    Row(
+      testDescription: "shutting down", node: NodeInfo(isShuttingDown: true), isReplaced: true,
+      expected: .nodeShutdown),
+    Row(testDescription: "unknown", node: nil, expected: .restart),
+  ])
+  func `A stopped speaker is expected to return unless its node is leaving`(row: Row) {
+    #expect(SpeakerShutdownReason(node: row.node, isReplaced: row.isReplaced) == row.expected)
+  }
+
+  /// A DaemonSet at template generation 3 and the Pod that is stopping.
+  struct Update: Sendable, CustomTestStringConvertible {
+    var testDescription: String
+    /// The version and the hash of the Pod's template.
+    var pod: (template: String, hash: String) = ("3", "c")
+    var others: [(template: String, hash: String)] = []
+    var isDone = false
+    var isReadable = true
+    var isDeleted = true
+    var expected: Bool
+  }
+
+  @Test(arguments: [
+    Update(testDescription: "the newest", expected: false),
+    Update(testDescription: "the first of an update", pod: ("2", "b"), expected: true),
+    Update(
+      testDescription: "one of the last of an update", pod: ("2", "b"), others: [("3", "c")],
+      expected: true),
+    Update(
+      testDescription: "kept by a rollback", pod: ("1", "a"), others: [("3", "a"), ("2", "b")],
+      expected: false),
+    Update(
+      testDescription: "kept by a rollback that had nothing to do", pod: ("1", "a"), isDone: true,
+      expected: false),
+    Update(
+      testDescription: "of a DaemonSet that may not be read", isReadable: false, expected: true),
+    Update(
+      testDescription: "the same, and nobody has deleted the Pod", isReadable: false,
+      isDeleted: false, expected: false),
+  ])
+  func `An update replaces Pods of older revisions`(update: Update) {
+    func pod(_ version: (template: String, hash: String)) -> Pod {
+      Pod(
+        metadata: ObjectMeta(
+          name: version.hash,
+          labels: [
+            "controller-revision-hash": version.hash, "pod-template-generation": version.template,
+          ]))
+    }
+    var own = pod(update.pod)
+    if update.isDeleted { own.metadata.deletionTimestamp = Timestamp(microseconds: 1) }
+    var daemonSet = DaemonSet(
+      metadata: ObjectMeta(
+        name: "speaker", annotations: ["deprecated.daemonset.template.generation": "3"]))
+    daemonSet.metadata.generation = 7
+    var status = DaemonSet.Status(
+      currentNumberScheduled: 3, numberMisscheduled: 0, desiredNumberScheduled: 3, numberReady: 3)
+    status.observedGeneration = 7
+    status.updatedNumberScheduled = update.isDone ? 3 : 2
+    daemonSet.status = status
+    #expect(
+      own.isReplaced(by: update.isReadable ? daemonSet : nil, among: update.others.map(pod))
+        == update.expected)
+  }
+}

@@ -1,0 +1,99 @@
+import GoldenFiles
+import Announcement
+import ClusterConfiguration
+import KubernetesAPI
+import NetworkAddresses
+import Testing
+
+/// A cluster in which no node announces a Service, with the expected explanation. Each case modifies a baseline in
+/// which the Service is announced.
+struct ReasonCase: CustomTestStringConvertible {
+  var testDescription: String
+  /// What the description must contain, or nil if there is no obstacle.
+  var expected: String?
+  var service = ServiceInfo.web
+  var endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
+  var layer2 = [ConfiguredL2Advertisement(source: .object)]
+  var bgp: [ConfiguredBGPAdvertisement] = []
+  var cluster = ClusterView(
+    nodes: ["node1": NodeInfo(), "node2": NodeInfo()], members: ["node1", "node2"])
+
+  init(_ description: String, _ expected: String?, change: (inout ReasonCase) -> Void = { _ in }) {
+    testDescription = description
+    self.expected = expected
+    change(&self)
+  }
+
+  static let excluded = NodeInfo(labels: [NodeInfo.exclusionLabel: ""])
+
+  static let rows = [
+    ReasonCase("announced on layer 2", nil),
+    ReasonCase("not ours", nil) { $0.service.loadBalancerClass = "other" },
+    ReasonCase("without an address", nil) { $0.service.addresses = [] },
+    ReasonCase("with an address of no pool", Ineligibility.ipNotAllowed.descriptor.message) {
+      $0.service.addresses = ["198.51.100.1"].compactMap { IPAddress($0) }
+    },
+    ReasonCase("no advertisement", "L2Advertisement") {
+      $0.layer2 = []
+    },
+    ReasonCase(
+      "an advertisement for other Services",
+      "serviceSelectors"
+    ) { $0.layer2[0].serviceSelectors = [LabelSelector(matchLabels: ["app": "other"])] },
+    ReasonCase("no endpoint", Layer2WithholdReason.noUsableEndpoint.descriptor.message) {
+      $0.endpoints = .none
+    },
+    ReasonCase(
+      "a label on all nodes", NodeRejection.excluded.descriptor.message
+    ) { $0.cluster.nodes = ["node1": Self.excluded, "node2": Self.excluded] },
+    ReasonCase(
+      "a label here, no speaker there",
+      NodeRejection.noSpeaker.descriptor.message
+    ) {
+      $0.cluster.nodes["node1"] = Self.excluded
+      $0.cluster.members = ["node1"]
+    },
+    ReasonCase("announced over BGP alone", nil) {
+      $0.layer2 = []
+      $0.bgp = [ConfiguredBGPAdvertisement(source: .object)]
+      $0.cluster.nodes["node1"] = Self.excluded
+    },
+    ReasonCase(
+      "BGP on excluded nodes",
+      NodeRejection.excluded.descriptor.message
+    ) {
+      $0.layer2 = []
+      $0.bgp = [ConfiguredBGPAdvertisement(source: .object)]
+      $0.cluster.nodes = ["node1": Self.excluded, "node2": Self.excluded]
+    },
+  ]
+}
+
+@Suite struct UnannouncedReasonTests {
+  @Test(arguments: ReasonCase.rows) func `Explains why the Service has no announcement`(
+    row: ReasonCase
+  ) {
+    if let expected = row.expected {
+      #expect(unannouncedReason(row)?.description.contains(expected) == true)
+    } else {
+      #expect(unannouncedReason(row) == nil)
+    }
+  }
+
+  @Test func `Descriptions match the golden file`() throws {
+    let lines = ReasonCase.rows.compactMap(unannouncedReason).map { "\($0)\n" }
+    try expectGolden(lines.joined(), "obstacles.txt")
+  }
+
+  private func unannouncedReason(_ row: ReasonCase) -> UnannouncedReason? {
+    let pool = ConfiguredPool(
+      name: "gold", source: .object,
+      ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) }, l2Advertisements: row.layer2,
+      bgpAdvertisements: row.bgp)
+    let situation = ServiceSnapshot(
+      row.service.key, row.service, endpoints: row.endpoints,
+      configuration: ValidatedConfiguration(pools: [pool]))
+    var memory = ElectionCache()
+    return UnannouncedReason(situation, cluster: row.cluster, cache: &memory)
+  }
+}

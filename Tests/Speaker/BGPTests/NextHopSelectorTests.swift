@@ -1,0 +1,132 @@
+import BGP
+import NetworkAddresses
+import Testing
+
+/// A node with an interface to the router, `eth0`, and a loopback interface.
+struct NextHopSelectorTests {
+  struct Row: Sendable, CustomTestStringConvertible {
+    var testDescription: String
+    var local = "10.0.0.5"
+    var distance = PeerLink.Distance.onLink
+    /// Addresses with prefix lengths. Loopback addresses start with `lo `, and others may end with a word for their
+    /// state.
+    var addresses: [String]
+    var localAddresses: [String] = []
+    var isSourceAddressConfigured = false
+    var current: String?
+    var ipv4: String?
+    var ipv6: String?
+    var linkLocal: String?
+  }
+
+  private static let loopback = ["lo 127.0.0.1/8", "lo ::1/128"]
+
+  private static func address(_ text: String) -> LocalAddress? {
+    var words = text.split(separator: " ")
+    let interface = words.first == "lo" ? "lo" : "eth0"
+    if interface == "lo" { words.removeFirst() }
+    let parts = words[0].split(separator: "/")
+    guard let address = IPAddress(parts[0]), let length = Int(parts[1]) else { return nil }
+    let state = words.dropFirst().first
+    return LocalAddress(
+      address, prefixLength: length, interface: interface, isUsable: state != "unusable",
+      isSecondary: state == "secondary", isLeased: state == "leased")
+  }
+
+  @Test(arguments: [
+    Row(
+      testDescription: "the usual", addresses: ["10.0.0.5/24", "fd00::5/64", "fe80::5/64"],
+      ipv4: "10.0.0.5", ipv6: "fd00::5", linkLocal: "fe80::5"),
+    Row(testDescription: "no IPv6", addresses: ["10.0.0.5/24"], ipv4: "10.0.0.5"),
+    Row(
+      testDescription: "from a loopback interface", local: "10.255.0.5", distance: .remote,
+      addresses: ["lo 10.255.0.5/32", "10.0.0.5/24", "fd00::5/64", "fe80::5/64"],
+      ipv4: "10.255.0.5", ipv6: "fd00::5"),
+    Row(
+      testDescription: "from a loopback interface with both families", local: "10.255.0.5",
+      distance: .remote, addresses: ["lo 10.255.0.5/32", "lo fd00:255::5/128", "10.0.0.5/24"],
+      ipv4: "10.255.0.5", ipv6: "fd00:255::5"),
+    Row(
+      testDescription: "the node's address, on a loopback interface", local: "10.255.0.5",
+      distance: .remote, addresses: ["lo 10.255.0.5/32", "lo fd00:255::5/128", "fd00::5/64"],
+      localAddresses: ["fd00:255::5"], ipv4: "10.255.0.5", ipv6: "fd00:255::5"),
+    Row(
+      testDescription: "nothing but ::1", local: "10.255.0.5", distance: .remote,
+      addresses: ["lo 10.255.0.5/32", "10.0.0.5/24"], ipv4: "10.255.0.5"),
+    Row(
+      testDescription: "a router on the link takes addresses of the link", local: "10.255.0.5",
+      addresses: ["lo 10.255.0.5/32", "lo fd00:255::5/128", "fd00::5/64"],
+      ipv4: "10.255.0.5", ipv6: "fd00::5"),
+    Row(
+      testDescription: "an address that moves between nodes",
+      addresses: ["10.0.0.5/24", "fd00::1/128", "fd00::5/64"],
+      ipv4: "10.0.0.5", ipv6: "fd00::5"),
+    Row(
+      testDescription: "only such a one", addresses: ["10.0.0.5/24", "fd00::1/128"],
+      ipv4: "10.0.0.5"),
+    Row(
+      testDescription: "a single address of the node", addresses: ["10.0.0.5/32", "fd00::1/128"],
+      localAddresses: ["10.0.0.5", "fd00::1"], ipv4: "10.0.0.5", ipv6: "fd00::1"),
+    Row(
+      testDescription: "a single address from a server",
+      addresses: ["10.0.0.5/24", "fd00::1/128 leased"],
+      ipv4: "10.0.0.5", ipv6: "fd00::1"),
+    Row(
+      testDescription: "addresses of Services",
+      addresses: ["10.0.0.5/24", "fd99::1/64", "fdaa::5/64"],
+      ipv4: "10.0.0.5", ipv6: "fdaa::5"),
+    Row(
+      testDescription: "tentative and deprecated ones, and those in use elsewhere",
+      addresses: ["10.0.0.5/24", "fd00::1/64 unusable", "fd00::5/64"], ipv4: "10.0.0.5",
+      ipv6: "fd00::5"),
+    Row(
+      testDescription: "temporary ones",
+      addresses: ["10.0.0.5/24", "fd00::1/64 secondary", "fd00::5/64 leased"],
+      ipv4: "10.0.0.5", ipv6: "fd00::5"),
+    Row(
+      testDescription: "the kernel took a moving address for the session", local: "fd00::2",
+      addresses: ["fd00::2/128", "fd00::5/64", "10.0.0.5/24"], ipv4: "10.0.0.5", ipv6: "fd00::5"),
+    Row(
+      testDescription: "a user did", local: "10.0.0.6",
+      addresses: ["10.0.0.5/24", "10.0.0.6/24 secondary"], isSourceAddressConfigured: true,
+      ipv4: "10.0.0.6"),
+    Row(
+      testDescription: "the peer's network comes first", local: "fd00::2",
+      addresses: ["fd00::2/128", "fa00::5/64", "fd00::5/64"], ipv6: "fd00::5"),
+    Row(
+      testDescription: "the last choice stays",
+      addresses: ["10.0.0.5/24", "fd00::3/64", "fd00::5/64"],
+      current: "fd00::5", ipv4: "10.0.0.5", ipv6: "fd00::5"),
+    Row(
+      testDescription: "a router on this node", local: "127.0.0.1", distance: .sameNode,
+      addresses: ["10.0.0.5/24", "fd00::5/64", "172.17.0.1/16"], localAddresses: ["10.0.0.5"],
+      ipv4: "10.0.0.5"),
+    Row(
+      testDescription: "unnumbered", local: "fe80::5", addresses: ["fe80::5/64", "fd00::5/64"],
+      ipv6: "fe80::5", linkLocal: "fe80::5"),
+    Row(
+      testDescription: "two link-local addresses",
+      addresses: ["10.0.0.5/24", "fd00::5/64", "fe80::5/64", "fe80::1/64"],
+      ipv4: "10.0.0.5", ipv6: "fd00::5"),
+  ])
+  func `The next hop is a stable address of this node that the router can reach`(
+    row: Row
+  ) throws {
+    func parse(_ text: String?) -> IPAddress? { text.flatMap { IPAddress($0) } }
+    let local = try #require(IPAddress(row.local))
+    let remote = try #require(IPAddress(local.family == .ipv4 ? "10.0.0.1" : "fd00::1:1"))
+    let link = PeerLink(
+      interface: row.distance == .sameNode ? "lo" : "eth0", distance: row.distance)
+    let mobility = AddressOwnership(
+      nodeAddresses: Set(row.localAddresses.compactMap { IPAddress($0) }),
+      poolRanges: [AddressRange("fd99::/64")].compactMap(\.self))
+    let choice = NextHopSelector(
+      from: local, to: remote, over: link,
+      among: (Self.loopback + row.addresses).compactMap(Self.address), mobility,
+      isSourceAddressConfigured: row.isSourceAddressConfigured)
+    let current = parse(row.current)
+    #expect(choice.address(for: .ipv4, current: current) == parse(row.ipv4))
+    #expect(choice.address(for: .ipv6, current: current) == parse(row.ipv6))
+    #expect(choice.linkLocal.map { "\($0)" } == row.linkLocal)
+  }
+}

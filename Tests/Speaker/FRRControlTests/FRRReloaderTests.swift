@@ -1,0 +1,167 @@
+import FRRTesting
+import Foundation
+import Testing
+
+@testable import FRR
+@testable import FRRControl
+
+/// The commands that are run against FRR, with scripts standing in for its binaries.
+@Suite(.timeLimit(.minutes(3))) struct FRRReloaderTests {
+  /// Fake binaries that record their arguments and fail if a file named `refuse COMMAND` exists.
+  private struct Fixture {
+    let directory: URL
+    var reload: FRRReloader
+
+    init() throws {
+      directory = FileManager.default.temporaryDirectory.appending(path: "frr-reload-\(UUID())")
+      try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+      let script = directory.appending(path: "program").path
+      let text = """
+        #!/bin/sh
+        asked=$(echo "$@" | sed 's|\(directory.path)/||g')
+        echo "$asked" >> \(directory.path)/asked
+        [ -e "\(directory.path)/refuse $asked" ] || exit 0
+        echo 'line 3: % Unknown command: neighbor 192.0.2.1 password secret' >&2
+        exit 1
+        """
+      try Data(text.utf8).write(to: URL(filePath: script))
+      try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: script)
+      reload = FRRReloader(
+        directory: directory.path, startupFile: directory.appending(path: "startup").path,
+        sockets: directory.path, shell: VTYShell(baseCommand: script, options: ["vtysh"]),
+        reloadCommand: [script, "tool"])
+    }
+
+    /// Returns the commands recorded since the last call.
+    func takeCommands() -> [String] {
+      let file = directory.appending(path: "asked")
+      defer { try? FileManager.default.removeItem(at: file) }
+      let text = try? String(contentsOf: file, encoding: .utf8)
+      return (text ?? "").split(separator: "\n").map(String.init)
+    }
+
+    func fail(_ command: String) throws {
+      try Data().write(to: directory.appending(path: "refuse \(command)"))
+    }
+
+    mutating func apply(
+      _ addresses: String..., extras: String = "", now: Int64 = 5
+    ) async throws -> FRRReloader.Outcome {
+      let configuration = IntegratedConfiguration(
+        hostname: "node", peers: try configured([peer("a")]),
+        announcements: addresses.map { route($0) }, extras: extras)
+      try PrivateFile.write(configuration.text, to: reload.configurationFile)
+      return try await reload.run(now: now)
+    }
+
+    func text(_ path: String) -> String? { try? String(contentsOfFile: path, encoding: .utf8) }
+  }
+
+  private func withFixture(_ body: (inout Fixture) async throws -> Void) async throws {
+    var fixture = try Fixture()
+    defer { try? FileManager.default.removeItem(at: fixture.directory) }
+    try await body(&fixture)
+  }
+
+  @Test func `The first configuration is checked and then passed to the reload tool`() async throws
+  {
+    try await withFixture { fixture in
+      #expect(try await fixture.apply("198.51.100.1", now: 1_700_000_000) == .applied)
+      #expect(
+        fixture.takeCommands() == [
+          "vtysh -C -f frr.conf", "vtysh -c show running-config", "tool --reload --stdout .wanted",
+        ])
+      #expect(fixture.text(fixture.reload.statusFile) == "1700000000 success")
+      #expect(
+        fixture.text(fixture.reload.startupFile) == fixture.text(fixture.reload.configurationFile))
+      let attributes = try FileManager.default.attributesOfItem(atPath: fixture.reload.startupFile)
+      #expect(attributes[.posixPermissions] as? Int == 0o600)
+    }
+  }
+
+  @Test func `Route changes are applied incrementally, even after the reloader restarts`()
+    async throws
+  {
+    try await withFixture { fixture in
+      _ = try await fixture.apply("198.51.100.1")
+      _ = fixture.takeCommands()
+      #expect(try await fixture.apply("198.51.100.2") == .applied)
+      #expect(fixture.takeCommands() == ["vtysh -f .changes"])
+      let changes = fixture.text(fixture.directory.appending(path: ".changes").path)
+      #expect(changes?.contains("no network 198.51.100.1/32") == true)
+      #expect(
+        fixture.text(fixture.reload.startupFile) == fixture.text(fixture.reload.configurationFile))
+      #expect(try await fixture.apply("198.51.100.2") == .applied)
+      #expect(fixture.takeCommands().isEmpty)
+
+      let old = fixture.reload
+      fixture.reload = FRRReloader(
+        directory: old.directory, startupFile: old.startupFile, sockets: fixture.directory.path,
+        shell: VTYShell(
+          baseCommand: fixture.directory.appending(path: "program").path, options: ["vtysh"]),
+        reloadCommand: ["false"])
+      #expect(try await fixture.apply("198.51.100.3") == .applied)
+      #expect(fixture.takeCommands() == ["vtysh -f .changes"])
+    }
+  }
+
+  @Test func `Rejected incremental changes fall back to the reload tool`() async throws {
+    try await withFixture { fixture in
+      _ = try await fixture.apply("198.51.100.1")
+      _ = fixture.takeCommands()
+      try fixture.fail("vtysh -f .changes")
+      #expect(try await fixture.apply("198.51.100.2") == .applied)
+      #expect(
+        fixture.takeCommands() == [
+          "vtysh -f .changes", "vtysh -C -f frr.conf", "vtysh -c show running-config",
+          "tool --reload --stdout .wanted",
+        ])
+    }
+  }
+
+  @Test func `A configuration that fails the check changes nothing, and passwords are redacted`()
+    async throws
+  {
+    try await withFixture { fixture in
+      _ = try await fixture.apply("198.51.100.1")
+      let good = fixture.text(fixture.reload.startupFile)
+      _ = fixture.takeCommands()
+      try fixture.fail("vtysh -C -f frr.conf")
+      guard case .rejected(let problem) = try await fixture.apply("198.51.100.1", extras: "x")
+      else {
+        Issue.record("it is taken")
+        return
+      }
+      #expect(fixture.takeCommands() == ["vtysh -C -f frr.conf"])
+      #expect(problem.contains("line 3"))
+      #expect(!problem.contains("secret"))
+      #expect(fixture.text(fixture.reload.errorFile) == problem)
+      #expect(fixture.text(fixture.reload.statusFile) == "5 failure")
+      #expect(fixture.text(fixture.reload.startupFile) == good)
+    }
+  }
+
+  @Test func `The last good configuration is restored after a rejection`() async throws {
+    try await withFixture { fixture in
+      _ = try await fixture.apply("198.51.100.1")
+      let good = fixture.text(fixture.reload.startupFile)
+      _ = fixture.takeCommands()
+      try fixture.fail("tool --reload --stdout .wanted")
+      #expect(try await fixture.apply("198.51.100.1", extras: "x") != .applied)
+      #expect(
+        fixture.takeCommands() == [
+          "vtysh -C -f frr.conf", "vtysh -c show running-config", "tool --reload --stdout .wanted",
+          "vtysh -c show running-config", "tool --reload --stdout .wanted",
+        ])
+      #expect(fixture.text(fixture.directory.appending(path: ".wanted").path) == good)
+    }
+  }
+
+  @Test func `A missing configuration file is reported as a rejection`() async throws {
+    try await withFixture { fixture in
+      let outcome = try await fixture.reload.run(now: 6)
+      #expect(outcome == .rejected("no such file or directory"))
+      #expect(fixture.text(fixture.reload.statusFile) == "6 failure")
+    }
+  }
+}

@@ -1,0 +1,187 @@
+import NetworkAddresses
+import SeededRandomness
+import Testing
+
+@testable import Layer2
+
+@Suite struct LinkProbeTests {
+  private let start = ContinuousClock.now
+  private let localMAC = MACAddress(number: 0x0200_5e00_0001) ?? .zero
+  private let owner = MACAddress(number: 0x0200_5e00_0002) ?? .zero
+  private let target = IPAddress.v4(IPv4Address(rawValue: 0xc000_0203))
+  private let source = IPv4Address(rawValue: 0xc000_02fe)
+
+  private func linkProbe(ports: [UInt16] = [80]) -> LinkProbe {
+    var generator = SeededGenerator(seed: 7)
+    return LinkProbe(
+      [target], ports: ports,
+      on: [
+        .init(
+          interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC),
+          ipv4Address: source)
+      ], now: start, using: &generator)
+  }
+
+  private func reply(from host: MACAddress) -> [UInt8] {
+    var frame: [UInt8] = []
+    guard case .v4(let address) = target else { return [] }
+    ARPPacket(
+      operation: .reply, senderHardwareAddress: host, senderProtocolAddress: address,
+      targetHardwareAddress: localMAC, targetProtocolAddress: .unspecified
+    ).encodeFrame(to: localMAC, into: &frame)
+    return frame
+  }
+
+  private func segment(in frame: [UInt8]) -> TCPSegment? {
+    TCPSegment(decodingFrame: frame.span.bytes)
+  }
+
+  private func receiver(of frame: [UInt8]) -> MACAddress? {
+    EthernetHeader(decoding: frame.span.bytes)?.destination
+  }
+
+  /// Returns the owner's response to the SYN in a frame.
+  private func reply(to frame: [UInt8], _ flags: TCPSegment.Flags) throws -> [UInt8] {
+    let syn = try #require(segment(in: frame))
+    var reply = TCPSegment(
+      from: syn.destination, syn.destinationPort, to: syn.source, syn.sourcePort, sequence: 99,
+      flags: flags)
+    reply.acknowledgement = syn.sequence &+ 1
+    var bytes: [UInt8] = []
+    reply.encodeFrame(from: owner, to: localMAC, into: &bytes)
+    return bytes
+  }
+
+  @Test func `An inquiry at a given node sends the SYN without resolving the address`() throws {
+    var generator = SeededGenerator(seed: 7)
+    var direct = LinkProbe(
+      [target], ports: [80], on: linkProbe().links, node: NodeMACAddresses(["eth0": owner]),
+      now: start,
+      using: &generator)
+    let frames = direct.takeFrames(now: start).map(\.bytes)
+    #expect(frames.map(receiver(of:)) == [owner])
+    let reset = try reply(to: try #require(frames.first), [.rst, .ack])
+    _ = direct.receive(reset.span.bytes, receivedOn: 2, now: start)
+    _ = direct.takeFrames(now: start)
+    #expect(direct.isFinished)
+    #expect(direct.connections.map(\.outcome) == [.refused(after: .zero)])
+  }
+
+  @Test func `An inquiry sends three requests and times out after half a second`() {
+    var linkProbe = linkProbe()
+    var sent: [Duration] = []
+    var now = start
+    while let next = linkProbe.nextDeadline {
+      now = next
+      for _ in linkProbe.takeFrames(now: now) { sent.append(now - start) }
+    }
+    #expect(sent == [.zero, .milliseconds(100), .milliseconds(200)])
+    #expect(now == start + .milliseconds(500))
+    #expect(linkProbe.isFinished)
+    #expect(linkProbe.replies == [])
+    #expect(linkProbe.connections == [])
+  }
+
+  @Test func `A sparing inquiry tries the known host first and stops at the first reply`() {
+    var generator = SeededGenerator(seed: 7)
+    let link = LinkProbe.Link(
+      interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC))
+    var linkProbe = LinkProbe(
+      [target], ports: [], on: [link], hosts: [target: owner], stopsAtFirstReply: true, now: start,
+      using: &generator)
+    let requests = [0, 100, 200].flatMap { delay in
+      linkProbe.takeFrames(now: start + .milliseconds(delay))
+    }
+    // The last request is broadcast, because the host's MAC address may have changed.
+    #expect(requests.map { receiver(of: $0.bytes) } == [owner, owner, .broadcast])
+    _ = linkProbe.receive(
+      reply(from: owner).span.bytes, receivedOn: 2, now: start + .milliseconds(201))
+    #expect(linkProbe.takeFrames(now: start + .milliseconds(201)).isEmpty)
+    #expect(linkProbe.isFinished)
+  }
+
+  @Test(arguments: [true, false])
+  func `A port is checked at the first host that replied and then reset`(isOpen: Bool) throws {
+    var linkProbe = linkProbe()
+    _ = linkProbe.takeFrames(now: start)
+    let replyTime = start + .microseconds(210)
+    #expect(linkProbe.receive(reply(from: owner).span.bytes, receivedOn: 2, now: replyTime) == [])
+    #expect(linkProbe.replies.map(\.macAddress) == [owner])
+    #expect(linkProbe.replies.map(\.delay) == [.microseconds(210)])
+    #expect(linkProbe.nextDeadline == replyTime)
+    let syn = try #require(linkProbe.takeFrames(now: replyTime).first)
+    let segment = try #require(self.segment(in: syn.bytes))
+    #expect(segment.flags == .syn)
+    #expect(segment.source == .v4(source))
+    #expect(receiver(of: syn.bytes) == owner)
+    let frame = try reply(to: syn.bytes, isOpen ? [.syn, .ack] : [.rst, .ack])
+    let last = linkProbe.receive(
+      frame.span.bytes, receivedOn: 2, now: replyTime + .microseconds(390))
+    #expect(
+      linkProbe.connections.map(\.outcome)
+        == [isOpen ? .open(after: .microseconds(390)) : .refused(after: .microseconds(390))])
+    let reset = last.first.flatMap { self.segment(in: $0.bytes) }
+    #expect(reset?.flags == (isOpen ? .rst : nil))
+    #expect(reset?.sequence == (isOpen ? segment.sequence &+ 1 : nil))
+  }
+
+  @Test func `A SYN without a response is retransmitted once`() {
+    var linkProbe = linkProbe()
+    _ = linkProbe.takeFrames(now: start)
+    _ = linkProbe.receive(reply(from: owner).span.bytes, receivedOn: 2, now: start)
+    var segments = 0
+    var now = start
+    while let next = linkProbe.nextDeadline {
+      now = next
+      segments += linkProbe.takeFrames(now: now)
+        .count { segment(in: $0.bytes) != nil }
+    }
+    #expect(segments == 2)
+    #expect(linkProbe.connections.map(\.outcome) == [.timedOut])
+    #expect(now == start + .milliseconds(600))
+  }
+
+  @Test func `Every host that replies is reported except the local node`() {
+    var linkProbe = linkProbe(ports: [])
+    _ = linkProbe.takeFrames(now: start)
+    let other = MACAddress(number: 0x0200_5e10_0001) ?? .zero
+    for host in [owner, localMAC, other, owner] {
+      _ = linkProbe.receive(reply(from: host).span.bytes, receivedOn: 2, now: start)
+    }
+    // This frame arrives on another interface.
+    _ = linkProbe.receive(reply(from: localMAC).span.bytes, receivedOn: 3, now: start)
+    #expect(linkProbe.replies.map(\.macAddress) == [owner, other])
+  }
+
+  @Test func `Segments conform to RFC 9293 in both IP families`() throws {
+    for (from, to) in [("192.0.2.254", "192.0.2.3"), ("2001:db8::fe", "2001:db8::3")] {
+      let source = try #require(IPAddress(from))
+      let destination = try #require(IPAddress(to))
+      let segment = TCPSegment(
+        from: source, 61_000, to: destination, 80, sequence: 0xdead_beef, flags: .syn)
+      var frame: [UInt8] = []
+      segment.encodeFrame(from: localMAC, to: owner, into: &frame)
+      #expect(frame.count >= 60)
+      #expect(self.segment(in: frame) == segment)
+      let header = 14 + (source.family == .ipv4 ? 20 : 40)
+      let message = Array(frame[header..<header + 20])
+      let checksum = InternetChecksum.of(
+        message.span.bytes, from: source, to: destination, protocolNumber: 6)
+      #expect(checksum == 0)
+    }
+  }
+
+  @Test func `Random frames do not crash an inquiry`() {
+    var generator = SeededGenerator(seed: 1)
+    var linkProbe = linkProbe()
+    for _ in 0..<20_000 {
+      let count = Int.random(in: 0...80, using: &generator)
+      var frame = (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
+      if count > 23, Bool.random(using: &generator) {
+        frame.replaceSubrange(12..<15, with: [0x08, 0, 0x4f])
+        frame[23] = 6
+      }
+      _ = linkProbe.receive(frame.span.bytes, receivedOn: 2, now: start)
+    }
+  }
+}

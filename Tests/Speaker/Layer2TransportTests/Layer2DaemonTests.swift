@@ -1,0 +1,350 @@
+import Glibc
+import Layer2
+import Layer2Transport
+import LinuxNetwork
+import Logging
+import MetricsTestKit
+import NamespaceTesting
+import NetworkAddresses
+import Testing
+
+@Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
+struct Layer2DaemonNamespaceTests {
+  private static let arp = EthernetHeader.arp
+  private static let ipv6 = EthernetHeader.ipv6
+
+  // MARK: Replies
+
+  @Test func `arping finds an announced address, and not one that was withdrawn`() async throws {
+    try await Layer2Link.with { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      let found = try await link.client.run("arping", "-c", "3", "-I", "c0", "10.98.0.150")
+      #expect(found.contains("Received 3 response(s)"))
+      #expect(found.lowercased().contains(Layer2Link.nodeMAC))
+      let probe = try await link.client.run(
+        "sh", "-c", "arping -D -c 1 -w 1 -I c0 10.98.0.150 || true")
+      #expect(probe.contains("Received 1 response(s)"))
+      link.daemon.withdraw(try address("10.98.0.150"))
+      let lost = try await link.client.run(
+        "sh", "-c", "arping -c 1 -w 1 -I c0 10.98.0.150 || true")
+      #expect(lost.contains("Received 0 response(s)"))
+      #expect(try link.counter("requests_received", "10.98.0.150") == 4)
+      #expect(try link.counter("responses_sent", "10.98.0.150") == 4)
+    }
+  }
+
+  @Test func `The client's kernel reaches an announced IPv4 address`() async throws {
+    try await Layer2Link.with { link in
+      // The address is on the loopback interface, and the kernel replies to ARP only for the receiving interface's
+      // addresses.
+      try await link.node.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore")
+      try await link.node.ip("addr", "add", "10.98.0.150/32", "dev", "lo")
+      try await link.node.ip("route", "add", "10.98.0.0/24", "dev", "eth0")
+      #expect(try await !link.canReach("10.98.0.150"))
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      #expect(try await link.canReach("10.98.0.150"))
+      #expect(try await link.neighbor("10.98.0.150").contains(Layer2Link.nodeMAC))
+    }
+  }
+
+  @Test func `The client's kernel reaches an announced IPv6 address`() async throws {
+    try await Layer2Link.with { link in
+      try await link.node.ip("addr", "add", "fd98::1000/128", "dev", "lo")
+      try await link.node.ip("route", "add", "fd98::/64", "dev", "eth0")
+      #expect(try await !link.canReach("fd98::1000"))
+      link.daemon.announce(try address("fd98::1000"), interfaces: .all)
+      #expect(try await link.canReach("fd98::1000"))
+      #expect(try await link.neighbor("fd98::1000").contains(Layer2Link.nodeMAC))
+    }
+  }
+
+  @Test func `Unicast solicitations to an address that the kernel does not own are answered`()
+    async throws
+  {
+    try await Layer2Link.with(rounds: 0) { link in
+      link.daemon.announce(try address("fd98::1000"), interfaces: .all)
+      // The client's kernel probes an entry in state PROBE with unicast solicitations, and only with those when no
+      // multicast ones are allowed.
+      try await link.client.run(
+        "sh", "-c", "echo 0 > /proc/sys/net/ipv6/neigh/c0/mcast_solicit")
+      try await link.capture(Self.ipv6) { frames in
+        try await link.client.ip(
+          "neigh", "replace", "fd98::1000", "lladdr", Layer2Link.nodeMAC, "dev", "c0",
+          "nud", "probe")
+        let answer = try #require(await frames.advertisement(for: "fd98::1000"))
+        #expect(answer.isSolicited && answer.isOverride)
+      }
+    }
+  }
+
+  @Test func `The solicited-node group is joined while an IPv6 address is announced`() async throws
+  {
+    try await Layer2Link.with { link in
+      let groups = { try await link.node.run("cat", "/proc/net/igmp6") }
+      let group = "ff0200000000000000000001ff001000"
+      try await link.capture(Self.ipv6) { frames in
+        // Groups are changed before the first advertisement is sent.
+        link.daemon.announce(try address("fd98::1000"), interfaces: .all)
+        _ = await frames.advertisement(for: "fd98::1000")
+        #expect(try await groups().contains(group))
+        link.daemon.withdraw(try address("fd98::1000"))
+        link.daemon.announce(try address("fd98::2000"), interfaces: .all)
+        _ = await frames.advertisement(for: "fd98::2000")
+        #expect(try await !groups().contains(group))
+      }
+    }
+  }
+
+  @Test func `Ten thousand addresses are all answered`() async throws {
+    try await Layer2Link.with(rounds: 0) { link in
+      let first = UInt32(0x0a63_0000)
+      for number in 0..<10_000 as Range<UInt32> {
+        link.daemon.announce(
+          .v4(IPv4Address(rawValue: first + number)), interfaces: .named(["eth0"]))
+      }
+      let replyCount = try await NetworkThread.run(
+        name: "client", in: link.client.networkNamespace
+      ) {
+        try ARPClient(interface: "c0").sendRequests(
+          (0..<10_000).map { IPv4Address(rawValue: first + $0) }, outstanding: 64)
+      }
+      #expect(replyCount == 10_000)
+    }
+  }
+
+  // MARK: Gratuitous frames
+
+  @Test func `A burst has exactly the expected bytes`() async throws {
+    try await Layer2Link.with { link in
+      try await link.capture(Self.arp) { frames in
+        link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+        // As recorded from upstream: a request and a reply, padded to 60 bytes.
+        let mac: [UInt8] = [2, 0, 0, 0, 0, 0x0d]
+        let ip: [UInt8] = [10, 98, 0, 150]
+        let all = [UInt8](repeating: 0xff, count: 6)
+        for _ in 0..<5 {
+          for operation in [1, 2] as [UInt8] {
+            let expected =
+              all + mac + [8, 6, 0, 1, 8, 0, 6, 4, 0, operation] + mac + ip + all + ip
+              + [UInt8](repeating: 0, count: 18)
+            #expect(await frames.next() == expected)
+          }
+          // Upstream does not send the request for the dummy address.
+          let request = try #require(await frames.next())
+          #expect(Array(request[20..<32]) == [0, 1] + mac + ip)
+          #expect(request[38..<42] == [192, 0, 0, 8])
+        }
+        // Announcing once more sends nothing; the next frame belongs to another address.
+        link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+        link.daemon.announce(try address("10.98.0.151"), interfaces: .all)
+        #expect(await frames.next()?[28..<32] == [10, 98, 0, 151])
+      }
+      #expect(try link.counter("gratuitous_sent", "10.98.0.150") == 15)
+    }
+  }
+
+  @Test func `An IPv6 burst has one advertisement in each round`() async throws {
+    try await Layer2Link.with(rounds: 3) { link in
+      try await link.capture(Self.ipv6) { frames in
+        link.daemon.announce(try address("fd98::1000"), interfaces: .all)
+        for _ in 0..<3 {
+          let advertisement = try #require(await frames.advertisement(for: "fd98::1000"))
+          #expect(advertisement.destination == .allNodes)
+          #expect(advertisement.isOverride && !advertisement.isSolicited)
+          #expect(advertisement.source.description == "fe80::ff:fe00:d")
+        }
+      }
+      // A frame is counted after it is sent.
+      try await TestProcess.waitUntil("the last frame to be counted") {
+        try link.counter("gratuitous_sent", "fd98::1000") == 6
+      }
+    }
+  }
+
+  @Test func `A client that cached the old owner learns the new one`() async throws {
+    try await Layer2Link.with { link in
+      for (ip, etherType) in [("10.98.0.150", Self.arp), ("fd98::1000", Self.ipv6)] {
+        try await link.client.ip(
+          "neigh", "replace", ip, "lladdr", "02:00:00:00:00:aa", "dev", "c0", "nud", "stale")
+        try await link.capture(etherType) { frames in
+          link.daemon.announce(try address(ip), interfaces: .all)
+          // Wait for two frames, because the kernel has processed the first by the time the second arrives.
+          var seen = 0
+          while seen < 2, let frame = await frames.next() {
+            if Array(frame[6..<12]) == [2, 0, 0, 0, 0, 0x0d] { seen += 1 }
+          }
+        }
+        #expect(try await link.neighbor(ip).contains(Layer2Link.nodeMAC))
+      }
+    }
+  }
+
+  // MARK: Interfaces
+
+  @Test func `An interface that appears later gets a burst and replies`() async throws {
+    try await Layer2Link.with { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .named(["eth1"]))
+      let silent = try await link.client.run(
+        "sh", "-c", "arping -c 1 -w 1 -I c0 10.98.0.150 || true")
+      #expect(silent.contains("Received 0 response(s)"))
+      try await link.client.ip("link", "add", "c1", "type", "veth", "peer", "name", "p1")
+      try await link.client.ip("link", "set", "c1", "up")
+      try await link.capture(Self.arp, on: "c1") { frames in
+        try await link.client.ip("link", "set", "p1", "netns", link.node.name)
+        try await link.node.ip("link", "set", "p1", "name", "eth1")
+        try await link.node.ip("link", "set", "eth1", "up")
+        #expect(await frames.next()?[28..<32] == [10, 98, 0, 150])
+      }
+      try await link.client.ip("addr", "add", "10.98.1.100/24", "dev", "c1")
+      let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c1", "10.98.0.150")
+      #expect(found.contains("Received 1 response(s)"))
+      try await link.node.ip("link", "del", "eth1")
+      try await link.waitForInterface("eth1") { $0 == nil }
+      // The interface goes down before it is removed.
+      try await TestProcess.waitUntil("no interface") {
+        !link.daemon.interfaces.contains { $0.name == "eth1" }
+      }
+    }
+  }
+
+  @Test func `A new MAC address triggers a burst and is used in replies`() async throws {
+    try await Layer2Link.with(rounds: 1) { link in
+      try await link.capture(Self.arp) { frames in
+        link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+        for _ in 0..<3 { _ = await frames.next() }
+        try await link.node.ip("link", "set", "eth0", "address", "02:00:00:00:00:77")
+        for _ in 0..<2 {
+          #expect(await frames.next()?[6..<12] == [2, 0, 0, 0, 0, 0x77])
+        }
+      }
+      let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+      #expect(found.contains("02:00:00:00:00:77"))
+    }
+  }
+
+  @Test func `An interface that goes down and up again gets a new burst`() async throws {
+    try await Layer2Link.with(rounds: 1) { link in
+      try await link.capture(Self.arp) { frames in
+        link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+        for _ in 0..<3 { _ = await frames.next() }
+        try await link.node.ip("link", "set", "eth0", "down")
+        try await link.waitForInterface("eth0") { $0 == nil }
+        #expect(
+          link.daemon.interfaces.first { $0.name == "eth0" }?.usability == .unusable(.isDown))
+        try await link.node.ip("link", "set", "eth0", "up")
+        #expect(await frames.next()?[28..<32] == [10, 98, 0, 150])
+      }
+      let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+      #expect(found.contains("Received 1 response(s)"))
+    }
+  }
+
+  @Test func `A restored carrier triggers a burst`() async throws {
+    try await Layer2Link.with(rounds: 1) { link in
+      try await link.capture(Self.arp) { frames in
+        link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+        for _ in 0..<3 { _ = await frames.next() }
+        try await link.client.ip("link", "set", "c0", "down")
+        try await link.waitForInterface("eth0") { $0?.hasCarrier == false }
+        try await link.client.ip("link", "set", "c0", "up")
+        for _ in 0..<2 {
+          #expect(await frames.next()?[28..<32] == [10, 98, 0, 150])
+        }
+      }
+    }
+  }
+
+  @Test func `A bridge is used, its ports are not, and excluded names are not even listed`()
+    async throws
+  {
+    try await Layer2Link.with { link in
+      try await link.node.ip("link", "add", "br0", "type", "bridge")
+      try await link.node.ip("link", "set", "br0", "up")
+      try await link.node.ip("link", "set", "eth0", "master", "br0")
+      try await link.waitForInterface("eth0") { $0 == nil }
+      let port = link.daemon.interfaces.first { $0.name == "eth0" }
+      #expect(port?.usability == .unusable(.hasMaster))
+      #expect(port?.master == "br0")
+      try await link.node.ip("link", "add", "veth9", "type", "veth", "peer", "name", "lxc9")
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .named(["br0"]))
+      let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+      #expect(found.contains("Received 1 response(s)"))
+      #expect(link.daemon.interfaces.map(\.name) == ["br0", "eth0"])
+    }
+  }
+
+  // MARK: Lifecycle
+
+  @Test func `Interface monitoring recovers after losing the netlink socket`() async throws {
+    try await Layer2Link.with(
+      configure: { $0.resynchronizationInterval = .milliseconds(100) }
+    ) { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      let monitor = try #require(try await routeSocket(in: link.node))
+      let other = open("/dev/null", O_RDWR | O_CLOEXEC)
+      #expect(dup2(other, monitor) == monitor)
+      close(other)
+      try await link.node.ip("link", "add", "eth1", "type", "veth", "peer", "name", "p1")
+      try await link.node.ip("link", "set", "eth1", "up")
+      try await link.waitForInterface("eth1") { $0 != nil }
+      let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+      #expect(found.contains("Received 1 response(s)"))
+      #expect(try link.metrics.expectCounter("metallb_layer2_failures_total").totalValue > 0)
+    }
+  }
+
+  /// Returns this process's netlink socket that monitors the interfaces of a namespace.
+  private func routeSocket(in namespace: TestNamespace) async throws -> Int32? {
+    try await NetworkThread.run(name: "search", in: namespace.networkNamespace) {
+      // SO_NETNS_COOKIE
+      func cookie(_ descriptor: Int32) -> UInt64? {
+        var (cookie, size) = (UInt64(0), socklen_t(MemoryLayout<UInt64>.size))
+        return getsockopt(descriptor, SOL_SOCKET, 71, &cookie, &size) == 0 ? cookie : nil
+      }
+      func isNetlink(_ descriptor: Int32) -> Bool {
+        var (domain, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+        return getsockopt(descriptor, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0
+          && domain == AF_NETLINK
+      }
+      let own = socket(AF_NETLINK, Int32(SOCK_RAW.rawValue), 0)
+      defer { close(own) }
+      let target = try #require(cookie(own))
+      return (0..<4096 as Range<Int32>).first {
+        $0 != own && isNetlink($0) && cookie($0) == target
+      }
+    }
+  }
+
+  @Test func `A stopped announcer returns and no longer replies`() async throws {
+    try await Layer2Link.with { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      _ = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+      link.daemon.stop()
+      for await _ in link.daemon.interfaceChanges {}
+      let lost = try await link.client.run(
+        "sh", "-c", "arping -c 1 -w 1 -I c0 10.98.0.150 || true")
+      #expect(lost.contains("Received 0 response(s)"))
+    }
+  }
+}
+
+@Suite struct Layer2DaemonTests {
+  @Test func `A namespace that does not exist is an error`() async throws {
+    var configuration = Layer2Daemon.Configuration()
+    configuration.namespace = .named("mlb-no-such")
+    let daemon = try Layer2Daemon(
+      configuration: configuration, logger: Logger(label: "layer2"), metricsFactory: TestMetrics())
+    let error = await #expect(throws: LinuxError.self) { try await daemon.run() }
+    #expect(error?.isNotFound == true)
+  }
+
+  @Test func `An invalid pattern is rejected by the initializer`() {
+    var configuration = Layer2Daemon.Configuration()
+    configuration.excludedInterfaces = ["("]
+    #expect(throws: InterfaceExclusion.InvalidPattern.self) {
+      try Layer2Daemon(
+        configuration: configuration, logger: Logger(label: "layer2"),
+        metricsFactory: TestMetrics())
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import Layer2
+import Layer2Transport
+import Logging
+import MetricsTestKit
+import NamespaceTesting
+import NetworkAddresses
+import Testing
+
+/// Two speakers on a link: one announces an address, and the other runs an inquiry for it.
+@Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
+struct LinkProbeNamespaceTests {
+  /// Runs `body` with an announcer on the client's side.
+  private func withProber(
+    _ link: Layer2Link, _ body: (Layer2Daemon) async throws -> Void
+  ) async throws {
+    var configuration = Layer2Daemon.Configuration()
+    configuration.namespace = link.client.networkNamespace
+    let prober = try Layer2Daemon(
+      configuration: configuration,
+      logger: Logger(label: "layer2") { _ in SwiftLogNoOpLogHandler() },
+      metricsFactory: TestMetrics())
+    try await withThrowingTaskGroup { group in
+      group.addTask { try await prober.run() }
+      for await statuses in prober.interfaceChanges
+      where statuses.first(where: { $0.name == "c0" })?.responderInterface?.linkLocalAddress != nil
+      {
+        break
+      }
+      try await body(prober)
+      group.cancelAll()
+      try await group.waitForAll()
+    }
+  }
+
+  @Test(arguments: ["10.98.0.150", "fd98::1000"])
+  func `An inquiry finds the owner of an address and a closed port`(text: String) async throws {
+    try await Layer2Link.with { link in
+      let address = try address(text)
+      let node = try #require(MACAddress(Layer2Link.nodeMAC))
+      try await link.node.ip("addr", "add", "\(address)/\(address.family.bitWidth)", "dev", "lo")
+      try await link.node.ip("route", "add", "10.98.0.0/24", "dev", "eth0")
+      try await link.node.ip("route", "add", "fd98::/64", "dev", "eth0")
+      // Otherwise the kernel replies for the addresses of all interfaces.
+      try await link.node.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore")
+      try await withProber(link) { prober in
+        let request = LinkProbeRequest(addresses: [address], ports: [9], interfaces: .named(["c0"]))
+        let emptyResult = await prober.probeLinks(request)
+        #expect(emptyResult.interfaces == ["c0"])
+        #expect(emptyResult.replies.isEmpty)
+        #expect(emptyResult.connections.isEmpty)
+
+        link.daemon.announce(address, interfaces: .all)
+        let probeResult = await prober.probeLinks(request)
+        #expect(probeResult.replies.map(\.macAddress) == [node])
+        #expect(probeResult.replies.map(\.address) == [address])
+        #expect(probeResult.connections.map(\.port) == [9])
+        guard case .refused? = probeResult.connections.first?.outcome else {
+          Issue.record("\(probeResult)")
+          return
+        }
+        #expect(link.daemon.sentFrames(for: [address]).replies >= 3)
+      }
+    }
+  }
+
+  @Test func `An inquiry without a matching interface returns an empty result`() async throws {
+    try await Layer2Link.with { link in
+      let probeResult = await link.daemon.probeLinks(
+        LinkProbeRequest(
+          addresses: [try address("10.98.0.150")], ports: [80], interfaces: .named(["eth9"])))
+      #expect(probeResult == LinkProbeResult())
+    }
+  }
+}

@@ -1,0 +1,141 @@
+import Foundation
+import Testing
+
+@testable import Membership
+
+/// Measures gossip traffic and failure detection time in clusters that are too large to run on one machine.
+///
+/// The results are printed. `METALLB_GOSSIP_NODES=1000` adds another size, which takes minutes in a debug build. The
+/// tests run serially, because each of N nodes stores N members.
+@Suite(.serialized) struct GossipBenchmarkTests {
+  static let counts =
+    [100]
+    + [ProcessInfo.processInfo.environment["METALLB_GOSSIP_NODES"].flatMap { Int($0) }]
+    .compactMap(\.self)
+
+  private static func cluster(_ profile: SimulatedProfile, _ count: Int) throws -> Simulation {
+    guard count <= 100 else {
+      return try .prepopulated(nodes: count, parameters: profile.parameters, seed: 1)
+    }
+    var simulation = try Simulation(nodes: count, parameters: profile.parameters, seed: 1)
+    for node in 0..<count {
+      try simulation.boot(node, peers: 0..<3)
+      simulation.run(for: .milliseconds(10))
+    }
+    return simulation
+  }
+
+  @Test(arguments: [SimulatedProfile.lan, .fast], counts)
+  func `Low traffic and timely detection (long)`(profile: SimulatedProfile, count: Int) throws {
+    var simulation = try Self.cluster(profile, count)
+    try simulation.run(
+      until: { simulation in
+        simulation.nodes.allSatisfy { node in
+          node.stateMachine?.members.count(where: \.state.isPresent) == count
+        }
+      }, within: .seconds(60))
+    simulation.run(for: .seconds(10))
+    simulation.clearEvents()
+
+    _ = simulation.takeBytesSent()
+    let time = 30
+    simulation.run(for: .seconds(time))
+    let rate = simulation.takeBytesSent() / count / time
+    #expect(simulation.allDepartures == [])
+
+    let death = simulation.now
+    simulation.powerOff(count / 2)
+    simulation.run(for: profile == .lan ? .seconds(40) : .seconds(8))
+    let delays = simulation.departures(of: count / 2, since: death).map(\.delay).sorted()
+    #expect(delays.count == count - 1)
+    #expect(simulation.allDepartures.count == count - 1)
+    let (first, last) = (try #require(delays.first), try #require(delays.last))
+    print(
+      "gossip, \(profile.rawValue), \(count) nodes: \(rate) bytes a second and node idle,",
+      "a death is known to the first after \(first), to all after \(last)")
+    // The limits are twice the values measured with 100 nodes.
+    #expect(rate < (profile == .lan ? 700 : 2100) || count > 100)
+    #expect(last < (profile == .lan ? .seconds(35) : .seconds(5)))
+  }
+}
+
+/// Clusters that mix members with metadata or the fast profile and members that, like upstream's, have no metadata and
+/// use the memberlist defaults.
+struct MixedClusterTests {
+  private func mixed(_ seed: Int) throws -> Simulation {
+    try Simulation.converged(nodes: 6, parameters: .lan, seed: seed) { configuration, index in
+      guard index % 2 == 0 else { return }
+      let compresses = configuration.parameters.compresses
+      configuration.parameters = .fast
+      configuration.parameters.compresses = compresses
+    }
+  }
+
+  @Test(arguments: 0..<5) func `LAN-profile members keep up with fast ones`(seed: Int) throws {
+    var simulation = try mixed(seed)
+    simulation.network.loss = 0.02
+    simulation.run(for: .seconds(120))
+    #expect(simulation.allDepartures == [])
+  }
+
+  @Test(arguments: 0..<5) func `Fast members notify the others of a death`(seed: Int) throws {
+    for victim in 0...1 {
+      var simulation = try mixed(seed)
+      let time = simulation.now
+      simulation.powerOff(victim)
+      simulation.run(for: .seconds(10))
+      let delays = simulation.departures(of: victim, since: time).map(\.delay)
+      #expect(delays.count == 5)
+      #expect(delays.allSatisfy { $0 < .seconds(2) }, "\(delays)")
+      #expect(simulation.allDepartures.count == 5)
+    }
+  }
+
+  private static let metadata = (0..<Limits.maximumMetadataSize).map {
+    UInt8(truncatingIfNeeded: $0 * 7)
+  }
+
+  @Test(arguments: SimulatedProfile.allCases, 0..<3)
+  func `Metadata on some members is harmless`(profile: SimulatedProfile, seed: Int) throws {
+    var simulation = try Simulation.converged(
+      nodes: 6, parameters: profile.parameters, seed: seed
+    ) { configuration, index in
+      if index % 2 == 0 { configuration.metadata = Self.metadata }
+    }
+    func expectMetadata(_ changed: [UInt8]? = nil) {
+      for node in simulation.nodes {
+        for member in node.stateMachine?.members ?? [] {
+          let index = simulation.nodes.firstIndex { $0.configuration.name == member.name } ?? 0
+          let expected = index % 2 == 1 ? [] : index == 2 ? changed ?? Self.metadata : Self.metadata
+          #expect(member.metadata == expected)
+        }
+      }
+    }
+    expectMetadata()
+    // Members without metadata are forwarded as received, with nil rather than empty metadata.
+    for node in simulation.nodes {
+      #expect(node.stateMachine?.table["node1"]?.metadata == nil)
+    }
+
+    simulation.call(2) { stateMachine, now, generator in
+      (try? stateMachine.setMetadata([1, 2, 3], now: now, using: &generator)) ?? []
+    }
+    simulation.run(for: profile.parameters.gossipInterval * 40)
+    expectMetadata([1, 2, 3])
+    // Tables are exchanged a few times, and the membership stays the same.
+    simulation.run(for: .seconds(200))
+    #expect(simulation.allDepartures == [])
+    expectMetadata([1, 2, 3])
+
+    // A member of each kind is detected as dead and then rejoins.
+    for index in [1, 4] {
+      simulation.kill(index)
+      simulation.run(for: profile.parameters.probeInterval * 40)
+      #expect(simulation.isConverged)
+      try simulation.boot(index)
+      try simulation.run(until: { $0.isConverged }, within: .seconds(5))
+    }
+    simulation.run(for: profile.parameters.gossipInterval * 40)
+    #expect(simulation.isConverged)
+  }
+}

@@ -1,0 +1,275 @@
+import Testing
+
+@testable import Membership
+
+/// Members that use the default memberlist timing and probe the kernels of unresponsive nodes.
+struct NodeFailureDetectorTests {
+  private func cluster(
+    _ count: Int, seed: Int, keys: [GossipKey] = [], unreachableTimeout: Duration = .seconds(3),
+    change: (inout Simulation) -> Void = { _ in }
+  ) throws -> Simulation {
+    var simulation = try Simulation.converged(nodes: count, parameters: .lan, seed: seed) {
+      configuration, _ in
+      configuration.keys = keys
+      configuration.parameters.unreachableTimeout = unreachableTimeout
+    }
+    change(&simulation)
+    for node in 0..<count { simulation.enableKernelProbes(node) }
+    // Let each kernel be probed once while the cluster is healthy.
+    simulation.run(for: .milliseconds(150) * count)
+    simulation.clearEvents()
+    return simulation
+  }
+
+  @Test(arguments: [2, 3, 5, 30], 0..<5)
+  func `All members declare a node that loses power dead between 3.2 and 3.7 seconds later`(
+    count: Int, seed: Int
+  ) throws {
+    var simulation = try cluster(count, seed: seed)
+    simulation.run(for: .milliseconds(70) * seed)
+    let time = simulation.now
+    simulation.powerOff(1)
+    simulation.run(for: .milliseconds(3200))
+    #expect(simulation.verdictChanges == [])
+    try simulation.run(until: { $0.allHaveVerdict(1, \.isDeath) }, within: .milliseconds(500))
+    for node in 0..<count where node != 1 {
+      guard case .dead(let since)? = simulation.verdict(of: node, about: 1) else { continue }
+      #expect((time - .milliseconds(500)...time + .milliseconds(500)).contains(since))
+    }
+  }
+
+  @Test(arguments: [2, 3, 5, 30], 0..<5)
+  func `If no silence is tolerated, a node that loses power is dead within a second`(
+    count: Int, seed: Int
+  ) throws {
+    var simulation = try cluster(count, seed: seed, unreachableTimeout: .zero)
+    simulation.run(for: .milliseconds(70) * seed)
+    let time = simulation.now
+    simulation.powerOff(1)
+    try simulation.run(until: { $0.allHaveVerdict(1, \.isDeath) }, within: .milliseconds(950))
+    for node in 0..<count where node != 1 {
+      guard case .dead(let since)? = simulation.verdict(of: node, about: 1) else { continue }
+      #expect((time - .milliseconds(500)...time + .milliseconds(500)).contains(since))
+    }
+    #expect(simulation.verdicts.allSatisfy { $0.key == "node1" })
+    try simulation.boot(1)
+    try simulation.run(until: { $0.verdicts.isEmpty }, within: .seconds(3))
+  }
+
+  @Test(arguments: [false, true])
+  func `Fast failover can be turned on and off while the members run`(staysOn: Bool) throws {
+    var simulation = try cluster(3, seed: 0)
+    for node in 0..<3 {
+      simulation.call(node) { stateMachine, _, _ in
+        stateMachine.setFastFailover(true)
+        stateMachine.setFastFailover(staysOn)
+        return []
+      }
+    }
+    simulation.powerOff(1)
+    simulation.run(for: .seconds(1))
+    #expect(simulation.allHaveVerdict(1, \.isDeath) == staysOn)
+  }
+
+  @Test(arguments: [2, 3, 5], 0..<5)
+  func `A crashed speaker is away until it restarts`(count: Int, seed: Int) throws {
+    var simulation = try cluster(count, seed: seed)
+    simulation.kill(1)
+    try simulation.run(until: { $0.allHaveVerdict(1, \.isAbsence) }, within: .milliseconds(700))
+    simulation.run(for: .seconds(10))
+    #expect(simulation.allHaveVerdict(1, \.isAbsence))
+    try simulation.boot(1)
+    try simulation.run(until: { $0.verdicts.isEmpty }, within: .seconds(2))
+    simulation.run(for: .seconds(40))
+    #expect(simulation.verdicts.isEmpty)
+  }
+
+  @Test func `A speaker that leaves is away immediately and dead once its node fails`() throws {
+    var simulation = try cluster(3, seed: 1)
+    simulation.call(1) { stateMachine, now, generator in
+      stateMachine.leave(now: now, using: &generator)
+    }
+    try simulation.run(until: { $0.allHaveVerdict(1, \.isAbsence) }, within: .milliseconds(10))
+    simulation.run(for: .milliseconds(300))
+    simulation.kill(1)
+    simulation.run(for: .seconds(3))
+    #expect(simulation.allHaveVerdict(1, \.isAbsence))
+    simulation.powerOff(1)
+    try simulation.run(until: { $0.allHaveVerdict(1, \.isDeath) }, within: .milliseconds(550))
+  }
+
+  @Test func `A speaker that stays away is gone after 30 seconds`() throws {
+    var simulation = try cluster(3, seed: 2)
+    simulation.kill(1)
+    simulation.run(for: .seconds(29))
+    #expect(simulation.allHaveVerdict(1, \.isAbsence))
+    simulation.run(for: .seconds(3))
+    #expect(simulation.allHaveVerdict(1) { $0 == .speakerGone })
+  }
+
+  @Test func `A speaker is gone after its third crash in five minutes`() throws {
+    var simulation = try cluster(3, seed: 3)
+    for crash in 1...3 {
+      simulation.kill(1)
+      simulation.run(for: .seconds(2))
+      #expect(simulation.allHaveVerdict(1) { crash == 3 ? $0 == .speakerGone : $0.isAbsence })
+      try simulation.boot(1)
+      simulation.run(for: .seconds(20))
+      #expect(simulation.verdicts.isEmpty)
+    }
+  }
+
+  @Test(arguments: 0..<5) func `A busy speaker is neither away nor dead`(seed: Int) throws {
+    var simulation = try cluster(4, seed: seed)
+    for _ in 0..<20 {
+      simulation.pause(1)
+      simulation.run(for: .seconds(2))
+      simulation.resume(1, timersFirst: seed % 2 == 0)
+      simulation.run(for: .milliseconds(300))
+    }
+    #expect(simulation.verdictChanges == [])
+  }
+
+  @Test func `Repeated CPU starvation does not count as a crash`() throws {
+    var simulation = try cluster(3, seed: 3)
+    for _ in 1...5 {
+      simulation.pause(1)
+      try simulation.run(until: { $0.allHaveVerdict(1) { $0.isAbsence } }, within: .seconds(25))
+      simulation.resume(1, timersFirst: false)
+      simulation.run(for: .seconds(20))
+      #expect(simulation.verdicts.isEmpty)
+    }
+  }
+
+  @Test(arguments: 0..<5)
+  func `A stalled member treats a speaker that was declared dead meanwhile as away`(seed: Int)
+    throws
+  {
+    var simulation = try cluster(3, seed: seed)
+    simulation.run(for: .seconds(5))
+    simulation.pause(0)
+    simulation.pause(1)
+    try simulation.run(
+      until: { $0.verdict(of: 2, about: 1)?.isAbsence == true }, within: .seconds(60))
+    simulation.run(for: .seconds(1))
+    simulation.resume(0, timersFirst: false)
+    simulation.run(for: .seconds(10))
+    #expect(simulation.verdict(of: 0, about: 1)?.isAbsence == true)
+  }
+
+  @Test func `An hour with 30 percent datagram loss causes no verdicts`() throws {
+    var simulation = try cluster(3, seed: 1)
+    simulation.network.loss = 0.3
+    simulation.run(for: .seconds(3600))
+    #expect(simulation.verdictChanges == [])
+  }
+
+  @Test(arguments: 0..<5)
+  func `Gossip decides when a firewall drops the probes`(seed: Int) throws {
+    var simulation = try cluster(4, seed: seed) { $0.network.dropsKernelProbes = true }
+    simulation.network.loss = 0.1
+    simulation.run(for: .seconds(60))
+    simulation.powerOff(1)
+    simulation.run(for: .seconds(30))
+    #expect(simulation.verdictChanges == [])
+    #expect(simulation.departures(of: 1, since: simulation.start).count == 3)
+  }
+
+  @Test func `A leaving speaker is gone immediately when a firewall drops the probes`()
+    throws
+  {
+    var simulation = try cluster(3, seed: 1) { $0.network.dropsKernelProbes = true }
+    simulation.call(1) { stateMachine, now, generator in
+      stateMachine.leave(now: now, using: &generator)
+    }
+    try simulation.run(
+      until: { $0.allHaveVerdict(1) { $0 == .speakerGone } }, within: .milliseconds(400))
+  }
+
+  @Test(arguments: 0..<5) func `A firewall added later causes no verdicts`(seed: Int) throws {
+    var simulation = try cluster(4, seed: seed)
+    simulation.network.dropsKernelProbes = true
+    simulation.run(for: .seconds(600))
+    #expect(simulation.verdictChanges == [])
+  }
+
+  @Test(arguments: 0..<5)
+  func `A node that is isolated for three seconds declares no other node dead`(seed: Int) throws {
+    var simulation = try cluster(4, seed: seed, unreachableTimeout: .zero)
+    simulation.network.partition([0], from: [1, 2, 3])
+    simulation.run(for: .seconds(3))
+    #expect(simulation.nodes[0].stateMachine?.verdicts == [:])
+    for node in 1...3 { #expect(simulation.verdict(of: node, about: 0)?.isDeath == true) }
+    simulation.network.heal()
+    try simulation.run(until: { $0.verdicts.isEmpty }, within: .seconds(5))
+  }
+
+  @Test(arguments: 0..<5)
+  func `A broken path between two nodes causes no verdicts`(seed: Int) throws {
+    var simulation = try cluster(4, seed: seed)
+    simulation.network.partition([0], from: [1])
+    simulation.run(for: .seconds(60))
+    #expect(simulation.verdictChanges == [])
+  }
+
+  @Test(arguments: 0..<5, [Duration.zero, .seconds(3)])
+  func `Two failures within a second are detected`(seed: Int, tolerated: Duration) throws {
+    var simulation = try cluster(5, seed: seed, unreachableTimeout: tolerated)
+    simulation.powerOff(1)
+    simulation.run(for: .milliseconds(150) * seed)
+    simulation.powerOff(2)
+    try simulation.run(
+      until: { $0.allHaveVerdict(1, \.isDeath) && $0.allHaveVerdict(2, \.isDeath) },
+      within: tolerated + .seconds(2)
+    )
+  }
+
+  /// Counts UDP and TCP payload. A heartbeat has 31 bytes and is sent 3.3 times per second.
+  @Test(arguments: [3, 30]) func `Traffic stays below 400 bytes per second`(count: Int) throws {
+    let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))
+    var simulation = try cluster(count, seed: 0, keys: [key])
+    simulation.run(for: .seconds(10))
+    _ = simulation.takeBytesSent()
+    simulation.run(for: .seconds(60))
+    let rate = simulation.takeBytesSent() / count / 60
+    print("gossip with signs of life, \(count) nodes: \(rate) bytes a second and node")
+    #expect(rate < 400)
+  }
+}
+
+extension NodeVerdict {
+  fileprivate var isDeath: Bool { if case .dead = self { true } else { false } }
+  fileprivate var isAbsence: Bool { if case .speakerDown = self { true } else { false } }
+}
+
+extension Simulation {
+  fileprivate mutating func enableKernelProbes(_ index: Int) {
+    call(index) { stateMachine, now, generator in
+      stateMachine.setKernelProbesEnabled(true, now: now, using: &generator)
+    }
+  }
+
+  fileprivate func verdict(of index: Int, about other: Int) -> NodeVerdict? {
+    nodes[index].stateMachine?.verdicts["node\(other)"]
+  }
+
+  /// Whether every other running node has a matching verdict about the given node.
+  fileprivate func allHaveVerdict(_ other: Int, _ predicate: (NodeVerdict) -> Bool) -> Bool {
+    nodes.indices.filter { $0 != other && nodes[$0].power == .running }
+      .allSatisfy { verdict(of: $0, about: other).map(predicate) ?? false }
+  }
+
+  /// The verdicts of all nodes, merged.
+  fileprivate var verdicts: [String: NodeVerdict] {
+    nodes.compactMap { $0.stateMachine?.verdicts }.reduce(into: [:]) {
+      $0.merge($1) { first, _ in first }
+    }
+  }
+
+  /// All changes of verdicts since the last `clearEvents()`.
+  fileprivate var verdictChanges: [MembershipStateMachine.Event] {
+    nodes.flatMap(\.events).map(\.event).filter {
+      if case .verdictChanged = $0 { true } else { false }
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import Layer2
+import Logging
+import NetworkAddresses
+import Testing
+
+@testable import MetalLBSpeaker
+
+@Suite(.timeLimit(.minutes(2))) struct APIServerOutageTests {
+  @Test(
+    .enabled(
+      if: (processEnvironment()["METALLB_TEST_KUBECONFIG"] ?? "").isEmpty,
+      "an external cluster's certificate need not name loopback"))
+  func `Keeps its announcements while the API server is unreachable and then catches up`()
+    async throws
+  {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let server = fixture.cluster.configuration.server
+      try #require(server.hasPrefix("https://localhost:"))
+      let serverPort = try #require(Int(server.split(separator: ":")[2]))
+      let relay = try await Relay(to: serverPort)
+      var configuration = fixture.cluster.configuration
+      configuration.server = "https://localhost:\(relay.port)"
+      let log = WatchFailures()
+      let logger = Logger(label: "speaker") { _ in log }
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], client: APIClient(configuration: configuration), logger: logger
+      ) { speaker in
+        try await speaker.isAnnouncing([fixture.address])
+        let port = relay.port
+        await relay.disconnect()
+        await log.waitForFailure(of: "services")
+        await log.waitForFailure(of: "nodes")
+        #expect(speaker.announcer.current.announced == [fixture.address: .all])
+        #expect(speaker.announcer.current.withdrawals.isEmpty)
+
+        // A change during the outage is picked up afterward.
+        try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
+        let again = try await Relay(port: port, to: serverPort)
+        try await speaker.isAnnouncing([])
+        await again.disconnect()
+      }
+    }
+  }
+}
+
+/// A log handler that records which watches failed.
+private struct WatchFailures: LogHandler {
+  var metadata: Logger.Metadata = [:]
+  var logLevel = Logger.Level.debug
+  private let failures: AsyncStream<String>
+  private let continuation: AsyncStream<String>.Continuation
+
+  init() { (failures, continuation) = AsyncStream.makeStream() }
+
+  subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+    get { metadata[key] }
+    set { metadata[key] = newValue }
+  }
+
+  func log(event: LogEvent) {
+    if event.message == "watch failed", let kind = metadata["kind"] {
+      continuation.yield("\(kind)")
+    }
+  }
+
+  /// Waits for a watch of the given kind to fail. Supports one caller at a time.
+  func waitForFailure(of kind: String) async {
+    for await failed in failures where failed.hasPrefix(kind) { return }
+  }
+}

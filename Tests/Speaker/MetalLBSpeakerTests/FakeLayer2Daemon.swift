@@ -1,0 +1,200 @@
+import Layer2
+import Layer2Transport
+import NetworkAddresses
+import Synchronization
+import Timekeeping
+
+@testable import MetalLBSpeaker
+
+/// A fake backend that records what should be announced instead of sending packets.
+final class FakeLayer2Daemon: Layer2Backend {
+  struct State: Equatable {
+    var announced: [IPAddress: NameSelection] = [:]
+    /// How often each address was withdrawn.
+    var withdrawals: [IPAddress: Int] = [:]
+    /// The options with which each address was last announced.
+    var options: [IPAddress: AnnouncementOptions] = [:]
+    var handovers: [IPAddress: Int] = [:]
+    var watched: Set<IPAddress> = []
+    /// The addresses that are answered on behalf of absent nodes.
+    var assisted: [IPAddress: NodeMACAddresses] = [:]
+    var defenses: [IPAddress: Int] = [:]
+    var peers = Layer2Peers()
+    /// The probes that were requested on the links.
+    var probeRequests: [LinkProbeRequest] = []
+    /// The number of SYN probes that were sent to other nodes.
+    var synProbes = 0
+    var isStopped = false
+
+    /// Whether no operation has been performed on any address.
+    var isUntouched: Bool {
+      var untouched = State()
+      (untouched.peers, untouched.synProbes) = (peers, synProbes)
+      return self == untouched
+    }
+  }
+
+  struct TimeoutError: Error, CustomStringConvertible {
+    var state: State
+    var description: String { "not in time: \(state)" }
+  }
+
+  private struct Waiter {
+    var predicate: @Sendable (State) -> Bool
+    var continuation: AsyncStream<Void>.Continuation
+  }
+
+  let interfaceChanges: AsyncStream<[InterfaceStatus]>
+  private let interfaceContinuation: AsyncStream<[InterfaceStatus]>.Continuation
+  private let shutdown = AsyncStream<Void>.makeStream()
+  let events: AsyncStream<AddressEvent>
+  private let reportContinuation: AsyncStream<AddressEvent>.Continuation
+  /// Whether probes and handovers complete immediately, as on a link without other hosts.
+  private let completesImmediately: Bool
+  private let interfaceStatuses: Mutex<[InterfaceStatus]>
+  private let kernel = Mutex(KernelAddresses())
+  private let state = Mutex(State())
+  private let waiters = Mutex<[Waiter]>([])
+
+  init(interfaces: [String] = ["eth0"], completesImmediately: Bool = true) {
+    self.completesImmediately = completesImmediately
+    (events, reportContinuation) = AsyncStream.makeStream()
+    (interfaceChanges, interfaceContinuation) = AsyncStream.makeStream()
+    interfaceStatuses = Mutex([])
+    setInterfaces(interfaces)
+  }
+
+  func setInterfaces(_ names: [String]) {
+    setInterfaces(
+      names.enumerated().map { index, name in
+        ResponderInterface(index: Int32(index + 1), name: name, macAddress: .zero)
+      }.map { InterfaceStatus(index: $0.index, name: $0.name, usability: .usable($0)) })
+  }
+
+  func setInterfaces(_ statuses: [InterfaceStatus]) {
+    interfaceStatuses.withLock { $0 = statuses }
+    interfaceContinuation.yield(statuses)
+  }
+
+  var interfaces: [InterfaceStatus] { interfaceStatuses.withLock { $0 } }
+
+  var kernelAddresses: KernelAddresses {
+    get { kernel.withLock { $0 } }
+    set {
+      kernel.withLock { $0 = newValue }
+      interfaceContinuation.yield(interfaces)
+    }
+  }
+
+  var current: State { state.withLock { $0 } }
+
+  func announce(
+    _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions
+  ) {
+    let wasProbed = current.options[address]?.probesFirst == true && !completesImmediately
+    change {
+      $0.announced[address] = interfaces
+      $0.options[address] = options
+      $0.watched.remove(address)
+      $0.assisted[address] = nil
+    }
+    if options.probesFirst ? completesImmediately : wasProbed {
+      report(.announcedAfterProbing(address))
+    }
+  }
+
+  func handOver(_ address: IPAddress, within duration: Duration) {
+    change {
+      $0.announced[address] = nil
+      $0.handovers[address, default: 0] += 1
+    }
+    if completesImmediately { report(.handedOver(address, to: nil)) }
+  }
+
+  func watch(_ address: IPAddress, interfaces: NameSelection) {
+    change {
+      $0.announced[address] = nil
+      $0.watched.insert(address)
+    }
+  }
+
+  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses) {
+    change { $0.assisted[address] = owner }
+  }
+
+  func endAssistance(_ address: IPAddress, within duration: Duration) {
+    change { $0.assisted[address] = nil }
+  }
+
+  func defend(_ address: IPAddress) { change { $0.defenses[address, default: 0] += 1 } }
+
+  func setPeers(_ peers: Layer2Peers) { change { $0.peers = peers } }
+
+  /// Delivers a link event to the speaker.
+  func report(_ report: AddressEvent) { reportContinuation.yield(report) }
+
+  func withdraw(_ address: IPAddress) {
+    change {
+      $0.announced[address] = nil
+      $0.watched.remove(address)
+      $0.assisted[address] = nil
+      $0.withdrawals[address, default: 0] += 1
+    }
+  }
+
+  /// The result that every probe returns.
+  let probeResult = Mutex(LinkProbeResult())
+
+  func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
+    guard request.node == nil else {
+      defer { change { $0.synProbes += 1 } }
+      return probeResult.withLock { $0 }
+    }
+    // Do not record the periodic owner checks, which no user requested.
+    if !request.stopsAtFirstReply { change { $0.probeRequests.append(request) } }
+    return probeResult.withLock { $0 }
+  }
+
+  func sentFrames(for addresses: [IPAddress]) -> SentFrameCount {
+    SentFrameCount(replies: 7, gratuitous: 10)
+  }
+
+  /// The frames that `recordedFrames(about:)` returns.
+  let frames = Mutex<[LinkFrame]>([])
+
+  func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] { frames.withLock { $0 } }
+
+  func run() async throws {
+    for await _ in shutdown.stream {}
+    interfaceContinuation.finish()
+    reportContinuation.finish()
+  }
+
+  func stop() {
+    change { $0.isStopped = true }
+    shutdown.continuation.finish()
+  }
+
+  private func change(_ body: (inout State) -> Void) {
+    let state = state.withLock { state in
+      body(&state)
+      return state
+    }
+    for waiter in waiters.withLock({ $0 }) where waiter.predicate(state) {
+      waiter.continuation.finish()
+    }
+  }
+
+  /// Returns once the predicate holds; throws after half a minute.
+  func eventually(_ predicate: @escaping @Sendable (State) -> Bool) async throws {
+    let (stream, continuation) = AsyncStream<Void>.makeStream()
+    waiters.withLock { $0.append(Waiter(predicate: predicate, continuation: continuation)) }
+    if predicate(current) { return }
+    let done = try await TimeSource.system.withTimeout(.seconds(30)) {
+      for await _ in stream {}
+      try Task.checkCancellation()
+      return true
+    }
+    if done == nil { throw TimeoutError(state: current) }
+  }
+}

@@ -1,0 +1,126 @@
+import Announcement
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+@testable import MetalLBSpeaker
+
+/// A fake advertiser that records the calls that it receives.
+final class RecordingAdvertiser: Sendable {
+  enum Call: Hashable {
+    case started
+    case applied(members: Set<String>)
+    /// The Service and the addresses to announce, or nil if it is ineligible.
+    case reconciled(NamespacedName, [String]?)
+    case completedInitialSync
+    case beganShutdown(within: Duration)
+    case finishedShutdown
+    case stopped
+  }
+
+  private let hangs: Bool
+  private let calls = Mutex<[Call]>([])
+  private let stream: AsyncStream<Call>
+  private let continuation: AsyncStream<Call>.Continuation
+  /// The Services that were passed to `review`.
+  let reviews: AsyncStream<NamespacedName>
+  private let reviewContinuation: AsyncStream<NamespacedName>.Continuation
+
+  /// - Parameter hangs: Whether the advertiser blocks forever after its initial sync.
+  init(hangs: Bool = false) {
+    self.hangs = hangs
+    (stream, continuation) = AsyncStream.makeStream()
+    (reviews, reviewContinuation) = AsyncStream.makeStream()
+  }
+
+  var all: [Call] { calls.withLock { $0 } }
+  /// All calls except view updates, which may occur at any time because of other tests' nodes.
+  var ownCalls: [Call] {
+    all.filter {
+      if case .applied = $0 { false } else { true }
+    }
+  }
+
+  /// Waits for the next matching call. Supports a single caller.
+  func wait(for call: Call) async {
+    for await next in stream where next == call { return }
+  }
+
+  private func record(_ call: Call) {
+    calls.withLock { $0.append(call) }
+    continuation.yield(call)
+  }
+
+  private struct Session: ServiceLifecycle.Service {
+    let advertiser: RecordingAdvertiser
+
+    func run() async throws {
+      advertiser.record(.started)
+      try? await gracefulShutdown()
+      advertiser.record(.stopped)
+    }
+  }
+
+  /// The part of the fake that belongs to a running speaker.
+  struct Instance: Advertiser {
+    let protocolName = "recorder"
+    let advertiser: RecordingAdvertiser
+    let queue: WorkQueue<NamespacedName>
+    let tracker: AnnouncementTracker
+
+    static func key(for service: NamespacedName) -> NamespacedName { service }
+
+    var services: [any ServiceLifecycle.Service] { [Session(advertiser: advertiser)] }
+
+    func waitUntilReady() async throws {
+      try await tracker.performInitialSync(of: self)
+      if advertiser.hangs { try await Latch().wait() }
+    }
+
+    func reconcile(_ key: NamespacedName) -> ReconcileResult {
+      tracker.reconcile(key, with: self)
+      return .done
+    }
+
+    func apply(_ view: SpeakerView) { advertiser.record(.applied(members: view.cluster.members)) }
+
+    func reconcile(_ service: ServiceSnapshot, in view: SpeakerView) -> AnnouncementResult {
+      switch service.eligibility {
+      case .success(let eligible):
+        advertiser.record(.reconciled(service.key, eligible.addresses.map(\.description)))
+        return .announced
+      case .failure(let reason):
+        advertiser.record(.reconciled(service.key, nil))
+        return .notAnnounced(.layer2(.ineligible(reason)))
+      }
+    }
+
+    func review(_ service: ServiceSnapshot, in view: SpeakerView) {
+      advertiser.reviewContinuation.yield(service.key)
+    }
+
+    func didCompleteInitialSync() { advertiser.record(.completedInitialSync) }
+
+    func warnings(
+      about configuration: ValidatedConfiguration, labels: [String: String]
+    ) -> [ConfigurationWarning] { [] }
+
+    func respond(
+      to query: SpeakerQuery, about target: QueryTarget?, in view: SpeakerView,
+      into response: inout SpeakerResponse
+    ) {}
+
+    func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
+      advertiser.record(.beganShutdown(within: timeout))
+    }
+
+    func finishShutdown(within timeout: Duration, cause: ShutdownCause) {
+      advertiser.record(.finishedShutdown)
+    }
+  }
+}

@@ -1,0 +1,94 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import MetalLBAPI
+import NetworkAddresses
+import Testing
+
+@testable import MetalLBSpeaker
+
+/// Tests that the speaker keeps announcing at every step while custom resources replace a user's ConfigMap.
+@Suite(.timeLimit(.minutes(2))) struct SpeakerMigrationTests {
+  private static let address = "198.51.100.7"
+
+  private func createConfigMap(_ fixture: SpeakerFixture) async throws {
+    let text = """
+      address-pools:
+      - name: old
+        protocol: layer2
+        addresses: [198.51.100.0/24]
+      - name: other
+        protocol: layer2
+        addresses: [192.0.2.0/24]
+      """
+    _ = try await fixture.client.create(
+      ConfigMap(
+        metadata: ObjectMeta(name: "config", namespace: fixture.namespace), data: ["config": text]))
+  }
+
+  private func createPool(_ name: String, _ addresses: String, _ fixture: SpeakerFixture)
+    async throws
+  {
+    _ = try await fixture.client.create(
+      IPAddressPool(
+        metadata: ObjectMeta(name: name, namespace: fixture.namespace),
+        spec: .init(addresses: [addresses])))
+  }
+
+  private func deleteConfigMap(_ fixture: SpeakerFixture) async throws {
+    try await fixture.client.delete(ConfigMap.self, "config", namespace: fixture.namespace)
+  }
+
+  /// Runs `body` while a speaker announces an address from the ConfigMap's pool, and then checks that the address was
+  /// never withdrawn or handed over.
+  private func check(_ body: (SpeakerFixture) async throws -> Void) async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let address = try #require(IPAddress(Self.address))
+      let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
+      try await fixture.setAddresses([address], of: service)
+      try await createConfigMap(fixture)
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        try await speaker.isAnnouncing([address])
+        try await body(fixture)
+        let state = speaker.announcer.current
+        #expect(Set(state.announced.keys) == [address])
+        #expect(state.withdrawals == [:])
+        #expect(state.handovers == [:])
+      }
+    }
+  }
+
+  /// Waits until the speaker's `ConfigurationState` has this result and its error summary contains `fragment`.
+  private func eventually(
+    _ fixture: SpeakerFixture, _ result: ConfigurationState.ValidationResult,
+    _ fragment: String? = nil
+  ) async throws {
+    _ = try await fixture.state(of: fixture.nodes[0]) { state in
+      state?.status?.result == result
+        && fragment.map { state?.status?.errorSummary?.contains($0) == true } ?? true
+    }
+  }
+
+  @Test func `Announcements continue when the objects are created first`() async throws {
+    try await check { fixture in
+      try await eventually(fixture, "Valid")
+      try await createPool("old", "198.51.100.0-198.51.100.255", fixture)
+      // This pool differs from the ConfigMap, so the result shows when the speaker has seen both pools, and later the
+      // deletion.
+      try await createPool("other", "192.0.2.0/25", fixture)
+      try await eventually(fixture, "Invalid", "192.0.2.0/24")
+      try await deleteConfigMap(fixture)
+      try await eventually(fixture, "Valid")
+    }
+  }
+
+  @Test func `Announcements continue when the ConfigMap is deleted first`() async throws {
+    try await check { fixture in
+      try await deleteConfigMap(fixture)
+      try await eventually(fixture, "Invalid", "metallb convert")
+      try await createPool("old", "198.51.100.0/24", fixture)
+      try await createPool("other", "192.0.2.0/24", fixture)
+      try await eventually(fixture, "Valid")
+    }
+  }
+}

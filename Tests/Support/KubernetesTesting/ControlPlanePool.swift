@@ -1,0 +1,74 @@
+internal import KubernetesClient
+
+/// The API servers of this process: one shared by all tests, and a few for tests that need exclusive access. Each
+/// server starts on first use.
+actor ControlPlanePool {
+  static let shared = ControlPlanePool()
+
+  /// A server that is used by one test at a time.
+  struct Exclusive: Sendable {
+    let plane: ControlPlane
+    fileprivate var baseline: StorageBaseline
+  }
+
+  /// The maximum number of exclusive servers. More would starve each other on machines with few cores.
+  private static let maximumExclusiveServers = 2
+
+  private var sharedStartup: Task<ControlPlane, any Error>?
+  /// The CRD installations on the shared server, keyed by the text of the definitions.
+  private var definitions: [String: Task<Void, any Error>] = [:]
+  private var count = 0
+  private var free: [Exclusive] = []
+  private var waiters: [CheckedContinuation<Void, Never>] = []
+
+  /// Returns the server that tests share. Each test has its own namespace on it.
+  func sharedPlane() async throws -> ControlPlane {
+    // All tests await the same startup task, which must not be canceled along with the first test.
+    let start = sharedStartup ?? Task { try await ControlPlane.start() }
+    sharedStartup = start
+    return try await start.value
+  }
+
+  /// Runs `install` once per text. All callers wait for it to finish.
+  func installOnce(_ text: String, _ install: @escaping @Sendable () async throws -> Void)
+    async throws
+  {
+    let task = definitions[text] ?? Task { try await install() }
+    definitions[text] = task
+    try await task.value
+  }
+
+  /// Returns a server that contains no objects from other tests, waiting until one is available.
+  func acquireExclusive() async throws -> Exclusive {
+    while free.isEmpty, count == Self.maximumExclusiveServers {
+      await withCheckedContinuation { waiters.append($0) }
+    }
+    if let exclusive = free.popLast() { return exclusive }
+    count += 1
+    do {
+      let plane = try await ControlPlane.start()
+      return Exclusive(plane: plane, baseline: try await StorageBaseline(of: plane))
+    } catch {
+      count -= 1
+      wakeNext()
+      throw error
+    }
+  }
+
+  /// Returns a server to the pool and removes what the test left in it.
+  func release(_ exclusive: Exclusive) async {
+    var exclusive = exclusive
+    do {
+      try await exclusive.baseline.restore()
+      free.append(exclusive)
+    } catch {
+      // The next test gets a new server.
+      count -= 1
+    }
+    wakeNext()
+  }
+
+  private func wakeNext() {
+    if !waiters.isEmpty { waiters.removeFirst().resume() }
+  }
+}

@@ -1,0 +1,151 @@
+import KubernetesAPI
+import NetworkAddresses
+
+/// A randomized scenario for a cluster whose speakers record owners.
+///
+/// | Property | When it is checked |
+/// |---|---|
+/// | every address has exactly one owner | ``convergenceTimeout`` after the last event |
+/// | an unowned address goes to a least loaded node (within one, for a batch) | after each isolated event |
+/// | no address moves if its node could keep it | after each isolated event |
+/// | nothing moves and nothing is written | after the cluster has converged |
+package struct OwnershipScenario {
+  package static let convergenceTimeout = Duration.seconds(15)
+
+  private enum Event: CaseIterable {
+    case crash, leave, returning, drain, undrain, service, services, several, removal, restart
+  }
+
+  private let seed: UInt64
+  private var simulation: OwnershipSimulation
+  private var log: [String] = []
+
+  private init(seed: UInt64) {
+    self.seed = seed
+    simulation = OwnershipSimulation(nodes: 2 + Int(seed % 5), seed: seed)
+  }
+
+  /// Runs the scenario for a seed and returns the number of moves and writes.
+  package static func run(seed: UInt64) throws -> (moves: Int, writes: Int) {
+    var scenario = OwnershipScenario(seed: seed)
+    try scenario.run()
+    return (scenario.simulation.moves.count, scenario.simulation.writes)
+  }
+
+  private mutating func run() throws {
+    for node in simulation.nodes.indices { simulation.boot(node) }
+    for _ in 0..<Int.random(in: 1...12, using: &simulation.generator) { simulation.addService() }
+    try settle()
+    for _ in 0..<Int.random(in: 3...8, using: &simulation.generator) {
+      if Int.random(in: 0..<4, using: &simulation.generator) == 0 {
+        // Several events overlap, so only the final state is checked.
+        for _ in 0..<3 {
+          injectEvent()
+          simulation.run(for: simulation.milliseconds(0...800))
+        }
+        try settle()
+      } else {
+        try injectIsolatedEvent()
+      }
+    }
+    // Wait until all speakers are settled and the records of dead nodes have been removed.
+    simulation.run(for: .seconds(120))
+    let (moves, writes) = (simulation.moves.count, simulation.writes)
+    simulation.run(for: .seconds(120))
+    guard simulation.moves.count == moves, simulation.writes == writes else {
+      throw violation("does not rest: \(simulation.moves.dropFirst(moves))")
+    }
+    try settle()
+  }
+
+  private mutating func injectIsolatedEvent() throws {
+    // Wait until no speaker is new, so that all nodes are treated equally.
+    simulation.run(for: .seconds(75))
+    let (owners, moves) = (owners, simulation.moves.count)
+    let event = injectEvent()
+    try settle()
+    let undrained = simulation.alive.filter { !simulation.drained.contains($0) }
+    let candidates = Set(undrained.isEmpty ? simulation.alive : undrained)
+    let fewest = candidates.compactMap { simulation.loads[$0] }.min() ?? 0
+    let newMoves = simulation.moves.dropFirst(moves)
+    // Spreading the addresses of one Service can keep other addresses from going to the least loaded node.
+    let isPlain = !newMoves.contains { isSpread($0.address) }
+    // Speakers receive new Services one at a time and decide on each immediately.
+    let tolerance = event == .services ? 2 : 1
+    // An address returns to its node after the node restarts.
+    for move in newMoves where owners[move.address] != move.node {
+      if let owner = owners[move.address], candidates.contains(owner) {
+        // Two addresses of one Service move to separate nodes when possible.
+        guard sharesNodeWithSibling(move.address, owners) else {
+          throw violation("\(move.address) left node\(owner) without a cause")
+        }
+      } else if isPlain, simulation.loads[move.node, default: 0] > fewest + tolerance {
+        throw violation("\(move.address) went to node\(move.node), which had more than others")
+      }
+    }
+  }
+
+  private var owners: [IPAddress: Int] {
+    var owners: [IPAddress: Int] = [:]
+    for address in simulation.services.values.joined() {
+      owners[address] = simulation.owners(of: address).first
+    }
+    return owners
+  }
+
+  private func isSpread(_ address: IPAddress) -> Bool {
+    simulation.services.values.contains { $0.count > 1 && $0.contains(address) }
+  }
+
+  private func sharesNodeWithSibling(_ address: IPAddress, _ owners: [IPAddress: Int]) -> Bool {
+    simulation.services.values.contains { addresses in
+      addresses.contains(address) && addresses.count { owners[$0] == owners[address] } > 1
+    }
+  }
+
+  @discardableResult
+  private mutating func injectEvent() -> Event {
+    let event = Event.allCases.randomElement(using: &simulation.generator) ?? .crash
+    let node = Int.random(in: simulation.nodes.indices, using: &simulation.generator)
+    log.append("\(simulation.elapsed): \(event) of node\(node)")
+    switch event {
+    case .crash, .leave:
+      guard simulation.alive.count > 1 else { return event }
+      simulation.stop(node, gracefully: event == .leave)
+    case .returning: simulation.boot(node)
+    case .drain: simulation.setDrained(node, true)
+    case .undrain: simulation.setDrained(node, false)
+    case .service: simulation.addService()
+    case .services: for _ in 0..<5 { simulation.addService() }
+    case .several: simulation.addService(addresses: 3)
+    case .removal:
+      if let name = simulation.services.keys.sorted().randomElement(using: &simulation.generator) {
+        simulation.removeService(name)
+      }
+    case .restart: restartAll()
+    }
+    return event
+  }
+
+  /// Stops all speakers at the same time and restarts them one by one. Every address should stay on its node.
+  private mutating func restartAll() {
+    let alive = simulation.alive
+    for node in alive { simulation.stop(node, gracefully: false) }
+    for node in alive.shuffled(using: &simulation.generator) {
+      simulation.run(for: simulation.milliseconds(0...1000))
+      simulation.boot(node)
+    }
+  }
+
+  private mutating func settle() throws {
+    simulation.run(for: Self.convergenceTimeout)
+    for address in simulation.services.values.joined() {
+      let owners = simulation.owners(of: address)
+      guard owners.count == 1 else { throw violation("\(address) is announced by nodes \(owners)") }
+    }
+  }
+
+  private func violation(_ message: String) -> FaultScenario.Violation {
+    FaultScenario.Violation(seed: seed, message: "\(simulation.elapsed): \(message)", faults: log)
+  }
+}

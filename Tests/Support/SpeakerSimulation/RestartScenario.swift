@@ -1,0 +1,141 @@
+import Membership
+import NetworkAddresses
+import SeededRandomness
+
+/// A randomized scenario in which speakers restart and crash and nodes lose power, often at the same time. One node
+/// stays up.
+///
+/// | Property of graceful restart | Limit |
+/// |---|---|
+/// | longest time an address is unanswered | ``failoverLimit``, or the time without graceful restart plus ``tolerance`` |
+/// | longest time replies point to two nodes for one address | ``takeoverLimit`` |
+/// | each address has one owner, and the client sends to it | at the end |
+package struct RestartScenario {
+  private enum Fault: CaseIterable {
+    case terminate, kill, powerCut
+  }
+
+  /// A fault on a node, or the node's next start if `fault` is nil.
+  private struct Event {
+    var time: Duration
+    var node: Int
+    var fault: Fault?
+  }
+
+  /// The longest time for which a condition has held for any address.
+  private struct LongestDuration {
+    private var current: [IPAddress: Duration] = [:]
+    private(set) var longest = Duration.zero
+
+    mutating func record(_ holds: Bool, for address: IPAddress) {
+      current[address] = holds ? current[address, default: .zero] + RestartScenario.tick : nil
+      longest = max(longest, current[address] ?? .zero)
+    }
+  }
+
+  private static let tick = Duration.milliseconds(20)
+  /// A speaker that has just started relies on gossip for failure detection, and gossip probes in a different order in
+  /// each run.
+  private static let tolerance = MemberlistParameters.lan.probeInterval
+  /// The former owner answers until it sees the next owner, for at most 3 seconds.
+  private static let takeoverLimit = Duration.milliseconds(3200)
+  /// The longest time from the last start to one owner for each address.
+  private static let recoveryTimeout = Duration.seconds(25)
+
+  private let seed: UInt64
+  private let nodes: Int
+  private var parameters = MemberlistParameters.lan
+  private var events: [Event] = []
+
+  private init(seed: UInt64) {
+    self.seed = seed
+    // Half of the scenarios use the timing of `nodeFailure: Fast`.
+    if seed % 2 == 0 { parameters.unreachableTimeout = .zero }
+    var generator = SeededGenerator(seed: seed ^ 0x11fe)
+    nodes = .random(in: 2...5, using: &generator)
+    var time = Duration.zero
+    var starts = Array(repeating: Duration.zero, count: nodes)
+    for _ in 0..<Int.random(in: 1...4, using: &generator) {
+      let node = Int.random(in: 1..<nodes, using: &generator)
+      time = max(time, starts[node]) + .milliseconds(Int.random(in: 50...6000, using: &generator))
+      starts[node] = time + .milliseconds(Int.random(in: 2500...15_000, using: &generator))
+      events += [
+        Event(time: time, node: node, fault: Fault.allCases.randomElement(using: &generator)),
+        Event(time: starts[node], node: node),
+      ]
+    }
+    events.sort { $0.time < $1.time }
+  }
+
+  private var failoverLimit: Duration { parameters.unreachableTimeout + .seconds(1) }
+
+  /// - Throws: ``FaultScenario/Violation``
+  package static func run(seed: UInt64) throws {
+    let scenario = RestartScenario(seed: seed)
+    let now = try scenario.run(usesGracefulRestart: true)
+    if now.silence > scenario.failoverLimit,
+      case let before = try scenario.run(usesGracefulRestart: false),
+      now.silence > before.silence + tolerance
+    {
+      throw scenario.violation(
+        "no answer for \(now.silence), and \(before.silence) in upstream's way")
+    }
+    guard now.ambiguity <= takeoverLimit else {
+      throw scenario.violation("two nodes were named for \(now.ambiguity)")
+    }
+  }
+
+  private func run(usesGracefulRestart: Bool) throws -> (silence: Duration, ambiguity: Duration) {
+    var simulation = try SpeakerSimulation(
+      nodes: nodes, services: 6, parameters: parameters, usesGracefulRestart: usesGracefulRestart,
+      seed: seed)
+    for node in 0..<nodes { try simulation.boot(node) }
+    simulation.run(for: .seconds(5))
+    let start = simulation.now
+    let addresses = simulation.services.values.map(\.address)
+    var (outage, ambiguity) = (LongestDuration(), LongestDuration())
+    var (revision, named) = (-1, [Int]())
+    func watch(until time: Duration) {
+      while simulation.now < start + time {
+        simulation.run(for: Self.tick)
+        if revision != simulation.revision {
+          revision = simulation.revision
+          named = addresses.map { simulation.nodesInReplies(for: $0).count }
+        }
+        for (address, count) in zip(addresses, named) {
+          outage.record(count == 0, for: address)
+          ambiguity.record(count > 1, for: address)
+        }
+      }
+    }
+    for event in events {
+      watch(until: event.time)
+      switch event.fault {
+      // With graceful restart, other speakers answer on this speaker's behalf, so it does not wait for a handover.
+      case .terminate:
+        simulation.terminate(
+          event.node, after: usesGracefulRestart ? .milliseconds(300) : .seconds(2))
+      case .kill: simulation.kill(event.node)
+      case .powerCut: simulation.cutPower(event.node)
+      case nil: try simulation.boot(event.node)
+      }
+    }
+    let end = simulation.now + Self.recoveryTimeout
+    repeat {
+      guard simulation.now < end else {
+        throw violation("at the end: \(simulation.ownershipSummary)")
+      }
+      watch(until: simulation.now - start + .seconds(5))
+    } while !simulation.hasExpectedOwners
+      || addresses.contains(where: {
+        simulation.nodeCachedByClient(for: $0) != simulation.owners(of: $0).first
+      })
+    return (outage.longest, ambiguity.longest)
+  }
+
+  private func violation(_ message: String) -> FaultScenario.Violation {
+    FaultScenario.Violation(
+      seed: seed, message: "\(nodes) nodes restart: \(message)",
+      faults: events.map { "\($0.time): \($0.fault.map { "\($0)" } ?? "start") of node\($0.node)" })
+  }
+}
