@@ -6,11 +6,6 @@ package enum BFDSessionState: UInt8, Hashable, Sendable, CaseIterable {
   /// This end receives packets from the peer, but the peer has not yet confirmed that it receives packets too.
   case initialize = 2
   case up = 3
-
-  /// Creates a state from the 2-bit field of a packet.
-  init(bits: UInt8) {
-    self = Self(rawValue: bits & 3) ?? .adminDown
-  }
 }
 
 /// The reason why a session left the Up state (RFC 5880 §4.1). Unassigned values are preserved when decoding.
@@ -51,23 +46,6 @@ extension BFDSessionState: CustomStringConvertible {
     case .down: "Down"
     case .initialize: "Init"
     case .up: "Up"
-    }
-  }
-}
-
-extension Diagnostic: CustomStringConvertible {
-  package var description: String {
-    switch self {
-    case .none: "no diagnostic"
-    case .detectionTimeExpired: "control detection time expired"
-    case .echoFailed: "echo function failed"
-    case .neighborSignaledDown: "neighbor signaled session down"
-    case .forwardingPlaneReset: "forwarding plane reset"
-    case .pathDown: "path down"
-    case .concatenatedPathDown: "concatenated path down"
-    case .administrativelyDown: "administratively down"
-    case .reverseConcatenatedPathDown: "reverse concatenated path down"
-    default: "diagnostic \(rawValue)"
     }
   }
 }

@@ -5,9 +5,9 @@ package import NetworkAddresses
 /// BFD (RFC 5880) exchanges small packets to detect within milliseconds that the path to or from a neighbor has failed,
 /// over one hop (RFC 5881) or several (RFC 5883).
 ///
-/// The table has no sockets and no clock. `BFDTransport` passes in settings, packets and the current time, performs the
+/// This type has no sockets and no clock. `BFDTransport` passes in settings, packets and the current time, performs the
 /// resulting ``Action``s, and calls ``advance(now:using:into:)`` at ``deadline``. Each ``Session`` implements the RFC's
-/// state machine, and the table dispatches packets to sessions.
+/// state machine, and this type dispatches packets to sessions.
 ///
 /// Interoperating with real routers requires three additions to the RFCs (see `Session` and `SessionTiming`): a shorter
 /// interval applies to a running timer immediately, the peer gets extra time to do the same, and a session that is down
@@ -23,7 +23,8 @@ package struct BFDStateMachine: Sendable {
   private var slotsByKey: [SessionKey: Int] = [:]
   private var slotsByDiscriminator: [UInt32: Int] = [:]
   private var slotsByPeer: [IPAddress: [Int]] = [:]
-  private var interfaces: [String: Int32] = [:]
+  /// The interface indices by name. A session that specifies an interface accepts packets only from that interface.
+  package var interfaces: [String: Int32] = [:]
 
   /// The number of dropped packets by reason.
   package private(set) var dropCounts: [DropReason: Int] = [:]
@@ -67,12 +68,6 @@ package struct BFDStateMachine: Sendable {
   /// The time at which ``advance(now:using:into:)`` must be called next, or nil if no timer is running.
   package var deadline: Instant? { deadlines.first?.due }
 
-  /// Sets the interface indices by name. A session that specifies an interface accepts packets only from that
-  /// interface.
-  package mutating func setInterfaces(_ interfaces: [String: Int32]) {
-    self.interfaces = interfaces
-  }
-
   // MARK: Sessions
 
   /// Replaces the settings of all sessions. If several have the same key, the first is used.
@@ -99,7 +94,7 @@ package struct BFDStateMachine: Sendable {
     }
   }
 
-  /// Shuts down all sessions. Each peer is sent AdminDown three times within 100 ms, after which the table is empty.
+  /// Shuts down all sessions. Each peer is sent AdminDown three times within 100 ms, after which no sessions remain.
   package mutating func shutDown(
     now: Instant, using generator: inout some RandomNumberGenerator, into actions: inout [Action]
   ) {
@@ -138,7 +133,7 @@ package struct BFDStateMachine: Sendable {
     actions.append(.close(session: session.localDiscr))
   }
 
-  /// Updates the table after each change of a session.
+  /// Updates the deadline of a session that changed, or removes the session if it has shut down.
   private mutating func updateDeadline(of slot: Int, into actions: inout [Action]) {
     guard let session = sessions[slot]?.session else { return }
     if session.isShutDown {
@@ -258,8 +253,12 @@ package struct BFDStateMachine: Sendable {
 
   /// The status of all sessions, sorted by peer.
   package var statuses: [SessionStatus] {
-    sessions.compactMap { entry in
-      entry.map { SessionStatus($0.session, lastDrop: $0.lastDrop) }
+    sessions.compactMap(\.self).map { entry in
+      let session = entry.session
+      return SessionStatus(
+        key: session.settings.key, kind: session.kind, state: session.sessionState,
+        stateChangedAt: session.stateChangedAt, diagnostic: session.localDiag,
+        detectionTime: session.detectionTime, counters: session.counters, lastDrop: entry.lastDrop)
     }.sorted { $0.key.peer < $1.key.peer }
   }
 
@@ -270,14 +269,5 @@ package struct BFDStateMachine: Sendable {
   /// The index of the interface on which the last packet of the peer arrived.
   package func interface(of discriminator: UInt32) -> Int32? {
     slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.interface }
-  }
-}
-
-extension SessionStatus {
-  fileprivate init(_ session: Session, lastDrop: Drop?) {
-    self.init(
-      key: session.settings.key, kind: session.kind, state: session.sessionState,
-      stateChangedAt: session.stateChangedAt, diagnostic: session.localDiag,
-      detectionTime: session.detectionTime, counters: session.counters, lastDrop: lastDrop)
   }
 }

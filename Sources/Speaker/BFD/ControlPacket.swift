@@ -10,47 +10,30 @@
 ///
 /// Intervals are in microseconds.
 package struct ControlPacket: Hashable, Sendable {
-  package var diagnostic: Diagnostic
+  package var diagnostic = Diagnostic.none
   package var state: BFDSessionState
   /// Asks the peer for a packet with ``isFinal``.
-  package var isPoll: Bool
-  package var isFinal: Bool
+  package var isPoll = false
+  package var isFinal = false
   /// Whether BFD keeps running while the control plane restarts.
-  package var isControlPlaneIndependent: Bool
+  package var isControlPlaneIndependent = false
   /// Asks the peer to stop periodic packets and only respond to polls.
-  package var isDemand: Bool
-  package var detectMult: UInt8
+  package var isDemand = false
+  package var detectMult: UInt8 = 3
   package var myDiscr: UInt32
   package var yourDiscr: UInt32
-  package var desiredMinTxInterval: UInt32
+  package var desiredMinTxInterval: UInt32 = 1_000_000
   /// 0 asks for no periodic packets.
-  package var requiredMinRxInterval: UInt32
+  package var requiredMinRxInterval: UInt32 = 1_000_000
   /// 0 means no support for echo packets.
-  package var requiredMinEchoRxInterval: UInt32
-
-  package init(
-    diagnostic: Diagnostic = .none, state: BFDSessionState, isPoll: Bool = false,
-    isFinal: Bool = false, isControlPlaneIndependent: Bool = false, isDemand: Bool = false,
-    detectMult: UInt8 = 3, myDiscr: UInt32, yourDiscr: UInt32,
-    desiredMinTxInterval: UInt32 = 1_000_000, requiredMinRxInterval: UInt32 = 1_000_000,
-    requiredMinEchoRxInterval: UInt32 = 0
-  ) {
-    self.diagnostic = diagnostic
-    self.state = state
-    self.isPoll = isPoll
-    self.isFinal = isFinal
-    self.isControlPlaneIndependent = isControlPlaneIndependent
-    self.isDemand = isDemand
-    self.detectMult = detectMult
-    self.myDiscr = myDiscr
-    self.yourDiscr = yourDiscr
-    self.desiredMinTxInterval = desiredMinTxInterval
-    self.requiredMinRxInterval = requiredMinRxInterval
-    self.requiredMinEchoRxInterval = requiredMinEchoRxInterval
-  }
+  package var requiredMinEchoRxInterval: UInt32 = 0
 
   package static let length = 24
+}
 
+// MARK: - Codec
+
+extension ControlPacket {
   private enum Flag {
     static let poll: UInt8 = 0x20
     static let final: UInt8 = 0x10
@@ -74,7 +57,7 @@ package struct ControlPacket: Hashable, Sendable {
     // Authentication is not supported.
     guard flags & Flag.authentication == 0 else { throw .authentication }
     diagnostic = Diagnostic(rawValue: UInt8(truncatingIfNeeded: head >> 24 & 0x1f))
-    state = BFDSessionState(bits: flags >> 6)
+    state = BFDSessionState(rawValue: flags >> 6) ?? .adminDown
     isPoll = flags & Flag.poll != 0
     isFinal = flags & Flag.final != 0
     isControlPlaneIndependent = flags & Flag.controlPlaneIndependent != 0

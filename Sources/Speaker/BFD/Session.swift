@@ -265,7 +265,7 @@ struct Session: Sendable {
     case .up: counters.upEvents += 1
     case .down: counters.downEvents += 1
     }
-    actions.append(.report(SessionTransition(settings.key, event)))
+    actions.append(.report(SessionTransition(key: settings.key, event: event)))
   }
 
   // MARK: Echoes

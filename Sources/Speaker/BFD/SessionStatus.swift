@@ -35,10 +35,5 @@ package struct SessionStatus: Hashable, Sendable {
     package var reason: DropReason
     /// The TTL or hop limit of the packet.
     package var timeToLive: Int32
-
-    package init(reason: DropReason, timeToLive: Int32) {
-      self.reason = reason
-      self.timeToLive = timeToLive
-    }
   }
 }

@@ -7,11 +7,6 @@ package struct SessionTransition: Hashable, Sendable {
     case up
     case down(DownReason)
   }
-
-  package init(_ key: SessionKey, _ event: Event) {
-    self.key = key
-    self.event = event
-  }
 }
 
 /// The reason why a session went down.

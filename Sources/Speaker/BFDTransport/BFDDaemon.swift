@@ -7,8 +7,9 @@ import Synchronization
 
 /// Monitors the paths to peers with BFD and reports when they fail.
 ///
-/// `BFDStateMachine` implements the protocol. A dedicated thread, ``BFDEventLoop``, owns the table and all sockets, so that
-/// no other work in the process delays a packet. Callers store their requests under a lock and wake the thread.
+/// `BFDStateMachine` implements the protocol. A dedicated thread, ``BFDEventLoop``, owns the state machine and all
+/// sockets, so that no other work in the process delays a packet. Callers store their requests under a lock and wake
+/// the thread.
 package final class BFDDaemon: Service {
   package struct Configuration: Sendable {
     /// The network namespace of the sessions. Defaults to the namespace of the process.
@@ -45,7 +46,7 @@ package final class BFDDaemon: Service {
   let configuration: Configuration
   private let logger: Logger
   private let metricsFactory: any MetricsFactory
-  let reportContinuation: AsyncStream<SessionTransition>.Continuation
+  let transitionContinuation: AsyncStream<SessionTransition>.Continuation
   let eventContinuation: AsyncStream<BFDEvent>.Continuation
   private let events: AsyncStream<BFDEvent>
   let socketErrorContinuation: AsyncStream<Void>.Continuation
@@ -55,10 +56,10 @@ package final class BFDDaemon: Service {
   /// The stream supports one consumer and finishes when ``run()`` returns.
   package let socketErrorChanges: AsyncStream<Void>
 
-  /// Reports of sessions that came up or went down.
+  /// The transitions of sessions that came up or went down.
   ///
-  /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest reports if the consumer
-  /// falls thousands behind. ``statuses`` always has the current state.
+  /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest transitions if the
+  /// consumer falls thousands behind. ``statuses`` always has the current state.
   package let transitions: AsyncStream<SessionTransition>
 
   /// Creates the daemon. Throws if the process is out of file descriptors.
@@ -70,7 +71,7 @@ package final class BFDDaemon: Service {
     self.logger = logger
     self.metricsFactory = metricsFactory
     signal = try ThreadSignal()
-    (transitions, reportContinuation) = AsyncStream.makeStream(
+    (transitions, transitionContinuation) = AsyncStream.makeStream(
       bufferingPolicy: .bufferingNewest(4096))
     (socketErrorChanges, socketErrorContinuation) = AsyncStream.makeStream(
       bufferingPolicy: .bufferingNewest(1))
@@ -105,7 +106,8 @@ package final class BFDDaemon: Service {
     }
   }
 
-  /// Runs until ``remove(_:)`` is called, the task is canceled, or a graceful shutdown sends AdminDown. Call it only once.
+  /// Runs until ``shutDown(_:)`` is called, the task is canceled, or a graceful shutdown sends AdminDown. Call it only
+  /// once.
   ///
   /// Throws only if the thread cannot start. Socket errors are counted and do not stop the daemon.
   package func run() async throws {
@@ -120,8 +122,8 @@ package final class BFDDaemon: Service {
           ) { try BFDEventLoop(self).run() }
         }
         group.addTask { [self] in
-          var observer = BFDObserver(logger: logger, metricsFactory: metricsFactory)
-          for await event in events { observer.handle(event) }
+          var recorder = BFDEventRecorder(logger: logger, metricsFactory: metricsFactory)
+          for await event in events { recorder.handle(event) }
         }
         try await group.waitForAll()
       }
@@ -132,7 +134,7 @@ package final class BFDDaemon: Service {
   }
 
   private func finish() {
-    reportContinuation.finish()
+    transitionContinuation.finish()
     socketErrorContinuation.finish()
     let waiters = state.withLock { state in
       state.isRunning = false

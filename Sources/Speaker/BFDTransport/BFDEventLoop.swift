@@ -5,7 +5,8 @@ import Synchronization
 
 /// The thread of a ``BFDDaemon``, which owns the sessions and their sockets.
 ///
-/// It blocks only to wait for packets, requests and the next deadline. ``BFDObserver`` writes the logs and metrics.
+/// It blocks only to wait for packets, requests and the next deadline. ``BFDEventRecorder`` writes the logs and
+/// metrics.
 final class BFDEventLoop {
   private let daemon: BFDDaemon
   private let poller: Poller
@@ -95,7 +96,7 @@ final class BFDEventLoop {
     for name in Set(settings.compactMap(\.key.interface)) {
       interfaces[name] = NetworkInterface.index(of: name)
     }
-    stateMachine.setInterfaces(interfaces)
+    stateMachine.interfaces = interfaces
     sockets.listen(
       for: settings.map(\.key), portReuseDelay: daemon.configuration.portReuseDelay, now: now,
       poller)
@@ -135,12 +136,12 @@ final class BFDEventLoop {
       let now = ContinuousClock.now
       for index in 0..<received.count {
         guard let origin = received.metadata(at: index) else { continue }
-        let arrival = BFDStateMachine.PacketMetadata(
+        let metadata = BFDStateMachine.PacketMetadata(
           source: origin.source.address, destination: origin.destination,
           kind: listener.key.kind, interface: origin.interfaceIndex, timeToLive: origin.timeToLive,
           vrf: listener.key.vrf)
         stateMachine.receive(
-          received.bytes(at: index), arrival, now: now, using: &generator, into: &actions)
+          received.bytes(at: index), metadata, now: now, using: &generator, into: &actions)
       }
     } while received.isFull
   }
@@ -162,19 +163,19 @@ final class BFDEventLoop {
           continue
         }
         stateMachine.echoSendFailed(session: session)
-      case .report(let report):
-        transitions.append(report)
+      case .report(let transition):
+        transitions.append(transition)
       case .close(let session):
         sockets.close(session)
       }
     }
     actions.removeAll(keepingCapacity: true)
     guard !transitions.isEmpty else { return }
-    // The states are published first, so that they match the reports.
+    // The states are published first, so that they match the transitions.
     publishStatuses()
-    for report in transitions {
-      daemon.reportContinuation.yield(report)
-      daemon.eventContinuation.yield(.report(report))
+    for transition in transitions {
+      daemon.transitionContinuation.yield(transition)
+      daemon.eventContinuation.yield(.transition(transition))
     }
   }
 

@@ -56,8 +56,8 @@ struct ControlSockets {
   /// Opens the listeners that the sessions need and closes all others. Both kinds are opened, since a peer may use
   /// either.
   ///
-  /// - Parameter portReuseDelay: How long a port that another process was using must stay free before it is bound. A routing
-  ///   daemon that restarts needs its port back.
+  /// - Parameter portReuseDelay: How long a port that another process was using must stay free before it is bound. A
+  ///   routing daemon that restarts needs its port back.
   mutating func listen(
     for sessions: [SessionKey], portReuseDelay: Duration, now: ContinuousClock.Instant,
     _ poller: borrowing Poller
@@ -108,14 +108,12 @@ struct ControlSockets {
   mutating func send(
     _ packet: ControlPacket, session: UInt32, key: SessionKey?, kind: SessionKind
   ) {
-    if let sender = senders[session] {
-      sender.send(packet, kind)
-    } else if let key {
+    if senders[session] == nil, let key {
       let sender = Sender(key)
       senders[session] = sender
       sendersByKey[key] = sender
-      sender.send(packet, kind)
     }
+    senders[session]?.send(packet, kind)
   }
 
   mutating func close(_ session: UInt32) {
@@ -183,12 +181,12 @@ private final class Sender {
 
   private func open() throws(LinuxError) -> SocketBox {
     let scope = key.interface.flatMap { NetworkInterface.index(of: $0) } ?? 0
-    let any: IPAddress = key.peer.family == .ipv4 ? .v4(.unspecified) : .v6(.unspecified)
+    let unspecified: IPAddress = key.peer.family == .ipv4 ? .v4(.unspecified) : .v6(.unspecified)
     while true {
       do throws(LinuxError) {
         return SocketBox(
           try DatagramSocket(
-            on: TransportAddress(key.local ?? any, port: port, scopeID: scope),
+            on: TransportAddress(key.local ?? unspecified, port: port, scopeID: scope),
             device: key.interface ?? key.vrf), scope: scope)
       } catch {
         guard error.isAddressInUse else { throw error }

@@ -2,8 +2,8 @@ import BFD
 import LinuxNetwork
 import NetworkAddresses
 
-/// Sends and receives echo packets as complete frames on the interfaces that lead to the peers. The MAC addresses are
-/// taken from the peers' Control packets.
+/// Sends and receives echo packets as complete frames on the interfaces through which the peers are reached. The MAC
+/// addresses are taken from the peers' Control packets.
 struct EchoSockets {
   private struct Key: Hashable {
     var interface: Int32

@@ -2,24 +2,24 @@ import NetworkAddresses
 
 /// The routes advertised to one peer (Adj-RIB-Out, RFC 4271 §3.2), and the prefixes that may need a new UPDATE.
 ///
-/// A change only marks a prefix. When the connection can accept more bytes, the desired route of each marked prefix is
-/// compared with the advertised route. As a result, only the latest state is sent, and a slow peer costs one mark per
-/// prefix no matter how often the prefix changes.
+/// A change only marks a prefix as dirty. When the connection can accept more bytes, the desired route of each dirty
+/// prefix is compared with the advertised route. As a result, only the latest state is sent, and a slow peer costs one
+/// entry per prefix no matter how often the prefix changes.
 struct AdjRIBOut: Sendable {
   typealias Slot = RouteTable.Slot
 
   /// The state of one prefix for this peer.
   private struct PrefixState: Sendable {
-    /// The ID of the advertised attributes plus 1. It is 0 if the peer has no route, and ``needsResend`` if the route must
-    /// be resent.
+    /// The ID of the advertised attributes plus 1. It is 0 if the peer has no route, and ``needsResend`` if the route
+    /// must be resent.
     var sent: UInt32 = 0
     var isDirty = false
   }
 
-  /// Indexed by slot. The array extends only to the highest slot that has been marked.
+  /// Indexed by slot. The array extends only to the highest slot that has been dirty.
   private var prefixStates: [PrefixState] = []
   private var dirtySlots: [Slot] = []
-  /// The number of ``dirtySlots`` prefixes that are already handled.
+  /// The index of the first entry in ``dirtySlots`` that has not been handled.
   private var nextDirtyIndex = 0
   private(set) var announcedCount = 0
   /// Whether each selection contains the peer.
@@ -44,7 +44,7 @@ struct AdjRIBOut: Sendable {
     return sent == 0 || sent == Self.needsResend ? nil : sent - 1
   }
 
-  /// Whether the slot is advertised or marked.
+  /// Whether the slot is advertised or dirty.
   func references(_ slot: Slot) -> Bool {
     Int(slot) < prefixStates.count
       && (prefixStates[Int(slot)].sent != 0 || prefixStates[Int(slot)].isDirty)
@@ -54,7 +54,7 @@ struct AdjRIBOut: Sendable {
     Set(prefixStates.lazy.map(\.sent).filter { $0 != 0 && $0 != Self.needsResend }.map { $0 - 1 })
   }
 
-  // MARK: Marks
+  // MARK: Dirty prefixes
 
   mutating func markDirty(_ slots: [Slot]) {
     for slot in slots { markDirty(slot) }
@@ -64,7 +64,7 @@ struct AdjRIBOut: Sendable {
     for slot in 0..<Slot(table.slotCount) { markDirty(slot) }
   }
 
-  /// Marks all prefixes after the peer was renamed, because routes select peers by name.
+  /// Marks all prefixes as dirty after the peer was renamed, because routes select peers by name.
   mutating func reevaluateSelections(in table: RouteTable) {
     matchingSelections = []
     markAllDirty(in: table)
@@ -104,7 +104,7 @@ struct AdjRIBOut: Sendable {
     fileprivate var size = 0
     private var groupIndices: [UInt64: Int] = [:]
     /// The group of the previous prefix, cached because the next prefix usually belongs to the same group.
-    private var lastGroup: (key: UInt64, place: Int)?
+    private var lastGroup: (key: UInt64, index: Int)?
 
     fileprivate mutating func announce(
       _ prefix: CIDRBlock, _ slot: Slot, _ attributes: RouteTable.AttributesID
@@ -112,7 +112,7 @@ struct AdjRIBOut: Sendable {
       let key = UInt64(attributes) << 1 | (prefix.family == .ipv4 ? 0 : 1)
       let groupIndex: Int
       if let lastGroup, lastGroup.key == key {
-        groupIndex = lastGroup.place
+        groupIndex = lastGroup.index
       } else if let known = groupIndices[key] {
         groupIndex = known
       } else {
@@ -134,7 +134,7 @@ struct AdjRIBOut: Sendable {
     }
   }
 
-  /// Dequeues marked prefixes until their messages need about `size` bytes. Prefixes that are up to date do not count.
+  /// Dequeues dirty prefixes until their messages need about `size` bytes. Prefixes that are up to date do not count.
   ///
   /// - Parameters:
   ///   - name: The name of the peer.

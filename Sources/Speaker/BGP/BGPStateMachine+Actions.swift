@@ -1,12 +1,12 @@
 extension BGPStateMachine {
-  /// An action that the I/O shell must perform. Actions must be performed in order.
+  /// An action that the transport must perform. Actions must be performed in order.
   package enum Action: Sendable, Hashable {
     /// Initiate a connection, then call ``connected(_:_:now:)`` or ``closed(_:_:now:)``.
     case connect(ConnectionID, PeerSettings)
     /// Write the bytes, then call ``sent(_:on:now:)`` once the kernel has accepted them.
     case send([UInt8], on: ConnectionID)
-    /// Close the connection (FIN) after all pending bytes are written. The shell does not report this close to the
-    /// engine.
+    /// Close the connection (FIN) after all pending bytes are written. The transport does not report this close to the
+    /// state machine.
     case close(ConnectionID)
     /// Call ``timerFired(_:now:)`` after a random delay in the range. The jitter keeps speakers from synchronizing. If
     /// the timer is already running, it is replaced.
@@ -15,7 +15,7 @@ extension BGPStateMachine {
     case report(PeerReport)
   }
 
-  /// The engine's timers. The first four are defined in RFC 4271 §8.1.3.
+  /// The state machine's timers. The first four are defined in RFC 4271 §8.1.3.
   package enum Timer: Sendable, Hashable {
     /// Starts the next connection attempt, or abandons the current attempt.
     case connectRetry(PeerID)
@@ -33,10 +33,6 @@ extension BGPStateMachine {
 struct BGPEventContext {
   let now: ContinuousClock.Instant
   private(set) var actions: [BGPStateMachine.Action] = []
-
-  init(now: ContinuousClock.Instant) {
-    self.now = now
-  }
 
   mutating func append(_ action: BGPStateMachine.Action) {
     actions.append(action)

@@ -1,9 +1,9 @@
 import BGPMessages
 import NetworkAddresses
 
-/// A BGP speaker that advertises routes but accepts none. It is the core of `BGPTransport`'s `BGPDaemon`.
+/// A BGP speaker that advertises routes but accepts none. It is the pure logic of `BGPTransport`'s `BGPDaemon`.
 ///
-/// The engine is a value type with no clock, sockets or tasks. Each event is a method call that takes the current time
+/// This is a value type with no clock, sockets or tasks. Each event is a method call that takes the current time
 /// and returns actions, which the caller must perform in order.
 ///
 /// ```
@@ -110,7 +110,7 @@ package struct BGPStateMachine: Sendable {
       for index in peers.indices { peers[index].rib.markAllDirty(in: routes) }
       var context = BGPEventContext(now: now)
       context.setTimer(.drain, after: duration)
-      return flushPeers(Array(peers.indices), context)
+      return flushPeers(peers.indices, context)
     }
     phase = .shutDown
     return forEachPeer(now: now) { peer, context in
@@ -146,7 +146,7 @@ package struct BGPStateMachine: Sendable {
       if phase == .running || phase == .draining { peer.start(&context) }
       peers.append(peer)
     }
-    return flushPeers(Array(peers.indices), context)
+    return flushPeers(peers.indices, context)
   }
 
   /// Pairs new settings with existing peers, and returns the settings that belong to new peers separately.
@@ -184,13 +184,13 @@ package struct BGPStateMachine: Sendable {
       }
     }
     if routes.needsGarbageCollection { routes.collectGarbage(ribs: peers.map(\.rib)) }
-    return flushPeers(Array(peers.indices), BGPEventContext(now: now))
+    return flushPeers(peers.indices, BGPEventContext(now: now))
   }
 
   /// Records that the routes of every source have been set, so that End-of-RIB can be sent.
   package mutating func completeInitialRoutes(now: ContinuousClock.Instant) -> [Action] {
     hasAllRoutes = true
-    return flushPeers(Array(peers.indices), BGPEventContext(now: now))
+    return flushPeers(peers.indices, BGPEventContext(now: now))
   }
 
   // MARK: Network events
@@ -301,7 +301,7 @@ package struct BGPStateMachine: Sendable {
     }
   }
 
-  // MARK: Steps
+  // MARK: Event handling
 
   private mutating func withPeer(
     _ id: PeerID, now: ContinuousClock.Instant,
@@ -310,7 +310,7 @@ package struct BGPStateMachine: Sendable {
     guard let index = peers.firstIndex(where: { $0.id == id }) else { return [] }
     var context = BGPEventContext(now: now)
     event(&peers[index], routes, &context)
-    return flushPeers([index], context)
+    return flushPeers(index..<index + 1, context)
   }
 
   private mutating func forEachPeer(
@@ -318,11 +318,11 @@ package struct BGPStateMachine: Sendable {
   ) -> [Action] {
     var context = BGPEventContext(now: now)
     for index in peers.indices { event(&peers[index], &context) }
-    return flushPeers(Array(peers.indices), context)
+    return flushPeers(peers.indices, context)
   }
 
   /// Writes as many UPDATEs as the peers can currently accept, and returns all actions.
-  private mutating func flushPeers(_ changed: [Int], _ context: BGPEventContext) -> [Action] {
+  private mutating func flushPeers(_ changed: Range<Int>, _ context: BGPEventContext) -> [Action] {
     var context = context
     for index in changed {
       peers[index].flush(&routes, isComplete: hasAllRoutes, &context)

@@ -1,11 +1,11 @@
 import BGPMessages
 
-/// Identifies a peer in calls between the engine and its I/O shell.
+/// Identifies a peer in calls between the state machine and its transport.
 package struct PeerID: Sendable, Hashable {
   let number: UInt32
 }
 
-/// Identifies a TCP connection in calls between the engine and its I/O shell.
+/// Identifies a TCP connection in calls between the state machine and its transport.
 package struct ConnectionID: Sendable, Hashable {
   package let peer: PeerID
   let number: UInt32

@@ -104,14 +104,15 @@ package struct NextHopSelector: Sendable {
   package func address(for family: AddressFamily, current: IPAddress? = nil) -> IPAddress? {
     if family == local.family, isLocalAddressEligible { return local }
     let ranked = addresses.compactMap { candidate -> (Int, Int, Int, Int, IPAddress)? in
-      guard candidate.address.family == family, let quality = addressRank(of: candidate),
-        let place = interfaceRank(of: candidate)
+      guard candidate.address.family == family, let addressOrder = addressRank(of: candidate),
+        let interfaceOrder = interfaceRank(of: candidate)
       else { return nil }
+      let subnetOrder = candidate.subnetContains(remote) ? 0 : 1
       let isNew = candidate.address == current ? 0 : 1
       // On-link routers accept only a next hop on that link. Remote routers have a route to the session's address.
       return link.distance == .onLink
-        ? (place, candidate.subnetContains(remote) ? 0 : 1, quality, isNew, candidate.address)
-        : (quality, place, 0, isNew, candidate.address)
+        ? (interfaceOrder, subnetOrder, addressOrder, isNew, candidate.address)
+        : (addressOrder, interfaceOrder, 0, isNew, candidate.address)
     }
     // The peer can reach the address of the session, so it is the last resort.
     return ranked.min { $0 < $1 }?.4

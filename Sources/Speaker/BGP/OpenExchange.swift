@@ -19,12 +19,13 @@ extension PeerSettings {
       capabilities.append(
         .gracefulRestart(
           Capability.GracefulRestart(
-            isRestarting: isRestarting, restartTime: UInt16(clamping: restartTime.wholeSeconds),
+            isRestarting: isRestarting,
+            restartTime: UInt16(clamping: restartTime.components.seconds),
             families: families.map { .init($0, preservesForwarding: true) })))
     }
     return OpenMessage(
-      asNumber: localAS, holdTime: UInt16(clamping: holdTime.wholeSeconds), identifier: identifier,
-      capabilities: capabilities)
+      asNumber: localAS, holdTime: UInt16(clamping: holdTime.components.seconds),
+      identifier: identifier, capabilities: capabilities)
   }
 
   /// Returns the session parameters negotiated with a peer that sent this OPEN.
@@ -43,24 +44,21 @@ extension PeerSettings {
     }
     let capabilities = open.capabilities
     let peerFamilies = Set(capabilities.compactMap(\.family))
-    let hasCapability = { (wanted: Capability) in capabilities.contains(wanted) }
     return NegotiatedParameters(
       peerAS: open.asNumber, peerIdentifier: open.identifier, isInternal: isInternal,
       holdTime: min(holdTime, .seconds(Int(open.holdTime))),
       // RFC 4760 §8: a peer that lists no family implicitly supports IPv4.
       families: families.intersection(
-        capabilities.contains(where: \.isMultiprotocol)
-          ? Set(peerFamilies.compactMap(\.unicast)) : [.ipv4]),
-      hasExtendedNextHop: isOverIPv6 && families.contains(.ipv4) && hasCapability(.extendedNextHop),
+        peerFamilies.isEmpty ? [.ipv4] : Set(peerFamilies.compactMap(\.unicast))),
+      hasExtendedNextHop: isOverIPv6 && families.contains(.ipv4)
+        && capabilities.contains(.extendedNextHop),
       retainsRoutes: restartTime != nil && capabilities.contains(where: \.isGracefulRestart),
       format: MessageFormat(
         hasFourOctetASNumbers: capabilities.contains(where: \.isFourOctetASNumber),
-        hasExtendedMessages: hasCapability(.extendedMessage), isInternal: isInternal),
+        hasExtendedMessages: capabilities.contains(.extendedMessage), isInternal: isInternal),
       peerCapabilities: capabilities)
   }
-}
 
-extension PeerSettings {
   /// Returns the interval between KEEPALIVEs, with the jitter from RFC 4271 §10, or nil if none are sent.
   func keepaliveInterval(for holdTime: Duration) -> ClosedRange<Duration>? {
     let interval = min(keepaliveInterval ?? holdTime / 3, holdTime / 3)
@@ -83,12 +81,7 @@ extension Capability {
   fileprivate var isFourOctetASNumber: Bool {
     if case .fourOctetASNumber = self { true } else { false }
   }
-  fileprivate var isMultiprotocol: Bool { family != nil }
   fileprivate var family: RouteFamily? {
     if case .multiprotocol(let family) = self { family } else { nil }
   }
-}
-
-extension Duration {
-  fileprivate var wholeSeconds: Int64 { components.seconds }
 }

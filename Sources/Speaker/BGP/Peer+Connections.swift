@@ -37,7 +37,7 @@ extension Peer {
   mutating func connected(
     _ connection: ConnectionID, _ addresses: ConnectionAddresses, _ context: inout BGPEventContext
   ) {
-    // The engine may have abandoned the attempt in the meantime.
+    // The state machine may have abandoned the attempt in the meantime.
     guard let index = index(of: connection) else { return context.append(.close(connection)) }
     guard connections[index].state == .connecting else { return }
     context.cancelTimer(.connectRetry(id))

@@ -10,7 +10,7 @@ extension Peer {
 
   /// Writes pending routes, as fast as the peer reads.
   ///
-  /// - Parameter isComplete: whether the routes of every source are known, so that End-of-RIB can follow.
+  /// - Parameter isComplete: Whether the routes of every source are known, so that End-of-RIB can follow.
   mutating func flush(_ table: inout RouteTable, isComplete: Bool, _ context: inout BGPEventContext)
   {
     guard let index = establishedIndex, let export, let negotiated = connections[index].negotiated

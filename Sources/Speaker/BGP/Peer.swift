@@ -63,11 +63,8 @@ struct Peer: Sendable {
 
   /// The state of the most advanced connection.
   var state: SessionState {
-    let order = SessionState.allCases
     guard isRunning else { return .idle }
-    return connections.map(\.sessionState).max {
-      order.firstIndex(of: $0) ?? 0 < order.firstIndex(of: $1) ?? 0
-    } ?? .active
+    return SessionState.allCases.last(where: connections.map(\.sessionState).contains) ?? .active
   }
 
   /// Updates the status after an event.

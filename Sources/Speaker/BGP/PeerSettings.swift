@@ -16,7 +16,7 @@ package struct PeerSettings: Sendable, Hashable {
   }
 
   package enum Endpoint: Sendable, Hashable {
-    /// - Parameter interface: needed for a link-local address.
+    /// - Parameter interface: Needed for a link-local address.
     case address(IPAddress, interface: String? = nil)
     /// Unnumbered: the router at the other end of this link, whose address comes from its router advertisements.
     case interface(String)
@@ -55,8 +55,6 @@ package struct PeerSettings: Sendable, Hashable {
     package var password: BGPPassword?
     /// The maximum distance to the peer in hops, 1 to 254 (GTSM, RFC 5082). Nil disables the check.
     package var ttlSecurityHops: Int?
-
-    package init() {}
   }
 
   package init(

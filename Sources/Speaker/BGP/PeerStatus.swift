@@ -88,8 +88,6 @@ package struct MessageCounters: Sendable, Hashable {
   package var receivedWithdrawals = 0
   /// The number of malformed attributes (RFC 7606) in UPDATEs that did not reset the session.
   package var attributeErrors = 0
-
-  package init() {}
 }
 
 /// An event that concerns one peer.

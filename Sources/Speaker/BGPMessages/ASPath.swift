@@ -13,11 +13,6 @@ package struct ASPath: Sendable, Hashable {
 
     package var kind: Kind
     package var numbers: [ASNumber]
-
-    package init(_ kind: Kind, _ numbers: [ASNumber]) {
-      self.kind = kind
-      self.numbers = numbers
-    }
   }
 
   package var segments: [Segment]
@@ -28,7 +23,7 @@ package struct ASPath: Sendable, Hashable {
 
   /// Creates a path with one AS_SEQUENCE, or with no segments if `numbers` is empty (RFC 4271 §5.1.2).
   package init(sequence numbers: [ASNumber]) {
-    segments = numbers.isEmpty ? [] : [Segment(.sequence, numbers)]
+    segments = numbers.isEmpty ? [] : [Segment(kind: .sequence, numbers: numbers)]
   }
 }
 
@@ -50,7 +45,7 @@ extension ASPath {
         guard let number, number != 0 else { return nil }
         numbers.append(ASNumber(number))
       }
-      segments.append(Segment(kind, numbers))
+      segments.append(Segment(kind: kind, numbers: numbers))
     }
   }
 

@@ -81,15 +81,15 @@ extension BMPMessage {
     case .initiation(let systemName, let description):
       body.append(type: 1, text: description)
       body.append(type: 2, text: systemName)
-    case .peerUp(let peer, let opening):
+    case .peerUp(let peer, let info):
       peer.encode(isAdjRIBOut: false, into: &body)
-      body.append(paddedAddress: opening.localAddress)
-      body.append(bigEndian: opening.localPort)
-      body.append(bigEndian: opening.remotePort)
-      body += opening.sentOpen + opening.receivedOpen
-    case .peerDown(let peer, let end):
+      body.append(paddedAddress: info.localAddress)
+      body.append(bigEndian: info.localPort)
+      body.append(bigEndian: info.remotePort)
+      body += info.sentOpen + info.receivedOpen
+    case .peerDown(let peer, let reason):
       peer.encode(isAdjRIBOut: false, into: &body)
-      switch end {
+      switch reason {
       case .local(let notification?):
         body.append(1)
         notification.encode(into: &body)

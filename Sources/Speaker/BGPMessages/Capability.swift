@@ -22,11 +22,6 @@ package enum Capability: Sendable, Hashable {
   package struct AdditionalPaths: Sendable, Hashable {
     package var family: RouteFamily
     package var direction: UInt8
-
-    package init(family: RouteFamily, direction: UInt8) {
-      self.family = family
-      self.direction = direction
-    }
   }
 
   /// The Graceful Restart capability (RFC 4724 §3): 4 flag bits, a 12-bit restart time in seconds, and a list of

@@ -50,7 +50,7 @@ package struct MessageStream: Sendable {
 
   package init() {}
 
-  /// Appends received bytes. The caller must drain all messages with ``nextDeadline(of:)`` before appending again.
+  /// Appends received bytes. The caller must drain all messages with ``next(_:)`` before appending again.
   package mutating func append(_ bytes: [UInt8]) {
     guard start < buffer.count else {
       buffer = bytes

@@ -100,7 +100,7 @@ extension NotificationMessage {
 
   /// Returns a Cease NOTIFICATION.
   ///
-  /// - Parameter shutdownCommunication: A message for the peer's operators, at most 255 bytes. It is included only for an administrative
+  /// - Parameter text: A message for the peer's operators, at most 255 bytes. It is included only for an administrative
   ///   shutdown or reset.
   package static func cease(_ reason: Cease, text: String = "") -> Self {
     var message = Self(code: 6, subcode: reason.rawValue)

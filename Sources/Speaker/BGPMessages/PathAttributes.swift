@@ -11,11 +11,6 @@ package struct PathAttributes: Sendable, Hashable {
   package struct Aggregator: Sendable, Hashable {
     package var asNumber: ASNumber
     package var address: IPv4Address
-
-    package init(asNumber: ASNumber, address: IPv4Address) {
-      self.asNumber = asNumber
-      self.address = address
-    }
   }
 
   package var origin: Origin?

@@ -60,12 +60,8 @@ package struct PrefixList: Sendable, Hashable {
 
 extension PrefixList: Sequence {
   package struct Iterator: IteratorProtocol {
-    private let list: PrefixList
-    private var position = 0
-
-    fileprivate init(_ list: PrefixList) {
-      self.list = list
-    }
+    fileprivate let list: PrefixList
+    fileprivate var position = 0
 
     package mutating func next() -> CIDRBlock? {
       guard position < list.bytes.count else { return nil }
@@ -82,6 +78,6 @@ extension PrefixList: Sequence {
     }
   }
 
-  package func makeIterator() -> Iterator { Iterator(self) }
+  package func makeIterator() -> Iterator { Iterator(list: self) }
   package var underestimatedCount: Int { count }
 }

@@ -10,11 +10,6 @@ package struct ReceivedUpdate: Sendable, Hashable {
     /// The attribute type code, or 0 if the attribute list itself is malformed.
     package var type: UInt8
     package var handling: ErrorHandling
-
-    package init(type: UInt8, handling: ErrorHandling) {
-      self.type = type
-      self.handling = handling
-    }
   }
 
   /// Whether the announced routes are treated as withdrawn.

@@ -3,8 +3,8 @@ package import NetworkAddresses
 /// An UPDATE message, which announces and withdraws routes (RFC 4271 §4.3).
 ///
 /// IPv4 routes use the dedicated fields `withdrawn` and `announced`, with the next hop in an attribute. All other
-/// routes, including IPv4 routes with an IPv6 next hop, use the multiprotocol attributes (RFC 4760) `mpUnreachNLRI` and
-/// `mpReachNLRI`.
+/// routes, including IPv4 routes with an IPv6 next hop, use the multiprotocol attributes (RFC 4760) `unreachable` and
+/// `reachable`.
 package struct UpdateMessage: Sendable, Hashable {
   package var withdrawn = PrefixList(.ipv4)
   package var unreachable: PrefixList?
@@ -16,11 +16,6 @@ package struct UpdateMessage: Sendable, Hashable {
   package struct Reachable: Sendable, Hashable {
     package var nextHop: NextHop
     package var prefixes: PrefixList
-
-    package init(nextHop: NextHop, prefixes: PrefixList) {
-      self.nextHop = nextHop
-      self.prefixes = prefixes
-    }
   }
 
   package init() {}
@@ -53,13 +48,6 @@ package enum NextHop: Sendable, Hashable {
 
 extension UpdateMessage {
   /// Encodes the message. The caller must keep it within the maximum length, as ``UpdatePacker`` does.
-  package func encode(_ format: MessageFormat, into bytes: inout [UInt8]) {
-    var encoded: [UInt8] = []
-    attributes.encode(format, into: &encoded)
-    encode(attributes: encoded, into: &bytes)
-  }
-
-  /// Encodes the message with attributes that are already encoded.
   ///
   /// - Parameter encoded: The wire format of ``attributes``.
   func encode(attributes encoded: [UInt8], into bytes: inout [UInt8]) {

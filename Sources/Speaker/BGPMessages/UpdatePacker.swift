@@ -40,13 +40,12 @@ package struct UpdatePacker: Sendable {
     attributes.encode(format, into: &encoded)
     availableLength -= encoded.count
     guard availableLength > family.bitWidth / 8 else { return false }
-    pack(prefixes, family, availableLength: availableLength) { message, list in
+    pack(prefixes, family, attributes: encoded, availableLength: availableLength) { message, list in
       if usesNLRIField {
         message.announced = list
       } else {
         message.reachable = UpdateMessage.Reachable(nextHop: nextHop, prefixes: list)
       }
-      return encoded
     }
     return true
   }
@@ -59,9 +58,8 @@ package struct UpdatePacker: Sendable {
   ) {
     let availableLength =
       format.maximumLength - Self.emptyLength - (usesNLRIField ? 0 : Self.extendedHeaderLength + 3)
-    pack(prefixes, family, availableLength: availableLength) { message, list in
+    pack(prefixes, family, attributes: [], availableLength: availableLength) { message, list in
       if usesNLRIField { message.withdrawn = list } else { message.unreachable = list }
-      return []
     }
   }
 
@@ -69,15 +67,17 @@ package struct UpdatePacker: Sendable {
     write(.endOfRIB(family), attributes: [])
   }
 
-  /// - Parameter fill: puts the prefixes into a message, and returns its encoded attributes.
+  /// Writes as many messages with the same encoded attributes as the prefixes need.
+  ///
+  /// - Parameter fill: Puts the prefixes into a message.
   private mutating func pack(
-    _ prefixes: [CIDRBlock], _ family: AddressFamily, availableLength: Int,
-    _ fill: (inout UpdateMessage, PrefixList) -> [UInt8]
+    _ prefixes: [CIDRBlock], _ family: AddressFamily, attributes: [UInt8], availableLength: Int,
+    _ fill: (inout UpdateMessage, PrefixList) -> Void
   ) {
     var list = PrefixList(family)
     func flush(_ packer: inout UpdatePacker) {
       var message = UpdateMessage()
-      let attributes = fill(&message, list)
+      fill(&message, list)
       packer.write(message, attributes: attributes)
     }
     for prefix in prefixes {

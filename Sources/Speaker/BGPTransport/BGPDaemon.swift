@@ -16,7 +16,7 @@ import Synchronization
 /// ```
 /// setPeers, setRoutes …            at any time, also before run()
 /// completeInitialRoutes            after startup, once the routes of all sources have been set
-/// end(.restart | .drain | .goodbye)
+/// shutDown                         for a restart, a drain or a withdrawal
 /// ```
 package final class BGPDaemon: ServiceLifecycle.Service {
   package struct Configuration: Sendable {
@@ -138,9 +138,11 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     }
     if let ownership = new.ownership { loop.setAddressOwnership(ownership) }
     if let peers = new.peers { loop.setPeers(peers) }
-    if !new.routes.isEmpty { loop.setRoutes(new.routes) }
-    if new.hasAllRoutes { loop.completeInitialRoutes() }
-    for (peer, change) in new.pathChanges { loop.bfdChanged(peer: peer, to: change) }
+    if !new.routes.isEmpty { loop.dispatch { $0.setRoutes(new.routes, now: $1) } }
+    if new.hasAllRoutes { loop.dispatch { $0.completeInitialRoutes(now: $1) } }
+    for (peer, change) in new.pathChanges {
+      loop.dispatch { $0.bfdChanged(peer: peer, to: change, now: $1) }
+    }
   }
 
   // MARK: Queries
@@ -152,7 +154,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   /// Returns the advertised routes, keyed by peer name.
   package func announcedRoutes() async -> [String: [AnnouncedRoute]] {
-    await updatedLoop()?.announcedRoutes ?? [:]
+    await updatedLoop()?.stateMachine.announcedRoutes ?? [:]
   }
 
   /// Closes all sessions and stops opening new ones. Returns when they are closed or `duration` has elapsed.

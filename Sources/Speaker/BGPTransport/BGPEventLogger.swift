@@ -12,11 +12,11 @@ struct BGPEventLogger {
   func record(_ report: PeerReport) {
     var metadata: Logger.Metadata = [Key.peer: "\(report.peer)"]
     switch report.event {
-    case .established(let agreement):
+    case .established(let negotiated):
       metadata[Key.event] = "sessionUp"
-      if let agreement {
-        metadata[Key.asNumber] = "\(agreement.peerAS)"
-        metadata[Key.holdTime] = "\(agreement.holdTime)"
+      if let negotiated {
+        metadata[Key.asNumber] = "\(negotiated.peerAS)"
+        metadata[Key.holdTime] = "\(negotiated.holdTime)"
       }
       logger.info("BGP session established", metadata: metadata)
     case .lost(let failure):

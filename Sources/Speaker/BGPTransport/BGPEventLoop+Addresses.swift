@@ -44,7 +44,8 @@ extension BGPEventLoop {
   func updateNextHops(
     of id: ConnectionID, _ channel: any Channel, _ interfaces: [NetworkInterface]? = nil
   ) {
-    guard let (old, settings) = connectionInfo(for: id),
+    guard let old = stateMachine.addresses(of: id),
+      let settings = stateMachine.settings(of: id.peer),
       let new = addresses(of: channel, settings, since: old, interfaces), new != old
     else { return }
     dispatch { $0.addressesChanged(of: id, to: new, now: $1) }
@@ -53,8 +54,8 @@ extension BGPEventLoop {
   /// The addresses of both ends, and the next hops for the peer. Nil when the connection is gone.
   ///
   /// - Parameters:
-  ///   - settings: the settings of the peer; nil while the peer is unknown.
-  ///   - old: the previous result.
+  ///   - settings: The settings of the peer; nil while the peer is unknown.
+  ///   - old: The previous result.
   func addresses(
     of channel: any Channel, _ settings: PeerSettings?, since old: ConnectionAddresses? = nil,
     _ interfaces: [NetworkInterface]? = nil

@@ -10,7 +10,7 @@ extension BGPEventLoop {
 
   // MARK: Opening
 
-  /// Connects to a peer and reports the result to the engine.
+  /// Connects to a peer and reports the result to the state machine.
   func connect(_ id: ConnectionID, _ settings: PeerSettings) {
     let target: ConnectionTarget
     do {
@@ -33,7 +33,7 @@ extension BGPEventLoop {
         self.assumeIsolated { loop in
           switch result {
           case .success(let channel): loop.connected(id, channel, settings)
-          case .failure(let error): loop.connectionFailed(id, .init(error, settings))
+          case .failure(let error): loop.connectionClosed(id, .init(error, settings))
           }
         }
       }
@@ -44,11 +44,6 @@ extension BGPEventLoop {
       return channel.close(promise: nil)
     }
     dispatch { $0.connected(id, addresses, now: $1) }
-  }
-
-  private func connectionFailed(_ id: ConnectionID, _ error: SessionFailure.ConnectionError) {
-    if connections.remove(id) { dispatch { $0.closed(id, error, now: $1) } }
-    completeShutdownIfDone()
   }
 
   /// Accepts an incoming connection. Returns nil if no peer with this address is allowed to connect.
@@ -75,7 +70,7 @@ extension BGPEventLoop {
     return connection
   }
 
-  // MARK: Writing
+  // MARK: Writing and closing
 
   func send(_ bytes: [UInt8], on id: ConnectionID) {
     guard let channel = connections[id] else { return }
@@ -95,14 +90,9 @@ extension BGPEventLoop {
     eventLoop.scheduleTask(in: Self.closeTimeout) { channel.close(promise: nil) }
   }
 
-  // MARK: Channel handler events
-
-  func handleRead(_ bytes: [UInt8], on id: ConnectionID) {
-    dispatch { $0.received(bytes, on: id, now: $1) }
-  }
-
-  func connectionClosed(_ id: ConnectionID) {
-    if connections.remove(id) { dispatch { $0.closed(id, now: $1) } }
+  /// Handles a connection that closed, or that could not be opened because of `error`.
+  func connectionClosed(_ id: ConnectionID, _ error: SessionFailure.ConnectionError? = nil) {
+    if connections.remove(id) { dispatch { $0.closed(id, error, now: $1) } }
     completeShutdownIfDone()
   }
 }
@@ -112,7 +102,7 @@ final class ConnectionHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
   private let loop: BGPEventLoop
-  /// The connection's ID. For an incoming connection, it is nil until the engine accepts the connection.
+  /// The connection's ID. For an incoming connection, it is nil until the state machine accepts the connection.
   private var connection: ConnectionID?
 
   init(loop: BGPEventLoop, connection: ConnectionID? = nil) {
@@ -130,7 +120,7 @@ final class ConnectionHandler: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard let connection else { return }
     let bytes = Array(unwrapInboundIn(data).readableBytesView)
-    loop.assumeIsolated { $0.handleRead(bytes, on: connection) }
+    loop.assumeIsolated { loop in loop.dispatch { $0.received(bytes, on: connection, now: $1) } }
   }
 
   func channelInactive(context: ChannelHandlerContext) {

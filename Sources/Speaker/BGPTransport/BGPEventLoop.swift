@@ -17,8 +17,7 @@ actor BGPEventLoop {
   /// Receives the status of all peers, and the events since the last call.
   typealias Observer = @Sendable ([PeerStatus], [PeerReport]) -> Void
 
-  private var stateMachine = BGPStateMachine()
-  private var generator = SystemRandomNumberGenerator()
+  private(set) var stateMachine = BGPStateMachine()
   private var timers: [BGPStateMachine.Timer: Scheduled<Void>] = [:]
   /// Actions that are queued behind earlier actions.
   private var actions: [BGPStateMachine.Action] = []
@@ -96,8 +95,6 @@ actor BGPEventLoop {
     resumeShutdownWaiters()
   }
 
-  var isShutDown: Bool { stateMachine.isShutDown }
-
   func completeShutdownIfDone() {
     if stateMachine.isShutDown, connections.isEmpty { resumeShutdownWaiters() }
   }
@@ -121,48 +118,11 @@ actor BGPEventLoop {
     if peers.isEmpty { pause() } else { activateIfPossible() }
   }
 
-  func setRoutes(_ changes: [(source: RouteSource, announcements: [RouteAnnouncement])]) {
-    dispatch { $0.setRoutes(changes, now: $1) }
-  }
-
-  func completeInitialRoutes() {
-    dispatch { $0.completeInitialRoutes(now: $1) }
-  }
-
-  func bfdChanged(peer: String, to change: PathChange) {
-    dispatch { $0.bfdChanged(peer: peer, to: change, now: $1) }
-  }
-
-  /// Returns the addresses and settings of a connection, or nil if it is not yet connected or already closed.
-  func connectionInfo(for id: ConnectionID) -> (
-    addresses: ConnectionAddresses, settings: PeerSettings
-  )? {
-    guard let addresses = stateMachine.addresses(of: id),
-      let settings = stateMachine.settings(of: id.peer)
-    else { return nil }
-    return (addresses, settings)
-  }
-
-  func bmpSession(of peer: String) -> BMPSession? {
-    stateMachine.bmpSession(of: peer)
-  }
-
-  /// Returns the Established sessions, each with the UPDATEs for the routes advertised on it.
-  func bmpSnapshot() -> [(session: BMPSession, updates: [UInt8])] {
-    stateMachine.statuses.compactMap { peer in
-      stateMachine.bmpSession(of: peer.name).map {
-        ($0, stateMachine.announcedUpdates(to: peer.name))
-      }
-    }
-  }
-
   func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
     Dictionary(sources.map { ($0, stateMachine.peers(announcing: $0)) }) { first, _ in first }
   }
 
-  var announcedRoutes: [String: [AnnouncedRoute]] { stateMachine.announcedRoutes }
-
-  /// Passes an event to the engine and performs the resulting actions after any that are already queued.
+  /// Passes an event to the state machine and performs the resulting actions after any that are already queued.
   func dispatch(
     _ event: (inout BGPStateMachine, ContinuousClock.Instant) -> [BGPStateMachine.Action]
   ) {
@@ -194,7 +154,7 @@ actor BGPEventLoop {
     case .setTimer(let timer, let delay):
       timers[timer]?.cancel()
       let span = (delay.upperBound - delay.lowerBound) / .nanoseconds(1)
-      let nanoseconds = span > 0 ? Int64.random(in: 0...Int64(span), using: &generator) : 0
+      let nanoseconds = span > 0 ? Int64.random(in: 0...Int64(span)) : 0
       timers[timer] = eventLoop.scheduleTask(
         in: TimeAmount(delay.lowerBound + .nanoseconds(nanoseconds))
       ) {
@@ -220,7 +180,7 @@ actor BGPEventLoop {
     }
   }
 
-  /// Publishes events that do not originate in the engine.
+  /// Publishes events that do not originate in the state machine.
   func report(_ events: [PeerReport]) {
     reports += events
     publish()
@@ -233,10 +193,10 @@ actor BGPEventLoop {
     reports = []
     var statuses = stateMachine.statuses
     for peer in peers {
-      guard let problem = listenError(of: peer),
+      guard let message = listenError(of: peer),
         let index = statuses.firstIndex(where: { $0.name == peer.name })
       else { continue }
-      statuses[index].listenError = problem
+      statuses[index].listenError = message
     }
     metrics.update(statuses)
     observer(statuses, events)

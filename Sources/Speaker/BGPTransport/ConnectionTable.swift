@@ -5,7 +5,7 @@ import NIOCore
 struct ConnectionTable {
   private struct Entry {
     var channel: any Channel
-    /// Whether the engine has closed the connection.
+    /// Whether the state machine has closed the connection.
     var isClosing = false
   }
 
@@ -32,7 +32,8 @@ struct ConnectionTable {
     return self[id]
   }
 
-  /// Removes a closed connection. Returns false if the engine closed it and therefore does not need to be notified.
+  /// Removes a closed connection. Returns false if the state machine closed it and therefore does not need to be
+  /// notified.
   mutating func remove(_ id: ConnectionID) -> Bool {
     entries.removeValue(forKey: id).map { !$0.isClosing } ?? false
   }

@@ -12,7 +12,7 @@ struct ConnectionTarget: Sendable {
   private let peer: IPAddress
   private let settings: PeerSettings.ConnectionSettings
 
-  /// - Parameter links: the routers at the other ends of unnumbered links, by interface.
+  /// - Parameter links: The routers at the other ends of unnumbered links, by interface.
   init(
     _ settings: PeerSettings, links: [String: RouterDiscoveryDaemon.LinkState]
   ) throws(SessionFailure.ConnectionError) {
@@ -77,7 +77,7 @@ extension Channel {
 }
 
 extension SocketAddress {
-  /// - Parameter scope: the index of the interface, for a link-local address.
+  /// - Parameter scope: The index of the interface, for a link-local address.
   init(_ address: IPAddress, port: UInt16, scope: Int = 0) throws {
     try self.init(packedIPAddress: ByteBuffer(bytes: address.bytes), port: Int(port))
     guard scope != 0, case .v6(let plain) = self else { return }

@@ -34,7 +34,7 @@ extension LocalAddress {
 extension PeerLink {
   /// Looks up the route to the peer in the calling thread's network namespace.
   ///
-  /// - Parameter device: the VRF or interface that the connection has to use.
+  /// - Parameter device: The VRF or interface that the connection has to use.
   init(
     from local: IPAddress, to remote: IPAddress, device: String?, _ interfaces: [NetworkInterface]
   ) {

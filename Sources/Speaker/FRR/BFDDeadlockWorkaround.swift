@@ -6,8 +6,8 @@ import MetalLBAPI
 /// only with the BGP session, so the two sides deadlock. The workaround is to remove BFD until BGP is up:
 ///
 /// ```
-///            path down for 5 s                     session up, or 10 s over
-/// waiting ─────────────────────▶ released (no bfd) ─────────────────────────▶ waiting
+///            path down for 5 s                session up, or after 10 s
+/// waiting ─────────────────────▶ BFD disabled ───────────────────────────▶ waiting
 /// ```
 package struct BFDDeadlockWorkaround: Sendable {
   static let disableDelay: Int64 = 5
@@ -25,7 +25,7 @@ package struct BFDDeadlockWorkaround: Sendable {
 
   /// Whether a release of FRR has the problem.
   ///
-  /// - Parameter version: the output of `show version`: `FRRouting 10.3 (worker-1) on Linux…`.
+  /// - Parameter version: The output of `show version`: `FRRouting 10.3 (worker-1) on Linux…`.
   package static func isNeeded(forVersion version: String) -> Bool {
     let number = version.split(separator: " ").dropFirst().first ?? ""
     return ["10.2", "10.3"].contains { number == $0 || number.hasPrefix("\($0).") }

@@ -81,11 +81,6 @@ extension ConfiguredPeer {
 }
 
 extension String {
-  /// Whether FRR parses the string as a single token.
-  fileprivate var isSingleToken: Bool { !isEmpty && utf8.allSatisfy(\.isNonSpacePrintable) }
-}
-
-extension UInt8 {
-  /// Neither a space nor a control character.
-  fileprivate var isNonSpacePrintable: Bool { self > 0x20 && self != 0x7F }
+  /// Whether FRR parses the string as a single token, which has no spaces or control characters.
+  fileprivate var isSingleToken: Bool { !isEmpty && utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } }
 }

@@ -47,7 +47,7 @@ package struct FRRK8sRollbackPolicy: Sendable {
   ///   - errorMessage: The error that frr-k8s reports for the node's objects, or nil if it accepts them.
   package mutating func choose(
     _ desired: Spec, current: Spec?, errorMessage: String?, now: ContinuousClock.Instant
-  ) -> (spec: Spec, complaint: String?) {
+  ) -> (spec: Spec, errorMessage: String?) {
     if errorMessage == nil, let current {
       let isOnTrial =
         trial.map { $0.spec == current && now - $0.start < Self.trialPeriod } ?? false

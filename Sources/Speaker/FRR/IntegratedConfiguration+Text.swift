@@ -82,7 +82,7 @@ extension BGPInstance {
 }
 
 extension BGPInstance.Neighbor {
-  /// The neighbor's route maps, which deny all inbound routes and permit outbound routes that have one of its marks.
+  /// The neighbor's route maps, which deny all inbound routes and permit outbound routes that have one of its tags.
   fileprivate var routeMaps: [[String]] {
     let name = peer.frrIdentifier
     return [["route-map \(name)-in deny 20", "exit"]]
@@ -91,7 +91,7 @@ extension BGPInstance.Neighbor {
           + filter.attributes.frrLines(
             asn: peer.localASN ?? peer.myASN, isInternal: peer.isInternal) + ["exit"]
       }
-      // Add a final entry, numbered above all marks, because the map must not be empty.
+      // Add a final entry, numbered above all tags, because the map must not be empty.
       + [["route-map \(name)-out deny 65535", "exit"]]
   }
 

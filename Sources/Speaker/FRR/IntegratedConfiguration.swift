@@ -96,7 +96,7 @@ struct BGPInstance: Sendable, Hashable {
     var tag: Int
   }
 
-  /// The attributes that a neighbor's outbound route map sets on routes with a given mark.
+  /// The attributes that a neighbor's outbound route map sets on routes with a given tag.
   struct Filter: Sendable, Hashable {
     var tag: Int
     var attributes: AnnouncementAttributes
@@ -104,7 +104,7 @@ struct BGPInstance: Sendable, Hashable {
 
   struct Neighbor: Sendable, Hashable {
     var peer: ConfiguredPeer
-    /// Sorted by mark.
+    /// Sorted by tag.
     var filters: [Filter]
   }
 
@@ -138,6 +138,6 @@ struct BGPInstance: Sendable, Hashable {
     }
   }
 
-  /// The marks that this router's routes use.
+  /// The tags that this router's routes use.
   var tags: Set<Int> { Set(routes.map(\.tag)) }
 }

@@ -27,7 +27,7 @@ package struct RouteChanges: Sendable, Hashable {
         commands += lines.map { String($0) }
         continue
       }
-      // The route map of a mark changes only after a hash collision. Leave that case to FRR's reload tool.
+      // The route map for a tag changes only after a hash collision. Leave that case to FRR's reload tool.
       guard before == lines else { return nil }
     }
     for (before, after) in zip(old.families, new.families) {

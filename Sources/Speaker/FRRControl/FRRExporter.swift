@@ -29,32 +29,24 @@ package struct FRRExporter: Sendable {
     let registry = PrometheusRegistry.withHelpTexts()
     for session in sessions.bgp {
       let labels = [("peer", session.peer), ("vrf", session.vrf)]
-      recordGauge("metallb_bgp_session_up", labels, session.isUp ? 1 : 0, registry)
-      recordGauge(
-        "metallb_bgp_announced_prefixes_total", labels, session.announcedPrefixes, registry)
+      Gauge(label: "metallb_bgp_session_up", dimensions: labels, factory: registry)
+        .record(session.isUp ? 1 : 0)
+      Gauge(label: "metallb_bgp_announced_prefixes_total", dimensions: labels, factory: registry)
+        .record(session.announcedPrefixes)
       for (name, value) in session.messages {
-        recordCounter("metallb_bgp_\(name)", labels, value, registry)
+        Counter(label: "metallb_bgp_\(name)", dimensions: labels, factory: registry)
+          .increment(by: value)
       }
     }
     for session in sessions.bfd {
       let labels = [("peer", session.peer), ("vrf", session.vrf)]
-      recordGauge("metallb_bfd_session_up", labels, session.isUp ? 1 : 0, registry)
+      Gauge(label: "metallb_bfd_session_up", dimensions: labels, factory: registry)
+        .record(session.isUp ? 1 : 0)
       for (name, value) in session.counters {
-        recordCounter("metallb_bfd_\(name)", labels, value, registry)
+        Counter(label: "metallb_bfd_\(name)", dimensions: labels, factory: registry)
+          .increment(by: value)
       }
     }
     return registry.render()
-  }
-
-  private static func recordGauge(
-    _ name: String, _ labels: [(String, String)], _ value: Int64, _ registry: PrometheusRegistry
-  ) {
-    Gauge(label: name, dimensions: labels, factory: registry).record(value)
-  }
-
-  private static func recordCounter(
-    _ name: String, _ labels: [(String, String)], _ value: Int64, _ registry: PrometheusRegistry
-  ) {
-    Counter(label: name, dimensions: labels, factory: registry).increment(by: value)
   }
 }

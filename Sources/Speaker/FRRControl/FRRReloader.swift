@@ -39,7 +39,7 @@ package struct FRRReloader: Sendable {
     self.shell = shell
     bgpd = DaemonSocket("bgpd", in: sockets)
     self.reloadCommand = reloadCommand
-    appliedText = try? Self.read(startupFile)
+    appliedText = try? String(contentsOf: URL(filePath: startupFile), encoding: .utf8)
   }
 
   package var configurationFile: String { directory + "/frr.conf" }
@@ -64,12 +64,12 @@ package struct FRRReloader: Sendable {
   package mutating func run(now: Int64) async throws -> Outcome {
     var outcome = Outcome.applied
     do {
-      try await apply(Self.read(configurationFile))
+      try await apply(String(contentsOf: URL(filePath: configurationFile), encoding: .utf8))
     } catch {
       outcome = .rejected(error.plainText)
     }
-    let problem = if case .rejected(let text) = outcome { text } else { "" }
-    try write(problem, to: errorFile)
+    let reason = if case .rejected(let text) = outcome { text } else { "" }
+    try write(reason, to: errorFile)
     try write("\(now) \(outcome.isSuccess ? "success" : "failure")", to: statusFile)
     return outcome
   }
@@ -137,10 +137,6 @@ package struct FRRReloader: Sendable {
     return running.split(separator: "\n")
       .filter { $0 == "no ip forwarding" || $0 == "no ipv6 forwarding" }
       .map { "\($0)\n" }.joined()
-  }
-
-  private static func read(_ path: String) throws -> String {
-    try String(contentsOf: URL(filePath: path), encoding: .utf8)
   }
 
   /// Atomically replaces a file that contains no secrets.

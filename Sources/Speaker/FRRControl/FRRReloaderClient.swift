@@ -62,12 +62,12 @@ package struct FRRReloaderClient: Sendable {
   private var outcome: Outcome {
     let status = (try? String(contentsOf: URL(filePath: directory + "/.status"), encoding: .utf8))
     guard status?.hasSuffix("success") != true else { return .applied }
-    let problem = try? String(contentsOf: URL(filePath: directory + "/.problem"), encoding: .utf8)
-    guard problem != FRRReloadError.notRunningMessage else {
+    let reason = try? String(contentsOf: URL(filePath: directory + "/.problem"), encoding: .utf8)
+    guard reason != FRRReloadError.notRunningMessage else {
       return .unavailable(FRRReloadError.notRunningMessage)
     }
     return .rejected(
-      problem.flatMap { $0.isEmpty ? nil : $0 } ?? "check the logs of the reloader container")
+      reason.flatMap { $0.isEmpty ? nil : $0 } ?? "check the logs of the reloader container")
   }
 
   private func signalReloader() throws {

@@ -19,9 +19,9 @@ package struct FRRSessionStateFile: Sendable {
   private var needsDeadlockWorkaround: Bool?
 
   /// - Parameters:
-  ///   - directory: the directory that speaker and reloader share.
-  ///   - startupFile: the file with FRR's configuration.
-  ///   - sockets: the directory of the daemons' sockets.
+  ///   - directory: The directory that the speaker and the reloader share.
+  ///   - startupFile: The file with FRR's configuration.
+  ///   - sockets: The directory of the daemons' sockets.
   package init(
     directory: String, startupFile: String = "/etc/frr/frr.conf", sockets: String = "/var/run/frr"
   ) {

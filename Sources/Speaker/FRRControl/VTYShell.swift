@@ -6,7 +6,7 @@ package struct VTYShell: Sendable {
   private let baseCommand: [String]
 
   /// - Parameters:
-  ///   - baseCommand: A path, or a name to look up in `PATH`.
+  ///   - baseCommand: The path of `vtysh`, or a name to look up in `PATH`.
   ///   - options: Extra arguments, such as `--vty_socket DIRECTORY` for sockets outside the default directory.
   package init(baseCommand: String = "vtysh", options: [String] = []) {
     self.baseCommand = [baseCommand] + options

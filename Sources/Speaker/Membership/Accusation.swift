@@ -5,13 +5,9 @@ package struct Accusation: Hashable, Sendable {
   package var incarnation: UInt32
   package var node: String
   package var from: String
+}
 
-  package init(incarnation: UInt32, node: String, from: String) {
-    self.incarnation = incarnation
-    self.node = node
-    self.from = from
-  }
-
+extension Accusation {
   init(reading reader: inout MessagePackReader) throws(WireError) {
     self.init(incarnation: 0, node: "", from: "")
     for _ in 0..<(try reader.readMapHeader()) {

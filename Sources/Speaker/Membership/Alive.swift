@@ -8,18 +8,9 @@ package struct Alive: Hashable, Sendable {
   /// At most ``Limits/maximumMetadataSize`` bytes. Without metadata, some members send nil, others zero bytes.
   package var metadata: [UInt8]?
   package var versions: ProtocolVersions?
+}
 
-  package init(
-    incarnation: UInt32, node: String, address: MemberAddress, metadata: [UInt8]?,
-    versions: ProtocolVersions?
-  ) {
-    self.incarnation = incarnation
-    self.node = node
-    self.address = address
-    self.metadata = metadata
-    self.versions = versions
-  }
-
+extension Alive {
   init(reading reader: inout MessagePackReader) throws(WireError) {
     var address: [UInt8] = []
     var port: UInt16 = 0

@@ -2,8 +2,8 @@ import Algorithms
 
 /// The broadcasts waiting to be gossiped. A new broadcast about a member replaces the previous one about that member.
 struct BroadcastQueue: Sendable {
-  /// The order of transmission: fewest transmissions first, then the longest so that datagrams are filled well, then the
-  /// newest.
+  /// The order of transmission: fewest transmissions first, then the longest so that datagrams are filled well, then
+  /// the newest.
   private struct Rank: Comparable {
     var transmissions = 0
     var length: Int
@@ -52,8 +52,8 @@ struct BroadcastQueue: Sendable {
     broadcasts.partitioningIndex { $0.rank >= rank }
   }
 
-  /// Takes the messages for one datagram: as many as fit in `limit` bytes, with `overhead` bytes for each. A message leaves
-  /// the queue after `transmitLimit` transmissions.
+  /// Takes the messages for one datagram: as many as fit in `limit` bytes, with `overhead` bytes for each. A message
+  /// leaves the queue after `transmitLimit` transmissions.
   mutating func take(limit: Int, overhead: Int, transmitLimit: Int) -> [[UInt8]] {
     var free = limit
     var taken: [Broadcast] = []

@@ -1,7 +1,7 @@
 /// LZW as in GIF: codes are packed from the lowest bit on, literals have 8 bits, codes grow from 9 to 12 bits.
 ///
-/// Code 256 clears the table, 257 ends. The writer begins with a clear, and clears again when code 4095 would be next, so
-/// that its output equals that of memberlist's writer byte for byte.
+/// Code 256 clears the table, 257 ends. The writer begins with a clear, and clears again when code 4095 would be next,
+/// so that its output equals that of memberlist's writer byte for byte.
 enum LZW {
   private static let clearCode: UInt32 = 256
   private static let endCode: UInt32 = 257

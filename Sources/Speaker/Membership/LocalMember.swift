@@ -7,15 +7,6 @@ struct LocalMember: Sendable {
   /// The highest incarnation so far.
   private(set) var incarnation: UInt32 = 0
 
-  init(
-    name: String, address: MemberAddress, versions: ProtocolVersions, metadata: [UInt8]
-  ) {
-    self.name = name
-    self.address = address
-    self.versions = versions
-    self.metadata = metadata
-  }
-
   /// Increases the incarnation. After the maximum it wraps to 1, which other members accept from the member itself.
   mutating func incrementIncarnation(above other: UInt32 = 0) {
     let highest = max(incarnation, other)

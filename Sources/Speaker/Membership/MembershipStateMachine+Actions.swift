@@ -54,8 +54,8 @@ extension MembershipStateMachine {
     case left(Member)
     /// A member did not respond to a probe from the member `by`. It may still refute the suspicion.
     case suspected(Member, by: String)
-    /// The verdict about a member's node changed. If the verdict is nil, only the gossip state applies.
-    case verdictChanged(Member, NodeVerdict?)
+    /// The health of a member's node changed. If the health is nil, only the gossip state applies.
+    case nodeHealthChanged(Member, NodeHealth?)
     /// Another host claims the name of a member.
     case conflict(Member, claimed: MemberAddress)
     /// This member refuted a message that reported it as suspect or dead, or that contained outdated data about it.
@@ -64,7 +64,7 @@ extension MembershipStateMachine {
     case reachableOnlyOverTCP(Member)
     /// This process stalled for the given duration.
     case stalled(Duration)
-    /// A peer exchanged tables with us.
+    /// A peer exchanged member tables with this member.
     case peerJoined(MemberAddress)
     case peerFailed(MemberAddress, StreamFailure)
     case ignored(IgnoredReason, from: MemberAddress?)

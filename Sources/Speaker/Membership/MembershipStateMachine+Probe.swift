@@ -87,7 +87,7 @@ extension MembershipStateMachine {
       send(.ack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &context)
       return
     }
-    // Any other ack is a response for the node watch, a late response, or a heartbeat.
+    // Any other ack is a response for the failure detector, a late response, or a heartbeat.
     guard let probe, probe.sequenceNumber == sequenceNumber else {
       return failureDetector.handleAck(sequenceNumber, now: context.now)
     }

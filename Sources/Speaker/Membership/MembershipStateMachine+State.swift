@@ -69,14 +69,11 @@ extension MembershipStateMachine {
       return context.report(.ignored(.otherFamily(alive.node), from: nil))
     }
     if let known = table[alive.node] {
-      var isReplaced = false
       if known.member.address != alive.address {
         guard canReclaim(known, at: alive.address, now: context.now) else {
           return context.report(.conflict(known.member, claimed: alive.address))
         }
-        isReplaced = true
-      }
-      if !isReplaced {
+      } else {
         switch Self.compareIncarnation(alive.incarnation, with: known.member, from: source) {
         case .newer: break
         case .same, .older: return
@@ -156,7 +153,7 @@ extension MembershipStateMachine {
   private func canReclaim(
     _ known: MemberTable.Record, at address: MemberAddress, now: ContinuousClock.Instant
   ) -> Bool {
-    if let expectedAddress = peers.address(of: known.member.name) {
+    if let expectedAddress = peers.names[known.member.name] {
       return expectedAddress == address
     }
     return switch known.member.state {
@@ -315,7 +312,7 @@ extension MembershipStateMachine {
     }
   }
 
-  // MARK: Whole tables
+  // MARK: Push/pull
 
   /// Merges the table of another member. Members that it lists as dead only become suspect, so that they can refute it.
   ///
@@ -324,43 +321,37 @@ extension MembershipStateMachine {
     _ rows: [PushPull.Row], from source: MemberAddress? = nil,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    let departed = rows.filter { $0.state == .left && table[$0.name] == nil }
+    let departed = rows.filter { $0.state == .left && table[$0.alive.node] == nil }
     if !departed.isEmpty {
-      earlierDepartures = Dictionary(departed.map { ($0.name, $0.metadata ?? []) }) { $1 }
+      let metadata = departed.map { ($0.alive.node, $0.alive.metadata ?? []) }
+      earlierDepartures = Dictionary(metadata) { _, last in last }
     }
     for row in rows {
+      let (node, incarnation) = (row.alive.node, row.alive.incarnation)
       switch row.state {
-      case .alive:
-        handle(
-          Alive(
-            incarnation: row.incarnation, node: row.name, address: row.address,
-            metadata: row.metadata, versions: row.versions), from: source, &context)
+      case .alive: handle(row.alive, from: source, &context)
       case .left:
         handleDead(
-          Accusation(incarnation: row.incarnation, node: row.name, from: row.name), from: source,
-          &context)
+          Accusation(incarnation: incarnation, node: node, from: node), from: source, &context)
       case .suspect, .dead:
         handleSuspect(
-          Accusation(incarnation: row.incarnation, node: row.name, from: name), from: source,
-          &context)
+          Accusation(incarnation: incarnation, node: node, from: name), from: source, &context)
       }
     }
     // After a restart, the other members ignore this member until they receive its refutation. Send it now that they
     // are all known, because gossip can miss one of them for seconds.
-    let isMisreported = rows.contains { $0.name == name && $0.state != .alive }
+    let isMisreported = rows.contains { $0.alive.node == name && $0.state != .alive }
     if isMisreported, phase == .running { sendToMembers(.alive(localMember.alive), &context) }
   }
 
   /// Returns the local member table as a push/pull message.
   func pushPullMessage(isJoin: Bool) -> StreamMessage {
-    .pushPull(
-      PushPull(
-        isJoin: isJoin,
-        rows: table.all.map { record in
-          PushPull.Row(
-            name: record.member.name, address: record.member.address, metadata: record.metadata,
-            incarnation: record.member.incarnation, state: record.member.state,
-            versions: record.versions)
-        }))
+    let rows = table.all.map { record in
+      let alive = Alive(
+        incarnation: record.member.incarnation, node: record.member.name,
+        address: record.member.address, metadata: record.metadata, versions: record.versions)
+      return PushPull.Row(alive: alive, state: record.member.state)
+    }
+    return .pushPull(PushPull(isJoin: isJoin, rows: rows))
   }
 }

@@ -34,9 +34,10 @@ extension MembershipStateMachine {
     let addresses = Set(addresses)
     return perform(now: now, using: &generator) { machine, context in
       let localAddress = machine.localMember.address
-      machine.peers.set(
-        addresses.subtracting([localAddress]).filter { $0.isOfSameFamily(as: localAddress) },
-        names: names)
+      machine.peers.addresses = addresses.subtracting([localAddress]).filter {
+        $0.isOfSameFamily(as: localAddress)
+      }
+      machine.peers.names = names
       guard machine.phase == .running else { return }
       let nonMembers = machine.nonMembers(among: machine.peers.addresses)
       for address in machine.peers.addresses where !nonMembers.contains(address) {
@@ -241,7 +242,7 @@ extension MembershipStateMachine {
     with rows: [PushPull.Row]
   ) -> (name: String, versions: ProtocolVersions)? {
     ProtocolVersions.conflict(
-      among: rows.map { ($0.name, $0.state == .alive, $0.versions) }
+      among: rows.map { ($0.alive.node, $0.state == .alive, $0.alive.versions) }
         + table.all.map { ($0.member.name, $0.member.state == .alive, $0.versions) })
   }
 

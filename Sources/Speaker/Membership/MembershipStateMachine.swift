@@ -8,9 +8,9 @@
 /// suspicion in time:
 ///
 /// ```
-///               no answer                     not refuted
+///               no response                   not refuted
 ///      alive ───────────────▶ suspect ──────────────────────────▶ dead ──┐
-///        ▲ ▲                     │                                       │ forgotten after
+///        ▲ ▲                     │                                       │ removed after
 ///        │ └─────────────────────┘                              left ────┘ a while
 ///        │    it refutes, with a higher incarnation             ▲
 ///        └──────────────────────────────────────────────────────┘ it leaves
@@ -33,8 +33,8 @@
 /// - A name can move immediately to its expected new address.
 /// - A stall of this process is detected and does not make other members suspect.
 ///
-/// If all members support it, they also probe the kernels of unresponsive nodes (``NodeFailureDetector``). User messages, ack
-/// payloads (Vivaldi) and protocol 1 are not implemented.
+/// If all members support it, they also probe the kernels of unresponsive nodes (``NodeFailureDetector``). User
+/// messages, ack payloads (Vivaldi) and protocol 1 are not implemented.
 package struct MembershipStateMachine: Sendable {
   package struct Configuration: Sendable {
     /// A name that is unique in the cluster: the name of the Kubernetes node.
@@ -104,12 +104,10 @@ package struct MembershipStateMachine: Sendable {
     )
     parameters = configuration.parameters
     awareness = Awareness(maxMultiplier: parameters.awarenessMaxMultiplier)
-    format = WireFormat()
-    format.label = label
-    format.cipher = GossipCipher(keys: configuration.keys)
-    format.verifiesIncoming = parameters.verifiesIncoming
-    format.verifiesOutgoing = parameters.verifiesOutgoing
-    format.compresses = parameters.compresses
+    format = WireFormat(
+      label: label, cipher: GossipCipher(keys: configuration.keys),
+      verifiesIncoming: parameters.verifiesIncoming, verifiesOutgoing: parameters.verifiesOutgoing,
+      compresses: parameters.compresses)
   }
 
   private static func validate(metadata: [UInt8]) throws(ConfigurationError) {
@@ -132,9 +130,6 @@ package struct MembershipStateMachine: Sendable {
 
   /// 0 when this node seems healthy, higher when its own probes fail.
   package var healthScore: Int { awareness.score }
-
-  /// The number of queued broadcasts.
-  package var queuedBroadcasts: Int { broadcastQueue.count }
 
   // MARK: Lifecycle
 
@@ -243,11 +238,6 @@ struct EventContext<Generator: RandomNumberGenerator> {
   let now: ContinuousClock.Instant
   var generator: Generator
   private(set) var actions: [MembershipStateMachine.Action] = []
-
-  init(now: ContinuousClock.Instant, generator: Generator) {
-    self.now = now
-    self.generator = generator
-  }
 
   mutating func append(_ action: MembershipStateMachine.Action) {
     actions.append(action)

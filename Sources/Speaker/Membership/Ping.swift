@@ -6,19 +6,15 @@ package struct Origin: Hashable, Sendable {
 
 /// Asks a member for an ``Message/ack(sequenceNumber:payload:)``.
 ///
-/// Map: `Node` (the receiver; a member with another name drops the ping, unless the field is empty), `SeqNo`, and from newer
-/// members `SourceAddr`, `SourceNode`, `SourcePort`.
+/// Map: `Node` (the receiver; a member with another name drops the ping, unless the field is empty), `SeqNo`, and from
+/// newer members `SourceAddr`, `SourceNode`, `SourcePort`.
 package struct Ping: Hashable, Sendable {
   package var sequenceNumber: UInt32
   package var node: String
   package var origin: Origin?
+}
 
-  init(sequenceNumber: UInt32, node: String, origin: Origin?) {
-    self.sequenceNumber = sequenceNumber
-    self.node = node
-    self.origin = origin
-  }
-
+extension Ping {
   init(reading reader: inout MessagePackReader) throws(WireError) {
     self.init(sequenceNumber: 0, node: "", origin: nil)
     var source = OriginFields()
@@ -52,17 +48,9 @@ package struct IndirectPing: Hashable, Sendable {
   package var node: String
   package var wantsNack: Bool
   package var origin: Origin?
+}
 
-  init(
-    sequenceNumber: UInt32, target: MemberAddress, node: String, wantsNack: Bool, origin: Origin?
-  ) {
-    self.sequenceNumber = sequenceNumber
-    self.target = target
-    self.node = node
-    self.wantsNack = wantsNack
-    self.origin = origin
-  }
-
+extension IndirectPing {
   init(reading reader: inout MessagePackReader) throws(WireError) {
     var target: [UInt8]?
     var port: UInt16 = 0

@@ -12,13 +12,6 @@ package struct ProtocolVersions: Hashable, Sendable {
   /// Creates the versions that MetalLB uses: protocol 2, supporting 1–5, and no delegate versions.
   package init() {}
 
-  /// Creates the default protocol versions with delegate versions, which Serf members require.
-  package init(delegateMin: UInt8, delegateMax: UInt8, delegateCurrent: UInt8) {
-    self.delegateMin = delegateMin
-    self.delegateMax = delegateMax
-    self.delegateCurrent = delegateCurrent
-  }
-
   /// The versions of a member that did not specify any.
   static let unknown = ProtocolVersions(bytes: [0, 0, 0, 0, 0, 0])
 

@@ -8,14 +8,10 @@ package struct PushPull: Hashable, Sendable {
   package var rows: [Row]
   package var userState: [UInt8] = []
 
-  /// Map: `Addr`, `Incarnation`, `Meta`, `Name`, `Port`, `State`, `Vsn`.
+  /// One member and its state. Map: `Addr`, `Incarnation`, `Meta`, `Name`, `Port`, `State`, `Vsn`.
   package struct Row: Hashable, Sendable {
-    package var name: String
-    package var address: MemberAddress
-    package var metadata: [UInt8]?
-    package var incarnation: UInt32
+    package var alive: Alive
     package var state: MemberState
-    package var versions: ProtocolVersions?
   }
 
   func encode(into bytes: inout [UInt8]) {
@@ -26,7 +22,7 @@ package struct PushPull: Hashable, Sendable {
     bytes.append(signed: rows.count)
     bytes.append(text: "UserStateLen")
     bytes.append(signed: userState.count)
-    for row in rows { row.encode(into: &bytes) }
+    for row in rows { row.alive.encode(into: &bytes, asRowWith: row.state) }
     bytes.append(contentsOf: userState)
   }
 }
@@ -57,15 +53,10 @@ extension PushPull.Row {
     guard let address = MemberAddress(bytes: address ?? [], port: port), let state, !name.isEmpty,
       metadata?.count ?? 0 <= Limits.maximumMetadataSize
     else { return nil }
-    self.init(
-      name: name, address: address, metadata: metadata, incarnation: incarnation, state: state,
-      versions: versions)
-  }
-
-  fileprivate func encode(into bytes: inout [UInt8]) {
-    Alive(
+    alive = Alive(
       incarnation: incarnation, node: name, address: address, metadata: metadata, versions: versions
-    ).encode(into: &bytes, asRowWith: state)
+    )
+    self.state = state
   }
 }
 

@@ -31,8 +31,8 @@ enum StreamMessage: Hashable, Sendable {
 /// Decodes one message from a stream as its bytes arrive. Each side of a stream sends exactly one message.
 ///
 /// The work is proportional to the number of bytes received, however they are split, and memory is bounded by
-/// ``Limits/maximumStreamMessageSize``. A table is decoded row by row, a user message is discarded as it arrives, and any other
-/// message is buffered until it is complete.
+/// ``Limits/maximumStreamMessageSize``. A table is decoded row by row, a user message is discarded as it arrives, and
+/// any other message is buffered until it is complete.
 struct StreamDecoder {
   private enum State {
     /// The label, if the peer opened the connection.
@@ -99,18 +99,14 @@ struct StreamDecoder {
 
   /// Reads and checks the label. Returns false while the label is incomplete.
   private mutating func readLabel() throws(WireError) -> Bool {
-    guard let first = buffer.first else { return false }
-    var received: ArraySlice<UInt8> = []
-    if first == MessageType.label.rawValue {
-      guard buffer.count >= 2 else { return false }
-      let length = Int(buffer[1])
-      guard length > 0 else { throw .malformed }
-      guard buffer.count >= 2 + length else { return false }
-      received = buffer[2..<2 + length]
+    guard !buffer.isEmpty else { return false }
+    do throws(WireError) {
+      let length = try format.checkLabelHeader(of: buffer)
+      buffer.removeFirst(length)
+      return true
+    } catch .truncated {
+      return false
     }
-    guard received.elementsEqual(format.label) else { throw .labelMismatch }
-    if !received.isEmpty { buffer.removeFirst(2 + received.count) }
-    return true
   }
 
   private mutating func readMessageType() throws(WireError) -> StreamMessage? {

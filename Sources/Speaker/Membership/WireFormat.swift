@@ -2,7 +2,7 @@
 ///
 /// ```
 /// datagram = [label header] encrypt?( [checksum header] compress?( message | compound ) )
-/// stream   = [label header, from the dialler only] then per message: encrypt?( compress?( message ) )
+/// stream   = [label header, from the initiator only] then per message: encrypt?( compress?( message ) )
 /// label header = 244, length (1–255), label
 /// ```
 struct WireFormat: Sendable {
@@ -25,6 +25,20 @@ struct WireFormat: Sendable {
   /// The largest overhead of a datagram without the checksum, which peers do not count either.
   var datagramOverhead: Int {
     labelHeader.count + (sendingCipher == nil ? 0 : GossipCipher.overhead(.unpadded))
+  }
+
+  /// Checks the label at the start of a datagram or stream, and returns the length of its header in bytes.
+  func checkLabelHeader(of bytes: [UInt8]) throws(WireError) -> Int {
+    guard bytes.first == MessageType.label.rawValue else {
+      guard label.isEmpty else { throw .labelMismatch }
+      return 0
+    }
+    guard let length = bytes.dropFirst().first.map(Int.init), bytes.count >= 2 + length else {
+      throw .truncated
+    }
+    guard length > 0 else { throw .malformed }
+    guard bytes[2..<2 + length].elementsEqual(label) else { throw .labelMismatch }
+    return 2 + length
   }
 
   // MARK: Datagrams
@@ -53,17 +67,7 @@ struct WireFormat: Sendable {
 
   /// Checks and removes the label, and decrypts the rest.
   func open(datagram: [UInt8]) throws(WireError) -> ArraySlice<UInt8> {
-    var bytes = datagram[...]
-    var received: ArraySlice<UInt8> = []
-    if bytes.first == MessageType.label.rawValue {
-      guard let length = bytes.dropFirst().first.map(Int.init), bytes.count >= 2 + length else {
-        throw .truncated
-      }
-      guard length > 0 else { throw .malformed }
-      received = bytes.dropFirst(2).prefix(length)
-      bytes = bytes.dropFirst(2 + length)
-    }
-    guard received.elementsEqual(label) else { throw .labelMismatch }
+    let bytes = datagram.dropFirst(try checkLabelHeader(of: datagram))
     guard let cipher else { return bytes }
     do throws(WireError) {
       return try cipher.open(bytes, authenticating: label)[...]

@@ -6,11 +6,9 @@ import Membership
 /// therefore waits until every peer has responded or failed. After the first response it waits only briefly, because
 /// that peer's table contains the others. An overall timeout limits the wait.
 struct InitialJoin {
-  /// The timeout after the first response, and the overall timeout.
-  struct Timeouts {
-    var afterFirstResponse: Duration
-    var total: Duration
-  }
+  /// The timeout after the first response. A running peer responds within a few round trips.
+  private static let timeoutAfterFirstResponse = Duration.milliseconds(500)
+  private static let totalTimeout = Duration.seconds(3)
 
   enum Step: Hashable {
     case wait
@@ -25,12 +23,7 @@ struct InitialJoin {
     case complete
   }
 
-  private let timeouts: Timeouts
   private var state = State.waitingForPeers
-
-  init(timeouts: Timeouts) {
-    self.timeouts = timeouts
-  }
 
   var isComplete: Bool {
     if case .complete = state { true } else { false }
@@ -41,7 +34,7 @@ struct InitialJoin {
     guard case .waitingForPeers = state else { return .wait }
     guard !peers.isEmpty else { return finish() }
     state = .joining(missing: peers, hasResponse: false)
-    return .waitAtMost(timeouts.total)
+    return .waitAtMost(Self.totalTimeout)
   }
 
   mutating func peerResponded(_ peer: MemberAddress) -> Step {
@@ -49,7 +42,7 @@ struct InitialJoin {
     missing.remove(peer)
     guard !missing.isEmpty else { return finish() }
     state = .joining(missing: missing, hasResponse: true)
-    return hadResponse ? .wait : .waitAtMost(timeouts.afterFirstResponse)
+    return hadResponse ? .wait : .waitAtMost(Self.timeoutAfterFirstResponse)
   }
 
   mutating func peerFailed(_ peer: MemberAddress) -> Step {

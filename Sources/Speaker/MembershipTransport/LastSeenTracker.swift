@@ -27,9 +27,8 @@ struct LastSeenTracker {
     case .suspected(let member, _): lastSuspicion[member.name] = now
     // Leaving is a sign of life.
     case .left(let member) where member.state == .left: lastDatagram[member.address] = now
-    case .left, .verdictChanged, .conflict, .refuted, .reachableOnlyOverTCP, .stalled, .peerJoined,
-      .peerFailed,
-      .ignored, .hasLeft:
+    case .left, .nodeHealthChanged, .conflict, .refuted, .reachableOnlyOverTCP, .stalled,
+      .peerJoined, .peerFailed, .ignored, .hasLeft:
       break
     }
   }

@@ -70,8 +70,8 @@ extension MembershipError: CustomStringConvertible {
 package struct MembershipView: Sendable, Hashable {
   /// All members in the table, including this one, sorted by name.
   package var members: [Member] = []
-  /// The verdicts of the node watch by member name, for members whose gossip state they override.
-  package var verdicts: [String: NodeVerdict] = [:]
+  /// The health of nodes by member name, for members whose gossip state it overrides.
+  package var nodeHealth: [String: NodeHealth] = [:]
   /// The time at which each departed member was last known to be alive, by name.
   package var lastSeen: [String: ContinuousClock.Instant] = [:]
   /// The configured peers that gossip cannot reach because they have no address in this member's IP family. Their
@@ -88,16 +88,16 @@ package struct MembershipView: Sendable, Hashable {
 
   /// The effective members: those that are alive or suspect unless their node is dead, and those expected back soon.
   package var present: [Member] {
-    members.filter { verdicts[$0.name]?.isPresent ?? $0.state.isPresent }
+    members.filter { nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent }
   }
 
   /// The names of members that are expected back soon and whose nodes still forward traffic.
   package var absentees: Set<String> {
-    Set(verdicts.filter(\.value.isPresent).keys).subtracting(partitioned)
+    Set(nodeHealth.filter(\.value.isPresent).keys).subtracting(partitioned)
   }
 
   /// The names of members that gossip cannot reach, but whose kernels respond on the links that they announce on.
-  package var partitioned: Set<String> { Set(verdicts.filter { $0.value == .partitioned }.keys) }
+  package var partitioned: Set<String> { Set(nodeHealth.filter { $0.value == .partitioned }.keys) }
 
   /// The names of the members that have missed a probe and have not refuted the suspicion yet.
   package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }
@@ -106,8 +106,8 @@ package struct MembershipView: Sendable, Hashable {
   ///
   /// A node is listed until its speaker or kernel responds again, for at most ten minutes.
   package var deadNodes: [String: ContinuousClock.Instant] {
-    verdicts.compactMapValues { verdict in
-      guard case .dead(let since) = verdict else { return nil }
+    nodeHealth.compactMapValues { health in
+      guard case .dead(let since) = health else { return nil }
       return since
     }
   }

@@ -8,9 +8,9 @@ import Synchronization
 /// A member of a memberlist cluster on the network. It runs a `MembershipStateMachine` on a dedicated thread.
 ///
 /// ```
-///  UDP ──▶ DatagramReceiver ─┐                    ┌─▶ UDP
+///  UDP ──▶ DatagramReceiver ─┐                         ┌─▶ UDP
 ///  TCP ──▶ StreamHandler ────┼─▶ MembershipEventLoop ──┼─▶ TCP
-///  timers ───────────────────┘    (Memberlist)    └─▶ MembershipView, events ─▶ observer
+///  timers ───────────────────┘                         └─▶ MembershipView, events ─▶ observer
 /// ```
 ///
 /// The resources that other hosts can consume are bounded. The state machine limits nesting, decompression, message
@@ -21,7 +21,7 @@ import Synchronization
 /// Only the caller can stop a running member. An error affects only its own datagram or stream, and lost sockets are
 /// reopened.
 package final class MembershipDaemon: ServiceLifecycle.Service {
-  private struct DesiredState {
+  struct DesiredState {
     var peers: (addresses: Set<MemberAddress>, names: [String: MemberAddress])?
     var metadata: [UInt8]?
     var keys: [GossipKey]?
@@ -36,7 +36,6 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   private let logger: Logger
   private let observer: @Sendable (MembershipView, [MembershipStateMachine.Event]) -> Void
   private let desiredState = Mutex(DesiredState())
-  private let lastView = Mutex(MembershipView())
 
   /// Creates a member.
   ///
@@ -51,9 +50,6 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     self.logger = logger
     self.observer = observer
   }
-
-  /// The latest view of the cluster, which is empty before ``run()``.
-  package var view: MembershipView { lastView.withLock { $0 } }
 
   /// Sets the addresses that should be members. This member does not join before the first call.
   ///
@@ -111,11 +107,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   package func run() async throws {
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     let loop = MembershipEventLoop(
-      configuration, eventLoop: group.next(), metrics: metrics, logger: logger
-    ) { [self] view, events in
-      lastView.withLock { $0 = view }
-      observer(view, events)
-    }
+      configuration, eventLoop: group.next(), metrics: metrics, logger: logger, observer: observer)
     do {
       try await runMember(loop)
       await loop.close()
@@ -151,18 +143,8 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     }
     guard let loop else { return }
     loop.eventLoop.execute { [self] in
-      loop.assumeIsolated { loop in
-        let (peers, metadata, keys, areKernelProbesEnabled) = desiredState.withLock {
-          ($0.peers, $0.metadata, $0.keys, $0.areKernelProbesEnabled)
-        }
-        if let keys { loop.setKeys(keys) }
-        // ``setMetadata(_:)`` has checked the length.
-        if let metadata { try? loop.setMetadata(metadata) }
-        loop.setLinkAddresses(desiredState.withLock { $0.linkAddresses })
-        loop.setFastFailover(desiredState.withLock { $0.hasFastFailover })
-        if let areKernelProbesEnabled { loop.setKernelProbesEnabled(areKernelProbesEnabled) }
-        if let peers { loop.setPeers(peers.addresses, names: peers.names) }
-      }
+      let desired = desiredState.withLock { $0 }
+      loop.assumeIsolated { $0.apply(desired) }
     }
   }
 }

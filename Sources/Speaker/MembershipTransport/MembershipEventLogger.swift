@@ -68,7 +68,7 @@ struct MembershipEventLogger {
       var metadata = Self.logMetadata(for: member)
       metadata["by"] = "\(accuser)"
       logger.debug("member is suspected of having failed", metadata: metadata)
-    case .verdictChanged(let member, let verdict): record(verdict, of: member)
+    case .nodeHealthChanged(let member, let health): record(health, of: member)
     case .conflict(let member, let claimed):
       var metadata = Self.logMetadata(for: member)
       metadata["claimed"] = "\(claimed)"
@@ -103,9 +103,9 @@ struct MembershipEventLogger {
     }
   }
 
-  private func record(_ verdict: NodeVerdict?, of member: Member) {
+  private func record(_ health: NodeHealth?, of member: Member) {
     let metadata = Self.logMetadata(for: member)
-    switch verdict {
+    switch health {
     case .speakerDown:
       logger.info("a speaker is down, but its node is still reachable", metadata: metadata)
     case .partitioned:

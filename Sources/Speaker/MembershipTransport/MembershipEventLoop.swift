@@ -5,7 +5,8 @@ import NIOCore
 import NetworkAddresses
 import Timekeeping
 
-/// Drives a `MembershipStateMachine` on an event loop: passes it datagrams, stream bytes and timers, and performs its actions.
+/// Drives a `MembershipStateMachine` on an event loop: passes it datagrams, stream bytes and timers, and performs its
+/// actions.
 ///
 /// The member outlives its sockets. A datagram that cannot be sent is dropped, and closed sockets are reopened. While
 /// the sockets are closed, other members may declare this member dead.
@@ -20,16 +21,15 @@ actor MembershipEventLoop {
     eventLoop.executor.asUnownedSerialExecutor()
   }
 
-  private let name: String
   private var stateMachine: MembershipStateMachine?
   /// The system's generator, which is safe for nonces.
   private var generator = SystemRandomNumberGenerator()
   private var sockets: MembershipSockets?
-  /// The advertised address, also while the sockets are lost.
+  /// The advertised address, which is kept while the sockets are closed.
   private var address: MemberAddress?
   private var reopenTimer: Scheduled<Void>?
   private var timers: [MembershipStateMachine.Timer: Scheduled<Void>] = [:]
-  private var initialJoin: InitialJoin
+  private var initialJoin = InitialJoin()
   private var initialJoinTimer: Scheduled<Void>?
   /// The events that have not been passed to the observer yet.
   private var pendingEvents: [MembershipStateMachine.Event] = []
@@ -61,18 +61,15 @@ actor MembershipEventLoop {
     self.eventLoop = eventLoop
     self.metrics = metrics
     self.observer = observer
-    name = configuration.name
     log = MembershipEventLogger(logger: logger)
     lastSeenTracker = LastSeenTracker(probeInterval: configuration.parameters.probeInterval)
     streamTimeout = configuration.parameters.streamTimeout
-    // A running peer responds within a few round trips.
-    initialJoin = InitialJoin(
-      timeouts: .init(afterFirstResponse: .milliseconds(500), total: .seconds(3)))
   }
 
   // MARK: Lifecycle
 
-  /// Opens the sockets and starts the member. Throws if that fails. ``maintainSockets(_:)`` recovers from later failures.
+  /// Opens the sockets and starts the member. Throws if that fails. ``maintainSockets(_:)`` recovers from later
+  /// failures.
   func start(_ configuration: MembershipConfiguration) async throws(MembershipError) {
     let sockets = try await openSockets(configuration)
     guard !isClosed else { return sockets.close() }
@@ -174,7 +171,17 @@ actor MembershipEventLoop {
 
   // MARK: Desired state
 
-  func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress]) {
+  func apply(_ desired: MembershipDaemon.DesiredState) {
+    if let keys = desired.keys { stateMachine?.setKeys(keys) }
+    // The daemon has checked the length.
+    if let metadata = desired.metadata { try? setMetadata(metadata) }
+    stateMachine?.setLinkAddresses(desired.linkAddresses)
+    stateMachine?.setFastFailover(desired.hasFastFailover)
+    if let isEnabled = desired.areKernelProbesEnabled { setKernelProbesEnabled(isEnabled) }
+    if let peers = desired.peers { setPeers(peers.addresses, names: peers.names) }
+  }
+
+  private func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress]) {
     // The state machine retries missing peers on its own.
     guard let address, stateMachine != nil, peers != self.peers || names != self.names else {
       return
@@ -192,7 +199,7 @@ actor MembershipEventLoop {
     if isNew { publish() }
   }
 
-  func setMetadata(_ metadata: [UInt8]) throws(MembershipStateMachine.ConfigurationError) {
+  private func setMetadata(_ metadata: [UInt8]) throws(MembershipStateMachine.ConfigurationError) {
     guard stateMachine != nil, metadata != self.metadata else { return }
     self.metadata = metadata
     perform(try stateMachine?.setMetadata(metadata, now: .now, using: &generator))
@@ -200,23 +207,10 @@ actor MembershipEventLoop {
     publish()
   }
 
-  /// See ``MembershipDaemon/setKernelProbesEnabled(_:)``.
-  func setKernelProbesEnabled(_ isEnabled: Bool) {
+  private func setKernelProbesEnabled(_ isEnabled: Bool) {
     guard stateMachine != nil, isEnabled != areKernelProbesEnabled else { return }
     areKernelProbesEnabled = isEnabled
     perform(stateMachine?.setKernelProbesEnabled(isEnabled, now: .now, using: &generator))
-  }
-
-  func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
-    stateMachine?.setLinkAddresses(addresses)
-  }
-
-  func setFastFailover(_ isEnabled: Bool) {
-    stateMachine?.setFastFailover(isEnabled)
-  }
-
-  func setKeys(_ keys: [GossipKey]) {
-    stateMachine?.setKeys(keys)
   }
 
   // MARK: Datagrams and timers
@@ -286,11 +280,11 @@ actor MembershipEventLoop {
   }
 
   private func send(_ bytes: [UInt8], to address: MemberAddress) {
-    guard let datagrams = sockets?.udpSocket, datagrams.channel.isActive else {
+    guard let socket = sockets?.udpSocket, socket.channel.isActive else {
       return metrics.recordSendFailure()
     }
     do throws(LinuxError) {
-      try datagrams.send(bytes, to: address)
+      try socket.send(bytes, to: address)
       metrics.recordSent(bytes: bytes.count)
     } catch {
       // The protocol tolerates lost datagrams.
@@ -303,7 +297,7 @@ actor MembershipEventLoop {
     log.record(event, now: .now)
     lastSeenTracker.record(event, now: .now)
     switch event {
-    case .joined, .updated, .left, .suspected, .refuted, .stalled, .verdictChanged:
+    case .joined, .updated, .left, .suspected, .refuted, .stalled, .nodeHealthChanged:
       pendingEvents.append(event)
     case .peerJoined(let address): advanceInitialJoin(initialJoin.peerResponded(address))
     case .peerFailed(let address, _):
@@ -315,7 +309,7 @@ actor MembershipEventLoop {
     }
   }
 
-  // MARK: The first join
+  // MARK: Initial join
 
   private func advanceInitialJoin(_ step: InitialJoin.Step) {
     switch step {
@@ -337,7 +331,7 @@ actor MembershipEventLoop {
     pendingEvents = []
     var view = MembershipView()
     view.members = stateMachine.members.sorted { $0.name < $1.name }
-    view.verdicts = stateMachine.verdicts
+    view.nodeHealth = stateMachine.nodeHealth
     view.earlierDepartures = stateMachine.earlierDepartures
     view.lastSeen = lastSeenTracker.lastSeen(of: view.members).merging(view.deadNodes) {
       max($0, $1)

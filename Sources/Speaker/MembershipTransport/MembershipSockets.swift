@@ -60,26 +60,26 @@ struct MembershipSockets: Sendable {
     var attempt = 1
     while true {
       do {
-        let streams = try await listen(configuration, on: eventLoop, acceptStream: acceptStream)
+        let listener = try await listen(configuration, on: eventLoop, acceptStream: acceptStream)
         do {
-          let port = streams.localAddress?.port ?? Int(configuration.port)
-          let datagrams = try await GossipSocket.bind(
+          let port = listener.localAddress?.port ?? Int(configuration.port)
+          let udpSocket = try await GossipSocket.bind(
             to: TransportAddress(address, port: UInt16(truncatingIfNeeded: port)), on: eventLoop,
             receiver: receiver)
-          guard let own = try await advertisedAddress(configuration, on: eventLoop),
+          guard let host = try await advertisedAddress(configuration, on: eventLoop),
             let advertised = MemberAddress(
-              bytes: own.bytes, port: UInt16(truncatingIfNeeded: port))
+              bytes: host.bytes, port: UInt16(truncatingIfNeeded: port))
           else {
-            datagrams.channel.close(promise: nil)
+            udpSocket.channel.close(promise: nil)
             throw MembershipError.noAddressToAdvertise
           }
-          let lost = eventLoop.makePromise(of: Void.self)
-          for channel in [streams, datagrams.channel] { channel.closeFuture.cascade(to: lost) }
+          let closed = eventLoop.makePromise(of: Void.self)
+          for channel in [listener, udpSocket.channel] { channel.closeFuture.cascade(to: closed) }
           return MembershipSockets(
-            tcpListener: streams, udpSocket: datagrams, advertised: advertised,
-            closeFuture: lost.futureResult)
+            tcpListener: listener, udpSocket: udpSocket, advertised: advertised,
+            closeFuture: closed.futureResult)
         } catch {
-          streams.close(promise: nil)
+          listener.close(promise: nil)
           throw error
         }
       } catch let error as MembershipError {
@@ -101,7 +101,7 @@ struct MembershipSockets: Sendable {
     _ configuration: MembershipConfiguration, on eventLoop: any EventLoop
   ) async throws -> IPAddress? {
     if let address = configuration.advertisedAddress { return address }
-    guard configuration.bindAddress.number == 0 else { return configuration.bindAddress }
+    guard configuration.bindAddress.isUnspecified else { return configuration.bindAddress }
     let addresses = try System.enumerateDevices()
       .compactMap { $0.address?.ipAddress }.compactMap { IPAddress($0) }
     var sourceAddresses: [AddressFamily: IPAddress] = [:]
@@ -151,11 +151,8 @@ extension IPAddress {
     return nil
   }
 
-  private static let localScopeBlocks = ["127.0.0.0/8", "169.254.0.0/16", "::1/128", "fe80::/10"]
-    .compactMap { CIDRBlock($0) }
-
   /// Whether other hosts can reach the address, which excludes loopback and link-local addresses.
-  private var isReachable: Bool { !Self.localScopeBlocks.contains { $0.contains(self) } }
+  private var isReachable: Bool { !isLoopback && !isLinkLocal }
 
   private static let privateBlocks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"]
     .compactMap { CIDRBlock($0) }

@@ -362,7 +362,7 @@ extension Set<String> {
         remove(member.name)
       }
       return false
-    case .updated, .suspected, .verdictChanged, .conflict, .reachableOnlyOverTCP, .peerJoined,
+    case .updated, .suspected, .nodeHealthChanged, .conflict, .reachableOnlyOverTCP, .peerJoined,
       .peerFailed,
       .ignored,
       .hasLeft:

@@ -80,7 +80,7 @@ struct BFDStateMachineTests {
   @Test func `Sessions to one peer are distinguished by local address, interface and VRF`() {
     let other = IPAddress.v4(IPv4Address(rawValue: 0xc000_0203))
     var harness = Harness()
-    harness.table.setInterfaces(["eth1": 3])
+    harness.table.interfaces = ["eth1": 3]
     let keys = [
       SessionKey(peer: Harness.peer, local: Harness.localAddress),
       SessionKey(peer: Harness.peer, vrf: "red"),

@@ -9,7 +9,7 @@ import Testing
 
 /// Two BFD daemons connected by a real link.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
-struct BFDSpeakerNamespaceTests {
+struct BFDDaemonNamespaceTests {
   private func withBothEnds(
     _ link: BFDLink, _ near: SessionSettings, _ far: SessionSettings,
     _ body: (RunningSpeaker, RunningSpeaker) async throws -> Void
@@ -178,7 +178,7 @@ struct BFDSpeakerNamespaceTests {
           + "add rule ip t c udp dport 4784 ip ttl set 250")
       try await withBothEnds(link, strict, try session("192.0.2.1", kind: .multihop)) { node, _ in
         try await node.waitUntil("a dropped packet") {
-          $0.first?.lastDrop == .init(reason: .timeToLive, timeToLive: 250)
+          $0.first?.lastDrop?.reason == .timeToLive && $0.first?.lastDrop?.timeToLive == 250
         }
         try await TestProcess.waitUntil("metrics") {
           try node.dropped("timeToLive") > 0

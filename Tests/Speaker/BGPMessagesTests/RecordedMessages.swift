@@ -82,3 +82,12 @@ extension BGPMessage {
     return bytes
   }
 }
+
+extension UpdateMessage {
+  /// Encodes the message together with its attributes.
+  func encode(_ format: MessageFormat, into bytes: inout [UInt8]) {
+    var encoded: [UInt8] = []
+    attributes.encode(format, into: &encoded)
+    encode(attributes: encoded, into: &bytes)
+  }
+}

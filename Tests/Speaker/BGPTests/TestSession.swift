@@ -4,11 +4,11 @@ import Testing
 
 @testable import BGP
 
-/// A test harness with an engine, a manual clock, and the remote end of the engine's connections.
+/// A test harness with a state machine, a manual clock, and the remote end of the state machine's connections.
 struct TestSession {
   var stateMachine = BGPStateMachine()
   var now = ContinuousClock.now
-  /// The last connection that the engine initiated or accepted.
+  /// The last connection that the state machine initiated or accepted.
   private(set) var connection = ConnectionID(peer: PeerID(number: 1), number: 0)
   /// The actions since they were last taken.
   private(set) var actions: [BGPStateMachine.Action] = []
@@ -115,7 +115,7 @@ struct TestSession {
     perform { $0.timerFired(timer, now: $1) }
   }
 
-  /// Starts the engine and takes the session to Established.
+  /// Starts the state machine and takes the session to Established.
   mutating func establish(_ settings: PeerSettings = settings, _ open: OpenMessage = open()) {
     start(settings)
     completeHandshake(open)

@@ -19,7 +19,7 @@ import Testing
         FRRK8sRollbackPolicyTests.spec(asn), current: applied, errorMessage: errorMessage, now: now)
       applied = result.spec
       let number = result.spec.bgp?.routers?.first?.asn ?? 0
-      return ["\(number)"] + (result.complaint.map { [$0] } ?? [])
+      return ["\(number)"] + (result.errorMessage.map { [$0] } ?? [])
     }
   }
 

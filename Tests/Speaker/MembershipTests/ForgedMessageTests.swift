@@ -34,10 +34,12 @@ struct ForgedMessageTests {
   /// Delivers the other member's broadcasts to the member, and the member's responses and broadcasts back.
   private func exchange(_ member: inout MembershipHarness, _ other: inout MembershipHarness) {
     for message in other.broadcasts {
-      for case .send(let answers, to: "10.0.0.9") in member.receiveDatagram(
+      for case .send(let responses, to: "10.0.0.9") in member.receiveDatagram(
         message, from: "10.0.0.9")
       {
-        for answer in answers { other.receiveDatagram(answer, from: MembershipHarness.localHost) }
+        for response in responses {
+          other.receiveDatagram(response, from: MembershipHarness.localHost)
+        }
       }
     }
     for message in member.broadcasts {

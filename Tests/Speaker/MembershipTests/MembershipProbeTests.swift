@@ -226,7 +226,7 @@ struct MembershipProbeTests {
     for alive in alive { harness.receiveDatagram(.alive(alive)) }
     let effects = harness.receiveDatagram(.ping(Ping(sequenceNumber: 1, node: "me", origin: nil)))
     guard case .send(let messages, _) = try #require(effects.first) else {
-      Issue.record("no answer")
+      Issue.record("no response")
       return
     }
     // 1400 bytes hold two of them

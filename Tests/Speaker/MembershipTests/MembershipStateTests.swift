@@ -29,7 +29,7 @@ struct MembershipStateTests {
     }
     #expect(timers == [.probe, .gossip, .pushPull, .rejoin])
     #expect(actions.count == 4)
-    #expect(fresh.queuedBroadcasts == 1)
+    #expect(fresh.broadcastQueue.count == 1)
     #expect(fresh.start(now: harness.now, using: &harness.generator) == [])
   }
 
@@ -330,12 +330,12 @@ struct MembershipStateTests {
     for name in ["me", "b"] {
       let ignored = MembershipHarness.Effect.event(.ignored(.invalidIncarnation(name), from: nil))
       // A member that forwards such an accusation about the local member has accepted it, so it gets a correction.
-      let answers = name == "me" ? [try refutation(to: incarnation)] : []
+      let responses = name == "me" ? [try refutation(to: incarnation)] : []
       for message in [
         Message.suspect(accusation(name, by: "c", incarnation)),
         .dead(accusation(name, by: "c", incarnation)),
       ] {
-        #expect(harness.receiveDatagram(message, from: "10.0.0.3") == [ignored] + answers)
+        #expect(harness.receiveDatagram(message, from: "10.0.0.3") == [ignored] + responses)
       }
       #expect(harness.state(name) == .alive)
       #expect(harness.member(name)?.incarnation == 1)

@@ -68,7 +68,8 @@ struct MembershipStreamTests {
   @Test func `Tables with incompatible versions are not merged`() throws {
     var harness = try MembershipHarness()
     let stream = try harness.accept()
-    var serf = ProtocolVersions(delegateMin: 2, delegateMax: 5, delegateCurrent: 4)
+    var serf = ProtocolVersions()
+    (serf.delegateMin, serf.delegateMax, serf.delegateCurrent) = (2, 5, 4)
     let effects = harness.receive(table(try row("b", "10.0.0.2", versions: serf)), on: stream)
     #expect(effects.count == 2)
     #expect(effects.last == .event(.ignored(.invalidVersions("b"), from: nil)))
@@ -183,10 +184,10 @@ struct MembershipStreamTests {
     #expect(try setPeers(["10.0.0.2", "10.0.0.3"], &harness) == [peerJoined])
     #expect(harness.fire(.rejoin) == [.timer(.rejoin, .seconds(10))])
 
-    let answer = harness.receive(
+    let response = harness.receive(
       table(try row("c", "10.0.0.3"), try row("me", MembershipHarness.localHost)), on: 1)
     #expect(
-      answer == [
+      response == [
         .cancel(.stream(first)), .close(1), .event(.joined(try #require(harness.member("c")))),
         .event(.peerJoined(try address("10.0.0.3"))),
       ])

@@ -30,10 +30,10 @@ struct NodeFailureDetectorTests {
     let time = simulation.now
     simulation.powerOff(1)
     simulation.run(for: .milliseconds(3200))
-    #expect(simulation.verdictChanges == [])
-    try simulation.run(until: { $0.allHaveVerdict(1, \.isDeath) }, within: .milliseconds(500))
+    #expect(simulation.nodeHealthChanges == [])
+    try simulation.run(until: { $0.allReportHealth(1, \.isDeath) }, within: .milliseconds(500))
     for node in 0..<count where node != 1 {
-      guard case .dead(let since)? = simulation.verdict(of: node, about: 1) else { continue }
+      guard case .dead(let since)? = simulation.health(seenBy: node, of: 1) else { continue }
       #expect((time - .milliseconds(500)...time + .milliseconds(500)).contains(since))
     }
   }
@@ -46,14 +46,14 @@ struct NodeFailureDetectorTests {
     simulation.run(for: .milliseconds(70) * seed)
     let time = simulation.now
     simulation.powerOff(1)
-    try simulation.run(until: { $0.allHaveVerdict(1, \.isDeath) }, within: .milliseconds(950))
+    try simulation.run(until: { $0.allReportHealth(1, \.isDeath) }, within: .milliseconds(950))
     for node in 0..<count where node != 1 {
-      guard case .dead(let since)? = simulation.verdict(of: node, about: 1) else { continue }
+      guard case .dead(let since)? = simulation.health(seenBy: node, of: 1) else { continue }
       #expect((time - .milliseconds(500)...time + .milliseconds(500)).contains(since))
     }
-    #expect(simulation.verdicts.allSatisfy { $0.key == "node1" })
+    #expect(simulation.nodeHealth.allSatisfy { $0.key == "node1" })
     try simulation.boot(1)
-    try simulation.run(until: { $0.verdicts.isEmpty }, within: .seconds(3))
+    try simulation.run(until: { $0.nodeHealth.isEmpty }, within: .seconds(3))
   }
 
   @Test(arguments: [false, true])
@@ -68,20 +68,20 @@ struct NodeFailureDetectorTests {
     }
     simulation.powerOff(1)
     simulation.run(for: .seconds(1))
-    #expect(simulation.allHaveVerdict(1, \.isDeath) == staysOn)
+    #expect(simulation.allReportHealth(1, \.isDeath) == staysOn)
   }
 
   @Test(arguments: [2, 3, 5], 0..<5)
   func `A crashed speaker is away until it restarts`(count: Int, seed: Int) throws {
     var simulation = try cluster(count, seed: seed)
     simulation.kill(1)
-    try simulation.run(until: { $0.allHaveVerdict(1, \.isAbsence) }, within: .milliseconds(700))
+    try simulation.run(until: { $0.allReportHealth(1, \.isAbsence) }, within: .milliseconds(700))
     simulation.run(for: .seconds(10))
-    #expect(simulation.allHaveVerdict(1, \.isAbsence))
+    #expect(simulation.allReportHealth(1, \.isAbsence))
     try simulation.boot(1)
-    try simulation.run(until: { $0.verdicts.isEmpty }, within: .seconds(2))
+    try simulation.run(until: { $0.nodeHealth.isEmpty }, within: .seconds(2))
     simulation.run(for: .seconds(40))
-    #expect(simulation.verdicts.isEmpty)
+    #expect(simulation.nodeHealth.isEmpty)
   }
 
   @Test func `A speaker that leaves is away immediately and dead once its node fails`() throws {
@@ -89,22 +89,22 @@ struct NodeFailureDetectorTests {
     simulation.call(1) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
-    try simulation.run(until: { $0.allHaveVerdict(1, \.isAbsence) }, within: .milliseconds(10))
+    try simulation.run(until: { $0.allReportHealth(1, \.isAbsence) }, within: .milliseconds(10))
     simulation.run(for: .milliseconds(300))
     simulation.kill(1)
     simulation.run(for: .seconds(3))
-    #expect(simulation.allHaveVerdict(1, \.isAbsence))
+    #expect(simulation.allReportHealth(1, \.isAbsence))
     simulation.powerOff(1)
-    try simulation.run(until: { $0.allHaveVerdict(1, \.isDeath) }, within: .milliseconds(550))
+    try simulation.run(until: { $0.allReportHealth(1, \.isDeath) }, within: .milliseconds(550))
   }
 
   @Test func `A speaker that stays away is gone after 30 seconds`() throws {
     var simulation = try cluster(3, seed: 2)
     simulation.kill(1)
     simulation.run(for: .seconds(29))
-    #expect(simulation.allHaveVerdict(1, \.isAbsence))
+    #expect(simulation.allReportHealth(1, \.isAbsence))
     simulation.run(for: .seconds(3))
-    #expect(simulation.allHaveVerdict(1) { $0 == .speakerGone })
+    #expect(simulation.allReportHealth(1) { $0 == .speakerGone })
   }
 
   @Test func `A speaker is gone after its third crash in five minutes`() throws {
@@ -112,10 +112,10 @@ struct NodeFailureDetectorTests {
     for crash in 1...3 {
       simulation.kill(1)
       simulation.run(for: .seconds(2))
-      #expect(simulation.allHaveVerdict(1) { crash == 3 ? $0 == .speakerGone : $0.isAbsence })
+      #expect(simulation.allReportHealth(1) { crash == 3 ? $0 == .speakerGone : $0.isAbsence })
       try simulation.boot(1)
       simulation.run(for: .seconds(20))
-      #expect(simulation.verdicts.isEmpty)
+      #expect(simulation.nodeHealth.isEmpty)
     }
   }
 
@@ -127,17 +127,17 @@ struct NodeFailureDetectorTests {
       simulation.resume(1, timersFirst: seed % 2 == 0)
       simulation.run(for: .milliseconds(300))
     }
-    #expect(simulation.verdictChanges == [])
+    #expect(simulation.nodeHealthChanges == [])
   }
 
   @Test func `Repeated CPU starvation does not count as a crash`() throws {
     var simulation = try cluster(3, seed: 3)
     for _ in 1...5 {
       simulation.pause(1)
-      try simulation.run(until: { $0.allHaveVerdict(1) { $0.isAbsence } }, within: .seconds(25))
+      try simulation.run(until: { $0.allReportHealth(1) { $0.isAbsence } }, within: .seconds(25))
       simulation.resume(1, timersFirst: false)
       simulation.run(for: .seconds(20))
-      #expect(simulation.verdicts.isEmpty)
+      #expect(simulation.nodeHealth.isEmpty)
     }
   }
 
@@ -150,18 +150,18 @@ struct NodeFailureDetectorTests {
     simulation.pause(0)
     simulation.pause(1)
     try simulation.run(
-      until: { $0.verdict(of: 2, about: 1)?.isAbsence == true }, within: .seconds(60))
+      until: { $0.health(seenBy: 2, of: 1)?.isAbsence == true }, within: .seconds(60))
     simulation.run(for: .seconds(1))
     simulation.resume(0, timersFirst: false)
     simulation.run(for: .seconds(10))
-    #expect(simulation.verdict(of: 0, about: 1)?.isAbsence == true)
+    #expect(simulation.health(seenBy: 0, of: 1)?.isAbsence == true)
   }
 
-  @Test func `An hour with 30 percent datagram loss causes no verdicts`() throws {
+  @Test func `An hour with 30 percent datagram loss causes no false positives`() throws {
     var simulation = try cluster(3, seed: 1)
     simulation.network.loss = 0.3
     simulation.run(for: .seconds(3600))
-    #expect(simulation.verdictChanges == [])
+    #expect(simulation.nodeHealthChanges == [])
   }
 
   @Test(arguments: 0..<5)
@@ -171,7 +171,7 @@ struct NodeFailureDetectorTests {
     simulation.run(for: .seconds(60))
     simulation.powerOff(1)
     simulation.run(for: .seconds(30))
-    #expect(simulation.verdictChanges == [])
+    #expect(simulation.nodeHealthChanges == [])
     #expect(simulation.departures(of: 1, since: simulation.start).count == 3)
   }
 
@@ -183,14 +183,15 @@ struct NodeFailureDetectorTests {
       stateMachine.leave(now: now, using: &generator)
     }
     try simulation.run(
-      until: { $0.allHaveVerdict(1) { $0 == .speakerGone } }, within: .milliseconds(400))
+      until: { $0.allReportHealth(1) { $0 == .speakerGone } }, within: .milliseconds(400))
   }
 
-  @Test(arguments: 0..<5) func `A firewall added later causes no verdicts`(seed: Int) throws {
+  @Test(arguments: 0..<5) func `A firewall added later causes no false positives`(seed: Int) throws
+  {
     var simulation = try cluster(4, seed: seed)
     simulation.network.dropsKernelProbes = true
     simulation.run(for: .seconds(600))
-    #expect(simulation.verdictChanges == [])
+    #expect(simulation.nodeHealthChanges == [])
   }
 
   @Test(arguments: 0..<5)
@@ -198,18 +199,18 @@ struct NodeFailureDetectorTests {
     var simulation = try cluster(4, seed: seed, unreachableTimeout: .zero)
     simulation.network.partition([0], from: [1, 2, 3])
     simulation.run(for: .seconds(3))
-    #expect(simulation.nodes[0].stateMachine?.verdicts == [:])
-    for node in 1...3 { #expect(simulation.verdict(of: node, about: 0)?.isDeath == true) }
+    #expect(simulation.nodes[0].stateMachine?.nodeHealth == [:])
+    for node in 1...3 { #expect(simulation.health(seenBy: node, of: 0)?.isDeath == true) }
     simulation.network.heal()
-    try simulation.run(until: { $0.verdicts.isEmpty }, within: .seconds(5))
+    try simulation.run(until: { $0.nodeHealth.isEmpty }, within: .seconds(5))
   }
 
   @Test(arguments: 0..<5)
-  func `A broken path between two nodes causes no verdicts`(seed: Int) throws {
+  func `A broken path between two nodes causes no false positives`(seed: Int) throws {
     var simulation = try cluster(4, seed: seed)
     simulation.network.partition([0], from: [1])
     simulation.run(for: .seconds(60))
-    #expect(simulation.verdictChanges == [])
+    #expect(simulation.nodeHealthChanges == [])
   }
 
   @Test(arguments: 0..<5, [Duration.zero, .seconds(3)])
@@ -219,7 +220,7 @@ struct NodeFailureDetectorTests {
     simulation.run(for: .milliseconds(150) * seed)
     simulation.powerOff(2)
     try simulation.run(
-      until: { $0.allHaveVerdict(1, \.isDeath) && $0.allHaveVerdict(2, \.isDeath) },
+      until: { $0.allReportHealth(1, \.isDeath) && $0.allReportHealth(2, \.isDeath) },
       within: tolerated + .seconds(2)
     )
   }
@@ -232,12 +233,12 @@ struct NodeFailureDetectorTests {
     _ = simulation.takeBytesSent()
     simulation.run(for: .seconds(60))
     let rate = simulation.takeBytesSent() / count / 60
-    print("gossip with signs of life, \(count) nodes: \(rate) bytes a second and node")
+    print("gossip with heartbeats, \(count) nodes: \(rate) bytes a second and node")
     #expect(rate < 400)
   }
 }
 
-extension NodeVerdict {
+extension NodeHealth {
   fileprivate var isDeath: Bool { if case .dead = self { true } else { false } }
   fileprivate var isAbsence: Bool { if case .speakerDown = self { true } else { false } }
 }
@@ -249,27 +250,27 @@ extension Simulation {
     }
   }
 
-  fileprivate func verdict(of index: Int, about other: Int) -> NodeVerdict? {
-    nodes[index].stateMachine?.verdicts["node\(other)"]
+  fileprivate func health(seenBy index: Int, of other: Int) -> NodeHealth? {
+    nodes[index].stateMachine?.nodeHealth["node\(other)"]
   }
 
-  /// Whether every other running node has a matching verdict about the given node.
-  fileprivate func allHaveVerdict(_ other: Int, _ predicate: (NodeVerdict) -> Bool) -> Bool {
+  /// Whether every other running node reports a matching health for the given node.
+  fileprivate func allReportHealth(_ other: Int, _ predicate: (NodeHealth) -> Bool) -> Bool {
     nodes.indices.filter { $0 != other && nodes[$0].power == .running }
-      .allSatisfy { verdict(of: $0, about: other).map(predicate) ?? false }
+      .allSatisfy { health(seenBy: $0, of: other).map(predicate) ?? false }
   }
 
-  /// The verdicts of all nodes, merged.
-  fileprivate var verdicts: [String: NodeVerdict] {
-    nodes.compactMap { $0.stateMachine?.verdicts }.reduce(into: [:]) {
+  /// The node health reported by all nodes, merged.
+  fileprivate var nodeHealth: [String: NodeHealth] {
+    nodes.compactMap { $0.stateMachine?.nodeHealth }.reduce(into: [:]) {
       $0.merge($1) { first, _ in first }
     }
   }
 
-  /// All changes of verdicts since the last `clearEvents()`.
-  fileprivate var verdictChanges: [MembershipStateMachine.Event] {
+  /// All changes of node health since the last `clearEvents()`.
+  fileprivate var nodeHealthChanges: [MembershipStateMachine.Event] {
     nodes.flatMap(\.events).map(\.event).filter {
-      if case .verdictChanged = $0 { true } else { false }
+      if case .nodeHealthChanged = $0 { true } else { false }
     }
   }
 }

@@ -28,3 +28,15 @@ extension SeededGenerator {
     (0..<count).map { _ in UInt8.random(in: 0...255, using: &self) }
   }
 }
+
+extension PushPull.Row {
+  init(
+    name: String, address: MemberAddress, metadata: [UInt8]?, incarnation: UInt32,
+    state: MemberState, versions: ProtocolVersions?
+  ) {
+    let alive = Alive(
+      incarnation: incarnation, node: name, address: address, metadata: metadata, versions: versions
+    )
+    self.init(alive: alive, state: state)
+  }
+}

@@ -4,8 +4,6 @@ import Testing
 @testable import MembershipTransport
 
 struct InitialJoinTests {
-  private let timeouts = InitialJoin.Timeouts(
-    afterFirstResponse: .milliseconds(500), total: .seconds(3))
   private let peers: Set<MemberAddress>
 
   init() throws {
@@ -18,14 +16,14 @@ struct InitialJoinTests {
   }
 
   @Test func `The join settles immediately without peers`() {
-    var join = InitialJoin(timeouts: timeouts)
+    var join = InitialJoin()
     #expect(!join.isComplete)
     #expect(join.begin([]) == .complete)
     #expect(join.isComplete)
   }
 
   @Test func `The join settles when all peers have responded or failed`() throws {
-    var join = InitialJoin(timeouts: timeouts)
+    var join = InitialJoin()
     #expect(join.begin(peers) == .waitAtMost(.seconds(3)))
     #expect(join.peerFailed(try peer(1)) == .wait)
     #expect(join.peerResponded(try peer(2)) == .waitAtMost(.milliseconds(500)))
@@ -33,7 +31,7 @@ struct InitialJoinTests {
   }
 
   @Test func `Only the first response shortens the wait`() throws {
-    var join = InitialJoin(timeouts: timeouts)
+    var join = InitialJoin()
     _ = join.begin(peers)
     #expect(join.peerResponded(try peer(1)) == .waitAtMost(.milliseconds(500)))
     #expect(join.peerResponded(try peer(2)) == .wait)
@@ -43,13 +41,13 @@ struct InitialJoinTests {
   }
 
   @Test func `The join settles on timeout when no peer responds`() {
-    var join = InitialJoin(timeouts: timeouts)
+    var join = InitialJoin()
     _ = join.begin(peers)
     #expect(join.timedOut() == .complete)
   }
 
   @Test func `Events after settling have no effect`() throws {
-    var join = InitialJoin(timeouts: timeouts)
+    var join = InitialJoin()
     _ = join.begin([])
     #expect(join.begin(peers) == .wait)
     #expect(join.peerResponded(try peer(1)) == .wait)
@@ -59,7 +57,7 @@ struct InitialJoinTests {
   }
 
   @Test func `Events from unknown peers or before the start are ignored`() throws {
-    var join = InitialJoin(timeouts: timeouts)
+    var join = InitialJoin()
     #expect(join.peerResponded(try peer(1)) == .wait)
     #expect(join.timedOut() == .wait)
     #expect(!join.isComplete)

@@ -33,8 +33,9 @@ struct SerfTests {
   {
     var configuration = MembershipConfiguration(
       name: "ours", bindAddress: try block.host(number))
-    configuration.versions = ProtocolVersions(
-      delegateMin: 2, delegateMax: 5, delegateCurrent: 5)
+    configuration.versions.delegateMin = 2
+    configuration.versions.delegateMax = 5
+    configuration.versions.delegateCurrent = 5
     configuration.keys = try keys.map { try #require(GossipKey(bytes: $0)) }
     // Serf's profile "local" probes every second and suspects for three.
     configuration.parameters.suspicionMultiplier = 3
@@ -51,7 +52,7 @@ struct SerfTests {
   }
 
   private func isRunning(_ number: UInt8) async throws {
-    try await TestProcess.waitUntil("serf\(number) answers") {
+    try await TestProcess.waitUntil("serf\(number) responds") {
       try await status(of: "serf\(number)", at: number) == "alive"
     }
   }

@@ -4,15 +4,15 @@ import HeapModule
 import NetworkAddresses
 import SeededRandomness
 
-/// Simulates speakers that run the real engine on a virtual clock, one router that peers with all of them, and the
-/// network between them. A run is deterministic for a given seed.
+/// Simulates speakers that run the real state machine on a virtual clock, one router that peers with all of them, and
+/// the network between them. A run is deterministic for a given seed.
 package struct BGPSimulation {
   /// One node: its host, its speaker process, and the routes that it should announce.
   struct Node {
     var isHostUp = true
     /// Incremented on every start, so that events for an earlier process never reach a later process.
     var process = 0
-    var engine: BGPStateMachine?
+    var stateMachine: BGPStateMachine?
     var timers: [BGPStateMachine.Timer: Int] = [:]
     var isLinkUp = true
     /// The desired routes, keyed by Service number.
@@ -134,10 +134,10 @@ package struct BGPSimulation {
     case .timer(let node, let process, let timer, let generation):
       guard nodes[node].process == process, nodes[node].timers[timer] == generation else { return }
       nodes[node].timers[timer] = nil
-      updateEngine(node) { $0.timerFired(timer, now: $1) }
+      updateStateMachine(node) { $0.timerFired(timer, now: $1) }
     case .sent(let node, let process, let connection, let count):
       guard nodes[node].process == process else { return }
-      updateEngine(node) { $0.sent(count, on: connection, now: $1) }
+      updateStateMachine(node) { $0.sent(count, on: connection, now: $1) }
     case .arrival(let tcpConnection, let segment, let isToRouter):
       if isToRouter {
         arriveAtRouter(segment, tcpConnection)
@@ -196,7 +196,7 @@ package struct BGPSimulation {
     guard let tcpConnection = tcpConnections[id], nodes[tcpConnection.node].isHostUp else { return }
     let isSameProcess =
       nodes[tcpConnection.node].process == tcpConnection.process
-      && nodes[tcpConnection.node].engine != nil
+      && nodes[tcpConnection.node].stateMachine != nil
     let (address, router) = (self.address(of: tcpConnection.node), Self.routerAddress)
     let addresses = ConnectionAddresses(local: .v4(address), remote: .v4(router), ipv4: address)
     switch segment {
@@ -204,7 +204,7 @@ package struct BGPSimulation {
       guard isSameProcess else { return send(.end, on: id, isToRouter: true) }
       var accepted: ConnectionID?
       var actions: [BGPStateMachine.Action] = []
-      if let response = nodes[tcpConnection.node].engine?.accept(
+      if let response = nodes[tcpConnection.node].stateMachine?.accept(
         addresses, interface: nil, device: nil, now: now)
       {
         (accepted, actions) = response
@@ -223,12 +223,12 @@ package struct BGPSimulation {
       switch segment {
       case .connect: break
       case .accept:
-        updateEngine(tcpConnection.node) { $0.connected(connection, addresses, now: $1) }
+        updateStateMachine(tcpConnection.node) { $0.connected(connection, addresses, now: $1) }
       case .data(let bytes):
-        updateEngine(tcpConnection.node) { $0.received(bytes, on: connection, now: $1) }
+        updateStateMachine(tcpConnection.node) { $0.received(bytes, on: connection, now: $1) }
       case .end:
         tcpConnections[id]?.isOpenAtNode = false
-        updateEngine(tcpConnection.node) { $0.closed(connection, now: $1) }
+        updateStateMachine(tcpConnection.node) { $0.closed(connection, now: $1) }
       }
     }
   }
@@ -261,14 +261,14 @@ package struct BGPSimulation {
 
   // MARK: The speakers
 
-  private mutating func updateEngine(
+  private mutating func updateStateMachine(
     _ node: Int,
     _ event: (inout BGPStateMachine, ContinuousClock.Instant) -> [BGPStateMachine.Action]
   ) {
-    guard var engine = nodes[node].engine else { return }
-    nodes[node].engine = nil
-    let actions = event(&engine, now)
-    nodes[node].engine = engine
+    guard var stateMachine = nodes[node].stateMachine else { return }
+    nodes[node].stateMachine = nil
+    let actions = event(&stateMachine, now)
+    nodes[node].stateMachine = stateMachine
     perform(actions, of: node)
   }
 
@@ -313,21 +313,21 @@ package struct BGPSimulation {
 
   /// Starts the speaker on a node.
   package mutating func boot(_ node: Int) {
-    guard nodes[node].engine == nil else { return }
+    guard nodes[node].stateMachine == nil else { return }
     nodes[node].isHostUp = true
     nodes[node].process += 1
     nodes[node].timers = [:]
-    nodes[node].engine = BGPStateMachine()
+    nodes[node].stateMachine = BGPStateMachine()
     var settings = PeerSettings(
       name: "router", endpoint: .address(.v4(Self.routerAddress)), localAS: 64512,
       remoteAS: .number(ModelRouter.asNumber), identifier: address(of: node), families: [.ipv4])
     settings.restartTime = Self.restartTime
     settings.acceptsConnections = acceptsConnections
-    updateEngine(node) { $0.setPeers([settings], now: $1) }
-    updateEngine(node) { $0.start(now: $1) }
+    updateStateMachine(node) { $0.setPeers([settings], now: $1) }
+    updateStateMachine(node) { $0.start(now: $1) }
     // Services are added one by one, and then the initial set is marked as complete.
     for service in nodes[node].desiredRoutes.keys.sorted() { publishRoute(of: service, node) }
-    updateEngine(node) { $0.completeInitialRoutes(now: $1) }
+    updateStateMachine(node) { $0.completeInitialRoutes(now: $1) }
   }
 
   private mutating func publishRoute(of service: Int, _ node: Int) {
@@ -335,7 +335,7 @@ package struct BGPSimulation {
       [RouteAnnouncement(prefix: Self.prefix(of: service), attributes: $0)]
     }
     let source = RouteSource(namespace: "", name: "\(service)")
-    updateEngine(node) { $0.setRoutes([(source, announcements ?? [])], now: $1) }
+    updateStateMachine(node) { $0.setRoutes([(source, announcements ?? [])], now: $1) }
   }
 
   /// Sets the desired route for a Service on a node. Passing nil withdraws the route.
@@ -349,12 +349,12 @@ package struct BGPSimulation {
   package mutating func shutDown(
     _ shutdown: BGPShutdownMode, after duration: Duration = .zero, on node: Int
   ) {
-    updateEngine(node) { $0.shutDown(shutdown, after: duration, now: $1) }
+    updateStateMachine(node) { $0.shutDown(shutdown, after: duration, now: $1) }
   }
 
   /// Kills the speaker process. The kernel closes its connections.
   package mutating func kill(_ node: Int) {
-    nodes[node].engine = nil
+    nodes[node].stateMachine = nil
     for (id, tcpConnection) in tcpConnections.sorted(by: { $0.key < $1.key })
     where tcpConnection.node == node && tcpConnection.isOpenAtNode {
       tcpConnections[id]?.isOpenAtNode = false
@@ -364,7 +364,7 @@ package struct BGPSimulation {
 
   /// Powers off the host without closing its connections.
   package mutating func cutPower(_ node: Int) {
-    nodes[node].engine = nil
+    nodes[node].stateMachine = nil
     nodes[node].isHostUp = false
     for (id, tcpConnection) in tcpConnections where tcpConnection.node == node {
       tcpConnections[id]?.isOpenAtNode = false
@@ -387,7 +387,7 @@ package struct BGPSimulation {
   }
 
   /// Whether the node's speaker is running and has not shut down.
-  package func isRunning(_ node: Int) -> Bool { nodes[node].engine?.isShutDown == false }
+  package func isRunning(_ node: Int) -> Bool { nodes[node].stateMachine?.isShutDown == false }
 
   /// Whether the node is reachable and should announce the Service.
   package func isPresent(_ service: Int, on node: Int) -> Bool {
@@ -395,6 +395,6 @@ package struct BGPSimulation {
   }
 
   package func isEstablished(_ node: Int) -> Bool {
-    nodes[node].engine?.statuses.first?.state == .established
+    nodes[node].stateMachine?.statuses.first?.state == .established
   }
 }

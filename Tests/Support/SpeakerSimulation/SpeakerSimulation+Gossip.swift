@@ -65,7 +65,7 @@ extension SpeakerSimulation {
       speakers[index].pendingPeers.remove(peer)
       if case .report(.peerJoined) = action { speakers[index].hasJoined = true }
       if speakers[index].pendingPeers.isEmpty { speakers[index].hasJoined = true }
-    case .report(.joined), .report(.updated), .report(.left), .report(.verdictChanged):
+    case .report(.joined), .report(.updated), .report(.left), .report(.nodeHealthChanged):
       speakers[index].hasMembershipChanges = true
     case .report:
       break

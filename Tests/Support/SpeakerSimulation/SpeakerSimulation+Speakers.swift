@@ -171,9 +171,9 @@ extension SpeakerSimulation {
 
   /// Returns the metadata of the members. Ready speakers that gossip cannot reach have empty metadata.
   private func presentMetadata(_ index: Int) -> [String: [UInt8]] {
-    let verdicts = speakers[index].membership?.verdicts ?? [:]
+    let nodeHealth = speakers[index].membership?.nodeHealth ?? [:]
     let present = (speakers[index].membership?.members ?? []).filter {
-      verdicts[$0.name]?.isPresent ?? $0.state.isPresent
+      nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent
     }
     let metadataByNode = Dictionary(present.map { ($0.name, $0.metadata) }) { first, _ in first }
     let silent = speakers[index].readyNodes.map { speakers[$0] }
@@ -216,7 +216,7 @@ extension SpeakerSimulation {
 
   /// Returns the members that are silent in gossip but whose kernels respond.
   func absentees(of index: Int) -> Set<String> {
-    Set((speakers[index].membership?.verdicts ?? [:]).filter(\.value.isPresent).keys)
+    Set((speakers[index].membership?.nodeHealth ?? [:]).filter(\.value.isPresent).keys)
       .subtracting(partitioned(from: index))
   }
 

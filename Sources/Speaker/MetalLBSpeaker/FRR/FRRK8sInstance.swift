@@ -111,7 +111,7 @@ final class FRRK8sInstance: FRRInstance {
     } catch let error as KubernetesError {
       return try Self.outcome(of: error, namespace: name.namespace)
     }
-    return choice.complaint.map { .rejected("frr-k8s reported: \($0)") } ?? .applied
+    return choice.errorMessage.map { .rejected("frr-k8s reported: \($0)") } ?? .applied
   }
 
   func removeConfiguration() async throws {

@@ -5,14 +5,14 @@ import NetworkAddresses
 
 /// An event from the BFD thread, for logs and metrics.
 enum BFDEvent: Sendable {
-  case report(SessionTransition)
+  case transition(SessionTransition)
   case statuses([SessionStatus], dropped: [DropReason: Int])
   /// The process lacks the capability for real-time scheduling.
   case realTimeUnavailable(String)
 }
 
 /// Writes logs and metrics outside of the real-time thread.
-struct BFDObserver {
+struct BFDEventRecorder {
   private let logger: Logger
   private let factory: any MetricsFactory
   private var series: [SessionKey: SessionSeries] = [:]
@@ -26,7 +26,7 @@ struct BFDObserver {
 
   mutating func handle(_ event: BFDEvent) {
     switch event {
-    case .report(let report): log(report)
+    case .transition(let transition): log(transition)
     case .statuses(let statuses, let dropped): updateMetrics(statuses, dropped)
     case .realTimeUnavailable(let error):
       logger.warning(
@@ -34,14 +34,14 @@ struct BFDObserver {
     }
   }
 
-  private func log(_ report: SessionTransition) {
-    switch report.event {
+  private func log(_ transition: SessionTransition) {
+    switch transition.event {
     case .up:
-      logger.info("BFD session is up", metadata: ["peer": "\(report.key.peer)"])
+      logger.info("BFD session is up", metadata: ["peer": "\(transition.key.peer)"])
     case .down(let reason):
       logger.warning(
         "BFD session is down",
-        metadata: ["peer": "\(report.key.peer)", "reason": "\(reason.rawValue)"])
+        metadata: ["peer": "\(transition.key.peer)", "reason": "\(reason.rawValue)"])
     }
   }
 
@@ -52,10 +52,10 @@ struct BFDObserver {
       series[status.key] = known
       guard socketErrorMessages[status.key] != status.socketError else { continue }
       socketErrorMessages[status.key] = status.socketError
-      if let problem = status.socketError {
+      if let error = status.socketError {
         logger.warning(
           "cannot use the BFD sockets",
-          metadata: ["peer": "\(status.key.peer)", "error": "\(problem)"])
+          metadata: ["peer": "\(status.key.peer)", "error": "\(error)"])
       }
     }
     let keys = Set(statuses.map(\.key))
@@ -95,7 +95,7 @@ private struct SessionSeries {
       (counter("session_up_events"), { $0.upEvents }),
       (counter("session_down_events"), { $0.downEvents }),
       // In FRR, bfdd notifies zebra. Here, the speaker's BGP implementation receives these events.
-      (counter("zebra_notifications"), { $0.events }),
+      (counter("zebra_notifications"), { $0.upEvents + $0.downEvents }),
     ]
   }
 
@@ -113,8 +113,4 @@ private struct SessionSeries {
     isUp.destroy()
     for (counter, _) in counters { counter.destroy() }
   }
-}
-
-extension SessionCounters {
-  fileprivate var events: Int { upEvents + downEvents }
 }

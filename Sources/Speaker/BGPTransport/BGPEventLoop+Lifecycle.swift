@@ -22,7 +22,9 @@ extension BGPEventLoop {
   /// Two speakers with the same address would keep resetting each other's sessions, because a router closes the old
   /// session when a new connection arrives.
   func activateIfPossible() {
-    guard let configuration, !isClosed, !isShutDown, !isActive, !peers.isEmpty else { return }
+    guard let configuration, !isClosed, !stateMachine.isShutDown, !isActive, !peers.isEmpty else {
+      return
+    }
     if let name = configuration.lockName {
       do {
         guard let lock = try NamespaceLock(name) else {
@@ -124,10 +126,10 @@ extension BGPEventLoop {
     guard listeners[device] != nil, !isClosed else { return }
     listeners[device]?.close()
     let isAddressInUse = (error as? IOError)?.errnoCode == EADDRINUSE
-    let problem =
+    let message =
       isAddressInUse ? "TCP port \(port) is in use by another process" : error.plainText
-    listeners[device]?.listenError = problem
-    log.recordListenFailure(on: device, reason: problem)
+    listeners[device]?.listenError = message
+    log.recordListenFailure(on: device, reason: message)
     report(
       peers.filter { listenError(of: $0) != nil }
         .map { PeerReport(peer: $0.name, event: .cannotAccept) })

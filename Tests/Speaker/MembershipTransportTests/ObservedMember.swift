@@ -95,7 +95,7 @@ final class ObservedMember: Sendable {
     }
   }
 
-  var view: MembershipView { node.view }
+  var view: MembershipView { recorder.state.withLock { $0.view } }
   var names: Set<String> { Set(view.present.map(\.name)) }
 
   /// Waits until the view satisfies a condition.

@@ -10,7 +10,7 @@ extension MembershipEventLoop {
     let start = ContinuousClock.now
   }
 
-  /// The timeout after which the socket is closed. The state machine reaches its verdict much earlier.
+  /// The timeout after which the socket is closed. The state machine times out the probe much earlier.
   private static let kernelProbeTimeout = Duration.milliseconds(500)
   private static let initialPollInterval = Duration.milliseconds(1)
   private static let maximumPollInterval = Duration.milliseconds(20)
@@ -26,13 +26,13 @@ extension MembershipEventLoop {
   func collectKernelProbeResults() {
     let now = ContinuousClock.now
     var results: [(KernelProbeID, KernelProbeResult)] = []
-    pendingKernelProbes.removeAll { open in
-      switch open.probe.outcome {
-      case .pending: return now - open.start >= Self.kernelProbeTimeout
+    pendingKernelProbes.removeAll { pending in
+      switch pending.probe.outcome {
+      case .pending: return now - pending.start >= Self.kernelProbeTimeout
       case .unreachable: break
-      case .accepted: results.append((open.id, .accepted))
-      case .refused: results.append((open.id, .refused))
-      case .notSent: results.append((open.id, .notSent))
+      case .accepted: results.append((pending.id, .accepted))
+      case .refused: results.append((pending.id, .refused))
+      case .notSent: results.append((pending.id, .notSent))
       }
       return true
     }

@@ -1,7 +1,7 @@
 // Probing the nodes of unresponsive members. See ``NodeFailureDetector``.
 extension MembershipStateMachine {
-  /// The verdicts of the node watch by member name, for members whose gossip state they override.
-  package var verdicts: [String: NodeVerdict] { failureDetector.verdicts }
+  /// The health of nodes by member name, for members whose gossip state it overrides.
+  package var nodeHealth: [String: NodeHealth] { failureDetector.nodeHealth }
 
   /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up.
   ///
@@ -42,7 +42,7 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Performs the pending commands of the node watch and sets its timer.
+  /// Performs the pending commands of the failure detector and sets its timer.
   mutating func runFailureDetectorCommands(
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
@@ -61,8 +61,8 @@ extension MembershipStateMachine {
             sequenceNumber: relays.nextSequenceNumber(), node: member.name, origin: origin)
           send([Message.ping(ping).encoded], to: member.address, knownAs: member, &context)
         case .raiseSuspicion(let name): raiseSuspicion(name, &context)
-        case .verdictChanged(let member):
-          context.report(.verdictChanged(member, failureDetector.verdicts[member.name]))
+        case .nodeHealthChanged(let member):
+          context.report(.nodeHealthChanged(member, failureDetector.nodeHealth[member.name]))
         }
       }
     }
@@ -100,7 +100,7 @@ extension MembershipStateMachine {
       incarnation: member.incarnation, node: name, from: localMember.name)
     handleSuspect(accusation, &context)
     // If the member was already suspect, the other members have already been notified. Otherwise all of them are
-    // notified directly, because gossip would delay the verdict in a large cluster.
+    // notified directly, because gossip would delay the detection in a large cluster.
     if member.state == .alive { sendToMembers(.suspect(accusation), limit: table.count, &context) }
     let sequenceNumber = relays.nextSequenceNumber()
     failureDetector.setPing(sequenceNumber, of: name)

@@ -8,16 +8,16 @@ package enum KernelProbeResult: Sendable, Hashable {
   case notSent
 }
 
-/// The state of another member's node, as determined by kernel probes. Without a verdict, the gossip state applies.
+/// The health of another member's node, as determined by kernel probes. If it is unknown, the gossip state applies.
 ///
-/// | Gossip | Kernel | Verdict |
+/// | Gossip | Kernel | Health |
 /// |---|---|---|
 /// | left, missed a heartbeat, or dead | responds | ``speakerDown(since:)`` |
 /// | the same, for longer than ``NodeFailureDetector/maximumSpeakerDowntime`` or repeatedly | responds | ``speakerGone`` |
 /// | missed a heartbeat, or dead | responds only on the links that the node announces on | ``partitioned`` |
 /// | missed a heartbeat | does not respond | ``dead(since:)`` |
-/// | any | does not respond to routine probes either, or was never probed | none |
-package enum NodeVerdict: Sendable, Hashable {
+/// | any | does not respond to routine probes either, or was never probed | unknown |
+package enum NodeHealth: Sendable, Hashable {
   /// The node still forwards traffic, and its speaker is expected back soon.
   case speakerDown(since: ContinuousClock.Instant)
   /// The node is up, but its speaker is not expected back.

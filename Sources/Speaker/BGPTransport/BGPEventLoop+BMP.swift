@@ -95,7 +95,9 @@ extension BGPEventLoop {
     BMPMessage.initiation(
       systemName: station.systemName, description: "MetalLB speaker\(version)"
     ).encode(into: &bytes)
-    for (session, updates) in bmpSnapshot() {
+    for peer in stateMachine.statuses {
+      guard let session = stateMachine.bmpSession(of: peer.name) else { continue }
+      let updates = stateMachine.announcedUpdates(to: peer.name)
       bmp?.sessions[session.connection] = session
       peerUpMessage(for: session).encode(into: &bytes)
       BMPMessage.encodeRouteMonitoring(
@@ -154,12 +156,12 @@ extension BGPEventLoop {
     let message: BMPMessage
     switch report.event {
     case .established:
-      guard let session = bmpSession(of: report.peer) else { return }
+      guard let session = stateMachine.bmpSession(of: report.peer) else { return }
       bmp?.sessions[session.connection] = session
       message = peerUpMessage(for: session)
     case .lost(let failure):
       // The peer may have been renamed since the session started, so look for the connection that has closed.
-      guard let closed = bmp?.sessions.keys.first(where: { connectionInfo(for: $0) == nil }),
+      guard let closed = bmp?.sessions.keys.first(where: { stateMachine.addresses(of: $0) == nil }),
         let session = bmp?.sessions.removeValue(forKey: closed)
       else { return }
       message = .peerDown(session.peer.withCurrentTime, BMPMessage.PeerDownReason(failure))

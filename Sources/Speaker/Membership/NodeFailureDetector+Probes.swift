@@ -1,0 +1,193 @@
+/// Probing kernels and handling the results.
+extension NodeFailureDetector {
+  mutating func startProbe(of name: String, isRoutine: Bool, now: ContinuousClock.Instant) {
+    // If the kernel is not known to respond, a timeout proves nothing and would cause a false accusation.
+    guard let node = nodes[name], isRoutine || node.isProbeReliable || node.state != .present else {
+      return
+    }
+    needsTimerUpdate = true
+    if let probe = node.probe {
+      guard probe.isRoutine, !isRoutine else { return }
+      nodes[name]?.probe?.isRoutine = false
+      if probe.attempts > 1 { escalateProbe(of: name, now: now) }
+      return
+    }
+    lastProbeNumber &+= 1
+    namesByProbe[lastProbeNumber] = name
+    nodes[name]?.nextProbeTime = nil
+    nodes[name]?.probe = KernelProbeState(
+      number: lastProbeNumber, start: now, deadline: now + Self.attemptInterval,
+      isRoutine: isRoutine)
+    commands.append(.probeKernel(lastProbeNumber, node.member.address))
+  }
+
+  /// Records the sequence number of the indirect ping that accompanies an accusation.
+  mutating func setPing(_ sequenceNumber: UInt32, of name: String) {
+    nodes[name]?.probe?.ping = sequenceNumber
+  }
+
+  /// Handles the response to a probe of a link address. The speaker does not listen there, so a refusal is expected.
+  mutating func handleProbeResult(
+    _ result: KernelProbeResult, for number: UInt32, onLink address: MemberAddress
+  ) {
+    guard result != .notSent, let name = namesByProbe[number] else { return }
+    nodes[name]?.probe?.respondingLinks.insert(address)
+  }
+
+  mutating func handleProbeResult(
+    _ result: KernelProbeResult, for number: UInt32, now: ContinuousClock.Instant
+  ) {
+    guard let name = namesByProbe[number], let node = nodes[name], let probe = node.probe
+    else { return }
+    guard result != .notSent else {
+      // Another attempt may still succeed.
+      nodes[name]?.probe?.hasSendFailure = true
+      return
+    }
+    needsTimerUpdate = true
+    namesByProbe[number] = nil
+    nodes[name]?.probe = nil
+    nodes[name]?.lastProbeResponse = now
+    nodes[name]?.didTimeOut = false
+    nodes[name]?.unreachableSince = nil
+    switch (node.state, result) {
+    case (.present, .accepted):
+      nodes[name]?.isProbeReliable = true
+      nodes[name]?.falseAlarms = 0
+      if !probe.isRoutine { nodes[name]?.lastHeartbeat = now }
+      if node.isSuspected {
+        nodes[name]?.nextProbeTime = now + Self.retryInterval
+      } else if !probe.isRoutine {
+        recordMissedHeartbeat(of: node)
+      }
+    case (.present, .refused) where node.isProbeReliable:
+      commands.append(.raiseSuspicion(name))
+      recordAbsence(of: name, isCrash: true, now: now)
+    case (.present, _):
+      if !probe.isRoutine { nodes[name]?.lastHeartbeat = now }
+    case (.partitioned, .refused): recordAbsence(of: name, isCrash: true, now: now)
+    // The partition ends when the speaker refutes the suspicion.
+    case (.partitioned, _): nodes[name]?.nextProbeTime = now + Self.minimumAbsenceProbeInterval
+    case (.speakerDown, _):
+      nodes[name]?.isProbeReliable = true
+      let next = now + absenceProbeInterval
+      nodes[name]?.nextProbeTime = next
+    case (.dead, _):
+      // The node has rebooted or was briefly unreachable. Other nodes keep its addresses until its speaker responds.
+      transition(name, to: .speakerGone(since: now), now: now)
+    case (.speakerGone, _): break
+    }
+  }
+
+  /// Handles a missed heartbeat of a member whose kernel accepts connections.
+  ///
+  /// The node may hang, and other members check whether it still serves traffic only once it is suspected. Gossip alone
+  /// can take several seconds to suspect it. A member that merely sends its heartbeats elsewhere responds to the ping.
+  private mutating func recordMissedHeartbeat(of node: Node) {
+    let count = node.missedHeartbeats + 1
+    nodes[node.member.name]?.missedHeartbeats = count
+    if count == 2 { commands.append(.ping(node.member)) }
+    if count == 3 { commands.append(.raiseSuspicion(node.member.name)) }
+  }
+
+  mutating func continueProbe(_ name: String, now: ContinuousClock.Instant) {
+    guard var probe = nodes[name]?.probe, let node = nodes[name] else { return }
+    if now - probe.deadline > Self.stallThreshold { (probe.attempts, probe.start) = (0, now) }
+    // If another probe would run past the last attempt that is needed to declare the node dead, extend this probe
+    // instead.
+    let isExtended = node.unreachableSince.map(conclusiveAttemptTime).map { conclusiveTime in
+      probe.lastAttempt < conclusiveTime && conclusiveTime <= now + Self.attemptInterval * 2
+    }
+    guard probe.attempts < Self.attemptsPerProbe || isExtended == true else {
+      namesByProbe[probe.number] = nil
+      nodes[name]?.probe = nil
+      return handleProbeTimeout(of: name, probe, now: now)
+    }
+    probe.attempts += 1
+    probe.deadline = now + Self.attemptInterval
+    nodes[name]?.probe = probe
+    commands.append(.probeKernel(probe.number, node.member.address))
+    guard probe.attempts > 1, !probe.isRoutine else { return }
+    let links = linkAddresses[name, default: []].subtracting(probe.respondingLinks)
+    // Sorted, so that replays have the same order.
+    commands += links.sorted { "\($0)" < "\($1)" }.map { .probeLink(probe.number, $0) }
+    escalateProbe(of: name, now: now)
+  }
+
+  /// Returns the earliest time at which a timed-out attempt proves that the node has been silent for too long.
+  private func conclusiveAttemptTime(unreachableSince: ContinuousClock.Instant)
+    -> ContinuousClock.Instant
+  {
+    unreachableSince + unreachableTimeout + Self.attemptInterval
+  }
+
+  /// Accuses the member and probes two other nodes, after the first attempt has timed out.
+  private mutating func escalateProbe(of name: String, now: ContinuousClock.Instant) {
+    guard let node = nodes[name], node.probe?.isEscalated == false else { return }
+    nodes[name]?.probe?.isEscalated = true
+    if node.state == .present { commands.append(.raiseSuspicion(name)) }
+    // Their responses show that the local node is not the one that is isolated. Several nodes may have failed together,
+    // so choose those that are most likely to be up.
+    let referenceNodes = presentNodes(except: name).sorted { left, right in
+      guard left.didTimeOut == right.didTimeOut else { return right.didTimeOut }
+      return (left.lastContact, left.member.name) > (right.lastContact, right.member.name)
+    }
+    for referenceNode in referenceNodes.prefix(2) {
+      startProbe(of: referenceNode.member.name, isRoutine: true, now: now)
+    }
+  }
+
+  private mutating func handleProbeTimeout(
+    of name: String, _ probe: KernelProbeState, now: ContinuousClock.Instant
+  ) {
+    guard let node = nodes[name] else { return }
+    nodes[name]?.didTimeOut = true
+    guard !probe.isRoutine else { return }
+    nodes[name]?.nextProbeTime = now + Self.retryInterval
+    if case .speakerDown = node.state, !node.isProbeReliable {
+      // A failure of that node could not be detected.
+      return transition(name, to: .speakerGone(since: now), now: now)
+    }
+    guard node.lastHeartbeat < probe.start, node.isProbeReliable else { return }
+    if case .dead = node.state { return }
+    if node.state.health?.isPresent != false, let links = linkAddresses[name],
+      !links.isEmpty, links.isSubset(of: probe.respondingLinks)
+    {
+      let next = now + absenceProbeInterval
+      nodes[name]?.nextProbeTime = next
+      nodes[name]?.unreachableSince = nil
+      return transition(name, to: .partitioned, now: now)
+    }
+    // During a partition, the local gossip interface may be the one that is down.
+    let isConclusive = !probe.hasSendFailure || node.state == .partitioned
+    let start = node.unreachableSince ?? probe.start
+    // A node that falls silent after its speaker has stopped is probably shutting down, so it gets no extra time.
+    if unreachableTimeout > .zero, node.state == .present || node.state == .partitioned {
+      // Silence does not count while the local node is isolated, because paths recover one by one afterward.
+      let counts = isConclusive && isConnected(without: name, since: now - Self.isolationTimeout)
+      nodes[name]?.unreachableSince = counts ? start : nil
+      guard counts, probe.lastAttempt >= conclusiveAttemptTime(unreachableSince: start),
+        isConnected(without: name, since: probe.start)
+      else {
+        nodes[name]?.nextProbeTime = now
+        return
+      }
+    }
+    guard isConclusive, isConnected(without: name, since: probe.start) else { return }
+    nodes[name]?.unreachableSince = nil
+    // The member that watches this node missed a heartbeat shortly before the first probe started.
+    let missed = start - Self.heartbeatInterval - Self.heartbeatTolerance - Self.attemptInterval
+    let contactTimes = [node.lastHeartbeat, node.lastProbeResponse, missed].compactMap(\.self)
+    transition(name, to: .dead(since: contactTimes.max() ?? missed, detectedAt: now), now: now)
+  }
+
+  /// Returns all present members except the given one.
+  private func presentNodes(except name: String) -> [Node] {
+    nodes.values.filter { $0.member.name != name && $0.state == .present }
+  }
+
+  private func isConnected(without name: String, since start: ContinuousClock.Instant) -> Bool {
+    let others = presentNodes(except: name)
+    return others.isEmpty || others.contains { $0.lastContact >= start }
+  }
+}
