@@ -23,8 +23,8 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
     case frames
     /// The node's nftables rules. Not specific to a Service.
     case rules
-    /// The number of connections that the node holds, and whether connection handover covers the Service, if the query
-    /// names one.
+    /// Whether connection handover covers the Service or, if the query names none, the number of connections that the
+    /// node holds.
     case handover
   }
 

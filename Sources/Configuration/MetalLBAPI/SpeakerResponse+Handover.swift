@@ -7,7 +7,7 @@ extension SpeakerResponse {
     /// Whether the Service in the query is covered. Absent if the query does not name a Service.
     package var coverage: Coverage?
     /// The number of open TCP connections from external clients to load balancer addresses that pass through this
-    /// node, for all Services. Absent if the conntrack table cannot be read.
+    /// node, for all Services. Absent if the query names a Service or the conntrack table cannot be read.
     package var connections: Int?
 
     package init(coverage: Coverage? = nil, connections: Int? = nil) {

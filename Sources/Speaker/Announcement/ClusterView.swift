@@ -146,8 +146,9 @@ package struct ClusterView: Sendable, Hashable {
       interfaces: cache.interfaces.merging(decoded.mapValues(\.interfaces)) { _, decoded in decoded
       })
     tenures = decoded.mapValues(\.tenure).filter { $0.value != .settled }
-    handoverLinks = decoded.compactMapValues { $0.handover?.links }
-    if !metadata.isEmpty, handoverLinks.count == metadata.count {
+    let handover = decoded.compactMapValues(\.handover)
+    handoverLinks = handover.filter { $0.value.addresses != nil }.mapValues(\.links)
+    if !metadata.isEmpty, handover.count == metadata.count {
       extensions.insert(.connectionHandover)
     }
     let serving = ServingSummary(

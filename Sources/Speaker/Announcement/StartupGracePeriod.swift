@@ -13,7 +13,8 @@ package struct StartupGracePeriod: Sendable {
   /// The longest wait. Until it ends, no node replies for the addresses of a speaker that has not started yet.
   package static let timeout = Duration.seconds(5)
 
-  private let starting: Set<String>
+  /// The nodes whose speaker is starting.
+  package let starting: Set<String>
   /// The time at which the wait ends.
   package let deadline: ContinuousClock.Instant
 

@@ -147,15 +147,16 @@ extension SpeakerInformers {
     if let configured = view.configuredAddresses {
       info?.correctConfiguredAddresses(of: view.node, to: configured)
     }
+    func servicesWithAddress(_ address: IPAddress) -> [ServiceInfo] {
+      services.store.values(index: Self.addressIndex, key: "\(address)").map { ServiceInfo($0) }
+    }
     var snapshot = ServiceSnapshot(
       key, info,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
       configuration: view.configuration, loadBalancerClass: handledClass,
-      servicesWithAddress: {
-        services.store.values(index: Self.addressIndex, key: "\($0)").map { ServiceInfo($0) }
-      })
-    snapshot.drainTerminatingEndpoints(cluster: view.cluster)
+      servicesWithAddress: servicesWithAddress)
+    snapshot.drainTerminatingEndpoints(cluster: view.cluster, servicesWithAddress: servicesWithAddress)
     return snapshot
   }
 }

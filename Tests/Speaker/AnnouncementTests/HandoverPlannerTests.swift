@@ -47,15 +47,15 @@ import Testing
   ///   - only: The only node that the advertisement selects.
   ///   - ready: The nodes with a ready endpoint.
   ///   - terminating: The nodes with an endpoint that is terminating and still serving.
-  private func situation(
-    only: String? = nil, ready: [String] = [], terminating: [String] = [],
+  private func snapshot(
+    only: String? = nil, bgp: [ConfiguredBGPAdvertisement] = [], ready: [String] = [], terminating: [String] = [],
     _ change: (inout ServiceInfo) -> Void = { _ in }
   ) throws -> ServiceSnapshot {
     var advertisement = ConfiguredL2Advertisement(source: .object)
     if let only { advertisement.nodeSelectors = [LabelSelector(matchLabels: ["name": only])] }
     let pool = ConfiguredPool(
       name: only ?? "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
-      l2Advertisements: [advertisement])
+      l2Advertisements: [advertisement], bgpAdvertisements: bgp)
     var info = ServiceInfo.web
     change(&info)
     let endpoints = (ready.map { ($0, true) } + terminating.map { ($0, false) }).map {
@@ -127,6 +127,16 @@ import Testing
     #expect(peers.all.isEmpty)
   }
 
+  @Test func `A new speaker waits for the status of the other nodes, but not forever`() {
+    var peers = HandoverPeers(awaiting: ["a", "b"])
+    peers.update(members: ["a": HandoverStatus()], nonparticipants: ["b"], now: start)
+    #expect(peers.isIncomplete)
+    var abandoned = peers
+    peers.update(members: ["a": status("10.0.0.2")], now: start)
+    abandoned.update(members: [:], now: start + HandoverPeers.restartTimeout)
+    #expect(!peers.isIncomplete && !abandoned.isIncomplete)
+  }
+
   @Test func `An address is held until its last connection has ended`() {
     var held = HeldAddresses()
     held.setAnnounced([address], now: start)
@@ -182,15 +192,19 @@ import Testing
   @Test func `Coverage names the chain or the limitation`() throws {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     let planner = planner(holdsAddress: true, peers: ["node2": other])
-    let web = try situation().eligibility.get()
-    let dns = try situation { $0.hasOnlyTCPPorts = false }.eligibility.get()
-    let pinned = try situation(only: "node1").eligibility.get()
+    let web = try snapshot().eligibility.get()
+    let dns = try snapshot { $0.hasOnlyTCPPorts = false }.eligibility.get()
+    let pinned = try snapshot(only: "node1").eligibility.get()
     let (flat, routed) = (cluster(own, other), cluster(own, status("10.0.1.2")))
     #expect(planner.coverage(of: web, cluster: flat) == .covered(chain: ["node1", "node2"]))
     #expect(planner.coverage(of: dns, cluster: flat) == .notCovered(reason: .unsupportedProtocol))
     #expect(planner.coverage(of: web, cluster: routed) == .notCovered(reason: .differentSubnets))
     #expect(
       planner.coverage(of: web, cluster: cluster(own, nil))
+        == .notCovered(reason: .inactiveOnOtherNodes))
+
+    #expect(
+      planner.coverage(of: web, cluster: cluster(own, HandoverStatus()))
         == .notCovered(reason: .inactiveOnOtherNodes))
 
     #expect(flat.handoverCoversLayer2([web, pinned]))
@@ -204,13 +218,14 @@ import Testing
   {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     func remaining(
-      _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"], isLocal: Bool = true
+      _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"], isLocal: Bool = true,
+      sharing: [ServiceInfo] = []
     ) throws -> Set<String> {
-      var situation = try situation(only: only, ready: ready, terminating: ["node1"]) {
+      var service = try snapshot(only: only, ready: ready, terminating: ["node1"]) {
         $0.hasLocalTrafficPolicy = isLocal
       }
-      situation.drainTerminatingEndpoints(cluster: cluster)
-      return situation.endpoints.nodes
+      service.drainTerminatingEndpoints(cluster: cluster) { _ in sharing }
+      return service.endpoints.nodes
     }
     let (flat, both) = (cluster(own, other), Set(["node1", "node2"]))
     var excluded = flat
@@ -223,5 +238,27 @@ import Testing
     #expect(try remaining(excluded) == both)
     #expect(try remaining(cluster(nil, nil)) == both)
     #expect(try remaining(cluster(own, status("10.0.1.2"))) == both)
+    var udp = ServiceInfo.web
+    udp.hasOnlyTCPPorts = false
+    #expect(try remaining(flat, sharing: [.web]) == ["node2"])
+    #expect(try remaining(flat, sharing: [.web, udp]) == both)
+  }
+
+  @Test(arguments: [nil, 16] as [Int?])
+  func `Draining and fast failover require that the next hops fit in a chain`(maxNextHops: Int?) throws {
+    let names = (1...HandoverChain.memberLimit + 1).map { "node\($0)" }
+    var metadata = SpeakerMetadata(version: "1", capabilities: .supported)
+    metadata.handover = status("10.0.0.1")
+    let large = ClusterView(
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
+      metadata: Dictionary(uniqueKeysWithValues: names.map { ($0, metadata.encoded) }))
+    var advertisement = ConfiguredBGPAdvertisement(source: .object)
+    advertisement.maxNextHops = maxNextHops
+    var service = try snapshot(
+      bgp: [advertisement], ready: Array(names.dropFirst()), terminating: ["node1"]
+    ) { $0.hasLocalTrafficPolicy = true }
+    service.drainTerminatingEndpoints(cluster: large) { _ in [] }
+    #expect(service.endpoints.nodes.contains("node1") == (maxNextHops == nil))
+    #expect(large.handoverCoversLayer2([try service.eligibility.get()]) == (maxNextHops != nil))
   }
 }

@@ -119,6 +119,14 @@ final class HandoverNetwork {
     tables[node - 1] = HandoverTable(family: family, lifetime: lifetime)
   }
 
+  /// Returns whether a node's table still has the rules from before ``restartSpeaker(on:lifetime:)``.
+  func hasInheritedRules(on node: Int) async throws -> Bool {
+    try await NetworkThread.run(name: "table", in: self[node].networkNamespace) {
+      [table = tables[node - 1]] in
+      table.hasInheritedRules(try NetfilterSocket())
+    }
+  }
+
   /// Writes the rules for a chain to some nodes, and returns their reports.
   @discardableResult
   func install(
@@ -138,6 +146,7 @@ final class HandoverNetwork {
         name: "table", in: self[node].networkNamespace
       ) { [old = tables[node - 1]] in
         var table = old
+        table.bridges = try NetworkInterface.all().bridgeMACAddresses
         let report = try table.update(policies, through: NetfilterSocket(), now: now)
         return (table, report)
       }

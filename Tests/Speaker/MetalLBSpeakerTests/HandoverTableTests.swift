@@ -77,13 +77,18 @@ struct HandoverTableTests {
       let links = [HandoverLink](
         interfaces: interfaces, nodeAddresses: [own], serviceAddresses: [own])
       #expect(links.map(\.address) == [own])
-      let held = try await NetworkThread.run(name: "count", in: network[2].networkNamespace) {
-        try NetfilterSocket().translatedConnections().fromExternalClients(links: links)
+      let (held, withoutClient) = try await NetworkThread.run(name: "count", in: network[2].networkNamespace) {
+        var counter = ConnectionCounter()
+        try NetfilterSocket().forEachTranslatedConnection {
+          counter.add(from: $0.source, to: $0.destination)
+        }
+        return (
+          try counter.externalConnections(links: links),
+          counter.connections(excluding: { "\($0)".hasSuffix("9") })
+        )
       }
-      #expect(
-        held.map { "\($0.source) \($0.destination)" } == [
-          "\(network.address(of: 9)) \(network.service)"
-        ])
+      #expect(held == [network.service: 1])
+      #expect(withoutClient.isEmpty)
 
       shutdown(connections[1].client, Int32(SHUT_WR))
       #expect(try await network.isDelivered(on: connections[1]))
@@ -181,7 +186,9 @@ struct HandoverTableTests {
       #expect(rules.contains("policy-2") && !rules.contains("policy-1"))
 
       network.restartSpeaker(on: 2)
+      #expect(try await network.hasInheritedRules(on: 2))
       reports += try await network.install([1, 2])
+      #expect(try await !network.hasInheritedRules(on: 2))
       #expect(try await network.isAlive(connection))
       #expect(!reports.contains { $0.wasRestored })
 
@@ -193,6 +200,34 @@ struct HandoverTableTests {
       try await network.install([1, 2])
       while try await listing().contains("\(network.service)") { try Task.checkCancellation() }
       #expect(try await !network.isAlive(connection))
+      network.restartSpeaker(on: 2)
+      #expect(try await !network.hasInheritedRules(on: 2))
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases)
+  func `A node with a bridge does not forward a flooded frame again`(family: AddressFamily)
+    async throws
+  {
+    try await HandoverNetwork.with(family) { network in
+      try await network[1].run(
+        "sh", "-ec",
+        """
+        ip address flush dev eth0
+        ip link add br0 address 02:00:00:00:00:01 up type bridge mcast_snooping 0
+        ip link set eth0 master br0
+        ip address add \(network.address(of: 1))/\(family == .ipv4 ? "24" : "64 nodad") dev br0
+        """)
+      try await network[1].waitForCarrier("br0")
+      // No port has this MAC address, so the frames for node 3 are flooded.
+      try await network[2].ip(
+        "neighbor", "replace", network.address(of: 3), "lladdr", "02:00:00:00:00:77", "dev", "eth0")
+      try await network.install([1, 2, 3])
+      try await network.route(to: 1)
+      try await inject(["closed"], into: network)
+      let hasBridgeNetfilter = access("/proc/sys/net/bridge", F_OK) == 0
+      try await waitForCounts(of: "visits", [hasBridgeNetfilter ? 2 : 1, 1, 0], in: network)
+      #expect(try await network.install([1, 2, 3]).map(\.forwardedPackets) == [1, 1, 0])
     }
   }
 }

@@ -2,7 +2,7 @@ import CLinuxNetwork
 
 /// An nftables chain that can drop forwarded packets.
 package struct DroppingChain: Hashable, Sendable {
-  /// As nft prints it: `ip filter FORWARD`.
+  /// The family, table and name, as `nft` prints them: `ip filter FORWARD`.
   package var description: String
   package var table: String
   package var name: String
@@ -33,7 +33,7 @@ package struct DroppingChain: Hashable, Sendable {
     self.init(payload, table: NFTA_CHAIN_TABLE, chain: NFTA_CHAIN_NAME)
   }
 
-  /// Reads a rule. Nil unless it drops or rejects packets.
+  /// Decodes a rule. Returns nil unless it drops or rejects packets.
   init?(rule payload: RawSpan) {
     guard let range = payload.attribute(NFTA_RULE_EXPRESSIONS, from: 4) else { return nil }
     let list = payload.extracting(range)

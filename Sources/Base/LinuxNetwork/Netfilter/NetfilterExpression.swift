@@ -36,6 +36,10 @@ package enum NetfilterExpression: Hashable, Sendable {
     case networkProtocol
     /// The IP protocol number, such as TCP or UDP; one byte.
     case transportProtocol
+    /// The index of the interface on which the packet arrived: 4 bytes in host order.
+    case inputInterface
+    /// The destination of the Ethernet frame; 6 bytes.
+    case destinationMACAddress
     /// Bytes of the IPv4 or IPv6 header.
     case networkHeader(offset: UInt32, length: UInt32)
     /// Bytes of the transport header.
@@ -157,6 +161,8 @@ extension NetfilterWriter {
     switch property {
     case .networkProtocol: meta(NFT_META_NFPROTO)
     case .transportProtocol: meta(NFT_META_L4PROTO)
+    case .inputInterface: meta(NFT_META_IIF)
+    case .destinationMACAddress: payload(NFT_PAYLOAD_LL_HEADER, 0, 6)
     case .networkHeader(let offset, let length): payload(NFT_PAYLOAD_NETWORK_HEADER, offset, length)
     case .transportHeader(let offset, let length):
       payload(NFT_PAYLOAD_TRANSPORT_HEADER, offset, length)

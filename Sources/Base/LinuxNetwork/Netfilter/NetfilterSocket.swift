@@ -2,8 +2,8 @@ import CLinuxNetwork
 
 /// A connection to nftables in the network namespace of the thread that opens it. Other threads may use it, one at a time.
 ///
-/// The kernel processes each request synchronously, so no method blocks for long: a change takes microseconds, and ten
-/// thousand elements take a few milliseconds. All operations require NET_ADMIN.
+/// The kernel processes each request synchronously. A change takes microseconds, and ten thousand elements take a few
+/// milliseconds, but listing a large conntrack table can take seconds. All operations require NET_ADMIN.
 package struct NetfilterSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
@@ -93,9 +93,11 @@ package struct NetfilterSocket: ~Copyable, Sendable {
 
   /// Returns the keys of all elements in a set, and throws if the set does not exist. Shortly after a set has grown by
   /// thousands of elements, the kernel may list some elements twice and omit others.
-  package func keys(of set: String, in table: String) throws(LinuxError) -> [[UInt8]] {
+  package func keys(
+    of set: String, in table: String, family: NetfilterFamily = .inet
+  ) throws(LinuxError) -> [[UInt8]] {
     var writer = NetfilterWriter()
-    writer.writeMessage(NFT_MSG_GETSETELEM, flags: NLM_F_DUMP, sequence: 1) {
+    writer.writeMessage(NFT_MSG_GETSETELEM, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
       $0.writeString(NFTA_SET_ELEM_LIST_TABLE, table)
       $0.writeString(NFTA_SET_ELEM_LIST_SET, set)
     }
@@ -119,16 +121,18 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Returns the open TCP connections that have destination NAT. The kernel walks its whole conntrack table for this.
-  package func translatedConnections() throws(LinuxError) -> [TranslatedConnection] {
+  /// Calls `body` for each open TCP connection that has destination NAT. The kernel walks its whole conntrack table for
+  /// this, and there may be too many connections to keep in memory.
+  package func forEachTranslatedConnection(
+    _ body: (TranslatedConnection) -> Void
+  ) throws(LinuxError) {
     var writer = NetfilterWriter()
     writer.writeMessage(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
       $0.writeInteger(CTA_STATUS, TranslatedConnection.requiredStatus)
       $0.writeInteger(CTA_STATUS_MASK, TranslatedConnection.requiredStatus)
     }
-    return try exchange(writer.bytes, "list connections", isDump: true).compactMap {
-      guard case .translatedConnection(let connection) = $0.body else { return nil }
-      return connection
+    try exchange(writer.bytes, "list connections", isDump: true) {
+      if case .translatedConnection(let connection) = $0.body { body(connection) }
     }
   }
 
@@ -153,29 +157,37 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Sends a request and reads the kernel's complete response.
-  ///
-  /// - Parameter isDump: Whether the request is a dump, in which case an error ends the response and is thrown.
+  /// Sends a request and returns the kernel's complete response.
   private func exchange(
     _ request: [UInt8], _ operation: String, isDump: Bool
   ) throws(LinuxError) -> [NetfilterMessage] {
+    var messages: [NetfilterMessage] = []
+    try exchange(request, operation, isDump: isDump) { messages.append($0) }
+    return messages
+  }
+
+  /// Sends a request and calls `handle` for each message of the kernel's response.
+  ///
+  /// - Parameter isDump: Whether the request is a dump, in which case an error ends the response and is thrown.
+  private func exchange(
+    _ request: [UInt8], _ operation: String, isDump: Bool, handle: (NetfilterMessage) -> Void
+  ) throws(LinuxError) {
     _ = try LinuxError.check(
       request.withUnsafeBytes { cln_route_send(socket.rawValue, $0.baseAddress, UInt32($0.count)) },
       operation)
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
-    var messages: [NetfilterMessage] = []
     while true {
       let length = buffer.withUnsafeMutableBytes {
         cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
       }
-      if length == -EAGAIN { return messages }
+      if length == -EAGAIN { return }
       let count = min(Int(try LinuxError.check(length, operation)), buffer.count)
       for message in NetfilterMessage.decode(buffer.span.bytes.extracting(0..<count)) {
         if isDump, case .acknowledgment(let code) = message.body, code != 0 {
           throw LinuxError(operation, code: code)
         }
-        if message.body == .done { return messages }
-        messages.append(message)
+        if message.body == .done { return }
+        handle(message)
       }
     }
   }

@@ -27,7 +27,7 @@ struct NetfilterWriter: Sendable {
     patch(UInt32(truncatingIfNeeded: bytes.count - lastMessageOffset), at: lastMessageOffset)
   }
 
-  /// A message of the nftables subsystem.
+  /// Writes an nftables message.
   mutating func writeMessage(
     _ type: nf_tables_msg_types, flags: Int32 = 0, sequence: UInt32, family: UInt8 = inet,
     _ attributes: (inout Self) -> Void = { _ in }

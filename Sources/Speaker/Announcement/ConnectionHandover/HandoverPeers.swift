@@ -15,7 +15,7 @@ package struct HandoverPeers: Sendable, Hashable {
   private struct Record: Hashable {
     var peer: Peer
     /// The time since which no speaker has renewed the node's rules.
-    var unattendedSince: ContinuousClock.Instant?
+    var speakerDownSince: ContinuousClock.Instant?
     var lostSince: ContinuousClock.Instant?
   }
 
@@ -27,6 +27,8 @@ package struct HandoverPeers: Sendable, Hashable {
   package static let recoveryTime = Duration.seconds(5)
 
   private var records: [String: Record] = [:]
+  private var awaited: Set<String>
+  private var firstUpdate: ContinuousClock.Instant?
   /// When a node was last suspected or silent.
   private var lastOutage: ContinuousClock.Instant?
   /// The number of times that a silent node has returned. It has missed the updates of the local node's status.
@@ -36,7 +38,12 @@ package struct HandoverPeers: Sendable, Hashable {
   /// node was the one that was cut off, they have taken over its addresses.
   package var mayBeOutdated: Bool { lastOutage != nil }
 
-  package init() {}
+  /// Whether a node that may hold connections has not published its status since the local speaker started.
+  package var isIncomplete: Bool { !awaited.isEmpty }
+
+  /// - Parameter awaited: The other nodes that are expected to publish a status. Each is awaited for at most
+  ///   ``restartTimeout`` after the first update.
+  package init(awaiting awaited: Set<String> = []) { self.awaited = awaited }
 
   /// The peers, keyed by node name.
   package var all: [String: Peer] { records.mapValues(\.peer) }
@@ -45,10 +52,11 @@ package struct HandoverPeers: Sendable, Hashable {
   ///
   /// - Parameters:
   ///   - members: The status of each other member that has connection handover enabled.
+  ///   - nonparticipants: The members that have connection handover disabled.
   ///   - absentees: The members whose speaker is down while the node is up.
   ///   - hasSuspects: Whether any member has missed a probe.
   package mutating func update(
-    members: [String: HandoverStatus], absentees: Set<String> = [], hasSuspects: Bool = false,
+    members: [String: HandoverStatus], nonparticipants: Set<String> = [], absentees: Set<String> = [], hasSuspects: Bool = false,
     now: ContinuousClock.Instant
   ) {
     var updated: [String: Record] = [:]
@@ -58,9 +66,9 @@ package struct HandoverPeers: Sendable, Hashable {
       if records[node]?.lostSince != nil { returnCount &+= 1 }
     }
     for (node, var record) in records where updated[node] == nil {
-      let unattendedSince = record.unattendedSince ?? now
-      record.unattendedSince = unattendedSince
-      if members[node] == nil || now - unattendedSince >= Self.restartTimeout {
+      let speakerDownSince = record.speakerDownSince ?? now
+      record.speakerDownSince = speakerDownSince
+      if members[node] == nil || now - speakerDownSince >= Self.restartTimeout {
         record.lostSince = record.lostSince ?? now
       }
       if let lostSince = record.lostSince, now - lostSince >= Self.silenceTimeout { continue }
@@ -68,6 +76,11 @@ package struct HandoverPeers: Sendable, Hashable {
       updated[node] = record
     }
     records = updated
+    let start = firstUpdate ?? now
+    firstUpdate = start
+    awaited = awaited.filter {
+      records[$0] == nil && !nonparticipants.contains($0) && now - start < Self.restartTimeout
+    }
     if hasSuspects || records.values.contains(where: \.peer.isSilent) { lastOutage = now }
     if let time = lastOutage, now - time >= Self.recoveryTime { lastOutage = nil }
   }

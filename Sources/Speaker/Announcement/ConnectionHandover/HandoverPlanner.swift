@@ -13,11 +13,7 @@ package import NetworkAddresses
 /// rules are therefore in place before an address moves or a router rehashes. They disappear once the node is the only
 /// one that holds the address.
 package struct HandoverPlanner: Sendable, Hashable {
-  /// Addresses with the same key have the same chain.
-  private struct ChainKey: Hashable {
-    var link: HandoverLink
-    var bit: Int
-  }
+  private typealias Candidate = (member: HandoverChain.Member, addresses: AddressBitmap)
 
   private let node: String
   private let links: [HandoverLink]
@@ -40,28 +36,39 @@ package struct HandoverPlanner: Sendable, Hashable {
   package func chain(for address: IPAddress) -> HandoverChain {
     guard let subnet = links.link(for: address)?.subnet else { return HandoverChain([]) }
     let bit = AddressBitmap.bit(of: address)
-    return HandoverChain(
-      nodes.compactMap { name, peer in
-        guard peer.addresses.contains(bit: bit) || contested?.contains(bit: bit) == true,
-          let link = peer.links.first(where: { $0.subnet == subnet })
-        else { return nil }
-        return HandoverChain.Member(node: name, address: link.address, isSilent: peer.isSilent)
-      })
+    return HandoverChain(candidates(in: subnet).filter { isInChain($0, bit: bit) }.map(\.member))
   }
 
   /// Returns the local node's policy for each address whose packets it may have to forward.
   package func policies(for addresses: some Sequence<IPAddress>) -> [IPAddress: HandoverPolicy] {
-    var cache: [ChainKey: HandoverPolicy?] = [:]
     var policies: [IPAddress: HandoverPolicy] = [:]
-    for address in addresses {
-      guard let link = links.link(for: address) else { continue }
-      let key = ChainKey(link: link, bit: AddressBitmap.bit(of: address))
+    for (link, addresses) in Dictionary(grouping: addresses, by: { links.link(for: $0) }) {
+      guard let link else { continue }
       let local = HandoverChain.Member(node: node, address: link.address)
-      let policy = cache[key] ?? chain(for: address).policy(of: local)
-      cache.updateValue(policy, forKey: key)
-      policies[address] = policy
+      let candidates = self.candidates(in: link.subnet)
+      // The policy of a long chain is expensive to compute, and most addresses have the same members.
+      var cache: [[Int]: HandoverPolicy?] = [:]
+      for (bit, addresses) in Dictionary(grouping: addresses, by: AddressBitmap.bit(of:)) {
+        let indices = candidates.indices.filter { isInChain(candidates[$0], bit: bit) }
+        let policy: HandoverPolicy? =
+          cache[indices] ?? HandoverChain(indices.map { candidates[$0].member }).policy(of: local)
+        cache.updateValue(policy, forKey: indices)
+        for address in addresses { policies[address] = policy }
+      }
     }
     return policies
+  }
+
+  private func candidates(in subnet: CIDRBlock) -> [Candidate] {
+    nodes.compactMap { name, peer -> Candidate? in
+      guard let link = peer.links.first(where: { $0.subnet == subnet }) else { return nil }
+      let member = HandoverChain.Member(node: name, address: link.address, isSilent: peer.isSilent)
+      return (member, peer.addresses)
+    }
+  }
+
+  private func isInChain(_ candidate: Candidate, bit: Int) -> Bool {
+    candidate.addresses.contains(bit: bit) || contested?.contains(bit: bit) == true
   }
 
   /// Returns whether the connections of a Service survive a move between any two nodes that may announce it.
@@ -101,7 +108,7 @@ extension ClusterView {
     var checked: Set<Placement> = []
     return services.allSatisfy { service in
       service.l2Advertisements.isEmpty || !checked.insert(Placement(service, subnets)).inserted
-        || handoverLimitation(of: service) == nil
+        || handoverLimitation(of: service) == nil && service.fitsInChain(nodeCount: members.count)
     }
   }
 
@@ -131,12 +138,19 @@ extension ServiceSnapshot {
   /// its traffic moves before the Pods exit. Their open connections are handed over.
   ///
   /// Does nothing unless handover covers the Service and, for each protocol, a node with a ready endpoint can take over.
-  package mutating func drainTerminatingEndpoints(cluster: ClusterView) {
+  ///
+  /// - Parameter servicesWithAddress: Returns the LoadBalancer Services that have an address in their status.
+  package mutating func drainTerminatingEndpoints(
+    cluster: ClusterView, servicesWithAddress: (IPAddress) -> [ServiceInfo]
+  ) {
     let terminating = endpoints.terminatingNodes
     guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
       let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
       cluster.nodesWithAddresses(of: service).isEmpty,
-      cluster.handoverLimitation(of: service) == nil
+      cluster.handoverLimitation(of: service) == nil,
+      service.fitsInChain(nodeCount: endpoints.nodes.count),
+      // A UDP Service that shares the address would stay behind, so that two nodes would announce the address.
+      service.addresses.flatMap(servicesWithAddress).allSatisfy(\.hasOnlyTCPPorts)
     else { return }
     let ready = endpoints.nodes.subtracting(terminating)
     let successors = ready.intersection(cluster.members).subtracting(cluster.kubeProxyFailed)
@@ -152,6 +166,15 @@ extension ServiceSnapshot {
 
 extension EligibleService {
   fileprivate enum AnnouncementProtocol { case layer2, bgp }
+
+  /// Returns whether a chain has room for all nodes that may advertise the Service with BGP, and for one that is draining.
+  ///
+  /// - Parameter nodeCount: The number of nodes that could advertise the Service without `maxNextHops`.
+  fileprivate func fitsInChain(nodeCount: Int) -> Bool {
+    let nextHops = pool.bgpAdvertisements.filter { $0.selectsService(labels: info.labels) }
+      .reduce(0) { $0 + ($1.maxNextHops ?? nodeCount) }
+    return min(nextHops, nodeCount) < HandoverChain.memberLimit
+  }
 
   /// Returns the protocols for which an advertisement selects both the Service and a node.
   fileprivate func protocols(onNodeWith labels: [String: String]) -> [AnnouncementProtocol] {

@@ -23,6 +23,7 @@ struct HandoverTable: Sendable {
   private static let addressSet = "addresses"
   private static let policyMap = "policies"
   private static let keepTagChain = "keep-tag"
+  private static let dropFloodedChain = "drop-flooded"
 
   private typealias Rule = [NetfilterExpression]
 
@@ -46,6 +47,10 @@ struct HandoverTable: Sendable {
   }
 
   let family: AddressFamily
+  /// The MAC address of each Linux bridge on this node, keyed by interface index.
+  var bridges: [Int32: MACAddress] = [:] {
+    didSet { if bridges != oldValue { contents = nil } }
+  }
   private let lifetime: Duration
   /// Nil if the table has to be written from scratch.
   private var contents: Contents?
@@ -59,6 +64,13 @@ struct HandoverTable: Sendable {
   }
 
   var netfilterFamily: NetfilterFamily { family == .ipv4 ? .ip : .ip6 }
+
+  /// Returns whether the kernel's table is still that of the previous speaker, and its elements have not expired.
+  func hasInheritedRules(_ socket: borrowing NetfilterSocket) -> Bool {
+    guard packetCount == nil else { return false }
+    let keys = try? socket.keys(of: Self.addressSet, in: Self.name, family: netfilterFamily)
+    return keys?.isEmpty == false
+  }
 
   /// Makes the kernel's table match the policies, and renews its elements if they are due. The table is not created
   /// before it is needed.
@@ -96,7 +108,7 @@ struct HandoverTable: Sendable {
   }
 
   /// The transaction that removes the table, whether or not it exists.
-  var removal: NetfilterTransaction {
+  var removalTransaction: NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.name, family: netfilterFamily)
     transaction.addTable()
     transaction.deleteTable()
@@ -166,7 +178,16 @@ struct HandoverTable: Sendable {
     let forward = matches.map {
       $0 + [destination, .lookup(set: Self.addressSet), .verdict(.drop)]
     }
+    // With br_netfilter, prerouting also sees the frames that a switch floods because the next node is down. Forwarding
+    // such a frame again would create a loop.
+    let dropFlooded = bridges.map { index, address -> Rule in
+      [
+        .load(.inputInterface), .compare(withUnsafeBytes(of: index) { Array($0) }),
+        .load(.destinationMACAddress), .compare(address.bytes, isEqual: false), .verdict(.drop),
+      ]
+    }
     return transaction.add(NetfilterChain(name: Self.keepTagChain), rules: keepTag)
+      + transaction.add(NetfilterChain(name: Self.dropFloodedChain), rules: dropFlooded)
       + transaction.add(
         NetfilterChain(name: "prerouting", hook: .init(.filter, .prerouting, priority: -150)),
         rules: prerouting)
@@ -209,6 +230,7 @@ struct HandoverTable: Sendable {
     let hopLimit = NetfilterExpression.load(.hopLimit(family))
     let tagged = HandoverPolicy.expiredTags.lowerBound...HandoverPolicy.tags.upperBound
     var rules: [Rule] = [
+      [.verdict(.jump(chain: Self.dropFloodedChain))],
       [hopLimit, .range(tagged, isContained: false)] + perform(policy.fromClient, tag: policy.tag),
       [hopLimit, .range(HandoverPolicy.expiredTags), .verdict(.return)],
     ]
@@ -230,6 +252,13 @@ struct HandoverTable: Sendable {
       let setTag: Rule = tag.map { [.setHopLimit($0 + 1, family)] } ?? []
       return setTag + [.count(Self.counter), .duplicate(to: address), .verdict(.drop)]
     }
+  }
+}
+
+extension [NetworkInterface] {
+  /// The value for ``HandoverTable/bridges``.
+  var bridgeMACAddresses: [Int32: MACAddress] {
+    filter { $0.kind == "bridge" }.reduce(into: [:]) { $0[$1.index] = $1.macAddress }
   }
 }
 

@@ -40,12 +40,19 @@ extension HostRulesReconciler {
       let links = [HandoverLink](
         interfaces: interfaces, nodeAddresses: view.cluster.nodes[view.node]?.addresses ?? [],
         serviceAddresses: addresses)
-      state.withLock { $0.handover.links = links }
+      state.withLock { state in
+        state.handover.links = links
+        state.handover.bridges = interfaces.bridgeMACAddresses
+      }
+      // The rules do not have to wait for the scan.
+      queue.add(.handoverTables)
       counts = try await countConnections()
     } catch {
       logger.debug("cannot read the conntrack table", metadata: [LogKey.reason: "\(error)"])
     }
+    let pause = (time.now - start) * Self.scanPauseFactor
     let (isDraining, hasChanged) = state.withLock { state in
+      state.handover.scanPause = pause
       let old = state.handover.held
       if let counts { state.handover.held.setConnected(Set(counts.keys), at: start) }
       let isFirst = !exchange(&state.handover.hasReadConnections, with: true)
@@ -54,7 +61,7 @@ extension HostRulesReconciler {
     if let counts { handoverMetrics?.connections.record(counts.values.reduce(0, +)) }
     if hasChanged { queue.add(.handoverTables) }
     let interval = isDraining ? Self.drainingScanInterval : Self.scanInterval
-    return .requeue(after: max(interval, (time.now - start) * Self.scanPauseFactor))
+    return .requeue(after: max(interval, pause))
   }
 
   /// Returns the number of open connections from external clients to each Service address that has any. Returns nil if
@@ -66,36 +73,12 @@ extension HostRulesReconciler {
     guard proxy == .supported, let links else { return nil }
     return try await onNetfilterThread {
       let addresses = Set(services.values.flatMap(\.addresses))
-      let connections = try NetfilterSocket().translatedConnections()
-        .filter { addresses.contains($0.destination) }
-      return try connections.fromExternalClients(links: links)
-        .reduce(into: [:]) { $0[$1.destination, default: 0] += 1 }
+      var counter = ConnectionCounter()
+      try NetfilterSocket().forEachTranslatedConnection {
+        if addresses.contains($0.destination) { counter.add(from: $0.source, to: $0.destination) }
+      }
+      return try counter.externalConnections(links: links)
     }
-  }
-}
-
-extension [TranslatedConnection] {
-  /// The number of clients whose route is looked up. Those with the most connections come first.
-  private static let routeLookupLimit = 256
-
-  /// Removes the connections of this node and its Pods, whose packets never arrive at another node.
-  ///
-  /// A Pod is recognized by a route without a gateway through a veth device or bridge that is not one of the links.
-  func fromExternalClients(links: [HandoverLink]) throws(LinuxError) -> Self {
-    guard !isEmpty else { return [] }
-    let podInterfaces = try NetworkInterface.all().filter { interface in
-      ["veth", "bridge"].contains(interface.kind)
-        && !interface.addresses.contains { own in links.contains { $0.address == own.address } }
-    }
-    let counts = reduce(into: [IPAddress: Int]()) { $0[$1.source, default: 0] += 1 }
-    let busiest = counts.sorted { $0.value > $1.value }.prefix(Self.routeLookupLimit).map(\.key)
-    let local = Set(
-      busiest.filter { client in
-        guard let route = try? RouteLookup(to: client) else { return false }
-        return route.isLocal
-          || !route.hasGateway && podInterfaces.contains { $0.index == route.interfaceIndex }
-      })
-    return filter { !local.contains($0.source) }
   }
 }
 

@@ -17,6 +17,10 @@ extension HostRulesReconciler {
     var held = HeldAddresses()
     /// Whether ``held`` includes the connections from before this process started.
     var hasReadConnections = false
+    /// The minimum time between two scans of the conntrack table.
+    var scanPause = Duration.zero
+    /// See ``HandoverTable/bridges``.
+    var bridges: [Int32: MACAddress] = [:]
     /// This node's addresses on the subnets on which it forwards packets, or nil until they have been read.
     var links: [HandoverLink]?
     /// Why this node forwards no packets, or nil if its rules are active.
@@ -96,13 +100,14 @@ extension HostRulesReconciler {
     let (proxy, hasReadConnections, links, failure) = state.withLock {
       ($0.proxy, $0.handover.hasReadConnections, $0.handover.links, $0.handover.failure)
     }
+    if rules.view == nil { rules.peers = HandoverPeers(awaiting: expectedPeers(in: view)) }
     let limitation = updatePeers(&rules.peers)
     updateServices(&rules, view: view)
     if case .unsupported(let failure) = proxy { return await disable(&rules, because: failure) }
     if let failure, let retryTime = rules.retryTime, time.now < retryTime {
       return failure.handoverLimitation
     }
-    guard proxy == .supported, hasReadConnections, let links else { return .starting }
+    guard proxy == .supported, let links else { return .starting }
     if let limitation {
       // The status stays published, so that handover starts on all nodes when the last other speaker has been replaced.
       await removeHandoverTables(&rules)
@@ -124,7 +129,9 @@ extension HostRulesReconciler {
       rules.retryTime = time.now + Self.retryInterval
       return await disable(&rules, because: (error as? LinuxError).map { HostRulesFailure($0) })
     }
-    setHandoverObstacle(nil)
+    setHandoverFailure(nil)
+    handoverStarted.open()
+    guard hasReadConnections else { return .starting }
     // Other nodes may forward packets through this node from now on.
     let status = HandoverStatus(
       links: links, addresses: rules.heldBitmap, revision: rules.peers.returnCount)
@@ -137,6 +144,13 @@ extension HostRulesReconciler {
     gossip.updateMetadata { $0.handover = status }
   }
 
+  /// Returns the other nodes whose speaker is running or about to start.
+  private func expectedPeers(in view: SpeakerView) -> Set<String> {
+    let startup = StartupGracePeriod(
+      nodes: informers.nodes.store.values, speakers: informers.speakers?.all ?? [], now: time.now)
+    return view.cluster.members.union(startup.starting).subtracting([view.node])
+  }
+
   /// Applies the gossip state. Returns the limitation that affects the whole cluster, if there is one.
   private func updatePeers(_ peers: inout HandoverPeers) -> HandoverLimitation? {
     guard case .members(let members, let absentees, _, _) = gossip.membership else {
@@ -145,7 +159,8 @@ extension HostRulesReconciler {
     let others = members.filter { $0.key != options.nodeName }
     let metadata = others.compactMapValues { SpeakerMetadata(decoding: $0) }
     peers.update(
-      members: metadata.compactMapValues(\.handover), absentees: absentees,
+      members: metadata.compactMapValues(\.handover),
+      nonparticipants: Set(metadata.filter { $0.value.handover == nil }.keys), absentees: absentees,
       hasSuspects: !gossip.suspects.isEmpty, now: time.now)
     return metadata.count == others.count ? nil : .upstreamSpeakers
   }
@@ -176,20 +191,27 @@ extension HostRulesReconciler {
       .filter { view.cluster.nodeAddresses[$0] == nil }
     rules.coversLayer2 = view.cluster.handoverCoversLayer2(services.values)
     let addresses = Set(rules.announced.flatMap { services[$0]?.addresses ?? [] })
-    let isDraining = state.withLock { state in
+    let (isDraining, pause) = state.withLock { state in
       state.handover.held.setAnnounced(addresses, now: time.now)
-      return state.handover.held.isDraining
+      return (state.handover.held.isDraining, state.handover.scanPause)
     }
-    if isDraining { queue.add(.connections, after: Self.drainingScanInterval) }
+    if isDraining { queue.add(.connections, after: max(Self.drainingScanInterval, pause)) }
   }
 
   private func writeHandoverTables(_ rules: inout HandoverRules) async throws {
     rules.mayExist = true
-    let (now, policies) = (time.now, rules.policies)
+    let (now, policies, awaitsPeers) = (time.now, rules.policies, rules.peers.isIncomplete)
+    let bridges = state.withLock(\.handover.bridges)
     let (tables, reports) = try await onNetfilterThread { [old = rules.tables] in
       let socket = try NetfilterSocket()
       var (tables, reports) = (old, [HandoverTable.Report]())
       for index in tables.indices {
+        // If other speakers are restarting too, only the previous speaker's rules still include their nodes.
+        if awaitsPeers, tables[index].hasInheritedRules(socket) {
+          reports.append(HandoverTable.Report())
+          continue
+        }
+        tables[index].bridges = bridges
         let policies = policies[tables[index].family] ?? [:]
         reports.append(try tables[index].update(policies, through: socket, now: now))
       }
@@ -208,7 +230,7 @@ extension HostRulesReconciler {
   ) async -> HandoverLimitation {
     publish(nil, &rules)
     await removeHandoverTables(&rules)
-    setHandoverObstacle(failure)
+    setHandoverFailure(failure)
     return failure?.handoverLimitation ?? .kernelUnsupported
   }
 
@@ -216,11 +238,11 @@ extension HostRulesReconciler {
     guard exchange(&rules.mayExist, with: false) else { return }
     rules.tables = HandoverRules().tables
     for table in rules.tables {
-      try? await onNetfilterThread { try NetfilterSocket().commit(table.removal) }
+      try? await onNetfilterThread { try NetfilterSocket().commit(table.removalTransaction) }
     }
   }
 
-  private func setHandoverObstacle(_ failure: HostRulesFailure?) {
+  private func setHandoverFailure(_ failure: HostRulesFailure?) {
     guard state.withLock({ exchange(&$0.handover.failure, with: failure) }) != failure else {
       return
     }
@@ -241,8 +263,9 @@ extension HostRulesReconciler {
       }
       return planner.coverage(of: service, cluster: view.cluster)
     }
-    // Before the first pass, the Services are unknown.
-    let connections = limitation == .starting ? nil : try? await countConnections()
+    // Before the first pass, the Services are unknown. A query about a Service does not wait for a scan, which can take
+    // seconds.
+    let connections = limitation == .starting || service != nil ? nil : try? await countConnections()
     return SpeakerResponse.Handover(
       coverage: coverage, connections: connections?.values.reduce(0, +))
   }

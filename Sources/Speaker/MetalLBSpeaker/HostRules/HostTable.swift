@@ -7,7 +7,7 @@ import NetworkAddresses
 /// ```
 /// prerouting  -200  connection tracking
 ///             -150  echo      drops echo requests to announced addresses without a working Service
-///             -105  answer    translates the others to this node, which answers them
+///             -105  answer    translates the others to this node, which replies to them
 ///             -100  kube-proxy translates connections to Services
 ///              -95  refuse    rejects new connections that still have an announced address and a port that no Service has
 /// ```
@@ -19,7 +19,7 @@ package struct HostTable: Sendable {
   package static let name = "metallb"
 
   /// Whether the table rejects connections to closed ports. Kernels before 5.9 cannot reject packets before routing. On
-  /// those kernels the table only answers ping, and only for Services that do not restrict their clients.
+  /// those kernels the table only responds to ping, and only for Services that do not restrict their clients.
   var rejectsClosedPorts = true
 
   package init() {}
@@ -36,14 +36,14 @@ package struct HostTable: Sendable {
       transaction.addTable()
       for set in sets { transaction.add(set) }
       for chain in chains { transaction.add(chain) }
-      for rule in rules { transaction.addRule(rule.steps, to: rule.chain) }
+      for rule in rules { transaction.addRule(rule.expressions, to: rule.chain) }
     }
     for (set, elements) in grouped(change.removed) { transaction.remove(elements, from: set) }
     for (set, elements) in grouped(change.added) { transaction.add(elements, to: set) }
     return transaction
   }
 
-  /// Removes the table, whether or not it exists.
+  /// The transaction that removes the table, whether or not it exists.
   package static var removalTransaction: NetfilterTransaction {
     var transaction = NetfilterTransaction(table: name)
     transaction.addTable()
@@ -51,7 +51,7 @@ package struct HostTable: Sendable {
     return transaction
   }
 
-  /// The addresses in the table that another process has written.
+  /// Returns the addresses in the table that another process has written.
   static func addresses(_ socket: borrowing NetfilterSocket) -> Set<IPAddress> {
     var addresses: Set<IPAddress> = []
     for family in AddressFamily.allCases {
@@ -61,7 +61,7 @@ package struct HostTable: Sendable {
     return addresses
   }
 
-  /// One line for each element in the kernel, such as `ports4: 192.0.2.1 protocol 6 port 80`.
+  /// Returns one line for each element in the kernel, such as `ports4: 192.0.2.1 protocol 6 port 80`.
   static func listing(_ socket: borrowing NetfilterSocket) -> [String] {
     var lines: [String] = []
     for family in AddressFamily.allCases {
@@ -159,19 +159,21 @@ package struct HostTable: Sendable {
   // MARK: Chains
 
   private enum Chain: String {
-    case echo, silence
-    case answer
-    case refuse, refusal
+    case filterEcho = "echo"
+    case dropEcho = "silence"
+    case redirectEcho = "answer"
+    case filterPorts = "refuse"
+    case reject = "refusal"
   }
 
   private var chains: [NetfilterChain] {
     var chains = [
-      NetfilterChain(name: Chain.silence.rawValue), NetfilterChain(name: Chain.refusal.rawValue),
+      NetfilterChain(name: Chain.dropEcho.rawValue), NetfilterChain(name: Chain.reject.rawValue),
     ]
     for hookPoint in Self.hookPoints {
       for (chain, kind, priority) in [
-        (Chain.echo, NetfilterChain.Hook.Kind.filter, Int32(-150)), (.answer, .nat, -105),
-        (.refuse, .filter, -95),
+        (Chain.filterEcho, NetfilterChain.Hook.Kind.filter, Int32(-150)), (.redirectEcho, .nat, -105),
+        (.filterPorts, .filter, -95),
       ] {
         chains.append(
           NetfilterChain(
@@ -189,7 +191,7 @@ package struct HostTable: Sendable {
 
   // MARK: Rules
 
-  private typealias Rule = (chain: String, steps: [NetfilterExpression])
+  private typealias Rule = (chain: String, expressions: [NetfilterExpression])
 
   private var rules: [Rule] {
     var rules: [Rule] = []
@@ -198,14 +200,14 @@ package struct HostTable: Sendable {
         let echo = NetfilterExpression.isEchoRequest(family)
         rules.append(
           (
-            Self.name(.echo, hookPoint),
-            echo + contains(.addresses, family) + [.verdict(.jump(chain: Chain.silence.rawValue))]
+            Self.name(.filterEcho, hookPoint),
+            echo + contains(.addresses, family) + [.verdict(.jump(chain: Chain.dropEcho.rawValue))]
           ))
-        rules.append((Self.name(.answer, hookPoint), echo + contains(.echo, family) + [.redirect]))
+        rules.append((Self.name(.redirectEcho, hookPoint), echo + contains(.echo, family) + [.redirect]))
         guard rejectsClosedPorts else { continue }
         rules.append(
           (
-            Self.name(.refuse, hookPoint),
+            Self.name(.filterPorts, hookPoint),
             NetfilterExpression.isNewConnection + NetfilterExpression.matchFamily(family)
               + contains(.addresses, family)
               + [
@@ -213,7 +215,7 @@ package struct HostTable: Sendable {
                 .load(.transportProtocol, at: family.byteWidth),
                 .load(.transportHeader(offset: 2, length: 2), at: family.byteWidth + 4),
                 .lookup(set: SetKind.ports.name(family), isContained: false),
-                .verdict(.goto(chain: Chain.refusal.rawValue)),
+                .verdict(.goto(chain: Chain.reject.rawValue)),
               ]
           ))
       }
@@ -221,9 +223,9 @@ package struct HostTable: Sendable {
     return rules + dropEchoRules + (rejectsClosedPorts ? rejectRules : [])
   }
 
-  /// The rules that drop echo requests that must not be answered.
+  /// The rules that drop echo requests that must not get a reply.
   private var dropEchoRules: [Rule] {
-    let chain = Chain.silence.rawValue
+    let chain = Chain.dropEcho.rawValue
     return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
       + AddressFamily.allCases.flatMap { family in
         let isFamily = NetfilterExpression.matchFamily(family)
@@ -235,7 +237,7 @@ package struct HostTable: Sendable {
   }
 
   private var rejectRules: [Rule] {
-    let chain = Chain.refusal.rawValue
+    let chain = Chain.reject.rawValue
     return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
       + AddressFamily.allCases.map { family in
         (chain, NetfilterExpression.matchFamily(family) + isExcluded(family) + [.verdict(.return)])

@@ -1,0 +1,53 @@
+import Announcement
+import LinuxNetwork
+import NetworkAddresses
+
+/// Counts the connections to each Service address, in an amount of memory that does not grow with their number.
+struct ConnectionCounter {
+  private struct Endpoints: Hashable {
+    var client: IPAddress
+    var service: IPAddress
+  }
+
+  /// The number of pairs of client and Service that are counted separately. Any further clients count as external.
+  static let pairLimit = 16_384
+  /// The number of clients whose route is looked up. Those with the most connections come first.
+  private static let routeLookupLimit = 256
+
+  private var totals: [IPAddress: Int] = [:]
+  private var pairs: [Endpoints: Int] = [:]
+
+  mutating func add(from client: IPAddress, to service: IPAddress) {
+    totals[service, default: 0] += 1
+    let pair = Endpoints(client: client, service: service)
+    if pairs.count < Self.pairLimit || pairs[pair] != nil { pairs[pair, default: 0] += 1 }
+  }
+
+  /// Returns the counts without the connections of this node and its Pods, whose packets never arrive at another node.
+  ///
+  /// A Pod is recognized by a route without a gateway through a veth device or bridge that is not one of the links.
+  func externalConnections(links: [HandoverLink]) throws(LinuxError) -> [IPAddress: Int] {
+    guard !totals.isEmpty else { return [:] }
+    let podInterfaces = try NetworkInterface.all().filter { interface in
+      ["veth", "bridge"].contains(interface.kind)
+        && !interface.addresses.contains { own in links.contains { $0.address == own.address } }
+    }
+    return connections { client in
+      guard let route = try? RouteLookup(to: client) else { return false }
+      return route.isLocal
+        || !route.hasGateway && podInterfaces.contains { $0.index == route.interfaceIndex }
+    }
+  }
+
+  /// Returns the number of connections to each address that has any, without those of local clients.
+  func connections(excluding isLocal: (IPAddress) -> Bool) -> [IPAddress: Int] {
+    let clients = pairs.reduce(into: [IPAddress: Int]()) { $0[$1.key.client, default: 0] += $1.value }
+    let busiest = clients.sorted { $0.value > $1.value }.prefix(Self.routeLookupLimit).map(\.key)
+    let local = Set(busiest.filter(isLocal))
+    var counts = totals
+    for (pair, count) in pairs where local.contains(pair.client) {
+      counts[pair.service, default: 0] -= count
+    }
+    return counts.filter { $0.value > 0 }
+  }
+}
