@@ -156,7 +156,8 @@ extension SpeakerInformers {
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
       configuration: view.configuration, loadBalancerClass: handledClass,
       servicesWithAddress: servicesWithAddress)
-    snapshot.drainTerminatingEndpoints(cluster: view.cluster, servicesWithAddress: servicesWithAddress)
+    snapshot.drainTerminatingEndpoints(
+      cluster: view.cluster, servicesWithAddress: servicesWithAddress)
     return snapshot
   }
 }

@@ -48,7 +48,8 @@ import Testing
   ///   - ready: The nodes with a ready endpoint.
   ///   - terminating: The nodes with an endpoint that is terminating and still serving.
   private func snapshot(
-    only: String? = nil, bgp: [ConfiguredBGPAdvertisement] = [], ready: [String] = [], terminating: [String] = [],
+    only: String? = nil, bgp: [ConfiguredBGPAdvertisement] = [], ready: [String] = [],
+    terminating: [String] = [],
     _ change: (inout ServiceInfo) -> Void = { _ in }
   ) throws -> ServiceSnapshot {
     var advertisement = ConfiguredL2Advertisement(source: .object)
@@ -218,7 +219,8 @@ import Testing
   {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     func remaining(
-      _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"], isLocal: Bool = true,
+      _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"],
+      isLocal: Bool = true,
       sharing: [ServiceInfo] = []
     ) throws -> Set<String> {
       var service = try snapshot(only: only, ready: ready, terminating: ["node1"]) {
@@ -245,7 +247,9 @@ import Testing
   }
 
   @Test(arguments: [nil, 16] as [Int?])
-  func `Draining and fast failover require that the next hops fit in a chain`(maxNextHops: Int?) throws {
+  func `Draining and fast failover require that the next hops fit in a chain`(maxNextHops: Int?)
+    throws
+  {
     let names = (1...HandoverChain.memberLimit + 1).map { "node\($0)" }
     var metadata = SpeakerMetadata(version: "1", capabilities: .supported)
     metadata.handover = status("10.0.0.1")

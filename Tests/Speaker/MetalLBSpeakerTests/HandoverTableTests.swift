@@ -77,7 +77,9 @@ struct HandoverTableTests {
       let links = [HandoverLink](
         interfaces: interfaces, nodeAddresses: [own], serviceAddresses: [own])
       #expect(links.map(\.address) == [own])
-      let (held, withoutClient) = try await NetworkThread.run(name: "count", in: network[2].networkNamespace) {
+      let (held, withoutClient) = try await NetworkThread.run(
+        name: "count", in: network[2].networkNamespace
+      ) {
         var counter = ConnectionCounter()
         try NetfilterSocket().forEachTranslatedConnection {
           counter.add(from: $0.source, to: $0.destination)

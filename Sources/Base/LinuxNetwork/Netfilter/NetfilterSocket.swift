@@ -97,7 +97,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     of set: String, in table: String, family: NetfilterFamily = .inet
   ) throws(LinuxError) -> [[UInt8]] {
     var writer = NetfilterWriter()
-    writer.writeMessage(NFT_MSG_GETSETELEM, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
+    writer.writeMessage(NFT_MSG_GETSETELEM, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue)
+    {
       $0.writeString(NFTA_SET_ELEM_LIST_TABLE, table)
       $0.writeString(NFTA_SET_ELEM_LIST_SET, set)
     }

@@ -56,7 +56,8 @@ package struct HandoverPeers: Sendable, Hashable {
   ///   - absentees: The members whose speaker is down while the node is up.
   ///   - hasSuspects: Whether any member has missed a probe.
   package mutating func update(
-    members: [String: HandoverStatus], nonparticipants: Set<String> = [], absentees: Set<String> = [], hasSuspects: Bool = false,
+    members: [String: HandoverStatus], nonparticipants: Set<String> = [],
+    absentees: Set<String> = [], hasSuspects: Bool = false,
     now: ContinuousClock.Instant
   ) {
     var updated: [String: Record] = [:]

@@ -41,7 +41,9 @@ struct ConnectionCounter {
 
   /// Returns the number of connections to each address that has any, without those of local clients.
   func connections(excluding isLocal: (IPAddress) -> Bool) -> [IPAddress: Int] {
-    let clients = pairs.reduce(into: [IPAddress: Int]()) { $0[$1.key.client, default: 0] += $1.value }
+    let clients = pairs.reduce(into: [IPAddress: Int]()) {
+      $0[$1.key.client, default: 0] += $1.value
+    }
     let busiest = clients.sorted { $0.value > $1.value }.prefix(Self.routeLookupLimit).map(\.key)
     let local = Set(busiest.filter(isLocal))
     var counts = totals

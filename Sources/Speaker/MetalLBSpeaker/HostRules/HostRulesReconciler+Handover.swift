@@ -265,7 +265,8 @@ extension HostRulesReconciler {
     }
     // Before the first pass, the Services are unknown. A query about a Service does not wait for a scan, which can take
     // seconds.
-    let connections = limitation == .starting || service != nil ? nil : try? await countConnections()
+    let connections =
+      limitation == .starting || service != nil ? nil : try? await countConnections()
     return SpeakerResponse.Handover(
       coverage: coverage, connections: connections?.values.reduce(0, +))
   }

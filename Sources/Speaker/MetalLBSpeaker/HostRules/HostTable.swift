@@ -172,7 +172,8 @@ package struct HostTable: Sendable {
     ]
     for hookPoint in Self.hookPoints {
       for (chain, kind, priority) in [
-        (Chain.filterEcho, NetfilterChain.Hook.Kind.filter, Int32(-150)), (.redirectEcho, .nat, -105),
+        (Chain.filterEcho, NetfilterChain.Hook.Kind.filter, Int32(-150)),
+        (.redirectEcho, .nat, -105),
         (.filterPorts, .filter, -95),
       ] {
         chains.append(
@@ -203,7 +204,8 @@ package struct HostTable: Sendable {
             Self.name(.filterEcho, hookPoint),
             echo + contains(.addresses, family) + [.verdict(.jump(chain: Chain.dropEcho.rawValue))]
           ))
-        rules.append((Self.name(.redirectEcho, hookPoint), echo + contains(.echo, family) + [.redirect]))
+        rules.append(
+          (Self.name(.redirectEcho, hookPoint), echo + contains(.echo, family) + [.redirect]))
         guard rejectsClosedPorts else { continue }
         rules.append(
           (
