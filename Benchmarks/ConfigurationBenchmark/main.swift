@@ -34,7 +34,7 @@ for backend in [ConfigurationSources.Backend.native, .frr] {
     denial =
       ConfigurationAdmission(
         before: sources, after: changed,
-        object: ConfigurationObject(describing: changed.ipAddressPools[0])
+        object: ConfigurationObject(changed.ipAddressPools[0])
       ).denial
   }
   guard problems.isEmpty, denial == nil else {

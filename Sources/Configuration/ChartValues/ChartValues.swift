@@ -44,21 +44,16 @@ package struct ChartValues: Sendable, Hashable {
   ///   errors are listed in ``problems``.
   package init(yaml text: String, namespace: String) throws {
     let file = try ValuesFile(yaml: text)
-    metalLB = MetalLB(
-      metadata: ObjectMeta(name: MetalLB.singletonName), spec: MetalLB.Spec())
     var builder = ChartValuesBuilder()
     builder.problems = file.problems
     builder.read(file.values)
     builder.options.namespace = builder.options.namespace ?? file.namespace
     builder.objects += file.objects
-    finish(builder, namespace: namespace)
-  }
-
-  private mutating func finish(_ builder: ChartValuesBuilder, namespace: String) {
-    metalLB.spec = builder.buildSpec()
     options = builder.buildOptions()
     let namespace = options.namespace ?? namespace
-    metalLB.metadata.namespace = namespace
+    metalLB = MetalLB(
+      metadata: ObjectMeta(name: MetalLB.singletonName, namespace: namespace),
+      spec: builder.buildSpec())
     objects = builder.objects.map { object in
       var object = object
       object[path: ["metadata", "namespace"]] = .string(namespace)

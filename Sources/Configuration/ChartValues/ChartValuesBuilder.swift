@@ -117,7 +117,7 @@ struct ChartValuesBuilder {
     return tag.hasPrefix("sha256:") ? "\(name)@\(tag)" : "\(name):\(tag)"
   }
 
-  /// Whether the values only choose an upstream release of a component that this product replaces.
+  /// Whether the values only choose an upstream release of a component that this project replaces.
   private func hasOnlyUpstreamTag(_ component: ImageComponent) -> Bool {
     guard component.isReplaced, let parts = images[component] else { return false }
     return parts.repository == nil && parts.tag != nil

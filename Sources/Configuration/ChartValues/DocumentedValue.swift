@@ -4,8 +4,8 @@ package import KubernetesAPI
 package struct DocumentedValue: Sendable {
   /// The path of the value, such as `speaker.frr.enabled`. It also covers all nested values.
   package var path: String
-  /// The chart's default of a value without an effect, and the reason. Nil for a value with an effect.
-  package var ignored: (standard: JSONValue, reason: String)?
+  /// The chart's default and the reason why the value is ignored, or nil if the value has an effect.
+  package var ignored: (defaultValue: JSONValue, reason: String)?
 
   package static let all = UpstreamChart.rules.map { rule in
     var value = DocumentedValue(path: rule.path.joined(separator: "."))

@@ -102,7 +102,7 @@ struct HelmRelease {
   }
 
   /// Adds the values of the other object.
-  mutating func add(_ other: HelmRelease) throws {
+  mutating func add(_ other: HelmRelease) {
     let isOverride = other.kind == .helmChartConfig
     values = isOverride ? values.merging(other.values) : other.values.merging(values)
     namespace = namespace ?? other.namespace

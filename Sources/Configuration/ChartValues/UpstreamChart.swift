@@ -19,12 +19,7 @@ enum UpstreamChart {
       .ignored(default: [], "add the pull secrets to the ServiceAccounts instead")),
     .init("nameOverride", .ignored(default: "", "object names are not configurable")),
     .init("fullnameOverride", .ignored(default: "", "object names are not configurable")),
-    .init(
-      "loadBalancerClass",
-      .read { builder, value, _ throws(ChartValueError) in
-        let name = try value.requireString()
-        if !name.isEmpty { builder.spec.loadBalancerClass = name }
-      }),
+    .string("loadBalancerClass") { $0.spec.loadBalancerClass = $1 },
     .init("rbac.create", .ignored(default: true, "RBAC objects are always created")),
     .environmentVariable("tls.cipherSuites", "TLS_CIPHER_SUITES"),
     .environmentVariable("tls.curvePreferences", "TLS_CURVE_PREFERENCES"),
@@ -74,25 +69,23 @@ enum UpstreamChart {
   private static func monitor(_ kind: String) -> [ChartValueRule] {
     let path = "prometheus.\(kind)"
     var rules = [
-      ChartValueRule(
-        "\(path).enabled",
-        .read { builder, value, _ throws(ChartValueError) in
-          if try value.requireBool() { builder.monitors.insert(kind) }
-        })
+      ChartValueRule.flag("\(path).enabled") { builder, isEnabled in
+        if isEnabled { builder.monitors.insert(kind) }
+      }
     ]
     let common: [(String, JSONValue)] = [
       ("jobLabel", "app.kubernetes.io/name"), ("interval", .null), ("metricRelabelings", []),
       ("relabelings", []),
     ]
-    let each: [(String, JSONValue)] = [
+    let perComponent: [(String, JSONValue)] = [
       ("annotations", [:]), ("tlsConfig", ["insecureSkipVerify": true]),
     ]
     rules += [path, "\(path).speaker", "\(path).controller"].map { labels(in: $0, of: kind) }
-    for (name, defaultValue) in common + each {
+    for (name, defaultValue) in common + perComponent {
       rules.append(.init("\(path).\(name)", .ignored(default: defaultValue, fixedMonitorsMessage)))
     }
     for component in ["speaker", "controller"] {
-      for (name, defaultValue) in each {
+      for (name, defaultValue) in perComponent {
         rules.append(
           .init(
             "\(path).\(component).\(name)", .ignored(default: defaultValue, fixedMonitorsMessage)))
@@ -117,7 +110,7 @@ enum UpstreamChart {
 
   private static let alertingRules: [ChartValueRule] =
     [
-      .flag("prometheus.prometheusRule.enabled", \.hasPrometheusRules),
+      ChartValueRule.flag("prometheus.prometheusRule.enabled") { $0.hasPrometheusRules = $1 },
       labels(in: "prometheus.prometheusRule", of: "prometheusRule"),
       .init("prometheus.prometheusRule.annotations", .ignored(default: [:], fixedRulesMessage)),
       .init("prometheus.prometheusRule.extraAlerts", .ignored(default: [], fixedRulesMessage)),
@@ -147,11 +140,7 @@ enum UpstreamChart {
     "the operator configures monitors automatically for the platform"
 
   private static let policies: [ChartValueRule] = [
-    .init(
-      "networkpolicies.enabled",
-      .read { builder, value, _ throws(ChartValueError) in
-        builder.areNetworkPoliciesDisabled = try !value.requireBool()
-      }),
+    .flag("networkpolicies.enabled") { $0.areNetworkPoliciesDisabled = !$1 },
     .init(
       "networkpolicies.defaultDeny",
       .ignored(default: false, "the NetworkPolicies select only MetalLB's own Pods")),
@@ -179,15 +168,16 @@ enum UpstreamChart {
         .ignored(
           default: ["runAsUser": 65534, "runAsNonRoot": true, "fsGroup": 65534],
           "the operator sets the security context for the platform")),
-      .nodeSelector("controller.nodeSelector", \.controllerNodeSelector),
-      .tolerations("controller.tolerations", \.controllerTolerations),
+      .specField(
+        "controller.nodeSelector", \.controllerNodeSelector, "a map of labels with string values"),
+      .specField("controller.tolerations", \.controllerTolerations, "a list of tolerations"),
     ]
 
   private static let speaker: [ChartValueRule] =
     component("speaker", .speaker, pods: \.speakerConfig)
     + [
-      .nodeSelector("speaker.nodeSelector", \.nodeSelector),
-      .tolerations("speaker.tolerations", \.speakerTolerations),
+      .specField("speaker.nodeSelector", \.nodeSelector, "a map of labels with string values"),
+      .specField("speaker.tolerations", \.speakerTolerations, "a list of tolerations"),
       .init(
         "speaker.updateStrategy",
         .ignored(default: ["type": "RollingUpdate"], "the update strategy is always RollingUpdate")),
@@ -219,7 +209,7 @@ enum UpstreamChart {
       .init(
         "speaker.excludeInterfaces.enabled",
         .ignored(default: true, "the default interface exclusions always apply")),
-      .flag("speaker.ignoreExcludeLB", \.ignoresExclusionLabel),
+      .flag("speaker.ignoreExcludeLB") { $0.ignoresExclusionLabel = $1 },
       .init(
         "speaker.bgpDebounceTimeout", .ignored(default: 3000, "BGP changes are applied immediately")
       ),
@@ -231,12 +221,7 @@ enum UpstreamChart {
         .ignored(
           default: ["enabled": true, "failureThreshold": 30, "periodSeconds": 5], fixedProbesMessage
         )),
-      .init(
-        "speaker.gratuitousARPInterval",
-        .read { builder, value, _ throws(ChartValueError) in
-          let interval = try value.requireString()
-          if !interval.isEmpty { builder.spec.speakerGratuitousARPInterval = interval }
-        }),
+      .string("speaker.gratuitousARPInterval") { $0.spec.speakerGratuitousARPInterval = $1 },
       .init("speaker.reloader.resources", .ignored(default: [:], sharedResourcesMessage)),
       .init("speaker.frrMetrics.resources", .ignored(default: [:], sharedResourcesMessage)),
       .init("speaker.initContainers", .ignored(default: [:], sharedResourcesMessage)),
@@ -248,11 +233,7 @@ enum UpstreamChart {
   private static let fixedProbesMessage = "probe settings other than the port are not configurable"
 
   private static let backends: [ChartValueRule] = [
-    .init(
-      "speaker.frr.enabled",
-      .read { builder, value, _ throws(ChartValueError) in
-        builder.isFRREnabled = try value.requireBool()
-      }),
+    .flag("speaker.frr.enabled") { $0.isFRREnabled = $1 },
     .port("speaker.frr.metricsPort", "FRR_METRICS_PORT", defaultValue: 9121),
     .init(
       "speaker.frr.secureMetricsPort",
@@ -275,27 +256,14 @@ enum UpstreamChart {
     .init("speaker.frr.image.pullPolicy", .ignored(default: "", pullPolicyMessage)),
     .image("speaker.frr.image.repository", .frr, \.repository),
     .image("speaker.frr.image.tag", .frr, \.tag),
-    .init(
-      "frrk8s.enabled",
-      .read { builder, value, _ throws(ChartValueError) in
-        builder.isFRRK8sEnabled = try value.requireBool()
-      }),
-    .init(
-      "frrk8s.external",
-      .read { builder, value, _ throws(ChartValueError) in
-        builder.isFRRK8sExternal = try value.requireBool()
-      }),
-    .init(
-      "frrk8s.namespace",
-      .read { builder, value, _ throws(ChartValueError) in
-        let name = try value.requireString()
-        if !name.isEmpty { builder.updateFRRK8sConfig { $0.namespace = name } }
-      }),
-    .init(
-      "frrk8s.secretPassthrough",
-      .read { builder, value, _ throws(ChartValueError) in
-        if try value.requireBool() { builder.updateFRRK8sConfig { $0.secretPassthrough = true } }
-      }),
+    .flag("frrk8s.enabled") { $0.isFRRK8sEnabled = $1 },
+    .flag("frrk8s.external") { $0.isFRRK8sExternal = $1 },
+    .string("frrk8s.namespace") { builder, name in
+      builder.updateFRRK8sConfig { $0.namespace = name }
+    },
+    .flag("frrk8s.secretPassthrough") { builder, isEnabled in
+      if isEnabled { builder.updateFRRK8sConfig { $0.secretPassthrough = true } }
+    },
     .alwaysBlock("frr-k8s.alwaysBlock"),
     .alwaysBlock("frr-k8s.frrk8s.alwaysBlock"),
     .image("frr-k8s.frrk8s.image.repository", .frrK8s, \.repository),

@@ -36,7 +36,7 @@ struct ValueWalker {
   private let branches: Set<[String]>
   /// Groups of values that have no effect unless their `enabled` member is true.
   private let toggledGroups: Set<[String]>
-  /// The subcharts, each with the message to report for values that have no row.
+  /// The subcharts, each with the message to report for values that have no rule.
   private let subcharts: [String: String]
 
   init(
@@ -116,7 +116,7 @@ extension JSONValue {
     return members.allSatisfy { $0.value.isRecursivelyEmpty }
   }
 
-  /// Whether it contains a value that is neither empty nor off.
+  /// Whether the value contains anything that is neither empty nor `false`.
   var containsEnabledValue: Bool {
     switch self {
     case .bool(let isEnabled): isEnabled

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 import KubernetesYAML
 
-/// The Helm values in a file: alone, or inside an object from which another tool installs a release.
+/// The Helm values in a file, either as plain values or embedded in the resource of a deployment tool.
 ///
 /// | Tool | Object | Where the values are |
 /// |---|---|---|
@@ -21,7 +21,7 @@ struct ValuesFile {
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
 
-  /// - Throws: `YAMLError`; `ChartProblem` for a file without values, and for values that are elsewhere.
+  /// - Throws: `YAMLError`; `ChartProblem` for a file without values, or if the file refers to external values.
   init(yaml text: String) throws {
     let documents = try JSONValue.objects(manifest: text)
     guard documents.contains(where: \.isKubernetesObject) else {
@@ -42,7 +42,7 @@ struct ValuesFile {
     for document in documents {
       if let release = try HelmRelease(document, in: documents) {
         if let index = releases.firstIndex(where: { $0.isPart(of: release) }) {
-          try releases[index].add(release)
+          releases[index].add(release)
         } else {
           releases.append(release)
         }

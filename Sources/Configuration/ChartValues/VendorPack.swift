@@ -2,7 +2,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The vendor's pack, which contains the chart and the manifests.
+/// Reads the values of the vendor's pack, which contains both the chart and the manifests.
 extension ChartValuesBuilder {
   /// Reads a whole file in any of the supported layouts.
   mutating func read(_ document: JSONValue) {
@@ -73,7 +73,7 @@ extension ChartValuesBuilder {
     }
   }
 
-  /// Objects by kind and name.
+  /// Reads objects that are keyed by the plural name of their kind and then by object name.
   private mutating func readConfiguration(_ configuration: JSONValue, _ path: String) {
     guard let kinds = configuration.objectValue else {
       report(.invalid, path, "expected a YAML mapping")
@@ -96,14 +96,14 @@ extension ChartValuesBuilder {
   }
 
   private mutating func addObject(
-    _ object: JSONValue, _ name: String, _ kind: (String, String), _ path: String
+    _ object: JSONValue, _ name: String, _ kind: (version: String, name: String), _ path: String
   ) {
     guard let members = object.objectValue else {
       report(.invalid, path, "expected a YAML mapping")
       return
     }
     var result: JSONValue = [
-      "apiVersion": "\(metalLBGroup)/\(kind.0)", "kind": .string(kind.1),
+      "apiVersion": "\(metalLBGroup)/\(kind.version)", "kind": .string(kind.name),
       "metadata": ["name": .string(name)],
     ]
     for (key, value) in members {
@@ -116,7 +116,7 @@ extension ChartValuesBuilder {
     objects.append(result)
   }
 
-  /// Version and kind by the name of the parameter, which is the plural.
+  /// The API version and kind for each plural resource name.
   private static let configurationKinds: [String: (String, String)] = [
     "ipaddresspools": ("v1beta1", "IPAddressPool"),
     "l2advertisements": ("v1beta1", "L2Advertisement"),
@@ -126,32 +126,12 @@ extension ChartValuesBuilder {
     "bfdprofiles": ("v1beta1", "BFDProfile"),
   ]
 
-  /// `manifests`: addresses for layer 2.
+  /// The rules for the `manifests` key, which configures a layer 2 pool.
   private static let manifestWalker = ValueWalker([
-    .init(
-      "metallb.images.controller",
-      .read { builder, value, _ throws(ChartValueError) in
-        let text = try value.requireString()
-        if !text.isEmpty { builder.options.controllerImage = text }
-      }),
-    .init(
-      "metallb.images.speaker",
-      .read { builder, value, _ throws(ChartValueError) in
-        let text = try value.requireString()
-        if !text.isEmpty { builder.options.speakerImage = text }
-      }),
-    .init(
-      "metallb.namespace",
-      .read { builder, value, _ throws(ChartValueError) in
-        let text = try value.requireString()
-        if !text.isEmpty { builder.options.namespace = text }
-      }),
-    .init(
-      "metallb.avoidBuggyIps",
-      .read { builder, value, _ throws(ChartValueError) in
-        let isEnabled = try value.requireBool()
-        builder.packPool["avoid-buggy-ips"] = .bool(isEnabled)
-      }),
+    .string("metallb.images.controller") { $0.options.controllerImage = $1 },
+    .string("metallb.images.speaker") { $0.options.speakerImage = $1 },
+    .string("metallb.namespace") { $0.options.namespace = $1 },
+    .flag("metallb.avoidBuggyIps") { $0.packPool["avoid-buggy-ips"] = .bool($1) },
     .init(
       "metallb.addresses",
       .read { builder, value, _ throws(ChartValueError) in
@@ -175,15 +155,11 @@ extension ChartValuesBuilder {
     }
   }
 
-  /// `pack`: the namespace of the installation. Only the vendor's platform uses the images and charts.
+  /// The rules for the `pack` key, which sets the namespace of the installation.
+  /// Only the vendor's platform uses the images and charts.
   private static let packWalker = ValueWalker([
     .init("content", .read { _, _, _ in }),
-    .init(
-      "namespace",
-      .read { builder, value, _ throws(ChartValueError) in
-        let text = try value.requireString()
-        if !text.isEmpty { builder.options.namespace = text }
-      }),
+    .string("namespace") { $0.options.namespace = $1 },
     .init(
       "namespaceLabels",
       .read { builder, value, path throws(ChartValueError) in

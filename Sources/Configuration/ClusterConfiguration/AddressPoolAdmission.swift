@@ -18,7 +18,7 @@ package struct AddressPoolAdmission: Sendable {
     package var entry: LegacyPool?
   }
 
-  /// The verdicts, sorted by pool name.
+  /// The decisions, sorted by pool name.
   package private(set) var decisions: [Decision] = []
   private var space = AddressSpace()
   /// The source object of each accepted pool.
@@ -32,11 +32,12 @@ package struct AddressPoolAdmission: Sendable {
     pools: [AddressPool], ipAddressPools: [IPAddressPool], rendered: [LegacyPool]
   ) {
     let previous = Dictionary(rendered.map { ($0.name, $0) }) { first, _ in first }
-    let candidates = pools.sorted { $0.metadata.takesPrecedence(over: $1.metadata) }
-      .map { Candidate($0, previous: previous[$0.metadata.name]) }
+    let candidates = pools.sortedByPrecedence.map {
+      Candidate($0, previous: previous[$0.metadata.name])
+    }
     var decisions: [Decision] = []
     for candidate in candidates where candidate.isUpToDate { decisions.append(decide(candidate)) }
-    for pool in ipAddressPools.sorted(by: { $0.metadata.takesPrecedence(over: $1.metadata) }) {
+    for pool in ipAddressPools.sortedByPrecedence {
       // The controller reports errors in these pools.
       guard let parsed = try? ParsedPool(pool), conflict(of: parsed) == nil else { continue }
       accept(parsed, from: ConfigurationObject(pool))
@@ -62,11 +63,7 @@ package struct AddressPoolAdmission: Sendable {
     init(_ pool: AddressPool, previous entry: LegacyPool?) {
       self.pool = pool
       previous = entry.flatMap { try? Version($0) }
-      do {
-        version = .success(try Version(pool))
-      } catch {
-        version = .failure(error)
-      }
+      version = Result { () throws(FieldError) in try Version(pool) }
     }
 
     /// Whether the ConfigMap already has the right entry, apart from conflicts.

@@ -23,28 +23,16 @@ struct Candidate<Version: Sendable>: Sendable {
   var version: Result<Version, FieldError>
   /// Whether the error was already reported for the whole document.
   var isReported = false
+}
 
-  init(
-    key: CandidateKey, object: ConfigurationObject, version: Result<Version, FieldError>,
-    isReported: Bool = false
-  ) {
-    self.key = key
-    self.object = object
-    self.version = version
-    self.isReported = isReported
-  }
-
+extension Candidate {
   /// Creates a candidate from an API object.
   init<R: KubernetesResource>(
     _ object: R, _ kind: CandidateKey.Kind, _ parse: (R) throws(FieldError) -> Version
   ) {
     key = CandidateKey(kind: kind, name: object.metadata.name, uid: object.metadata.uid)
     self.object = ConfigurationObject(object)
-    do {
-      version = .success(try parse(object))
-    } catch {
-      version = .failure(error)
-    }
+    version = Result { () throws(FieldError) in try parse(object) }
   }
 }
 
@@ -60,7 +48,7 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     var version: Version
   }
 
-  /// Offers each candidate in rank order, followed by the departed entries. An invalid candidate falls back to its last
+  /// Offers each candidate in rank order, followed by the orphaned entries. An invalid candidate falls back to its last
   /// valid version.
   ///
   /// - Parameters:
@@ -105,7 +93,7 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     return problems
   }
 
-  /// Marks the entries of a deleted or adopted ConfigMap as departed.
+  /// Marks the entries of a deleted or adopted ConfigMap as orphaned.
   ///
   /// - Parameter present: The entries of the ConfigMap that now has the same name.
   mutating func markOrphaned(

@@ -56,11 +56,11 @@ package struct ConfigurationAdmission: Sendable {
 }
 
 extension ConfigurationSources {
-  /// Adds an object, or replaces the one with its name.
+  /// Adds an object, or replaces the object that has the same name.
   package mutating func upsert<R: KubernetesResource>(
     _ object: R, in kind: WritableKeyPath<Self, [R]>
   ) {
-    self[keyPath: kind].removeAll { $0.namespacedName == object.namespacedName }
+    remove(object.namespacedName, from: kind)
     self[keyPath: kind].append(object)
   }
 
@@ -69,20 +69,9 @@ extension ConfigurationSources {
   ) {
     self[keyPath: kind].removeAll { $0.namespacedName == name }
   }
-
-  /// Replaces the object with this name, or removes it.
-  package mutating func replace<R: KubernetesResource>(
-    _ name: NamespacedName, by object: R?, in kind: WritableKeyPath<Self, [R]>
-  ) {
-    remove(name, from: kind)
-    if let object { self[keyPath: kind].append(object) }
-  }
 }
 
 extension ConfigurationObject {
-  /// Creates a reference to any configuration object.
-  package init(describing object: some KubernetesResource) { self.init(object) }
-
   /// Returns whether both values refer to the same API object.
   fileprivate func isSameObject(as other: Self) -> Bool {
     (reference.kind, reference.namespace, reference.name)

@@ -9,15 +9,11 @@ extension ConfigurationAssembler {
   ) {
     // L2Advertisements never conflict, so the order only decides which of two equal advertisements is kept.
     let candidates = sources.l2Advertisements.sorted { $0.namespacedName < $1.namespacedName }
-      .map { advertisement in
-        Candidate(advertisement, .l2Advertisement) { (advertisement) throws(FieldError) in
-          try ParsedL2Advertisement(advertisement)
-        }
-      }
+      .map { Candidate($0, .l2Advertisement, ParsedL2Advertisement.init(_:)) }
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name))
     var warnings: [ConfigurationWarning] = []
     assessment.problems += l2Advertisements.accept(candidates) { parsed, object in
-      let configured = parsed.configured(source: object)
+      let configured = parsed.configured
       let selected = parsed.selection.pools(of: pools)
       for name in selected {
         guard let pool = pools[name] else { continue }

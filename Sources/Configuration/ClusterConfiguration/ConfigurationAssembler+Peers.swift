@@ -21,15 +21,13 @@ extension ConfigurationAssembler {
       candidates += legacy.invalidCandidates(
         .legacyBFDProfile, known: profiles, present: candidates)
     }
-    candidates += sources.bfdProfiles.sortedByPrecedence.map { profile in
-      Candidate(profile, .bfdProfile) { (profile) throws(FieldError) in
-        try ConfiguredBFDProfile(profile)
-      }
+    candidates += sources.bfdProfiles.sortedByPrecedence.map {
+      Candidate($0, .bfdProfile, ConfiguredBFDProfile.init(_:))
     }
     var accepted: [String: ConfiguredBFDProfile] = [:]
     var warnings: [ConfigurationWarning] = []
     assessment.problems += profiles.accept(candidates) { profile, object in
-      // A departed entry is replaced by an object with the name that the converter gives it.
+      // An orphaned entry is replaced by an object with the name that the converter gives it.
       let name = object.isConfigMap ? LegacyDocument.objectName(profile.name) : nil
       if let other = accepted[profile.name]
         ?? name.flatMap({ accepted[$0] }).flatMap({ $0.source.isConfigMap ? nil : $0 })
@@ -69,10 +67,8 @@ extension ConfigurationAssembler {
       candidates += legacy.invalidCandidates(
         .legacyCommunities, known: communities, present: candidates)
     }
-    candidates += sources.communities.sortedByPrecedence.map { community in
-      Candidate(community, .community) { (community) throws(FieldError) in
-        try CommunityNames(community)
-      }
+    candidates += sources.communities.sortedByPrecedence.map {
+      Candidate($0, .community, CommunityNames.init(_:))
     }
     var accepted = AcceptedCommunities()
     assessment.problems += communities.accept(candidates) { accepted.admit($0, $1) }
@@ -107,7 +103,7 @@ extension ConfigurationAssembler {
     }
     var accepted: [ConfiguredPeer] = []
     var byName: [String: ConfigurationObject] = [:]
-    var rules = PeerConflictChecker(backend: sources.backend)
+    var conflictChecker = PeerConflictChecker(backend: sources.backend)
     var warnings: [ConfigurationWarning] = []
     var overlaps: [ConfigurationProblem] = []
     // The name of the BGPPeer that each entry has displaced, keyed by the entry's name.
@@ -127,7 +123,7 @@ extension ConfigurationAssembler {
         }
         return .duplicatePeer(peer.name, of: other)
       }
-      // A departed entry is superseded by any object for the same router.
+      // An orphaned entry is superseded by any object for the same router.
       if object.isConfigMap,
         let other = accepted.first(where: {
           !$0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
@@ -142,7 +138,7 @@ extension ConfigurationAssembler {
         accepted.remove(at: duplicateIndex)
         peer.excludedNodeSelectors = other.excludedNodeSelectors
       } else {
-        switch rules.evaluate(peer, &nodes) {
+        switch conflictChecker.evaluate(peer, &nodes) {
         case .rejected(let error):
           // Report the differing field, because it is why the object does not replace the entry.
           let entry = accepted.first {
@@ -160,7 +156,7 @@ extension ConfigurationAssembler {
             )
           }
         }
-        rules.insert(peer)
+        conflictChecker.insert(peer)
       }
       byName[peer.name] = object
       accepted.append(peer)
@@ -198,7 +194,7 @@ struct AcceptedCommunities {
     _ names: CommunityNames, _ object: ConfigurationObject
   ) -> FieldError? {
     if object.isConfigMap {
-      // Names defined by other objects supersede those of a departed entry.
+      // Names defined by other objects supersede those of an orphaned entry.
       let rest = names.names.filter { owners[$0] == nil }
       guard !rest.isEmpty else {
         return CommunityNames.duplicateError(
@@ -229,14 +225,4 @@ struct AcceptedCommunities {
 extension Array where Element: KubernetesResource {
   /// The objects, sorted by rank.
   var sortedByPrecedence: [Element] { sorted { $0.metadata.takesPrecedence(over: $1.metadata) } }
-}
-
-extension Result where Failure == FieldError {
-  init(_ body: () throws(FieldError) -> Success) {
-    do {
-      self = .success(try body())
-    } catch {
-      self = .failure(error)
-    }
-  }
 }

@@ -38,7 +38,7 @@ extension ConfigurationAssembler {
     }
   }
 
-  /// Keeps announcing a pool as its departed entry did until an advertisement selects the pool, because the
+  /// Keeps announcing a pool as its orphaned entry did until an advertisement selects the pool, because the
   /// advertisement may be created after the pool.
   mutating func announceOrphanedPools(
     _ pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
@@ -61,7 +61,7 @@ struct AcceptedPool {
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
   var legacy: (pool: LegacyPool, source: ConfigurationObject)?
-  /// Whether the entry `legacy` has departed, and an IPAddressPool has replaced it.
+  /// Whether the ConfigMap of the `legacy` entry was deleted and an IPAddressPool has replaced the entry.
   var isOrphaned = false
 
   /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
@@ -74,11 +74,11 @@ struct AcceptedPool {
     communities: [String: BGPCommunity], _ assessment: inout ConfigurationAssessment
   ) {
     guard let legacy else { return }
-    let announcements = ImpliedAdvertisements(
+    let advertisements = ImpliedAdvertisements(
       legacy.pool, of: version.pool, source: legacy.source, communities: communities)
-    configured.l2Advertisements = announcements.l2
-    configured.bgpAdvertisements = announcements.bgp
-    assessment.problems += announcements.errors.map {
+    configured.l2Advertisements = advertisements.l2
+    configured.bgpAdvertisements = advertisements.bgp
+    assessment.problems += advertisements.errors.map {
       ConfigurationProblem(
         object: legacy.source, error: $0, consequence: .excluded, affectsPools: false)
     }
@@ -137,7 +137,7 @@ private struct AcceptedPools {
     return nil
   }
 
-  /// Adds a departed ConfigMap entry, which has the lowest rank.
+  /// Adds an orphaned ConfigMap entry, which has the lowest rank.
   private mutating func addOrphanedEntry(
     _ version: PoolVersion, _ object: ConfigurationObject, for other: AcceptedPool
   ) -> FieldError? {
@@ -154,13 +154,13 @@ private struct AcceptedPools {
   ) -> EntryDifference? {
     if let difference = version.pool.difference(from: entry.version.pool) { return difference }
     guard let own = version.legacy, let (others, source) = entry.legacy else { return nil }
-    let announcements = [own, others].map {
+    let advertisements = [own, others].map {
       ImpliedAdvertisements($0, of: version.pool, source: source, communities: communities)
     }
     if own.protocol != others.protocol {
       return EntryDifference(field: "spec.protocol", entry: .text(others.protocol.rawValue))
     }
-    guard !announcements[0].isEquivalent(to: announcements[1]) else { return nil }
+    guard !advertisements[0].isEquivalent(to: advertisements[1]) else { return nil }
     return EntryDifference(field: "spec.bgpAdvertisements", entry: .other)
   }
 

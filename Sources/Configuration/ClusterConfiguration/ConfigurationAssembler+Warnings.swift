@@ -3,7 +3,7 @@ import LegacyConfiguration
 import MetalLBAPI
 
 extension ConfigurationAssembler {
-  /// The likely mistakes in valid pools.
+  /// Returns warnings about likely mistakes in valid pools.
   func warnings(
     about pools: [String: AcceptedPool], peers: [ConfiguredPeer], _ sources: ConfigurationSources
   ) -> [ConfigurationWarning] {

@@ -23,8 +23,7 @@ extension ConfigurationObject: CustomStringConvertible {
   /// document that is not part of any object is described by the entry alone.
   package var description: String {
     if let entry, (reference.name ?? "").isEmpty { return entry }
-    let name = NamespacedName(namespace: reference.namespace ?? "", name: reference.name ?? "")
-    let object = "\(reference.kind ?? "object") \(name)"
+    let object = "\(reference.kind ?? "object") \(reference.namespacedName)"
     return entry.map { "\(object), \($0)" } ?? object
   }
 }
@@ -176,7 +175,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
     /// Addresses of the pool are assigned but not announced, or only by an entry of the ConfigMap.
     case poolNotAdvertised = "PoolNotAdvertised"
     /// An entry of the ConfigMap, or an AddressPool, repeats an object.
-    case saidTwice = "SaidTwice"
+    case duplicateDefinition = "SaidTwice"
     /// The pool has addresses that clients cannot reach, or a prefix with host bits set.
     case suspiciousAddresses = "DoubtfulAddresses"
     /// The pool has addresses of nodes, Pods, or Services inside the cluster.
@@ -200,9 +199,9 @@ package struct ConfigurationWarning: Sendable, Hashable {
       case .unknownPool, .unknownPeer, .noPeer, .familyNotCarried, .noPoolSelected, .noNodeSelected,
         .poolNotAdvertised, .poolReplaced:
         true
-      case .selfAnnouncedPool, .unknownInterface, .noInterface, .saidTwice, .suspiciousAddresses,
-        .occupiedAddresses, .differentOwnership, .nothingMovesAddresses, .portTaken, .noHostRules,
-        .emptyPassword:
+      case .selfAnnouncedPool, .unknownInterface, .noInterface, .duplicateDefinition,
+        .suspiciousAddresses, .occupiedAddresses, .differentOwnership, .nothingMovesAddresses,
+        .portTaken, .noHostRules, .emptyPassword:
         false
       }
     }
@@ -228,7 +227,7 @@ extension ConfigurationWarning {
     -> Self
   {
     ConfigurationWarning(
-      object: object, reason: .saidTwice,
+      object: object, reason: .duplicateDefinition,
       "\(entry) has an identical definition: the two are treated as one, and this definition remains in effect when the other is deleted"
     )
   }

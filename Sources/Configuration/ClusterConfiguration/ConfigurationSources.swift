@@ -30,7 +30,7 @@ package struct ConfigurationSources: Sendable {
   package var backend: Backend
 
   package enum Backend: Sendable, Hashable {
-    /// The built-in BGP engine, which adds no restrictions.
+    /// The built-in BGP implementation, which adds no restrictions.
     case native
     /// FRR, as a sidecar of the speaker or through frr-k8s. It allows one router per VRF on a node and one session per
     /// address.
@@ -65,7 +65,7 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   /// The problems, in rank order.
   package var problems: [ConfigurationProblem]
   package var warnings: [ConfigurationWarning]
-  /// The entries of a user's ConfigMap that no object repeats.
+  /// The entries of a user's ConfigMap that no object replaces.
   package var unmigratedEntries: [UnmigratedEntry] = []
   /// The components that each problem affects. A problem without an entry affects all components.
   var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]

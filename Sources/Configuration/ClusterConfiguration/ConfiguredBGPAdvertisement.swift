@@ -49,11 +49,11 @@ package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
   }
 
   package func selectsNode(labels: [String: String]) -> Bool {
-    nodeSelectors.isEmpty || nodeSelectors.contains { $0.matches(labels) }
+    nodeSelectors.matches(labels)
   }
 
   package func selectsService(labels: [String: String]) -> Bool {
-    serviceSelectors.isEmpty || serviceSelectors.contains { $0.matches(labels) }
+    serviceSelectors.matches(labels)
   }
 
   package func selectsPeer(_ name: String) -> Bool { peers.isEmpty || peers.contains(name) }

@@ -54,11 +54,11 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   }
 
   package func selectsNode(labels: [String: String]) -> Bool {
-    nodeSelectors.isEmpty || nodeSelectors.contains { $0.matches(labels) }
+    nodeSelectors.matches(labels)
   }
 
   package func selectsService(labels: [String: String]) -> Bool {
-    serviceSelectors.isEmpty || serviceSelectors.contains { $0.matches(labels) }
+    serviceSelectors.matches(labels)
   }
 
   /// The sum of the weights of all preferences that the node matches; 0 for a node that may not announce.

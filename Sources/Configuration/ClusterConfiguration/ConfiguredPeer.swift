@@ -40,7 +40,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The Secret that the peer refers to, if its password is empty. The session then uses no password.
   var emptyPasswordSecret: String?
   package var bfdProfile: ConfiguredBFDProfile?
-  /// The value of `enableGracefulRestart` (RFC 4724), or nil for the backend's default. The native engine uses
+  /// The value of `enableGracefulRestart` (RFC 4724), or nil for the backend's default. The native backend uses
   /// ``restartTime``.
   package var gracefulRestart: Bool?
   package var ebgpMultiHop: Bool
@@ -48,7 +48,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var dualStackAddressFamily: Bool
   /// The maximum number of hops to the peer, from 1 to 254 (RFC 5082). Nil means no limit.
   package var ttlSecurityHops: Int?
-  /// Whether the peer may also initiate the connection. Only the native engine listens.
+  /// Whether the peer may also initiate the connection. Only the native backend listens.
   package var acceptsConnections: Bool
   /// The node selectors of higher-ranked peers for the same router. On those nodes, the other peer defines the session.
   var excludedNodeSelectors: [[LabelSelector]] = []
@@ -60,7 +60,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// comes back, routers keep sending traffic to it until the time expires.
   package static let gracefulRestartTime = Duration.seconds(45)
 
-  /// The restart time that the native engine advertises, or nil if graceful restart is disabled.
+  /// The restart time that the native backend advertises, or nil if graceful restart is disabled.
   package var restartTime: Duration? { gracefulRestart == false ? nil : Self.gracefulRestartTime }
 
   /// Timers in whole seconds; nil leaves the choice to the backend.
@@ -70,12 +70,6 @@ package struct ConfiguredPeer: Sendable, Hashable {
     package var keepalive: Duration?
     /// 1 s to 65535 s.
     package var connect: Duration?
-
-    package init(hold: Duration? = nil, keepalive: Duration? = nil, connect: Duration? = nil) {
-      self.hold = hold
-      self.keepalive = keepalive
-      self.connect = connect
-    }
   }
 
   /// The address families that the session carries, in order.

@@ -40,15 +40,7 @@ package struct ConfiguredPool: Sendable, Hashable {
     /// namespace do not open a pool to every namespace.
     package var namespaces: Set<String>?
     /// Selectors of which one must match the Service's labels; empty for no restriction.
-    package var serviceSelectors: [LabelSelector]
-
-    package init(
-      priority: Int = 0, namespaces: Set<String>? = nil, serviceSelectors: [LabelSelector] = []
-    ) {
-      self.priority = priority
-      self.namespaces = namespaces
-      self.serviceSelectors = serviceSelectors
-    }
+    package var serviceSelectors: [LabelSelector] = []
   }
 
   package init(

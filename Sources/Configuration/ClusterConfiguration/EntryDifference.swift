@@ -77,17 +77,17 @@ extension ParsedPool {
 
   /// The addresses as the fewest ranges, in ascending order.
   private var mergedRanges: [AddressRange] {
-    var span: [AddressRange] = []
+    var merged: [AddressRange] = []
     for range in ranges.sorted(by: { $0.first < $1.first }) {
-      if let last = span.last, last.last.advanced(by: 1) == range.first,
+      if let last = merged.last, last.last.advanced(by: 1) == range.first,
         let joined = AddressRange(last.first, range.last)
       {
-        span[span.count - 1] = joined
+        merged[merged.count - 1] = joined
       } else {
-        span.append(range)
+        merged.append(range)
       }
     }
-    return span
+    return merged
   }
 }
 

@@ -7,7 +7,7 @@ struct LegacySource {
   var configMap: ConfigMap
   var document: LegacyDocument
   var problems: [LegacyProblem]
-  /// Whether a user wrote it, and not the operator.
+  /// Whether a user wrote the ConfigMap, rather than the operator.
   var isUserManaged: Bool { !configMap.isRendered }
   /// The names of the objects for pools and BFD profiles.
   let poolNames: [String: String]
@@ -15,15 +15,15 @@ struct LegacySource {
   /// Whether the ConfigMap that the operator rendered was deleted.
   private var isDeleted = false
 
-  /// - Parameter rendered: the ConfigMap that the operator rendered last; updated with the present one.
+  /// - Parameter rendered: The ConfigMap that the operator last rendered. The initializer updates it.
   init?(_ configMap: ConfigMap?, rendered: inout ConfigMap?) {
     if let configMap {
-      let reading =
+      let result =
         configMap.legacyText.map { LegacyDocument.read($0) }
         ?? LegacyParseResult(document: LegacyDocument(), problems: [.missingDataKey])
       self.configMap = configMap
-      document = reading.document
-      problems = reading.problems
+      document = result.document
+      problems = result.problems
       rendered = configMap.isRendered ? configMap : nil
     } else if let rendered {
       // The operator never deletes the ConfigMap; it writes an empty document instead. So either another client deleted

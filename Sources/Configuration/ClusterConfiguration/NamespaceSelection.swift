@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// The Namespaces that lists of selectors match, with a cache, as many pools have the same list.
+/// Evaluates lists of namespace selectors. The results are cached, because many pools have the same list.
 struct NamespaceSelection {
   private let namespaces: [(name: String, labels: [String: String])]
   private var selected: [[LabelSelector]: Set<String>] = [:]

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// The nodes that lists of selectors match, to find out whether two lists have a node in common.
+/// Evaluates lists of node selectors and caches the results, in order to compare the nodes that two objects select.
 struct NodeSelection {
   /// The labels of every node; nil when nodes are not known.
   private let nodes: [[String: String]]?
@@ -36,10 +36,8 @@ struct NodeSelection {
   /// Returns the indices of the selected nodes. An empty list selects all nodes.
   private mutating func indices(_ selectors: [LabelSelector]) -> Set<Int> {
     if let known = selected[selectors] { return known }
-    let found = Set(
-      (nodes ?? []).indices.filter { index in
-        selectors.isEmpty || selectors.contains { $0.matches((nodes ?? [])[index]) }
-      })
+    let nodes = nodes ?? []
+    let found = Set(nodes.indices.filter { selectors.matches(nodes[$0]) })
     selected[selectors] = found
     return found
   }

@@ -1,4 +1,4 @@
-import KubernetesAPI
+package import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
@@ -13,14 +13,8 @@ struct PoolVersion: Sendable, Hashable {
 
 extension Candidate where Version == PoolVersion {
   init(_ pool: IPAddressPool) {
-    key = CandidateKey(
-      kind: .ipAddressPool, name: pool.metadata.name, uid: pool.metadata.uid)
-    object = ConfigurationObject(pool)
-    do {
-      let parsed = try ParsedPool(pool)
-      version = .success(PoolVersion(pool: parsed, objectName: parsed.name))
-    } catch {
-      version = .failure(error)
+    self.init(pool, .ipAddressPool) { (pool) throws(FieldError) in
+      PoolVersion(pool: try ParsedPool(pool), objectName: pool.metadata.name)
     }
   }
 
@@ -58,7 +52,8 @@ extension Candidate where Version == PoolVersion {
 }
 
 extension ConfigurationObject {
-  init<R: KubernetesResource>(_ object: R, entry: String? = nil) {
+  /// Creates a reference to an API object, or to an entry within it.
+  package init<R: KubernetesResource>(_ object: R, entry: String? = nil) {
     self.init(
       reference: ObjectReference(
         apiVersion: R.resource.apiVersion, kind: R.resource.kind,
@@ -74,11 +69,7 @@ extension ConfigurationObject {
 
 extension FieldError {
   init(_ problem: LegacyProblem) {
-    let line = problem.line.map { "line \($0)" }
-    let path = problem.path.isEmpty ? nil : problem.path
-    self.init(
-      .invalidDocument, field: [line, path].compactMap(\.self).joined(separator: ", "),
-      problem.message)
+    self.init(.invalidDocument, field: problem.location, problem.message)
   }
 }
 

@@ -1,6 +1,6 @@
 /// An entry of a user's ConfigMap that no object replaces, and that would be lost with the ConfigMap.
 package struct UnmigratedEntry: Sendable, Hashable {
-  /// `pool "gold"`, `peer 192.0.2.1 (AS 64513)`
+  /// A description of the entry, such as `pool "gold"` or `peer 192.0.2.1 (AS 64513)`.
   package var entry: String
   /// Why no object replaces the entry: the corresponding object and its differing field, or the error in the entry.
   package var reason: String?

@@ -6,8 +6,8 @@ package import NetworkAddresses
 ///
 /// ```
 /// the kinds of metallb.io ─────────┐  one kind at a time     ranking of conflicts
-/// ConfigMap `config` (any era) ────┼─▶ Validation/… ───▶ ConfigurationAssembler ──▶ ValidatedConfiguration
-/// Namespaces, Secrets ─────────────┘  faults of one object   problems, warnings
+/// ConfigMap `config` (any format) ─┼─▶ Validation/… ───▶ ConfigurationAssembler ──▶ ValidatedConfiguration
+/// Namespaces, Secrets ─────────────┘  errors in one object   problems, warnings
 /// ```
 ///
 /// A `ConfigurationAssembler` turns ``ConfigurationSources`` into a ``ConfigurationAssessment``, which contains this

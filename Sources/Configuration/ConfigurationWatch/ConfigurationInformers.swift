@@ -7,20 +7,20 @@ package import Logging
 import MetalLBAPI
 package import Timekeeping
 
-/// Watches every object that configures MetalLB, and combines them into the sources of one configuration, for
-/// controller and speakers.
+/// Watches every object that configures MetalLB, and combines them into the
+/// `ConfigurationSources` of the controller or a speaker.
 package struct ConfigurationInformers: Sendable {
   /// The additional kinds that only some components read.
   package struct Options: Sendable, Hashable {
     /// Whether Namespaces are always read. Otherwise they are read only after a pool needs them to select the Services
     /// of other classes to announce.
     package var watchesNamespaces = false
-    /// Secrets of MetalLB's namespace, for passwords.
+    /// Whether to read the Secrets in MetalLB's namespace, which contain BGP passwords.
     package var watchesSecrets = false
     /// Whether advertisements are required. Speakers must wait for them, but the controller needs them only for
     /// warnings.
     package var requiresAdvertisements = false
-    /// Whether to read ``ConfigurationInformers/watchesFRRExtras``.
+    /// Whether to read ``ConfigurationInformers/frrExtras``.
     package var watchesFRRExtras = false
 
     package init() {}

@@ -16,27 +16,29 @@ extension ConfigurationState.Status {
       self.init(result: "Unknown")
       return
     }
-    var validity = Condition(
-      type: "\(component.reconcilerName)Valid", status: ConditionStatus(assessment.isValid),
-      lastTransitionTime: now, reason: assessment.isValid ? "Reconciled" : "ConfigurationError",
-      message: Self.joined(assessment.problems.map(\.description)))
+    func condition(_ type: String, _ isTrue: Bool, _ reason: String, _ messages: [String])
+      -> Condition
+    {
+      let status = ConditionStatus(isTrue)
+      let before = previous?.conditions?.first { $0.type == type }
+      let since = before.flatMap { $0.status == status ? $0.lastTransitionTime : nil }
+      return Condition(
+        type: type, status: status, lastTransitionTime: since ?? now, reason: reason,
+        message: Self.joined(messages))
+    }
+    let validity = condition(
+      "\(component.reconcilerName)Valid", assessment.isValid,
+      assessment.isValid ? "Reconciled" : "ConfigurationError",
+      assessment.problems.map(\.description))
     // Warnings do not make the configuration invalid, so they have a condition of their own.
-    let isClean = assessment.warnings.isEmpty
-    var warnings = Condition(
-      type: "\(component.reconcilerName)Warnings", status: ConditionStatus(!isClean),
-      lastTransitionTime: now, reason: isClean ? "NoWarnings" : "LikelyMistakes",
-      message: Self.joined(assessment.warnings.map(\.description)))
-    validity.preserveTransitionTime(from: previous)
-    warnings.preserveTransitionTime(from: previous)
+    let hasWarnings = !assessment.warnings.isEmpty
+    let warnings = condition(
+      "\(component.reconcilerName)Warnings", hasWarnings,
+      hasWarnings ? "LikelyMistakes" : "NoWarnings", assessment.warnings.map(\.description))
     var conditions = [validity]
     /// Adds a condition that is present only while there are messages to report.
     func add(_ type: String, _ reason: String, _ messages: [String]) {
-      guard !messages.isEmpty else { return }
-      var condition = Condition(
-        type: type, status: .true, lastTransitionTime: now, reason: reason,
-        message: Self.joined(messages))
-      condition.preserveTransitionTime(from: previous)
-      conditions.append(condition)
+      if !messages.isEmpty { conditions.append(condition(type, true, reason, messages)) }
     }
     if component.acceptsQueries {
       add(
@@ -69,14 +71,5 @@ extension ConfigurationState.Status {
       text += (text.isEmpty ? "" : "\n") + message
     }
     return text
-  }
-}
-
-extension Condition {
-  fileprivate mutating func preserveTransitionTime(from status: ConfigurationState.Status?) {
-    guard let before = status?.conditions?.first(where: { $0.type == type }),
-      before.status == self.status
-    else { return }
-    lastTransitionTime = before.lastTransitionTime
   }
 }

@@ -23,7 +23,7 @@ package struct LegacyConversion: Sendable {
   package private(set) var bgpAdvertisements: [BGPAdvertisement] = []
   package private(set) var l2Advertisements: [L2Advertisement] = []
   package private(set) var bfdProfiles: [BFDProfile] = []
-  /// At most one object.
+  /// The Community that holds all community names. Empty if the document defines none.
   package private(set) var communities: [Community] = []
   /// The new names of renamed pools. Services that request them by name have to be changed.
   package private(set) var renamedPools: [String: String] = [:]
@@ -63,23 +63,18 @@ package struct LegacyConversion: Sendable {
     notes += profileNames.notes + poolNames.notes
   }
 
-  /// All objects: one comment, then the documents with `---` between them.
+  /// Returns all objects as a multi-document YAML file with a header comment.
   package func yamlText() throws -> String {
     try "# Converted by metallb from the legacy ConfigMap format.\n"
       + objects().yamlDocuments()
   }
 
-  /// In the order in which they are printed.
+  /// Returns all objects in the order in which they are printed.
   package func objects() throws -> [JSONValue] {
-    var objects: [JSONValue] = []
-    for object in secrets { objects.append(try object.jsonValue()) }
-    for object in peers { objects.append(try object.jsonValue()) }
-    for object in pools { objects.append(try object.jsonValue()) }
-    for object in bgpAdvertisements { objects.append(try object.jsonValue()) }
-    for object in l2Advertisements { objects.append(try object.jsonValue()) }
-    for object in bfdProfiles { objects.append(try object.jsonValue()) }
-    for object in communities { objects.append(try object.jsonValue()) }
-    return objects
+    let kinds: [[any KubernetesResource]] = [
+      secrets, peers, pools, bgpAdvertisements, l2Advertisements, bfdProfiles, communities,
+    ]
+    return try kinds.joined().map { try $0.jsonValue() }
   }
 
   private func metadata(_ name: String) -> ObjectMeta {

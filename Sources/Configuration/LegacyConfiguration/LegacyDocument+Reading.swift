@@ -35,14 +35,6 @@ extension LegacyDocument {
       document: reader.document, problems: reader.problems, skippedKeys: unknownKeys?.problems ?? []
     )
   }
-
-  /// Reads a document that must be entirely valid.
-  /// - Throws: The first error.
-  package init(parsing text: String) throws(LegacyProblem) {
-    let reading = Self.read(text)
-    if let problem = reading.problems.first { throw problem }
-    self = reading.document
-  }
 }
 
 extension LegacyDocument {
@@ -63,8 +55,6 @@ private struct LegacyReader {
   let unknownKeys: UnknownKeyCollector?
   var document = LegacyDocument()
   var problems: [LegacyProblem] = []
-
-  init(unknownKeys: UnknownKeyCollector?) { self.unknownKeys = unknownKeys }
 
   mutating func read(_ text: String) throws(LegacyProblem) {
     guard let root = try Self.compose(text), !root.isNull else { return }

@@ -41,11 +41,6 @@ package struct LegacyDocument: Sendable, Hashable {
 package struct LegacyCommunity: Sendable, Hashable {
   package var name: String
   package var value: String
-
-  package init(name: String, value: String) {
-    self.name = name
-    self.value = value
-  }
 }
 
 /// One entry of `peers`: a router to establish a BGP session with.

@@ -70,7 +70,7 @@ package struct LegacyAdvertisement: Sendable, Hashable {
 
 extension LegacyPool {
   /// The entry for an `AddressPool` object.
-  /// - Throws: when the protocol is neither `layer2` nor `bgp`, or `layer2` comes with BGP advertisements.
+  /// - Throws: An error if the protocol is neither `layer2` nor `bgp`, or `layer2` comes with BGP advertisements.
   package init(_ pool: AddressPool) throws(LegacyProblem) {
     let entry = LegacyProblem.Entry.pool(pool.metadata.name)
     guard let announcement = AnnouncementProtocol(rawValue: pool.spec.protocol) else {
@@ -109,14 +109,6 @@ extension LegacyPool {
       spec: IPAddressPool.Spec(
         addresses: usableAddresses, autoAssign: autoAssign ? nil : false,
         avoidBuggyIPs: avoidBuggyIPs ? true : nil))
-  }
-
-  /// The advertisement that `protocol: layer2` implies: this pool, from every node, on every interface. Nil for BGP.
-  package func l2Advertisement(namespace: String) -> L2Advertisement? {
-    guard self.protocol == .layer2 else { return nil }
-    var spec = L2Advertisement.Spec()
-    spec.ipAddressPools = [name]
-    return L2Advertisement(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec)
   }
 
   private func removingReservedAddresses(_ entry: String) -> [String] {

@@ -22,7 +22,7 @@ package struct LegacyProblem: Error, Hashable {
 
   package var reason: Reason
   package var entry: Entry
-  /// The position: `address-pools[1].auto-assign`. Empty for the document.
+  /// The key path, such as `address-pools[1].auto-assign`. Empty for the whole document.
   package var path: String
   /// The one-based line number in the document.
   package var line: Int?
@@ -41,10 +41,11 @@ package struct LegacyProblem: Error, Hashable {
 }
 
 extension LegacyProblem: CustomStringConvertible {
-  /// `line 7, address-pools[1].autoAssign: unknown key "autoAssign": write auto-assign`
-  package var description: String {
-    let location = [line.map { "line \($0)" }, path.isEmpty ? nil : path]
-    let prefix = location.compactMap(\.self).joined(separator: ", ")
-    return prefix.isEmpty ? message : "\(prefix): \(message)"
+  /// The line and the path, such as `line 7, address-pools[1].autoAssign`. Empty if both are unknown.
+  package var location: String {
+    let parts = [line.map { "line \($0)" }, path.isEmpty ? nil : path]
+    return parts.compactMap(\.self).joined(separator: ", ")
   }
+
+  package var description: String { location.isEmpty ? message : "\(location): \(message)" }
 }

@@ -12,7 +12,7 @@ package enum MoveCause: String, CamelCaseValue {
   case configuration = "Configuration"
   /// A user rebalanced the addresses.
   case rebalance = "Rebalance"
-  /// The speaker of the new node came back, and the address belongs to it.
+  /// The speaker on the new node started, and that node won the election for the address.
   case start = "Start"
 }
 
@@ -72,7 +72,7 @@ extension SpeakerResponse {
       }.joined()
     }
 
-    /// Nil for invalid text.
+    /// The decoded bytes, or nil if ``bytes`` is not valid hexadecimal.
     package var data: [UInt8]? {
       let digits = Array(bytes.utf8)
       guard digits.count.isMultiple(of: 2) else { return nil }

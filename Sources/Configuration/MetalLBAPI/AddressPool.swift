@@ -41,8 +41,6 @@ package struct AddressPool: KubernetesResource {
   package struct Status: Codable, Sendable, Hashable {
     /// One condition, `Accepted`.
     package var conditions: [Condition]?
-
-    package init(conditions: [Condition]? = nil) { self.conditions = conditions }
   }
 
   package init(metadata: ObjectMeta, spec: Spec) {

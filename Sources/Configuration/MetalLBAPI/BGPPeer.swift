@@ -56,11 +56,6 @@ package struct BGPPeer: KubernetesResource {
     /// Whether the peer may also initiate the connection. Speakers listen on TCP port 179 while any peer enables this.
     /// Only the native backend supports it.
     package var acceptConnections: Bool?
-
-    package init(ttlSecurityHops: Int32? = nil, acceptConnections: Bool? = nil) {
-      self.ttlSecurityHops = ttlSecurityHops
-      self.acceptConnections = acceptConnections
-    }
   }
 
   package init(metadata: ObjectMeta, spec: Spec) {

@@ -50,8 +50,6 @@ package struct FRRConfiguration: KubernetesResource {
 
   package struct Import: Codable, Sendable, Hashable {
     package var vrf: String?
-
-    package init(vrf: String) { self.vrf = vrf }
   }
 
   /// Durations are strings in Go's format.
@@ -122,23 +120,17 @@ package struct FRRConfiguration: KubernetesResource {
 
   package struct Receive: Codable, Sendable, Hashable {
     package var allowed: AllowedInPrefixes?
-
-    package init() {}
   }
 
   package struct AllowedInPrefixes: Codable, Sendable, Hashable {
     package var prefixes: [PrefixSelector]?
     package var mode: String?
-
-    package init() {}
   }
 
   package struct PrefixSelector: Codable, Sendable, Hashable {
     package var prefix: String?
     package var le: UInt32?
     package var ge: UInt32?
-
-    package init() {}
   }
 
   package struct Raw: Codable, Sendable, Hashable {

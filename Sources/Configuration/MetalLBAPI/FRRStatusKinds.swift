@@ -36,12 +36,5 @@ package struct FRRK8sConfiguration: KubernetesResource {
 
   package struct Spec: Codable, Sendable, Hashable {
     package var logLevel: String?
-
-    package init(logLevel: String? = nil) { self.logLevel = logLevel }
-  }
-
-  package init(metadata: ObjectMeta, spec: Spec? = nil) {
-    self.metadata = metadata
-    self.spec = spec
   }
 }

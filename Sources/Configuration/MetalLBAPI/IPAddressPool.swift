@@ -42,16 +42,6 @@ package struct IPAddressPool: KubernetesResource {
     package var announceForClasses: [String]?
     /// The name of the IPAddressPool that this pool replaces.
     package var replaces: String?
-
-    package init(
-      retainFor: String? = nil, externalIPs: String? = nil, announceForClasses: [String]? = nil,
-      replaces: String? = nil
-    ) {
-      self.retainFor = retainFor
-      self.externalIPs = externalIPs
-      self.announceForClasses = announceForClasses
-      self.replaces = replaces
-    }
   }
 
   /// The values of `spec.extensions.externalIPs`.

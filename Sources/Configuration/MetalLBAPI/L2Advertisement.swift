@@ -64,11 +64,6 @@ package struct L2Advertisement: KubernetesResource {
     /// certificates to trust instead of the default ones.
     package var secretName: String?
 
-    package init(url: String, secretName: String? = nil) {
-      self.url = url
-      self.secretName = secretName
-    }
-
     /// The port of the URL. Nil for an invalid one.
     package var port: Int? {
       guard url.lowercased().hasPrefix("https://") else { return nil }
@@ -134,11 +129,6 @@ package struct L2Advertisement: KubernetesResource {
     /// 1 to 100; the weights of all entries that match a node add up.
     package var weight: Int32
     package var preference: LabelSelector
-
-    package init(weight: Int32, preference: LabelSelector) {
-      self.weight = weight
-      self.preference = preference
-    }
   }
 
   package init(metadata: ObjectMeta, spec: Spec? = nil) {

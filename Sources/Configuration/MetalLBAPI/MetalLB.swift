@@ -95,11 +95,6 @@ package struct MetalLB: KubernetesResource {
     /// An IP address.
     package var address: String
     package var port: UInt16
-
-    package init(address: String, port: UInt16) {
-      self.address = address
-      self.port = port
-    }
   }
 
   /// Settings of the Pods of one component.

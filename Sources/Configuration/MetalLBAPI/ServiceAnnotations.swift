@@ -23,12 +23,13 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
 
   /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers do not cache other
   /// annotations.
-  private var traits: (hasTwin: Bool, isForSpeakers: Bool) {
+  private var traits: (hasDeprecatedKey: Bool, isUsedBySpeakers: Bool) {
     switch self {
-    case .addressPool, .loadBalancerIPs, .allocatedFromPool: (hasTwin: true, isForSpeakers: false)
-    case .allowSharedIP: (hasTwin: true, isForSpeakers: true)
-    case .addressCount, .configuredOnNodes: (hasTwin: false, isForSpeakers: true)
-    case .lastAddresses: (hasTwin: false, isForSpeakers: false)
+    case .addressPool, .loadBalancerIPs, .allocatedFromPool:
+      (hasDeprecatedKey: true, isUsedBySpeakers: false)
+    case .allowSharedIP: (hasDeprecatedKey: true, isUsedBySpeakers: true)
+    case .addressCount, .configuredOnNodes: (hasDeprecatedKey: false, isUsedBySpeakers: true)
+    case .lastAddresses: (hasDeprecatedKey: false, isUsedBySpeakers: false)
     }
   }
 
@@ -37,7 +38,7 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   package var key: String { "metallb.io/\(rawValue)" }
   /// The deprecated key, or nil if the annotation never had one.
   package var deprecatedKey: String? {
-    traits.hasTwin ? "\(Self.deprecatedPrefix)/\(rawValue)" : nil
+    traits.hasDeprecatedKey ? "\(Self.deprecatedPrefix)/\(rawValue)" : nil
   }
 
   /// Returns whether the key may be a MetalLB annotation with either prefix. This fast check rules out most keys.
@@ -48,7 +49,9 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   /// Whether a key is that of an annotation which speakers need.
   package static func isUsedBySpeakers(_ key: String) -> Bool {
     hasMetalLBPrefix(key)
-      && allCases.contains { $0.traits.isForSpeakers && [$0.key, $0.deprecatedKey].contains(key) }
+      && allCases.contains {
+        $0.traits.isUsedBySpeakers && [$0.key, $0.deprecatedKey].contains(key)
+      }
   }
 }
 

@@ -5,17 +5,17 @@ import KubernetesAPI
 extension [ServiceL2Status] {
   /// The objects, excluding those of nodes that have lost their addresses or are not currently announcing.
   package var effective: [ServiceL2Status] {
-    var last: [Claim: Int64] = [:]
+    var highestTerms: [Claim: Int64] = [:]
     for object in self {
       for owned in object.status?.extensions?.addresses ?? [] {
         let claim = Claim(object, owned.address)
-        last[claim] = Swift.max(last[claim] ?? owned.term, owned.term)
+        highestTerms[claim] = Swift.max(highestTerms[claim] ?? owned.term, owned.term)
       }
     }
     return filter { object in
       guard object.status?.extensions?.announced != false else { return false }
       guard let addresses = object.status?.extensions?.addresses else { return true }
-      return addresses.contains { last[Claim(object, $0.address)] == $0.term }
+      return addresses.contains { highestTerms[Claim(object, $0.address)] == $0.term }
     }
   }
 

@@ -41,7 +41,7 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
     self.want = want.map(\.rawValue)
   }
 
-  /// Nil for invalid text.
+  /// Decodes the value of the annotation. Returns nil if it is malformed.
   package init?(annotation annotationValue: String) {
     guard annotationValue.utf8.count <= 4096, let value = try? JSONValue(parsing: annotationValue),
       let query = try? value.decode(Self.self), !query.id.isEmpty
@@ -51,7 +51,7 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
 
   package var annotationValue: String { (try? JSONValue(encoding: self).jsonText) ?? "" }
 
-  package func includes(_ want: Topic) -> Bool { self.want.contains(want.rawValue) }
+  package func includes(_ topic: Topic) -> Bool { want.contains(topic.rawValue) }
 
   /// The Service, or nil if the query does not name one.
   package var service: NamespacedName? {

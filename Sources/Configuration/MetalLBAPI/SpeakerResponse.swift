@@ -56,7 +56,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var explanation: String?
     /// The names of the interfaces on which the speaker announces or would announce.
     package var interfaces: [String]
-    /// The number of speakers that it sees, itself included.
+    /// The number of members in the speaker's view of the cluster, including the speaker itself.
     package var members: Int
     /// The nodes that the speaker does not see, whether or not they run a speaker. Limited to the first 50 by name.
     package var unseen: [String]?
@@ -245,21 +245,21 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     self.error = error?.rawValue
   }
 
-  /// Nil for invalid text.
+  /// Decodes the value of the annotation. Returns nil if it is malformed.
   package init?(annotation annotationValue: String) {
     guard let value = try? JSONValue(parsing: annotationValue),
-      let answer = try? value.decode(Self.self)
+      let response = try? value.decode(Self.self)
     else { return nil }
-    self = answer
+    self = response
   }
 
   /// The text of the annotation. If it would exceed ``maximumSize``, data is dropped in this order: the last routes of each
   /// session, the oldest moves, the last rules, and the latest frames.
   package var annotationValue: String {
-    var answer = self
+    var response = self
     while true {
-      let text = (try? JSONValue(encoding: answer).jsonText) ?? ""
-      guard text.utf8.count > Self.maximumSize, answer.truncate() else { return text }
+      let text = (try? JSONValue(encoding: response).jsonText) ?? ""
+      guard text.utf8.count > Self.maximumSize, response.truncate() else { return text }
     }
   }
 

@@ -46,7 +46,7 @@ package enum SharingConflict: Hashable, Sendable {
 extension AllocationError: CustomStringConvertible {
   /// The machine-readable reason and the human-readable message for events, logs and `explain`. The switch is
   /// exhaustive so that a new case must define both.
-  package var details: (word: PendingReason, sentence: String) {
+  package var details: (reason: PendingReason, message: String) {
     switch self {
     case .unknownPool(let pool): (.unknownPool, "pool \"\(pool)\" does not exist")
     case .notInAnyPool(let address): (.addressNotInPool, "\(address) is not in any pool")
@@ -128,7 +128,7 @@ extension AllocationError: CustomStringConvertible {
     }
   }
 
-  package var description: String { details.sentence }
+  package var description: String { details.message }
 }
 
 /// A machine-readable reason why a Service has no address. Related errors share a reason.

@@ -99,9 +99,9 @@ extension Allocator {
       let slots = retention.addresses.compactMap { address in
         externalUsers[address].isEmpty ? selectableSlot(of: address, for: request) : nil
       }
-      return slots.isEmpty ? nil : (order: (retention.since, retention.service), places: slots)
+      return slots.isEmpty ? nil : (order: (retention.since, retention.service), slots: slots)
     }
-    let slots = candidates.sorted { $0.order < $1.order }.flatMap(\.places)
+    let slots = candidates.sorted { $0.order < $1.order }.flatMap(\.slots)
     var tried: Set<Int> = []
     for pool in slots.map({ table.pool(of: $0) }) where tried.insert(pool).inserted {
       let found = request.families.families.compactMap { family in

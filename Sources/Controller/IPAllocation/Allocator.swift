@@ -19,11 +19,6 @@ package struct Allocator: Sendable {
     package var pool: String
     /// The addresses in status order: one or two, or several per family.
     package var addresses: [IPAddress]
-
-    package init(pool: String, addresses: [IPAddress]) {
-      self.pool = pool
-      self.addresses = addresses
-    }
   }
 
   /// A claim that was dropped because the pools changed.
@@ -31,12 +26,6 @@ package struct Allocator: Sendable {
     package var service: ServiceKey
     package var addresses: [IPAddress]
     package var cause: AllocationError
-
-    package init(service: ServiceKey, addresses: [IPAddress], cause: AllocationError) {
-      self.service = service
-      self.addresses = addresses
-      self.cause = cause
-    }
   }
 
   private var claims: [ServiceKey: Claim] = [:]
@@ -211,7 +200,7 @@ package struct Allocator: Sendable {
   package mutating func addAddress(_ request: ServiceRequest) throws(AllocationError) -> Assignment
   {
     guard let claim = claims[request.service],
-      let slot = claims[request.service]?.addresses.first.flatMap({ table.slot(of: $0) })
+      let slot = claim.addresses.first.flatMap({ table.slot(of: $0) })
     else { throw .nothingToExtend }
     var rejection = AllocationError.nothingToExtend
     // Start with the family in which the Service has the fewest addresses.
@@ -331,7 +320,7 @@ package struct Allocator: Sendable {
 // MARK: - Rules
 
 extension Allocator {
-  /// Returns the places of the addresses. Throws unless they all belong to one pool that may assign them.
+  /// Returns the slots of the addresses. Throws unless they all belong to one pool that may assign them.
   func placement(
     of addresses: [IPAddress], requestedPool: String? = nil
   ) throws(AllocationError) -> Placement {
@@ -363,7 +352,7 @@ extension Allocator {
     return placement
   }
 
-  /// Checks that the Service may hold the addresses at these places.
+  /// Checks that the Service may hold the addresses at these slots.
   func verify(_ request: ServiceRequest, _ placement: Placement) throws(AllocationError) {
     try checkCompatibility(request, pool: table.pool(of: placement.first))
     for slot in placement.all where !table.isFree(slot) {
@@ -405,14 +394,10 @@ extension Allocator {
 
   private mutating func record(_ service: ServiceKey, _ claim: Claim, at placement: Placement) {
     let pool = table.pool(of: placement.first)
-    for slot in placement.all { record(service, claim, at: slot, pool: pool) }
-  }
-
-  private mutating func record(
-    _ service: ServiceKey, _ claim: Claim, at slot: PoolSlot, pool: Int
-  ) {
-    if table.isFree(slot) { table.markUsed(slot) }
-    holders.add(service, claim, to: table.address(at: slot), at: slot, pool: pool)
+    for slot in placement.all {
+      if table.isFree(slot) { table.markUsed(slot) }
+      holders.add(service, claim, to: table.address(at: slot), at: slot, pool: pool)
+    }
   }
 
   @discardableResult

@@ -1,6 +1,6 @@
 import NetworkAddresses
 
-/// The position of an address in the pool table. Places sort in allocation order: by pool, then by block in
+/// The position of an address in the pool table. Slots sort in allocation order: by pool, then by block in
 /// configuration order, then by offset.
 struct PoolSlot: Hashable, Comparable {
   var block: Int
@@ -11,7 +11,7 @@ struct PoolSlot: Hashable, Comparable {
   }
 }
 
-/// The places of a Service's addresses, in status order. There are one or two, or more if the Service has several
+/// The slots of a Service's addresses, in status order. There are one or two, or more if the Service has several
 /// addresses per family.
 struct Placement {
   var first: PoolSlot
@@ -22,7 +22,7 @@ struct Placement {
 }
 
 extension Placement {
-  /// Returns `nil` if there are no places.
+  /// Returns `nil` if there are no slots.
   init?(_ slots: [PoolSlot]) {
     guard let first = slots.first else { return nil }
     self.init(first: first, second: slots.dropFirst().first, additional: Array(slots.dropFirst(2)))
@@ -44,7 +44,7 @@ enum FamilyChoice {
 }
 
 extension FamilyRequirement {
-  /// The choice that satisfies the demand in full.
+  /// The choice that satisfies the requirement in full.
   var preferredChoice: FamilyChoice {
     switch self {
     case .single(let family): .one(family)
@@ -52,7 +52,7 @@ extension FamilyRequirement {
     }
   }
 
-  /// Tries the choices that satisfy the demand, the best first, until `attempt` succeeds.
+  /// Tries the choices that satisfy the requirement, the best first, until `attempt` succeeds.
   func firstResult<Result>(_ attempt: (FamilyChoice) -> Result?) -> Result? {
     if let result = attempt(preferredChoice) { return result }
     guard case .preferDual(let first) = self else { return nil }

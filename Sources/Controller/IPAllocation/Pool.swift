@@ -91,19 +91,8 @@ package struct PoolCounters: Sendable, Hashable {
     package var assigned: Int64 = 0
     /// The number of free addresses, saturating at `Int64.max`.
     package var available: Int64 = 0
-
-    package init(capacity: Int64 = 0, assigned: Int64 = 0, available: Int64 = 0) {
-      self.capacity = capacity
-      self.assigned = assigned
-      self.available = available
-    }
   }
 
-  package var ipv4: Family
-  package var ipv6: Family
-
-  package init(ipv4: Family = Family(), ipv6: Family = Family()) {
-    self.ipv4 = ipv4
-    self.ipv6 = ipv6
-  }
+  package var ipv4 = Family()
+  package var ipv6 = Family()
 }

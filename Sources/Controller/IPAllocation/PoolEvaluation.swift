@@ -12,11 +12,6 @@ package struct PoolEvaluation: Sendable, Hashable {
   package var pool: String
   package var outcome: Outcome
 
-  package init(pool: String, outcome: Outcome) {
-    self.pool = pool
-    self.outcome = outcome
-  }
-
   /// The reason for the rejection, or `nil` if the pool has an address for the Service.
   package var rejection: PoolRejection? {
     if case .rejected(let rejection) = outcome { rejection } else { nil }
@@ -43,7 +38,7 @@ package enum PoolRejection: Sendable, Hashable {
   package enum Remedy: Sendable { case addAddresses, requestPool, editPool }
 
   /// The machine-readable reason, a human-readable description of the pool, and the fix.
-  package var details: (word: String, sentence: String, remedy: Remedy) {
+  package var details: (reason: String, message: String, remedy: Remedy) {
     switch self {
     case .autoAssignDisabled:
       ("onRequestOnly", "assigns addresses only on request (autoAssign: false)", .requestPool)
@@ -95,9 +90,10 @@ extension Allocator {
       return table.index(ofPool: name).map { [evaluate(pool: $0, for: request)] } ?? []
     }
     let all = (0..<table.poolCount).map { pool in
-      (isOpen: isEligible(pool, for: request), verdict: evaluate(pool: pool, for: request))
+      (isEligible: isEligible(pool, for: request), evaluation: evaluate(pool: pool, for: request))
     }
-    return all.filter(\.isOpen).map(\.verdict) + all.filter { !$0.isOpen }.map(\.verdict)
+    return all.filter(\.isEligible).map(\.evaluation)
+      + all.filter { !$0.isEligible }.map(\.evaluation)
   }
 
   private func isEligible(_ pool: Int, for request: ServiceRequest) -> Bool {

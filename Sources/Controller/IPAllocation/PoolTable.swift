@@ -64,11 +64,11 @@ struct PoolTable: Sendable {
     availableUnpinnedPools = PerFamily(ipv4: FreeIndex(last: last), ipv6: FreeIndex(last: last))
     availableDualStackPools = FreeIndex(last: last)
     if unpinnedPools.isEmpty {
-      markUnpinnedPoolFull(at: 0, open: PerFamily(ipv4: false, ipv6: false))
+      markUnpinnedPoolFull(at: 0, available: PerFamily(ipv4: false, ipv6: false))
     }
     for pool in unpinnedPools {
       markUnpinnedPoolFull(
-        at: UInt128(pool - unpinnedPools.lowerBound), open: availableFamilies(of: pool))
+        at: UInt128(pool - unpinnedPools.lowerBound), available: availableFamilies(of: pool))
     }
     indexBlockStarts()
   }
@@ -137,13 +137,13 @@ struct PoolTable: Sendable {
       capacity = overflow ? .max : sum
     }
     let range = start..<blocks.count
-    var open = FreeIndex(last: UInt128(max(range.count, 1) - 1))
-    if range.isEmpty { open.markUsed(0) }
+    var available = FreeIndex(last: UInt128(max(range.count, 1) - 1))
+    if range.isEmpty { available.markUsed(0) }
     for block in range where blocks[block].isReserved || blocks[block].free.firstFree == nil {
-      open.markUsed(UInt128(block - start))
+      available.markUsed(UInt128(block - start))
     }
     states[index].families[family] = FamilyState(
-      blocks: range, availableBlocks: open, capacity: capacity)
+      blocks: range, availableBlocks: available, capacity: capacity)
   }
 
   /// Halves a block until each part is entirely inside or outside the reserved networks.
@@ -187,7 +187,7 @@ extension PoolTable {
 
   func pool(of slot: PoolSlot) -> Int { blocks[slot.block].pool }
 
-  /// Finds the place of an address by binary search. Returns `nil` if no pool contains it.
+  /// Finds the slot of an address by binary search. Returns `nil` if no pool contains it.
   func slot(of address: IPAddress) -> PoolSlot? {
     let starts = blockStarts[address.family]
     let number = address.number
@@ -198,7 +198,7 @@ extension PoolTable {
     return PoolSlot(block: block, offset: number - starts[next - 1])
   }
 
-  /// The address at a place of this table.
+  /// The address at a slot of this table.
   func address(at slot: PoolSlot) -> IPAddress {
     let first = blocks[slot.block].range.first
     return first.advanced(by: slot.offset) ?? first
@@ -312,7 +312,7 @@ extension PoolTable {
     states[pool].families[family].availableBlocks.markUsed(UInt128(distance))
     if unpinnedPools.contains(pool), !states[pool].families[family].hasFreeAddress {
       markUnpinnedPoolFull(
-        at: UInt128(pool - unpinnedPools.lowerBound), open: availableFamilies(of: pool))
+        at: UInt128(pool - unpinnedPools.lowerBound), available: availableFamilies(of: pool))
     }
   }
 
@@ -328,8 +328,8 @@ extension PoolTable {
     guard unpinnedPools.contains(pool), !hadFreeAddress else { return }
     let position = UInt128(pool - unpinnedPools.lowerBound)
     availableUnpinnedPools[family].markFree(position)
-    let open = availableFamilies(of: pool)
-    if open.ipv4, open.ipv6 { availableDualStackPools.markFree(position) }
+    let available = availableFamilies(of: pool)
+    if available.ipv4, available.ipv6 { availableDualStackPools.markFree(position) }
   }
 
   private func availableFamilies(of pool: Int) -> PerFamily<Bool> {
@@ -338,9 +338,9 @@ extension PoolTable {
       ipv6: states[pool].families.ipv6.hasFreeAddress)
   }
 
-  private mutating func markUnpinnedPoolFull(at position: UInt128, open: PerFamily<Bool>) {
-    if !open.ipv4 { availableUnpinnedPools.ipv4.markUsed(position) }
-    if !open.ipv6 { availableUnpinnedPools.ipv6.markUsed(position) }
-    if !open.ipv4 || !open.ipv6 { availableDualStackPools.markUsed(position) }
+  private mutating func markUnpinnedPoolFull(at position: UInt128, available: PerFamily<Bool>) {
+    if !available.ipv4 { availableUnpinnedPools.ipv4.markUsed(position) }
+    if !available.ipv6 { availableUnpinnedPools.ipv6.markUsed(position) }
+    if !available.ipv4 || !available.ipv6 { availableDualStackPools.markUsed(position) }
   }
 }

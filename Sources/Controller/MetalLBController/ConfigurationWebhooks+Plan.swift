@@ -26,8 +26,8 @@ extension ConfigurationWebhooks {
       let new = try request.object?.decode(R.self)
       let before = try await sources()
       var after = before
-      after.replace(
-        NamespacedName(namespace: request.namespace, name: name), by: new, in: list)
+      after.remove(NamespacedName(namespace: request.namespace, name: name), from: list)
+      if let new { after[keyPath: list].append(new) }
       return .allowed(warnings: try await disruptions(from: before, to: after))
     } catch {
       // This webhook is only advisory. The validating webhook reports errors in the object.

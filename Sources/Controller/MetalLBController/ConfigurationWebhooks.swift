@@ -74,7 +74,7 @@ package struct ConfigurationWebhooks: Sendable {
       var after = before
       after.upsert(object, in: list)
       let admission = ConfigurationAdmission(
-        before: before, after: after, object: ConfigurationObject(describing: object),
+        before: before, after: after, object: ConfigurationObject(object),
         isNew: request.operation == .create)
       if let denial = admission.denial { return .denied(denial, warnings: admission.warnings) }
       guard request.operation == .update else { return .allowed(warnings: admission.warnings) }

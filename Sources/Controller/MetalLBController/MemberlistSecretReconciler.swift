@@ -1,5 +1,4 @@
 import ControllerRuntime
-import FoundationEssentials
 import KubernetesAPI
 import KubernetesClient
 import Logging
@@ -51,7 +50,7 @@ struct MemberlistSecretReconciler: SingletonReconciler {
     var secret = Secret(metadata: ObjectMeta(name: name, namespace: options.namespace))
     secret.metadata.ownerReferences = owners
     // The key is itself Base64 text, and `data` encodes it again.
-    secret.data = [Self.dataKey: Data(Self.generateKey().utf8).base64EncodedString()]
+    secret.data = [Self.dataKey: encodeBase64(Array(Self.generateKey().utf8))]
     do {
       _ = try await client.create(secret)
       logger.info("created the memberlist Secret", metadata: ["secret": "\(name)"])
@@ -98,10 +97,9 @@ struct MemberlistSecretReconciler: SingletonReconciler {
     return [deployment.ownerReference(controller: false, blockOwnerDeletion: false)] + parents
   }
 
-  /// 16 random bytes in standard base64 without padding: 22 characters.
+  /// Returns 16 random bytes in unpadded Base64, which is 22 characters long.
   static func generateKey() -> String {
-    var generator = SystemRandomNumberGenerator()
-    let bytes = (0..<keyByteCount).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
-    return String(Data(bytes).base64EncodedString().prefix { $0 != "=" })
+    let bytes = (0..<keyByteCount).map { _ in UInt8.random(in: .min ... .max) }
+    return String(encodeBase64(bytes).prefix { $0 != "=" })
   }
 }

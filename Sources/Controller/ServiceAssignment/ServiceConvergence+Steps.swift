@@ -26,15 +26,13 @@ extension ServiceConvergence {
       if records[key]?.pendingEvent == nil {
         warnIfOccupied(assignment.addresses, holders, &context)
       }
-    }
-    if case .assigned(let assignment) = outcome, records[key]?.pendingEvent == nil,
-      !context.view.unmanagedAddresses.isEmpty
-    {
-      let entries = context.view.unmanagedAddresses.map { "\"\($0)\"" }.joined(separator: ", ")
-      reportOnce(
-        .foreignIngress,
-        "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(statusCleanupCommand(key, assignment.addresses))",
-        &context)
+      if records[key]?.pendingEvent == nil, !context.view.unmanagedAddresses.isEmpty {
+        let entries = context.view.unmanagedAddresses.map { "\"\($0)\"" }.joined(separator: ", ")
+        reportOnce(
+          .foreignIngress,
+          "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(statusCleanupCommand(key, assignment.addresses))",
+          &context)
+      }
     }
     var decision = ServiceDecision(
       outcome: outcome, events: context.events, evicted: context.evicted,
@@ -130,7 +128,7 @@ extension ServiceConvergence {
   )
     -> [ServiceEvent]
   {
-    guard let reportedEvent = records[context.key]?.reportedWarnings else { return [] }
+    guard let reported = records[context.key]?.reportedWarnings else { return [] }
     var warnings = context.service.metadata.annotationWarnings.map {
       ServiceEvent(.unknownAnnotation, $0)
     }
@@ -145,7 +143,7 @@ extension ServiceConvergence {
       warnings += externalIPWarnings(for: context.service, assigned: assignment.addresses)
     }
     records[context.key]?.pendingWarnings = warnings
-    return warnings.filter { !reportedEvent.contains($0) }
+    return warnings.filter { !reported.contains($0) }
   }
 
   /// The intermediate results of one decision.

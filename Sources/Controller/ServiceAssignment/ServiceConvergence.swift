@@ -8,11 +8,11 @@ package import NetworkAddresses
 /// existing addresses are adopted, oldest Service first, before new ones are assigned.
 ///
 /// ```
-///  Service ──▶ ours? ──▶ families ──▶ keeps what it has? ──▶ allocate ──▶ decision: status, annotation, events
-///               │no        │unclear       │no: release          │refused
-///               ▼          ▼              └────────────────▶────┤
-///            release     fail                                   ▼
-///                                                    waits for the next release
+///  Service ──▶ managed? ──▶ IP families ──▶ current addresses valid? ──▶ allocate ──▶ ServiceDecision
+///                │no           │invalid        │no: release                │failed
+///                ▼             ▼               └─────────────────────▶─────┤
+///             release         fail                                         ▼
+///                                                           retry when an address is released
 /// ```
 ///
 /// This value type does not read a clock, and uses no logger or network. The caller writes each decision and then calls
@@ -104,7 +104,7 @@ package struct ServiceConvergence: Sendable {
     return lostClaims
   }
 
-  /// Claims the current addresses of Services, oldest first. ``waitForConvergence(_:)`` handles addresses that cannot be claimed.
+  /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
   ///
   /// Services without an address then get the addresses that they request or had before, so that automatic allocation
   /// cannot take those. Pass all Services, including those of other types and classes.
@@ -212,8 +212,6 @@ package struct ServiceConvergence: Sendable {
     !pendingRequests.isEmpty && allocator.availabilityGeneration != lastRetryGeneration
   }
 
-  var pendingCount: Int { pendingRequests.count }
-
   /// Assigns free addresses to waiting Services: explicit requests, then previous addresses, then the rest, each
   /// oldest first.
   /// - Returns: the Services that got an address; they have to be converged.
@@ -244,7 +242,7 @@ package struct ServiceConvergence: Sendable {
 
   // MARK: Queries
 
-  /// Whether the Service's class is the one we serve.
+  /// Returns whether this controller handles the Service's load balancer class.
   package func isManaged(_ service: Service) -> Bool {
     service.hasClass(loadBalancerClass ?? "")
   }

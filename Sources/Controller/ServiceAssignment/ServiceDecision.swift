@@ -87,7 +87,7 @@ package struct ServiceEvent: Sendable, Hashable {
 
 extension ServiceDecision.Failure: CustomStringConvertible {
   /// The event reason, the machine-readable reason and the human-readable message.
-  package var details: (event: ServiceEvent.Reason, word: PendingReason, sentence: String) {
+  package var details: (event: ServiceEvent.Reason, reason: PendingReason, message: String) {
     switch self {
     case .noPools: (.allocationFailed, .noPool, "no address pools are configured")
     case .waitingForPool(let name):
@@ -101,7 +101,7 @@ extension ServiceDecision.Failure: CustomStringConvertible {
         "\(error)"
       )
     case .request(let error): (.loadBalancerFailed, .invalidRequest, "\(error)")
-    case .allocation(let error): (.allocationFailed, error.details.word, error.details.sentence)
+    case .allocation(let error): (.allocationFailed, error.details.reason, error.details.message)
     case .internalError:
       (
         .internalError, .controllerSilent,
@@ -110,5 +110,5 @@ extension ServiceDecision.Failure: CustomStringConvertible {
     }
   }
 
-  package var description: String { details.sentence }
+  package var description: String { details.message }
 }

@@ -37,16 +37,11 @@ package struct ServiceIntent: Sendable, Hashable {
 
   init(_ service: Service) {
     let spec = service.spec ?? Service.Spec()
-    annotations = ServiceAnnotations(service.metadata)
-    do {
-      families = .success(try Self.families(of: spec))
-    } catch {
-      families = .failure(error)
-    }
-    do {
-      requestedAddresses = .success(try Self.requestedAddresses(spec.loadBalancerIP, annotations))
-    } catch {
-      requestedAddresses = .failure(error)
+    let annotations = ServiceAnnotations(service.metadata)
+    self.annotations = annotations
+    families = Result { () throws(FamilyError) in try Self.families(of: spec) }
+    requestedAddresses = Result { () throws(RequestError) in
+      try Self.requestedAddresses(spec.loadBalancerIP, annotations)
     }
     request = ServiceRequest(
       service: ServiceKey(service.namespacedName), labels: service.metadata.labels,

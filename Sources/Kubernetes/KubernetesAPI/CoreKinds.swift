@@ -153,6 +153,11 @@ package struct ObjectReference: Codable, Sendable, Hashable {
   package var resourceVersion: String?
   package var fieldPath: String?
 
+  /// The namespace and name of the referenced object. A missing part is empty.
+  package var namespacedName: NamespacedName {
+    NamespacedName(namespace: namespace ?? "", name: name ?? "")
+  }
+
   package init(
     apiVersion: String? = nil, kind: String? = nil, namespace: String? = nil, name: String? = nil,
     uid: String? = nil, resourceVersion: String? = nil

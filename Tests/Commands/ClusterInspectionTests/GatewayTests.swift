@@ -1,10 +1,10 @@
 import ClusterConfiguration
 import KubernetesAPI
-import MetalLBAPI
 import NetworkAddresses
 import Testing
 
 @testable import ClusterInspection
+@testable import MetalLBAPI
 
 @Suite struct GatewayTests {
   private static let nginx = "gateway.nginx.org/nginx-gateway-controller"

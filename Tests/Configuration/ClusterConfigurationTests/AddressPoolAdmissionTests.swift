@@ -30,12 +30,12 @@ import Testing
     try pools.map { try LegacyPool($0) }
   }
 
-  /// Formats each verdict as `name: addresses in the ConfigMap` or `name: -`, followed by the reason of any error.
+  /// Formats each decision as `name: addresses in the ConfigMap` or `name: -`, followed by the reason of any error.
   private static func outcome(_ admission: AddressPoolAdmission) -> [String] {
-    admission.decisions.map { verdict in
-      let entry = verdict.entry?.addresses.joined(separator: ",") ?? "-"
-      let error = verdict.error.map { " \($0.reason.rawValue)" } ?? ""
-      return "\(verdict.pool.metadata.name): \(entry)\(error)"
+    admission.decisions.map { decision in
+      let entry = decision.entry?.addresses.joined(separator: ",") ?? "-"
+      let error = decision.error.map { " \($0.reason.rawValue)" } ?? ""
+      return "\(decision.pool.metadata.name): \(entry)\(error)"
     }
   }
 

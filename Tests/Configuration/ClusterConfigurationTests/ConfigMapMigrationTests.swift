@@ -30,7 +30,9 @@ struct ConfigMapMigrationTests {
     """
 
   static func conversion(_ text: String = text) throws -> LegacyConversion {
-    try LegacyConversion(LegacyDocument(parsing: text))
+    let result = LegacyDocument.read(text)
+    if let problem = result.problems.first { throw problem }
+    return try LegacyConversion(result.document)
   }
 
   typealias Step = (inout ConfigurationSources) -> Void
@@ -173,7 +175,7 @@ struct ConfigMapMigrationTests {
     #expect(none.configuration.peers.map(\.name) == ["peer1"])
   }
 
-  @Test func `Restoring the ConfigMap with an empty document discards the departed entries`() {
+  @Test func `Restoring the ConfigMap with an empty document discards the orphaned entries`() {
     var assembler = ConfigurationAssembler()
     _ = assembler.assemble(ConfigurationSources(legacy: configMap(Self.text)))
     _ = assembler.assemble(ConfigurationSources())
@@ -387,7 +389,7 @@ struct ConfigMapMigrationTests {
       #expect(
         assessment.unmigratedEntries.contains { $0.reason?.contains(row.field ?? "") == true })
     }
-    let duplicateWarnings = assessment.warnings.filter { $0.reason == .saidTwice }
+    let duplicateWarnings = assessment.warnings.filter { $0.reason == .duplicateDefinition }
     #expect(duplicateWarnings.isEmpty == (row.field != nil))
     // No message reveals either password.
     #expect(!assessment.problems.contains { "\($0)".contains(#/\b[xy]\b/#) })
@@ -403,7 +405,7 @@ struct ConfigMapMigrationTests {
       both.configuration.pools.first?.bgpAdvertisements.map(\.source.reference.kind) == [
         "AddressPool"
       ])
-    #expect(both.warnings.map(\.reason) == [.saidTwice, .poolNotAdvertised])
+    #expect(both.warnings.map(\.reason) == [.duplicateDefinition, .poolNotAdvertised])
     let other = assess(
       ConfigurationSources(
         ipAddressPools: [Self.silver(["10.0.1.0/25"])], addressPools: [addressPool]))

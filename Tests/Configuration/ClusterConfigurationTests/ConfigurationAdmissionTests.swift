@@ -24,7 +24,7 @@ struct ConfigurationAdmissionTests {
     let admission = Self.review { sources in
       let new = pool("c", ["10.0.2.0/24"], created: 3)
       sources.upsert(new, in: \.ipAddressPools)
-      return ConfigurationObject(describing: new)
+      return ConfigurationObject(new)
     }
     #expect(admission.denial == nil)
     #expect(admission.warnings == [])
@@ -35,7 +35,7 @@ struct ConfigurationAdmissionTests {
       var new = pool("c", ["10.0.1.7"])
       new.metadata.creationTimestamp = nil
       sources.upsert(new, in: \.ipAddressPools)
-      return ConfigurationObject(describing: new)
+      return ConfigurationObject(new)
     }
     let denial = try #require(admission.denial)
     #expect(denial.contains("overlaps with already defined CIDR \"10.0.1.0/24\""))
@@ -45,7 +45,7 @@ struct ConfigurationAdmissionTests {
     let admission = Self.review { sources in
       let changed = pool("a", ["10.0.0.0/16"], created: 1)
       sources.upsert(changed, in: \.ipAddressPools)
-      return ConfigurationObject(describing: changed)
+      return ConfigurationObject(changed)
     }
     let denial = try #require(admission.denial)
     #expect(denial.hasPrefix("IPAddressPool metallb-system/b: "))
@@ -58,7 +58,7 @@ struct ConfigurationAdmissionTests {
         $0.ipAddressPools = ["c"]
       }
       sources.upsert(new, in: \.bgpAdvertisements)
-      return ConfigurationObject(describing: new)
+      return ConfigurationObject(new)
     }
     #expect(admission.denial == nil)
     #expect(admission.warnings.count == 1)
@@ -75,8 +75,8 @@ struct ConfigurationAdmissionTests {
     pools.l2Advertisements = []
     advertisements.ipAddressPools = []
     for (first, object) in [
-      (pools, ConfigurationObject(describing: objects.ipAddressPools[0])),
-      (advertisements, ConfigurationObject(describing: objects.l2Advertisements[0])),
+      (pools, ConfigurationObject(objects.ipAddressPools[0])),
+      (advertisements, ConfigurationObject(objects.l2Advertisements[0])),
     ] {
       for (before, after) in [(nothing, first), (first, objects)] {
         let admission = ConfigurationAdmission(
@@ -91,7 +91,7 @@ struct ConfigurationAdmissionTests {
     let admission = Self.review(isNew: true) { sources in
       let new = pool("c", ["10.0.2.9/24"], created: 3)
       sources.upsert(new, in: \.ipAddressPools)
-      return ConfigurationObject(describing: new)
+      return ConfigurationObject(new)
     }
     #expect(admission.warnings.count == 1)
     #expect(

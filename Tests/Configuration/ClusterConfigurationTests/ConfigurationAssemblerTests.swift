@@ -1,11 +1,11 @@
 import GoldenFiles
 import KubernetesAPI
 import LegacyConfiguration
-import MetalLBAPI
 import NetworkAddresses
 import Testing
 
 @testable import ClusterConfiguration
+@testable import MetalLBAPI
 
 struct ConfigurationAssemblerTests {
   // MARK: Ranking
@@ -380,7 +380,7 @@ struct ValidatedConfigurationTests {
         $0.extensions = .init()
         $0.extensions?.onRestart = onRestart.map(L2Advertisement.RestartPolicy.init(rawValue:))
       })
-    #expect(parsed.staysOnRestart == stays)
+    #expect(parsed.configured.staysOnRestart == stays)
   }
 
   @Test(arguments: [
@@ -395,8 +395,8 @@ struct ValidatedConfigurationTests {
         $0.extensions = .init()
         $0.extensions?.ownership = AnySpelling(rawValue: value)
       })
-    #expect(parsed.isBalanced == isBalanced)
-    #expect(parsed.needsCamelCaseSupport == needsSupport)
+    #expect(parsed.configured.isBalanced == isBalanced)
+    #expect(parsed.configured.needsCamelCaseSupport == needsSupport)
   }
 
   @Test func `Advertisements with different ownership settings are reported`() {

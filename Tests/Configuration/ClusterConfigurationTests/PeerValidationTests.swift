@@ -1,10 +1,10 @@
 import GoldenFiles
 import KubernetesAPI
-import MetalLBAPI
 import NetworkAddresses
 import Testing
 
 @testable import ClusterConfiguration
+@testable import MetalLBAPI
 
 struct PeerValidationTests {
   struct Row: Sendable, CustomTestStringConvertible {
@@ -229,7 +229,7 @@ struct PeerValidationTests {
 
   @Test(
     arguments: [(nil, .seconds(45)), (true, .seconds(45)), (false, nil)] as [(Bool?, Duration?)])
-  func `Graceful restart has three states, and the native engine enables it by default`(
+  func `Graceful restart has three states, and the native backend enables it by default`(
     isEnabled: Bool?, restartTime: Duration?
   ) throws {
     let sources = ConfigurationSources(bgpPeers: [

@@ -1,7 +1,8 @@
 import ClusterConfiguration
 import KubernetesAPI
-import MetalLBAPI
 import Testing
+
+@testable import MetalLBAPI
 
 @Suite struct PoolReplacementTests {
   private func pool(
@@ -48,7 +49,7 @@ import Testing
       var after = before
       after.upsert(new, in: \.ipAddressPools)
       let denial = ConfigurationAdmission(
-        before: before, after: after, object: .init(describing: new), isNew: true
+        before: before, after: after, object: .init(new), isNew: true
       ).denial
       #expect(denial?.contains("spec.extensions.replaces") == (replaces == nil ? true : nil))
     }

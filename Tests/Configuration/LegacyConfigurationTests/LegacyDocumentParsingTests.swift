@@ -310,8 +310,8 @@ struct LegacyDocumentParsingTests {
   }
 }
 
-struct LegacyPoolKindsTests {
-  @Test func `A layer2 pool converts to an IPAddressPool and an L2Advertisement`() {
+struct LegacyPoolConversionTests {
+  @Test func `A layer2 pool converts to an IPAddressPool and an L2Advertisement`() throws {
     let pool = LegacyPool(
       name: "a", protocol: .layer2, addresses: ["10.0.0.0/24"], autoAssign: false,
       avoidBuggyIPs: true)
@@ -320,12 +320,13 @@ struct LegacyPoolKindsTests {
     #expect(
       kind.spec
         == IPAddressPool.Spec(addresses: ["10.0.0.0/24"], autoAssign: false, avoidBuggyIPs: true))
-    #expect(pool.l2Advertisement(namespace: "metallb-system")?.spec?.ipAddressPools == ["a"])
+    let conversion = try LegacyConversion(LegacyDocument(pools: [pool]))
+    #expect(conversion.l2Advertisements.map(\.spec?.ipAddressPools) == [["a"]])
   }
 
-  @Test func `A BGP pool has no layer 2 advertisement`() {
+  @Test func `A BGP pool has no layer 2 advertisement`() throws {
     let pool = LegacyPool(name: "a", protocol: .bgp, addresses: ["10.0.0.0/24"])
-    #expect(pool.l2Advertisement(namespace: "n") == nil)
+    #expect(try LegacyConversion(LegacyDocument(pools: [pool])).l2Advertisements.isEmpty)
   }
 
   @Test func `Reserved addresses are removed from the ranges that contain them`() throws {

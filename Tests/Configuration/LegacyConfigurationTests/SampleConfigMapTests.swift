@@ -1,8 +1,9 @@
 import Foundation
 import KubernetesAPI
 import KubernetesYAML
-import LegacyConfiguration
 import Testing
+
+@testable import LegacyConfiguration
 
 /// The configurations of `samples/legacy/`.
 @Suite struct SampleConfigMapTests {

@@ -1,6 +1,7 @@
-import IPAllocation
 import NetworkAddresses
 import Testing
+
+@testable import IPAllocation
 
 @Suite struct PoolChangeTests {
   @Test func `Drops only the claims that no pool covers`() throws {

@@ -1,7 +1,8 @@
-import IPAllocation
 import NetworkAddresses
 import SeededRandomness
 import Testing
+
+@testable import IPAllocation
 
 /// Applies random operations to the allocator and a reference implementation, which must agree after each operation.
 @Suite struct AllocatorModelTests {

@@ -316,7 +316,7 @@ extension Allocator {
     let error = AllocationError.held(
       address, by: ServiceKey(namespace: "ns", name: "a"), .keyDiffers)
     for name in ["10.0.0.5", "ns/a", "sharing key"] { #expect("\(error)".contains(name)) }
-    #expect(error.details.word == .addressHeld)
+    #expect(error.details.reason == .addressHeld)
   }
 
   @Test mutating func `TCP and UDP ports do not conflict`() throws {

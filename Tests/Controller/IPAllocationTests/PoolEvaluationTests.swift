@@ -1,8 +1,9 @@
-import IPAllocation
 import NetworkAddresses
 import Testing
 
-/// A set of pools and their expected verdicts for a Service in the namespace `ns`.
+@testable import IPAllocation
+
+/// A set of pools and their expected outcomes for a Service in the namespace `ns`.
 struct EvaluationCase: CustomTestStringConvertible {
   var testDescription: String
   var pools: [Pool]
@@ -51,10 +52,10 @@ struct EvaluationCase: CustomTestStringConvertible {
   ]
 
   @Test(arguments: cases)
-  func `Reports a verdict for each pool`(situation: EvaluationCase) {
+  func `Reports an outcome for each pool`(testCase: EvaluationCase) {
     var allocator = Allocator()
-    _ = allocator.setPools(situation.pools)
-    #expect(allocator.evaluatePools(for: request("new", situation.families)) == situation.expected)
+    _ = allocator.setPools(testCase.pools)
+    #expect(allocator.evaluatePools(for: request("new", testCase.families)) == testCase.expected)
   }
 
   @Test func `Reports why a pool has no address left`() throws {

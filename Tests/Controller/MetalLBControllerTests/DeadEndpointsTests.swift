@@ -30,7 +30,7 @@ import Testing
   struct Row: CustomTestStringConvertible {
     var slices: [EndpointSlice]
     var suspected: Set<String> = ["w1"]
-    var leaving: [String]
+    var removable: [String]
     var keptCount = 0
     var testDescription: String
   }
@@ -38,42 +38,42 @@ import Testing
   /// The node `w1` is dead.
   static let rows: [Row] = [
     .init(
-      slices: [slice("web", "a@w1", "b@w2", "c@w1")], leaving: ["a", "c"],
-      testDescription: "Pods of the dead node leave, the others stay"),
+      slices: [slice("web", "a@w1", "b@w2", "c@w1")], removable: ["a", "c"],
+      testDescription: "only the Pods on the dead node are removed"),
     .init(
-      slices: [slice("web", "a@w1")], leaving: [], keptCount: 1,
+      slices: [slice("web", "a@w1")], removable: [], keptCount: 1,
       testDescription: "the last ready Pod stays"),
     .init(
-      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], leaving: [], keptCount: 2,
-      testDescription: "a Pod that is not ready is no replacement"),
+      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], removable: [], keptCount: 2,
+      testDescription: "a Pod that is not ready is not a replacement"),
     .init(
-      slices: [slice("web", "a@w1", "b@w3")], suspected: ["w1", "w3"], leaving: [], keptCount: 1,
-      testDescription: "a Pod on a node that somebody misses is no replacement"),
+      slices: [slice("web", "a@w1", "b@w3")], suspected: ["w1", "w3"], removable: [], keptCount: 1,
+      testDescription: "a Pod on a suspected node is not a replacement"),
     .init(
-      slices: [slice("web", "a@w1", "b@w2"), slice("web-primary", "a@w1")], leaving: [],
-      keptCount: 1, testDescription: "a Pod stays that one of its Services needs"),
+      slices: [slice("web", "a@w1", "b@w2"), slice("web-primary", "a@w1")], removable: [],
+      keptCount: 1, testDescription: "a Pod is kept if one of its Services needs it"),
     .init(
       slices: [
         slice("web", "a@w1", "b@w2"), slice("web", "a@w1", family: "IPv6"),
-      ], leaving: [], keptCount: 1,
+      ], removable: [], keptCount: 1,
       testDescription: "a Service needs an endpoint of each address family"),
     .init(
-      slices: [slice("web", "!a@w1", "b@w2")], leaving: [],
+      slices: [slice("web", "!a@w1", "b@w2")], removable: [],
       testDescription: "a Pod that is not ready is left alone"),
     .init(
-      slices: [slice(nil, "a@w1", "b@w2")], leaving: [],
+      slices: [slice(nil, "a@w1", "b@w2")], removable: [],
       testDescription: "endpoints without a Service do not count"),
     .init(
-      slices: [slice("web", "@w1", "b@w2")], leaving: [],
-      testDescription: "an endpoint that is no Pod has no status"),
+      slices: [slice("web", "@w1", "b@w2")], removable: [],
+      testDescription: "an endpoint that is not a Pod is ignored"),
     .init(
-      slices: [slice("web", "a@w1", "@")], leaving: ["a"],
+      slices: [slice("web", "a@w1", "@")], removable: ["a"],
       testDescription: "a host outside the cluster is a replacement"),
   ]
 
   @Test(arguments: rows) func `Only Pods that no Service depends on are removed`(row: Row) {
     let endpoints = DeadEndpoints(row.slices, dead: ["w1"], suspected: row.suspected)
-    #expect(endpoints.removable.map(\.pod.name) == row.leaving)
+    #expect(endpoints.removable.map(\.pod.name) == row.removable)
     #expect(endpoints.keptCount == row.keptCount)
   }
 

@@ -2,11 +2,11 @@ import Foundation
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
-import MetalLBAPI
 import Synchronization
 import Testing
 
 @testable import MetalLBController
+@testable import MetalLBAPI
 
 /// A fake endpoint that records calls and returns the scripted responses in order, then accepts all further calls.
 private final class RecordingEndpoint: FloatingIPClient {

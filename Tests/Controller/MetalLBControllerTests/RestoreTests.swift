@@ -2,8 +2,9 @@ import ClusterConfiguration
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
-import MetalLBAPI
 import Testing
+
+@testable import MetalLBAPI
 
 /// Tests that Services keep their addresses when backup and GitOps tools delete and recreate objects.
 @Suite(.timeLimit(.minutes(5)))

@@ -216,7 +216,7 @@ struct ServiceConvergenceLifecycleTests {
     let (decision, served) = convergence.settle(service("middle", created: 2))
     #expect(served.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons == [.ipAllocated])
-    #expect(convergence.pendingCount == 2)
+    #expect(convergence.pendingRequests.count == 2)
   }
 
   @Test func `Moving a Service to another pool frees its address for a waiting Service`() {
@@ -276,12 +276,12 @@ struct ServiceConvergenceLifecycleTests {
       first.last?.events.map(\.message) == [
         "Failed to allocate IP for \"default/s9999\": \(conflict)"
       ])
-    #expect(convergence.pendingCount == 9999)
+    #expect(convergence.pendingRequests.count == 9999)
     // An unchanged failure is reported only once.
     #expect(services.dropFirst().allSatisfy { convergence.settle($0).decision.events.isEmpty })
     convergence.forget(ServiceKey(namespace: "default", name: "s0"))
     #expect(convergence.retryPending() == [ServiceKey(namespace: "default", name: "s1")])
-    #expect(convergence.pendingCount == 9998)
+    #expect(convergence.pendingRequests.count == 9998)
   }
 
   @Test func `A Service stops waiting when it is deleted or changes its type`() {
@@ -289,10 +289,10 @@ struct ServiceConvergenceLifecycleTests {
     _ = convergence.settle(service("holder"))
     _ = convergence.settle(service("a"))
     _ = convergence.settle(service("b"))
-    #expect(convergence.pendingCount == 2)
+    #expect(convergence.pendingRequests.count == 2)
     convergence.forget(key("a"))
     _ = convergence.settle(service("b") { $0.spec?.type = "NodePort" })
-    #expect(convergence.pendingCount == 0)
+    #expect(convergence.pendingRequests.count == 0)
     convergence.forget(key("holder"))
     #expect(!convergence.shouldRetryPending)
   }

@@ -1,11 +1,11 @@
 import ClusterConfiguration
-import IPAllocation
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 import Testing
 
 @testable import ServiceAssignment
+@testable import IPAllocation
 
 /// Tests the steps of a single pass, in order.
 struct ServiceConvergenceTests {

@@ -1,10 +1,11 @@
 import ClusterConfiguration
 import IPAllocation
 import KubernetesAPI
-import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
 import Testing
+
+@testable import MetalLBAPI
 
 private let gold = pool("gold", ["203.0.113.1-203.0.113.4"])
 private let silver = pool("silver", ["198.51.100.1-198.51.100.4"])

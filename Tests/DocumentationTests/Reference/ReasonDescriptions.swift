@@ -258,7 +258,7 @@ enum ReasonDescriptions {
       "The node selectors of a resource match no node."
     case .poolNotAdvertised:
       "No L2Advertisement or BGPAdvertisement selects the pool. Unless an AddressPool or the ConfigMap also defines the pool, its addresses are assigned but not announced."
-    case .saidTwice:
+    case .duplicateDefinition:
       "The ConfigMap or an AddressPool repeats the definition of another resource. MetalLB treats the two as one."
     case .suspiciousAddresses:
       "A pool contains addresses that clients are unlikely to reach, or a CIDR block that is written with a host address."

@@ -1,8 +1,9 @@
 import GoldenFiles
 import KubernetesAPI
-import MetalLBAPI
 import OperatorRendering
 import Testing
+
+@testable import MetalLBAPI
 
 @Suite struct MetalLBValidationTests {
   /// Returns the paths of the invalid fields.

@@ -1,8 +1,9 @@
 import Foundation
 import KubernetesAPI
-import MetalLBAPI
 import OperatorRendering
 import Testing
+
+@testable import MetalLBAPI
 
 /// Every feature that makes a connection is allowed by the network policy of its Pod.
 @Suite struct NetworkPolicyTests {

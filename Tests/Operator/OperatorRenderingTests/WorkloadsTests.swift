@@ -1,9 +1,10 @@
 import KubernetesAPI
 import KubernetesYAML
-import MetalLBAPI
 import OperatorRendering
 import GoldenFiles
 import Testing
+
+@testable import MetalLBAPI
 
 @Suite struct WorkloadsTests {
   static func environment() throws -> OperatorEnvironment {

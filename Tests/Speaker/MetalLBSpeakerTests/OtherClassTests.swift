@@ -1,11 +1,11 @@
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
-import MetalLBAPI
 import NetworkAddresses
 import Testing
 
 @testable import MetalLBSpeaker
+@testable import MetalLBAPI
 
 /// Tests of `announceForClasses`.
 @Suite(.timeLimit(.minutes(2))) struct OtherClassTests {

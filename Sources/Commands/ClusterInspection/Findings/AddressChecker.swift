@@ -104,7 +104,7 @@ package struct AddressChecker: Sendable {
     // The address may be one that the Service is about to lose or to change.
     if case .failed(let failure) = decision.outcome {
       return Check(
-        .address, .warning, FindingReason(failure.details.word),
+        .address, .warning, FindingReason(failure.details.reason),
         "\(list) from pool \(pool.name); \(failure)",
         advice: advice(for: failure, commands))
     }
@@ -144,7 +144,7 @@ package struct AddressChecker: Sendable {
 
   /// Each pool with a one-word verdict for the Service.
   var poolVerdicts: [(name: String, verdict: String)] {
-    evaluations.map { ($0.pool, $0.rejection?.details.word ?? "offers") }
+    evaluations.map { ($0.pool, $0.rejection?.details.reason ?? "offers") }
   }
 
   // MARK: Services without an address
@@ -191,7 +191,7 @@ package struct AddressChecker: Sendable {
         return noMatchingPoolCheck(commands, headline)
       }
       return Check(
-        .address, .failed, FindingReason(failure.details.word), "\(failure)",
+        .address, .failed, FindingReason(failure.details.reason), "\(failure)",
         advice: advice(for: failure, commands),
         headline: headline)
     }
@@ -301,6 +301,6 @@ extension CommandBuilder {
 extension PoolEvaluation {
   /// The detail line for a pool that cannot offer the Service an address.
   fileprivate var rejectionDetail: Check.Detail? {
-    rejection.map { Check.Detail(pool, $0.details.sentence) }
+    rejection.map { Check.Detail(pool, $0.details.message) }
   }
 }

@@ -54,7 +54,9 @@ struct ProblemDetector {
     let isComplete = cluster.canRead(
       IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource, BGPPeer.resource)
     for warning in cluster.assessment.warnings
-    where warning.reason != .saidTwice && (isComplete || warning.reason == .noNodeSelected) {
+    where warning.reason != .duplicateDefinition
+      && (isComplete || warning.reason == .noNodeSelected)
+    {
       let reference = warning.object.reference
       let name = "\(reference.kind ?? "") \(reference.name ?? "")"
       problems.append(
@@ -424,6 +426,6 @@ extension NamespacedName {
 extension ServiceDecision.Failure {
   /// Whether the pools that serve the Service have no free address.
   fileprivate var isPoolExhaustion: Bool {
-    [.poolsFull, .addressHeld].contains(details.word)
+    [.poolsFull, .addressHeld].contains(details.reason)
   }
 }

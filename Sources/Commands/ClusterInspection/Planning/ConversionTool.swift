@@ -74,7 +74,8 @@ extension ConversionInput {
     guard errors.isEmpty else {
       throw .invalid(errors.map { "\($0.object): \($0.error)" })
     }
-    let duplicates = assessment.warnings.filter { $0.reason == .saidTwice }.map(\.object.reference)
+    let duplicates = assessment.warnings.filter { $0.reason == .duplicateDefinition }
+      .map(\.object.reference)
     let needed = Set(assessment.configuration.peers.compactMap(\.source.entry))
     var rest = document
     rest.peers.removeAll { !needed.contains("peers[\($0.index)]") }

@@ -16,14 +16,15 @@ extension ConfiguredBFDProfile {
     echoMode = spec.echoMode ?? false
     passiveMode = spec.passiveMode ?? false
     minimumTTL = spec.minimumTtl
-    try Self.check(receiveInterval, 10...60_000, field: "spec.receiveInterval")
-    try Self.check(transmitInterval, 10...60_000, field: "spec.transmitInterval")
-    try Self.check(detectMultiplier, 2...255, field: "spec.detectMultiplier")
-    try Self.check(echoInterval, 10...60_000, field: "spec.echoInterval")
-    try Self.check(minimumTTL, 1...254, field: "spec.minimumTtl")
+    try checkRange(receiveInterval, 10...60_000, .invalidBFDProfile, field: "spec.receiveInterval")
+    try checkRange(
+      transmitInterval, 10...60_000, .invalidBFDProfile, field: "spec.transmitInterval")
+    try checkRange(detectMultiplier, 2...255, .invalidBFDProfile, field: "spec.detectMultiplier")
+    try checkRange(echoInterval, 10...60_000, .invalidBFDProfile, field: "spec.echoInterval")
+    try checkRange(minimumTTL, 1...254, .invalidBFDProfile, field: "spec.minimumTtl")
   }
 
-  /// An entry of the ConfigMap.
+  /// Validates an entry of the legacy ConfigMap.
   init(
     _ profile: BFDProfileEntry, source: ConfigurationObject
   ) throws(FieldError) {
@@ -33,14 +34,5 @@ extension ConfiguredBFDProfile {
       throw FieldError(error.reason, field: error.field.legacyKeyPath, error.message)
     }
     self.source = source
-  }
-
-  private static func check(
-    _ value: UInt32?, _ range: ClosedRange<UInt32>, field: String
-  ) throws(FieldError) {
-    guard let value, !range.contains(value) else { return }
-    throw FieldError(
-      .invalidBFDProfile, field: field,
-      "\(value) is out of range: must be between \(range.lowerBound) and \(range.upperBound)")
   }
 }

@@ -16,13 +16,13 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     let lengths = (spec.aggregationLength ?? 32, spec.aggregationLengthV6 ?? 128)
     try AggregationLength.check(lengths.0, .ipv4, field: "spec.aggregationLength")
     try AggregationLength.check(lengths.1, .ipv6, field: "spec.aggregationLengthV6")
-    try Self.checkUnique(spec.communities ?? [], "community", field: "spec.communities")
+    try checkUnique(spec.communities, "community", .duplicateEntry, field: "spec.communities")
     let resolved = try Self.resolve(
       spec.communities ?? [], among: communities, field: "spec.communities")
     selection = try PoolSelection(
       names: spec.ipAddressPools ?? [], selectors: spec.ipAddressPoolSelectors ?? [])
     try SelectorValidation.check(spec.nodeSelectors, field: "spec.nodeSelectors")
-    try Self.checkUnique(spec.peers ?? [], "peer", field: "spec.peers")
+    try checkUnique(spec.peers, "peer", .duplicateEntry, field: "spec.peers")
     try SelectorValidation.check(spec.serviceSelectors, field: "spec.serviceSelectors")
     guard (spec.serviceSelectors ?? []).isEmpty || lengths == (32, 128) else {
       throw FieldError(
@@ -63,17 +63,6 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     }
     return communities
   }
-
-  fileprivate static func checkUnique(
-    _ items: [String], _ what: String, field: String
-  ) throws(FieldError) {
-    var seen: Set<String> = []
-    for (index, item) in items.enumerated() where !seen.insert(item).inserted {
-      throw FieldError(
-        .duplicateEntry, field: "\(field)[\(index)]",
-        "duplicate definition of \(what) \"\(item)\": remove the duplicate")
-    }
-  }
 }
 
 extension ConfiguredBGPAdvertisement {
@@ -83,14 +72,9 @@ extension ConfiguredBGPAdvertisement {
     _ extensions: BGPAdvertisement.Extensions
   ) throws(FieldError) {
     let field = "spec.extensions"
-    if let count = extensions.asPathPrepend {
-      guard 1...10 ~= count else {
-        throw FieldError(
-          .invalidExtension, field: "\(field).asPathPrepend",
-          "\(count) is out of range: must be between 1 and 10")
-      }
-      attributes.asPathPrepend = Int(count)
-    }
+    try checkRange(
+      extensions.asPathPrepend, 1...10, .invalidExtension, field: "\(field).asPathPrepend")
+    attributes.asPathPrepend = Int(extensions.asPathPrepend ?? 0)
     attributes.med = extensions.med
     // The schema allows no other values, and values added by a newer version are ignored.
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)
@@ -119,7 +103,7 @@ extension ConfiguredBGPAdvertisement {
   private static func resolve(
     _ texts: [String], field: String
   ) throws(FieldError) -> [BGPExtendedCommunity] {
-    try ParsedBGPAdvertisement.checkUnique(texts, "community", field: field)
+    try checkUnique(texts, "community", .duplicateEntry, field: field)
     var communities: Set<BGPExtendedCommunity> = []
     for (index, text) in texts.enumerated() {
       do {
@@ -134,19 +118,14 @@ extension ConfiguredBGPAdvertisement {
 }
 
 /// The pools that an advertisement selects.
-package struct PoolSelection: Sendable, Hashable {
-  /// As written.
+struct PoolSelection: Sendable, Hashable {
+  /// The pool names, in the order written.
   var names: [String]
   var selectors: [LabelSelector]
 
-  /// - Throws: for a duplicate name or selector, and for a malformed selector.
+  /// - Throws: An error for a duplicate name or selector, and for a malformed selector.
   init(names: [String], selectors: [LabelSelector]) throws(FieldError) {
-    var seen: Set<String> = []
-    for (index, name) in names.enumerated() where !seen.insert(name).inserted {
-      throw FieldError(
-        .duplicatePool, field: "spec.ipAddressPools[\(index)]",
-        "duplicate definition of pool \"\(name)\": remove the duplicate")
-    }
+    try checkUnique(names, "pool", .duplicatePool, field: "spec.ipAddressPools")
     try SelectorValidation.check(selectors, field: "spec.ipAddressPoolSelectors")
     self.names = names
     self.selectors = selectors

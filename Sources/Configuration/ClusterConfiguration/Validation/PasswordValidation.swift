@@ -35,7 +35,7 @@ extension BGPPassword {
 }
 
 extension String {
-  /// Whether the kernel accepts it as the name of an interface.
+  /// Whether the kernel accepts the string as an interface name.
   var isInterfaceName: Bool {
     !isEmpty && utf8.count < 16 && utf8.allSatisfy(\.isNonSpacePrintable)
       && !contains { $0 == "/" || $0 == ":" } && self != "." && self != ".."
@@ -43,6 +43,6 @@ extension String {
 }
 
 extension UInt8 {
-  /// Neither a space nor a control character.
+  /// Whether the byte is neither a space nor a control character.
   fileprivate var isNonSpacePrintable: Bool { self > 0x20 && self != 0x7F }
 }

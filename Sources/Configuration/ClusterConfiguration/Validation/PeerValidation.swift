@@ -33,7 +33,6 @@ extension ConfiguredPeer {
     endpoint = try Self.endpoint(of: spec)
     vrf = spec.vrf ?? ""
     port = spec.peerPort.flatMap { $0 == 0 ? nil : $0 } ?? 179
-    routerID = nil
     if let text = spec.routerID, !text.isEmpty {
       guard case .v4(let id)? = IPAddress(text) else {
         throw FieldError(
@@ -42,7 +41,6 @@ extension ConfiguredPeer {
       }
       routerID = id
     }
-    sourceAddress = nil
     if let text = spec.sourceAddress, !text.isEmpty {
       guard let address = IPAddress(text) else {
         throw FieldError(
@@ -58,7 +56,6 @@ extension ConfiguredPeer {
     if password == nil, references.secrets != nil {
       (emptyPasswordSecret, passwordSecret) = (passwordSecret, nil)
     }
-    bfdProfile = nil
     if let name = spec.bfdProfile, !name.isEmpty {
       guard let profile = references.profiles[name] else {
         throw FieldError(
@@ -75,13 +72,12 @@ extension ConfiguredPeer {
     try checkNames()
   }
 
-  /// An entry of the ConfigMap, which has default timers.
+  /// Validates an entry of the legacy ConfigMap, using the legacy default timers.
   init(
     _ peer: LegacyPeer, name: String, source: ConfigurationObject, _ references: References
   ) throws(FieldError) {
     do {
-      try self.init(
-        BGPPeer(metadata: ObjectMeta(name: name), spec: BGPPeer.Spec(peer)), references)
+      try self.init(peer.bgpPeer(name: name, namespace: ""), references)
     } catch {
       throw FieldError(error.reason, field: error.field.legacyKeyPath, error.message)
     }
@@ -161,10 +157,7 @@ extension ConfiguredPeer {
   private static func ttlSecurityHops(of spec: BGPPeer.Spec) throws(FieldError) -> Int? {
     guard let hops = spec.extensions?.ttlSecurityHops else { return nil }
     let field = "spec.extensions.ttlSecurityHops"
-    guard 1...254 ~= hops else {
-      throw FieldError(
-        .invalidExtension, field: field, "\(hops) is out of range: must be between 1 and 254")
-    }
+    try checkRange(hops, 1...254, .invalidExtension, field: field)
     guard hops > 1 || spec.ebgpMultiHop != true else {
       throw FieldError(
         .invalidExtension, field: field,
@@ -248,7 +241,7 @@ extension ConfiguredPeer.Timers {
     return duration
   }
 
-  /// Truncated to whole seconds.
+  /// Parses a duration and truncates it to whole seconds.
   private static func seconds(
     _ text: String?, field: String
   ) throws(FieldError) -> Duration? {
@@ -258,12 +251,5 @@ extension ConfiguredPeer.Timers {
         .invalidTimer, field: field, "\"\(text)\" is not a valid duration: use a value such as 90s")
     }
     return .seconds(duration.components.seconds)
-  }
-}
-
-extension BGPPeer.Spec {
-  /// Converts a ConfigMap entry to a BGPPeer spec with the legacy default timers.
-  fileprivate init(_ peer: LegacyPeer) {
-    self = peer.bgpPeer(name: "", namespace: "").spec
   }
 }

@@ -80,14 +80,8 @@ package struct ParsedPool: Sendable, Hashable {
     _ allocation: IPAddressPool.ServiceAllocation
   ) throws(FieldError) {
     let field = "spec.serviceAllocation"
-    var namespaces: Set<String> = []
-    for (index, namespace) in (allocation.namespaces ?? []).enumerated() {
-      guard namespaces.insert(namespace).inserted else {
-        throw FieldError(
-          .duplicateNamespace, field: "\(field).namespaces[\(index)]",
-          "duplicate definition of namespace \"\(namespace)\": remove the duplicate")
-      }
-    }
+    try checkUnique(
+      allocation.namespaces, "namespace", .duplicateNamespace, field: "\(field).namespaces")
     try SelectorValidation.check(
       allocation.namespaceSelectors, field: "\(field).namespaceSelectors")
     try SelectorValidation.check(allocation.serviceSelectors, field: "\(field).serviceSelectors")

@@ -17,7 +17,7 @@ import Timekeeping
 ///  ServiceL2Status: the owner ──┐
 ///  L2Advertisement: the hook ───┼─▶ FloatingIPStep ─▶ record the call ─▶ call ─▶ record the result ─────┐
 ///  its status: the last call ───┘        ▲                                                             │
-///                                        └────── another owner, or not accepted: again after a while ◀─┘
+///                                        └────── retry if the owner changes or the call fails ◀────────┘
 /// ```
 ///
 /// Only the leader runs this reconciler. The queue hands each address to one worker at a time, so at most one call per
@@ -128,11 +128,8 @@ final class FloatingIPReconciler: Reconciler {
           $0.floatingIPHook != nil && $0.selectsService(labels: labels)
         }
         guard let advertisement, let hook = advertisement.floatingIPHook else { continue }
-        let reference = advertisement.source.reference
         found[address] = Assignment(
-          service: name,
-          advertisement: NamespacedName(
-            namespace: reference.namespace ?? "", name: reference.name ?? ""), hook: hook)
+          service: name, advertisement: advertisement.source.reference.namespacedName, hook: hook)
       }
       let old = state.addresses[name] ?? []
       for address in old where found[address] == nil && state.assignments[address]?.service == name
@@ -164,7 +161,8 @@ final class FloatingIPReconciler: Reconciler {
     try await write(entry, address, assignment)
     let response = await hookClient.call(
       FloatingIPRequest(
-        address: text, node: entry.node, providerID: providerID(of: entry.node),
+        address: text, node: entry.node,
+        providerID: informers.nodes.store[NamespacedName(name: entry.node)]?.spec?.providerID,
         previousNode: entry.previousNode, number: entry.number),
       try await target(assignment.hook))
     metrics.countFloatingIPCall(response)
@@ -181,10 +179,6 @@ final class FloatingIPReconciler: Reconciler {
       return state.failureCounts[address, default: 1]
     }
     return .requeue(after: min(Self.maximumRetryDelay, .seconds(1 << min(failures - 1, 6))))
-  }
-
-  private func providerID(of node: String) -> String? {
-    informers.nodes.store[NamespacedName(namespace: "", name: node)]?.spec?.providerID
   }
 
   private func target(_ hook: L2Advertisement.FloatingIPHook) async throws -> FloatingIPTarget {

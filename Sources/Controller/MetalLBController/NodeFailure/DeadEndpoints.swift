@@ -113,9 +113,3 @@ extension EndpointSlice {
 extension EndpointSlice.Endpoint {
   fileprivate var pod: ObjectReference? { targetRef?.kind == "Pod" ? targetRef : nil }
 }
-
-extension ObjectReference {
-  fileprivate var namespacedName: NamespacedName {
-    NamespacedName(namespace: namespace ?? "", name: name ?? "")
-  }
-}

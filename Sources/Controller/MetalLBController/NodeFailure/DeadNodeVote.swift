@@ -1,7 +1,7 @@
 /// Determines which nodes are dead from the reports of all speakers.
 ///
 /// ```
-///  reports ─▶ claims, with the time of their arrival ─▶ more than half of all speakers? ─(agreementTime)─▶ dead
+///  reports ─▶ claims, with the time of their arrival ─▶ more than half of all speakers? ─(confirmationDelay)─▶ dead
 ///                                                    └▶ more than a third of all nodes? ─▶ exempt
 /// ```
 ///

@@ -98,7 +98,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   }
 
   private func decide() -> (
-    before: DeadNodeVote.Decision, now: DeadNodeVote.Decision, leaving: [DeadEndpoints.Endpoint]
+    before: DeadNodeVote.Decision, now: DeadNodeVote.Decision, removable: [DeadEndpoints.Endpoint]
   ) {
     let (reports, now) = (reports, time.now)
     return state.withLock { state in

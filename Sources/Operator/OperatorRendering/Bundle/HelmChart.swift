@@ -101,7 +101,7 @@ package enum HelmChart {
     var known = JSONObject()
     for value in DocumentedValue.all {
       known[value.path] =
-        value.ignored.map { ["default": $0.standard, "reason": .string($0.reason)] }
+        value.ignored.map { ["default": $0.defaultValue, "reason": .string($0.reason)] }
         ?? .object([:])
     }
     // A group can also have members from upstream's chart, so list its own members individually.

@@ -42,7 +42,7 @@ extension Allocator {
     return Placement(slots).flatMap { satisfies($0, request) ? $0 : nil }
   }
 
-  /// Returns the place of an address if the Service could get it without requesting it, disregarding retentions and
+  /// Returns the slot of an address if the Service could get it without requesting it, disregarding retentions and
   /// external uses.
   func selectableSlot(of address: IPAddress, for request: ServiceRequest) -> PoolSlot? {
     guard request.families.families.contains(address.family), !reserved.contains(address),
@@ -70,7 +70,7 @@ extension Allocator {
       placement(for: request, in: pool, choice)
     }
     if let found { return found }
-    // Throw the error that explains why the full demand cannot be met.
+    // Throw the error that explains why the full requirement cannot be met.
     return try firstPlacement(for: request, in: pool, request.families.preferredChoice)
   }
 
@@ -128,16 +128,16 @@ extension Allocator {
   private func unpinnedPlacement(
     _ request: ServiceRequest, _ choice: FamilyChoice
   ) -> Placement? {
-    let open = table.firstAvailableUnpinnedPool(choice)
+    let available = table.firstAvailableUnpinnedPool(choice)
     if let sharing = request.sharing {
-      let limit = open ?? table.unpinnedPools.upperBound
+      let limit = available ?? table.unpinnedPools.upperBound
       let shared = Set(choice.families.flatMap { holders.pools(sharedBy: sharing, $0) })
         .filter { table.unpinnedPools.contains($0) && $0 < limit }
       for pool in shared.sorted() {
         if let found = placement(for: request, in: pool, choice) { return found }
       }
     }
-    return open.flatMap { placement(for: request, in: $0, choice) }
+    return available.flatMap { placement(for: request, in: $0, choice) }
   }
 
   /// Returns a pool's most preferred free or shareable addresses for the chosen families.

@@ -2,7 +2,7 @@ import Testing
 
 @testable import KubernetesAPI
 
-struct DurationGoTextTests {
+struct GoDurationTests {
   @Test(
     arguments: [
       ("0", .zero, "0s"), ("0s", .zero, "0s"), ("90s", .seconds(90), "1m30s"),

@@ -4,7 +4,7 @@ import Testing
 
 @testable import LegacyConfiguration
 
-struct LegacyDocumentTextTests {
+struct LegacyDocumentYAMLTests {
   @Test func `Keys are written in order, and lists are not indented below their key`() throws {
     var peer = LegacyPeer(myASN: 64512, peerASN: 64513, peerAddress: "10.9.0.1")
     peer.sourceAddress = "10.9.0.2"

@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// Factories for common kinds of rows.
+/// Factories for common kinds of rules.
 extension ChartValueRule {
   /// A string value that sets an environment variable of the operator.
   static func environmentVariable(_ path: String, _ name: String) -> ChartValueRule {
@@ -36,36 +36,40 @@ extension ChartValueRule {
       })
   }
 
+  /// A string value that has no effect if it is empty.
+  static func string(
+    _ path: String, _ apply: @escaping @Sendable (inout ChartValuesBuilder, String) -> Void
+  ) -> ChartValueRule {
+    .init(
+      path,
+      .read { builder, value, _ throws(ChartValueError) in
+        let text = try value.requireString()
+        if !text.isEmpty { apply(&builder, text) }
+      })
+  }
+
   static func flag(
-    _ path: String, _ field: any WritableKeyPath<ChartValuesBuilder, Bool> & Sendable
+    _ path: String, _ apply: @escaping @Sendable (inout ChartValuesBuilder, Bool) -> Void
   ) -> ChartValueRule {
     .init(
       path,
       .read { builder, value, _ throws(ChartValueError) in
-        builder[keyPath: field] = try value.requireBool()
+        apply(&builder, try value.requireBool())
       })
   }
 
-  static func nodeSelector(
-    _ path: String, _ field: any WritableKeyPath<MetalLB.Spec, [String: String]?> & Sendable
+  /// A value that is decoded into a field of the MetalLB spec.
+  ///
+  /// - Parameter expected: The description of a valid value, for the error message.
+  static func specField<Value: Decodable & Sendable>(
+    _ path: String, _ field: any WritableKeyPath<MetalLB.Spec, Value?> & Sendable,
+    _ expected: String
   ) -> ChartValueRule {
     .init(
       path,
       .read { builder, value, _ throws(ChartValueError) in
         guard !value.isEmptyValue else { return }
-        builder.spec[keyPath: field] = try value.require(
-          [String: String].self, "a map of labels with string values")
-      })
-  }
-
-  static func tolerations(
-    _ path: String, _ field: any WritableKeyPath<MetalLB.Spec, [Toleration]?> & Sendable
-  ) -> ChartValueRule {
-    .init(
-      path,
-      .read { builder, value, _ throws(ChartValueError) in
-        guard !value.isEmptyValue else { return }
-        builder.spec[keyPath: field] = try value.require([Toleration].self, "a list of tolerations")
+        builder.spec[keyPath: field] = try value.require(Value.self, expected)
       })
   }
 

@@ -5,7 +5,7 @@ import KubernetesYAML
 
 extension LegacyDocument {
   /// The document that the operator renders from `AddressPool` objects: pools only, sorted by name.
-  /// - Throws: for the first object, by name, that a document cannot express.
+  /// - Throws: An error for the first object, in name order, that a document cannot express.
   package static func addressPools(
     _ objects: some Sequence<AddressPool>
   ) throws(LegacyProblem) -> LegacyDocument {
@@ -34,7 +34,7 @@ extension LegacyDocument {
   }
 }
 
-/// Collects the members of one mapping, without absent ones.
+/// Builds a YAML mapping and omits unset values.
 private struct MappingBuilder {
   var object = JSONObject()
 

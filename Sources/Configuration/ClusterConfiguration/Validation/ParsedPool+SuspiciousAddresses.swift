@@ -1,6 +1,6 @@
 import NetworkAddresses
 
-/// Allowed addresses of a pool that are most likely a mistake.
+/// Detects addresses in a pool that are valid but most likely a mistake.
 extension ParsedPool {
   /// A message for each suspicious entry, with the entry's index in the address list.
   package var suspiciousAddresses: [(index: Int, message: String)] {
