@@ -16,7 +16,7 @@ struct ChartTests {
   @Test(.needsExclusiveCluster)
   func `Helm installs, upgrades and uninstalls the chart, and pools are kept`() async throws {
     let python = try #require(python)
-    let program = try MetalLBBinary.path()
+    let binary = try MetalLBBinary.path()
     try await withTestCluster(isExclusive: true) { cluster in
       let kubeconfig = FileManager.default.temporaryDirectory.appending(
         path: cluster.uniqueName("chart"))
@@ -27,7 +27,7 @@ struct ChartTests {
         .name("env"),
         arguments: [
           python, files.appending(path: "Tests/EndToEndTests/chart.py").path, kubeconfig.path,
-          program, files.appending(path: "bundle/chart").path,
+          binary, files.appending(path: "bundle/chart").path,
         ], output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
       #expect(run.terminationStatus.isSuccess, "\(run.standardOutput)\(run.standardError)")
     }

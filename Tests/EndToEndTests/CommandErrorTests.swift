@@ -9,7 +9,7 @@ import Testing
     var arguments: [String]
     var text = ""
     /// The values that the error message must contain.
-    var facts: [String]
+    var expectedTexts: [String]
     var testDescription: String { name }
   }
 
@@ -25,41 +25,41 @@ import Testing
   static let errorCases = [
     ErrorCase(
       name: "plan without the file", arguments: ["plan", "-f", "/nonexistent"],
-      facts: ["/nonexistent", "no such file"]),
+      expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
       name: "convert without the file", arguments: ["convert", "-f", "/nonexistent"],
-      facts: ["/nonexistent", "no such file"]),
+      expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
-      name: "convert of a folder", arguments: ["convert", "-f", "/proc"], facts: ["/proc"]),
+      name: "convert of a directory", arguments: ["convert", "-f", "/proc"], expectedTexts: ["/proc"]),
     ErrorCase(
       name: "render without the values",
       arguments: ["render", "install", "--values", "/nonexistent"],
-      facts: ["/nonexistent", "no such file"]),
+      expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
       name: "render of another MetalLB", arguments: ["render", "workloads", "-f", "FILE"],
       text: """
         {apiVersion: metallb.io/v1beta1, kind: MetalLB, metadata: {name: metallb}, spec: {logLevel: 5}}
-        """, facts: ["spec.logLevel"]),
+        """, expectedTexts: ["spec.logLevel"]),
     ErrorCase(
       name: "plan of a field of another type", arguments: ["plan", "-f", "FILE"],
       text: """
         {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: gold}, spec: {addresses: 10.0.0.0/24}}
-        """, facts: ["gold", "spec.addresses"]),
+        """, expectedTexts: ["gold", "spec.addresses"]),
     ErrorCase(
       name: "convert of broken YAML", arguments: ["convert", "-f", "FILE"],
-      text: "kind: ConfigMap\n\tdata: {", facts: ["line 2"]),
+      text: "kind: ConfigMap\n\tdata: {", expectedTexts: ["line 2"]),
     ErrorCase(
       name: "a cluster that does not answer",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
-      text: kubeconfig, facts: ["127.0.0.1", "refused"]),
+      text: kubeconfig, expectedTexts: ["127.0.0.1", "refused"]),
     ErrorCase(
       name: "a kubeconfig of another kind",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
-      text: "{kind: Config, clusters: 5}", facts: ["clusters"]),
+      text: "{kind: Config, clusters: 5}", expectedTexts: ["clusters"]),
     ErrorCase(
       name: "a controller without its kubeconfig",
       arguments: ["controller", "--kubeconfig", "/nonexistent"],
-      facts: ["/nonexistent", "no such file"]),
+      expectedTexts: ["/nonexistent", "no such file"]),
   ]
 
   @Test(arguments: errorCases) func `The error message is readable`(mistake: ErrorCase) async throws
@@ -71,12 +71,12 @@ import Testing
     let outcome = try await MetalLBBinary.run(
       mistake.arguments.map { $0 == "FILE" ? file.path : $0 })
     #expect(!outcome.isSuccess)
-    let said = outcome.error + outcome.output
-    for fact in mistake.facts {
-      #expect(said.lowercased().contains(fact.lowercased()), "\(said)")
+    let message = outcome.error + outcome.output
+    for expected in mistake.expectedTexts {
+      #expect(message.lowercased().contains(expected.lowercased()), "\(message)")
     }
     // `DecodingError.typeMismatch`, `KubernetesError(…)`, `NSCocoaErrorDomain`, `Optional("…")`, `CodingKeys(…)`.
     let value = #/[A-Za-z]+Error\b|Domain=|Optional\(|CodingKey|\(code: |Swift\.|[a-z]+\([a-z]+: /#
-    #expect(said.firstMatch(of: value) == nil, "\(said)")
+    #expect(message.firstMatch(of: value) == nil, "\(message)")
   }
 }

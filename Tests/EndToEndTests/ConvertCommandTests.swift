@@ -12,10 +12,10 @@ struct ConvertCommandTests {
   }
 
   private func run(
-    _ program: URL, _ arguments: [String]
+    _ binary: URL, _ arguments: [String]
   ) async throws -> (isSuccess: Bool, output: String, errors: String) {
     let result = try await Subprocess.run(
-      .name("env"), arguments: Arguments([program.path] + arguments),
+      .name("env"), arguments: Arguments([binary.path] + arguments),
       output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
     return (
       result.terminationStatus.isSuccess, result.standardOutput, result.standardError

@@ -17,11 +17,11 @@ import Testing
     let end = try await RunningProcess.run([
       "frr-reload", "--directory", directory.path, "--sockets", directory.path, "--tool",
       "/bin/true",
-    ]) { program in
-      try await program.waitForLine("waiting for SIGHUP")
+    ]) { process in
+      try await process.waitForLine("waiting for SIGHUP")
       let pid = try #require(Int32(try String(contentsOfFile: pidFile, encoding: .utf8)))
       #expect(kill(pid, SIGHUP) == 0)
-      try await program.waitForLine("reloaded FRR configuration")
+      try await process.waitForLine("reloaded FRR configuration")
       let status = try String(
         contentsOf: directory.appending(path: ".status"), encoding: .utf8)
       #expect(status.hasSuffix(" success"))

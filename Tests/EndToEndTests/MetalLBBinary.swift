@@ -29,19 +29,19 @@ enum MetalLBBinary {
     executable: String = "metallb", as name: String? = nil, _ arguments: [String],
     variables: [String: String] = [:]
   ) async throws -> Outcome {
-    var program = try path(of: executable)
+    var binary = try path(of: executable)
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-names-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: directory) }
     if let name {
       try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
       let link = directory.appending(path: name).path
-      try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: program)
-      program = link
+      try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: binary)
+      binary = link
     }
     let result = try await Subprocess.run(
       .name("env"),
-      arguments: Arguments(variables.map { "\($0.key)=\($0.value)" } + [program] + arguments),
+      arguments: Arguments(variables.map { "\($0.key)=\($0.value)" } + [binary] + arguments),
       output: .string(limit: 4 << 20), error: .string(limit: 1 << 20))
     return Outcome(
       exitCode: result.terminationStatus.exitCode, output: result.standardOutput,

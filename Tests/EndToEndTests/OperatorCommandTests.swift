@@ -103,17 +103,17 @@ import Testing
 
   @Test(.faultInjection) func `A second signal aborts the graceful shutdown`() async throws {
     try await withCluster { cluster, kubeconfig in
-      let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { program in
+      let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { process in
         try await self.awaitLeader("one", cluster)
         // Prevent the operator from releasing its Lease.
         try cluster.inject(.latency(.seconds(60)), ["leases.coordination.k8s.io"])
-        try program.terminate()
+        try process.terminate()
         var levels: [JSONValue?] = []
-        for await line in program.lines {
+        for await line in process.lines {
           let entry = try JSONValue(parsing: line)
           guard entry["signal"] != nil else { continue }
           levels.append(entry["level"])
-          if levels.count == 1 { try program.terminate() }
+          if levels.count == 1 { try process.terminate() }
         }
         #expect(levels == ["info", "warn"])
       }
@@ -127,13 +127,13 @@ import Testing
         let levels = Mutex<Set<String>>([])
         let end = try await withOperator(
           level, cluster, kubeconfig: kubeconfig, logLevel: level
-        ) { program in
-          for await line in program.lines {
+        ) { process in
+          for await line in process.lines {
             let event = try JSONValue(parsing: line)
             levels.withLock { _ = $0.insert(event["level"]?.stringValue ?? "") }
             guard event["platform"] != nil else { continue }
             try await self.awaitLeader(level, cluster)
-            try program.terminate()
+            try process.terminate()
           }
         }
         #expect(end.isSuccess)

@@ -19,15 +19,15 @@ import Testing
       .appending(path: "metallb-plugin-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: directory) }
-    let program = directory.appending(path: "program").path
-    try Data("#!/bin/sh\necho 1.2.3\n".utf8).write(to: URL(filePath: program))
-    try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: program)
+    let binary = directory.appending(path: "program").path
+    try Data("#!/bin/sh\necho 1.2.3\n".utf8).write(to: URL(filePath: binary))
+    try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: binary)
     // An archive for another architecture.
     let foreign = directory.appending(path: "kubectl-metallb-linux-riscv64.tar.gz")
     try Data("other".utf8).write(to: foreign)
     let url = "https://example.org/metallb"
     let output = try await run([
-      MetalLBBinary.checkout.appending(path: "hack/plugin").path, "--binary", program, "--output",
+      MetalLBBinary.checkout.appending(path: "hack/plugin").path, "--binary", binary, "--output",
       directory.path, "--url", url,
     ])
     let path = output.split(separator: "\n").last.map(String.init) ?? ""

@@ -13,14 +13,14 @@ extension SharedLabTests {
         try await shell(
           "kubectl -n metallb-system logs deployment/controller | grep -F '\"level\"'")
         try await shell("kubectl exec deployment/web -- /metallb --version | grep -E '^[0-9]'")
-        let answer = try await shell.output(
+        let response = try await shell.output(
           """
           kubectl port-forward deployment/web 18080:http >$HOME/forward & forward=$!
           until grep -q Forwarding $HOME/forward; do sleep 0.1; done
           curl --silent --fail --noproxy '*' http://127.0.0.1:18080/; status=$?
           kill $forward; (exit $status)
           """)
-        #expect(answer.hasPrefix("pod "), "\(answer)")
+        #expect(response.hasPrefix("pod "), "\(response)")
       }
     }
   }

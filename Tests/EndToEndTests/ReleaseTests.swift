@@ -106,7 +106,7 @@ extension Shell {
       cp -r samples bundle $HOME/page/
       sed -i "s/192.0.2.240-192.0.2.250/$ADDRESSES/" $HOME/page/samples/ipaddresspool.yaml
       (cd $HOME && cosign generate-key-pair)
-      # Helm wants to be told that a registry of this machine speaks no TLS.
+      # Helm needs an option to use a local registry without TLS.
       cat >$HOME/bin/helm <<'END'
       #!/bin/sh
       case "$*" in *oci://*) set -- "$@" --plain-http ;; esac
@@ -121,7 +121,7 @@ extension Shell {
       log: {level: error, accesslog: {disabled: true}}
       END
       nodes=$(kubectl get nodes -o jsonpath='{.items[*].metadata.name}')
-      # It ends with the folder, and with the tests.
+      # The registry exits when the directory is removed or the tests exit.
       setsid -f bash -c '
         trap "kill 0" EXIT
         docker-registry serve $HOME/registry.yaml &
@@ -140,7 +140,7 @@ extension Shell {
           hack/release \(ProductVersion.current) --registry $REGISTRY --parts $HOME/parts-\(attempt) --output $RELEASE \(key)
         """)
     }
-    // The guide tells users of a release to use its manifest in place of the checkout's.
+    // According to the guide, users of a release use its manifest in place of the checkout's.
     try await self("cp $RELEASE/metallb-operator.yaml $HOME/page/bundle/")
   }
 }

@@ -83,11 +83,11 @@ import Testing
     #expect(tolerated.error.contains("warning: \(file.path): speaker.colour: "))
     #expect(tolerated.error.contains("warning: \(file.path): speaker.tolerateMaster: "))
     try Data("speaker: {frr: {enabled: true}}\nfrrk8s: {enabled: true}".utf8).write(to: file)
-    let refused = try await MetalLBBinary.run(["render", "install", "--values", file.path])
-    #expect(!refused.isSuccess)
-    #expect(refused.output.isEmpty)
-    #expect(refused.error.contains("error: \(file.path): speaker.frr.enabled: "))
-    #expect(refused.error.contains("frrk8s"))
+    let rejected = try await MetalLBBinary.run(["render", "install", "--values", file.path])
+    #expect(!rejected.isSuccess)
+    #expect(rejected.output.isEmpty)
+    #expect(rejected.error.contains("error: \(file.path): speaker.frr.enabled: "))
+    #expect(rejected.error.contains("frrk8s"))
   }
 
   /// A file, and the commands that must not treat it as empty.
@@ -112,9 +112,9 @@ import Testing
       path: "metallb-other-\(UUID().uuidString).yaml")
     defer { try? FileManager.default.removeItem(at: file) }
     try Data(text.utf8).write(to: file)
-    let refused = try await MetalLBBinary.run(["render"] + command + [file.path])
-    #expect(!refused.isSuccess && refused.output.isEmpty, "\(refused)")
-    #expect(refused.error.contains(reason), "\(refused.error)")
+    let rejected = try await MetalLBBinary.run(["render"] + command + [file.path])
+    #expect(!rejected.isSuccess && rejected.output.isEmpty, "\(rejected)")
+    #expect(rejected.error.contains(reason), "\(rejected.error)")
   }
 
   @Test func `Workloads are rendered from the given object`() async throws {

@@ -46,7 +46,7 @@ struct RunningProcess: Sendable {
       error: .discarded
     ) { execution in
       let (lines, continuation) = AsyncStream.makeStream(of: String.self)
-      let program = RunningProcess(
+      let process = RunningProcess(
         lines: lines, processID: execution.processIdentifier.value
       ) { try execution.send(signal: $0) }
       return try await withThrowingTaskGroup(of: ContinuousClock.Instant?.self) { group in
@@ -64,14 +64,14 @@ struct RunningProcess: Sendable {
         }
         group.addTask {
           do {
-            try await body(program)
+            try await body(process)
           } catch {
             try? execution.send(signal: .kill)
             throw error
           }
           let begin = ContinuousClock.now
           // Terminate the process unless the test has already done so.
-          try? program.terminate()
+          try? process.terminate()
           return begin
         }
         var begin: ContinuousClock.Instant?

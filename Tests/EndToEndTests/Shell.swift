@@ -102,7 +102,7 @@ extension Shell {
   /// - Returns: The command's standard output and standard error.
   func runInBackground(_ line: String, _ body: () async throws -> Void) async throws -> String {
     let file = "\(variables["HOME"] ?? "")/beside-\(UUID().uuidString)"
-    async let program: Void = self(
+    async let background: Void = self(
       """
       (exec \(line)) >\(file) 2>&1 &
       until [ -e \(file).end ]; do sleep 0.1; done
@@ -112,11 +112,11 @@ extension Shell {
       try await body()
     } catch {
       _ = FileManager.default.createFile(atPath: "\(file).end", contents: nil)
-      try? await program
+      try? await background
       throw error
     }
     _ = FileManager.default.createFile(atPath: "\(file).end", contents: nil)
-    try await program
+    try await background
     return try String(contentsOfFile: file, encoding: .utf8)
   }
 

@@ -146,8 +146,8 @@ import Testing
     let port = try ReservedPort.next()
     let end = try await withSpeaker(
       ["--health-probe-port=\(port)", "--pprof-bind-address=:6060", "--log-level=debug"]
-    ) { program in
-      for await line in program.lines {
+    ) { process in
+      for await line in process.lines {
         let event = try JSONValue(parsing: line)
         lines.withLock { $0.append(event) }
         if event["msg"] == "configuration applied" { break }
@@ -169,8 +169,8 @@ import Testing
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
   func `The probes listen only on the loopback address`() async throws {
     let port = try ReservedPort.next()
-    let end = try await withSpeaker(["--health-probe-port=\(port)"]) { program in
-      try await program.waitForLine("configuration applied")
+    let end = try await withSpeaker(["--health-probe-port=\(port)"]) { process in
+      try await process.waitForLine("configuration applied")
       // The probe endpoint starts concurrently with loading the configuration.
       while try Self.listeners(on: port).isEmpty {
         try await Task.sleep(for: .milliseconds(20))

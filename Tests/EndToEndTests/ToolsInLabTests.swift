@@ -99,12 +99,12 @@ extension SharedLabTests {
         "nsenter --net=$CLIENT ip -o route get ${ADDRESSES%%-*}")
       let device = try #require(route.split(separator: " ").drop { $0 != "dev" }.dropFirst().first)
       let link = try await shell.output("nsenter --net=$CLIENT ip -o link show dev \(device)")
-      let hardware = try #require(
+      let macAddress = try #require(
         link.split(separator: " ").drop { $0 != "link/ether" }.dropFirst().first)
       try await shell("nsenter --net=$CLIENT ip addr add ${ADDRESSES%%-*}/32 dev \(device)")
       try await shell.expect(
         "metallb explain ${ADDRESSES%%-*} -o json", 2,
-        ["\"OtherHost\"", String(hardware)])
+        ["\"OtherHost\"", String(macAddress)])
       try await shell("nsenter --net=$CLIENT ip addr del ${ADDRESSES%%-*}/32 dev \(device)")
       try await shell.expect(
         "metallb explain ${ADDRESSES%%-*} --wait 30s -o json", 0, ["\"works\""])

@@ -1,6 +1,6 @@
-"""The Helm chart, by Helm's own library, on an API server whose Jobs this script runs.
+"""Tests the Helm chart with Helm's own library. The API server has no nodes, so this script runs the Jobs.
 
-    chart.py KUBECONFIG PROGRAM CHART
+    chart.py KUBECONFIG BINARY CHART
 """
 import json
 import os
@@ -45,7 +45,7 @@ job_pods = []
 
 
 def run_jobs():
-    """Does what the Pod of the Job would, and says so."""
+    """Runs each Job in place of its Pod, and updates the Job's status."""
     done = set()
     while True:
         for job in jobs.list_namespaced_job(NAMESPACE).items:
@@ -69,13 +69,13 @@ def run_jobs():
 
 
 findings = helm.lint(chart)
-# Severity 1 is advice: Helm would like an icon.
+# Severity 1 is informational: Helm recommends an icon.
 faults = [message for message in findings["messages"] if message["severity"] > 1]
 assert not faults and not findings["errors"], json.dumps(findings, indent=2)
 
 
 def nested(values):
-    """Values by path, as a file of values has them."""
+    """Converts values that are keyed by path to the nested form of a values file."""
     tree = {}
     for path, value in values.items():
         *groups, name = path.split(".")
@@ -86,7 +86,7 @@ def nested(values):
     return tree
 
 
-# By the schema Helm refuses a typo before it installs anything, and takes what people have in files for upstream's chart.
+# With the schema, Helm rejects a typo before it installs anything, and accepts values files for upstream's chart.
 for path, value in {
     "speaker.nodeSelectr": {"role": "edge"}, "spec.logLevl": "debug", "spec.logLevel": "loud", "replicas": "two",
     "controller.resources.limit": {"cpu": 1}, "prometheus.metricsPort": 99999, "image.repository": "",
@@ -108,8 +108,8 @@ core.create_namespace({"metadata": {"name": NAMESPACE}})
 threading.Thread(target=run_jobs, daemon=True).start()
 releases = helm.Config(kubeconfig_path=kubeconfig, namespace=NAMESPACE)
 
-# From the manifest to the chart: both say the same, so nothing is in conflict. `helm install --take-ownership` writes these
-# notes itself; the library cannot.
+# Migrate from the manifest to the chart. Both have the same content, so there are no conflicts. `helm install --take-ownership`
+# adds the ownership metadata itself, but the library cannot.
 kinds = dynamic.DynamicClient(client.ApiClient())
 manifest = subprocess.run([program, "render", "install"], check=True, stdout=subprocess.PIPE, text=True).stdout
 for document in yaml.safe_load_all(manifest):
@@ -123,7 +123,7 @@ releases.install(chart, RELEASE, timeout=60)
 assert not metallb().get("spec"), metallb()["spec"]
 releases.uninstall(RELEASE, timeout=60)
 
-# A new cluster. Values of upstream's chart have their meaning.
+# Install on a new cluster. The values of upstream's chart take effect.
 values = {
     "loadBalancerClass": "example.org/lb",
     "controller": {"logLevel": "debug", "image": {"tag": "v0.15.3"}},
@@ -140,7 +140,7 @@ assert variables["TLS_MIN_VERSION"] == "VersionTLS12", variables
 assert variables["CONTROLLER_IMAGE"] == variables["SPEAKER_IMAGE"], variables
 pool = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": "gold"}}
 pool["spec"] = {"addresses": ["192.0.2.0/28"]}
-# Nobody serves its webhook here.
+# No webhook server runs in this test.
 client.AdmissionregistrationV1Api().delete_validating_webhook_configuration("metallb-webhook-configuration")
 objects.create_namespaced_custom_object("metallb.io", "v1beta1", NAMESPACE, "ipaddresspools", pool)
 
@@ -166,13 +166,13 @@ assert {webhook.failure_policy for webhook in registration.webhooks} == {"Ignore
 for policy in client.NetworkingV1Api().list_namespaced_network_policy(NAMESPACE).items:
     assert any("metallb" in value for value in (policy.spec.pod_selector.match_labels or {}).values()), policy
 
-# Another version, and back.
+# Upgrade to another version, and roll back.
 releases.upgrade(chart, RELEASE, {"spec": {"logLevel": "warn"}}, reset_values=True, timeout=60)
 assert metallb()["spec"] == {"logLevel": "warn"}, metallb()["spec"]
 releases.rollback(RELEASE, timeout=60)
 assert metallb()["spec"]["controllerNodeSelector"] == {"role": "infra"}
 
-# Helm takes the operator away, and nothing that people configured.
+# Uninstalling removes the operator and keeps the user's configuration.
 releases.uninstall(RELEASE, timeout=60)
 assert pools() == ["gold"]
 
@@ -207,5 +207,5 @@ assert metallb()["metadata"]["annotations"]["meta.helm.sh/release-name"] == "old
 assert metallb()["spec"] == {"bgpBackend": "frr-k8s"}, metallb()["spec"]
 assert not extensions.read_custom_resource_definition("frrconfigurations.frrk8s.metallb.io").metadata.deletion_timestamp
 print("chart: all steps passed", flush=True)
-# Helm's library has threads that may abort the interpreter's own end.
+# Helm's library has threads that may crash the interpreter during a normal exit.
 os._exit(0)

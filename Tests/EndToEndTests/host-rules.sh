@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What clients see of addresses with host rules: on the link and behind a router, with both families, with kube-proxy in either mode.
+# Tests how addresses with host rules appear to clients on the link and behind a router, with both IP families and both kube-proxy modes.
 #
 #   host-rules.sh ROUTED     in the shell of HostRulesTests; ROUTED is the address of the Service `routed`
 #
@@ -60,7 +60,7 @@ proxy() { # MODE: restarts kube-proxy with it on every node
   for node in "${nodes[@]}"; do eventually has_mode "$node" "$1" && eventually has_rules "$node"; done
 }
 
-# Each of these looks from $host at $address.
+# Each of these functions probes $address from $host.
 pings() { on "$host" ping -c1 -W0.5 "$address" >/dev/null; }
 ends_with() { # STATUS SECONDS PORT[/PATH]: the status of curl
   local status=0 name=$address

@@ -13,7 +13,7 @@ counts = {"streams": 0, "broken": 0, "silence": 0.0, "fetches": 0, "failed": 0, 
 
 
 async def stream(number):
-    await asyncio.sleep(number / 250)  # All at once would overflow the backlog of a server.
+    await asyncio.sleep(number / 250)  # Connecting simultaneously would overflow the server's listen backlog.
     reader, writer = await asyncio.open_connection(ADDRESS, 80)
     writer.write(b"GET %s HTTP/1.1\r\nHost: load\r\n\r\n" % sys.argv[3].encode())
     counts["streams"] += 1

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Releases that cannot be: with images of nothing for two architectures, and registries on this machine.
+# Tests how releases fail. Uses empty images for two architectures, and registries on this machine.
 #
-#   release-faults.sh FOLDER VERSION     FOLDER is an empty one for its files; cosign and oras are on PATH
+#   release-faults.sh DIRECTORY VERSION     DIRECTORY is an empty working directory; cosign and oras must be on the PATH
 set -euo pipefail
 export HOME=$1
 version=$2 pids=()
@@ -12,12 +12,12 @@ commit() {
   git -C "$clone" add --all
   git -C "$clone" -c user.name=test -c user.email=test@example.org commit --quiet --allow-empty --message test
 }
-# The files of this checkout as they are.
+# Use the current files of this checkout.
 git clone --quiet --shared . "$clone"
 git ls-files -co --exclude-standard | tar -cf - --ignore-failed-read -T - 2>/dev/null | tar -C "$clone" -xf -
 commit
 
-parts() { # FOLDER, of the present commit
+parts() { # Creates the parts of a release for the current commit in the given directory.
   local arch layout
   mkdir -p "$HOME/$1"
   for arch in amd64 arm64; do
@@ -81,7 +81,7 @@ diff -r "$HOME/before" "$HOME/out-5081"
 registry 5082 unlimited ', maintenance: {readonly: {enabled: true}}'
 refuses 'no tags were set' 5082 second
 absent 5082
-# The disk is full in the middle of the bundle.
+# The disk fills up while the bundle is being written.
 registry 5083 8
 refuses 'no tags were set' 5083 second
 absent 5083

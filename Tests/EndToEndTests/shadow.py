@@ -93,7 +93,7 @@ for step in range(1, 1001):
     if step % 100 == 0:
         expect([])
 
-# Upstream's programs stand still, so that they mend nothing.
+# Pause upstream's processes, so that they do not repair anything.
 for pod in call("GET", "/api/v1/namespaces/metallb-system/pods?labelSelector=component+in+(controller,speaker)")["items"]:
     container = pod["status"]["containerStatuses"][0]["containerID"].split("/")[-1]
     for process in subprocess.getoutput(f"grep -sl {container} /proc/[0-9]*/cgroup | cut -d/ -f3").split():

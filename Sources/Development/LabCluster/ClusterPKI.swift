@@ -24,7 +24,7 @@ package struct ClusterPKI: Sendable {
   /// - Parameters:
   ///   - server: The URL of the API server. Its certificate includes the host names `kubernetes.default.svc` and
   ///     `localhost`.
-  ///   - ipAddresses: The IP addresses of the API server.
+  ///   - addresses: The IP addresses of the API server.
   package init(directory: String, server: String, addresses: [IPAddress]) throws {
     self.directory = directory
     try LabFiles.makeDirectory(directory, mode: 0o700)

@@ -14,15 +14,13 @@ struct ControlGroups: Sendable {
 
   /// Returns the reason why nodes cannot use cgroups, or nil if they can.
   func unmetRequirement() -> ClusterRequirementError? {
+    let present = isUnified ? words(in: "cgroup.controllers") : LabFiles.list(root)
+    let missing = Self.requiredControllers.filter { !present.contains($0) }
+    guard missing.isEmpty else { return .cgroupControllersMissing(missing) }
     guard isUnified else {
-      let missing = Self.requiredControllers.filter { !LabFiles.exists("\(root)/\($0)") }
-      guard missing.isEmpty else { return .cgroupControllersMissing(missing) }
       return Self.requiredControllers.map { "\(root)/\($0)" }.first { !LabFiles.isWritable($0) }
         .map { .cgroupsNotWritable($0) }
     }
-    let present = words(in: "cgroup.controllers")
-    let missing = Self.requiredControllers.filter { !present.contains($0) }
-    guard missing.isEmpty else { return .cgroupControllersMissing(missing) }
     guard LabFiles.isWritable(root) else { return .cgroupsNotWritable(root) }
     let file = "cgroup.subtree_control"
     for name in Self.requiredControllers where !words(in: file).contains(name) {

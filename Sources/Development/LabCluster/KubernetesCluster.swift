@@ -52,13 +52,13 @@ package final class KubernetesCluster: Sendable {
       ["route replace default via \(topology.machine.address)"]
         + topology.nodes.map { "route replace \($0.pods) via \($0.address.address)" })
 
-    let identities = try ClusterPKI(
+    let pki = try ClusterPKI(
       directory: "\(directory)/pki", server: "https://\(address):6443",
       addresses: [address, services])
-    kubeconfig = try identities.addAccount("admin", user: "admin", group: "system:masters")
-    try identities.addAccount("manager", user: "system:kube-controller-manager")
-    try identities.addAccount("scheduler", user: "system:kube-scheduler")
-    try identities.addAccount("proxy", user: "system:kube-proxy")
+    kubeconfig = try pki.addAccount("admin", user: "admin", group: "system:masters")
+    try pki.addAccount("manager", user: "system:kube-controller-manager")
+    try pki.addAccount("scheduler", user: "system:kube-scheduler")
+    try pki.addAccount("proxy", user: "system:kube-proxy")
     controlPlane = ControlPlane(
       binaries: settings.binaries, host: host, address: address,
       serviceCIDRs: topology.serviceCIDRs,
@@ -78,14 +78,14 @@ package final class KubernetesCluster: Sendable {
     let environment = settings.binaries.environment.merging([
       "ALL_PODS": "\(topology.pods)", "CLUSTER_CIDR": topology.podCIDRs,
       "SERVICES": "\(topology.services.first)", "LAB": directory,
-      "PKI": "\(directory)/pki", "PROGRAMS": settings.binaries.directory, "CGROUP": lab.name,
+      "PKI": "\(directory)/pki", "BINARIES": settings.binaries.directory, "CGROUP": lab.name,
       "NODES": "\(topology.nodes.count)", "ARCHIVES": archives.joined(separator: " "),
       "HEARTBEAT": Self.heartbeatConfiguration(gracePeriod: settings.nodeGracePeriod),
     ]) { $1 }
     var nodes: [String: KubernetesNode] = [:]
     for spec in topology.nodes {
       guard let namespace = network.nodes[spec.name] else { continue }
-      try identities.addAccount(
+      try pki.addAccount(
         spec.name, user: "system:node:\(spec.name)", group: "system:nodes")
       nodes[spec.name] = try KubernetesNode(
         spec, in: namespace, directory: directory, proxyMode: settings.proxyMode,

@@ -1,4 +1,5 @@
 internal import NetworkLab
+private import Glibc
 private import Synchronization
 
 /// A node that runs containerd, kubelet and kube-proxy, and that can be powered on and off.
@@ -23,12 +24,12 @@ final class KubernetesNode: Sendable {
   private let directory: String
   private let command: LabCommand
   private let state = Mutex(State())
+  /// Wakes ``run()`` when the node is powered on.
+  private let powerOnEvents = AsyncStream.makeStream(of: Void.self)
 
   private struct State {
     var process: LabProcess?
     var isPoweredOn = true
-    /// Wakes ``run()``.
-    var powerOnContinuation: CheckedContinuation<Void, Never>?
   }
 
   /// - Parameter environment: The environment of ``NodeScript``, without the node-specific variables.
@@ -80,31 +81,9 @@ final class KubernetesNode: Sendable {
         }
         try await Task.sleep(for: .milliseconds(200))
       } else {
-        await waitForPowerOn()
+        for await _ in powerOnEvents.stream { break }
       }
     }
-  }
-
-  private func waitForPowerOn() async {
-    await withTaskCancellationHandler {
-      await withCheckedContinuation { continuation in
-        let shouldResume = state.withLock { state in
-          guard !state.isPoweredOn, !Task.isCancelled else { return true }
-          state.powerOnContinuation = continuation
-          return false
-        }
-        if shouldResume { continuation.resume() }
-      }
-    } onCancel: {
-      wake()
-    }
-  }
-
-  private func wake() {
-    state.withLock { state in
-      defer { state.powerOnContinuation = nil }
-      return state.powerOnContinuation
-    }?.resume()
   }
 
   /// Kills everything on the node immediately. Returns once all of its processes have exited and its kernel rules have
@@ -114,7 +93,7 @@ final class KubernetesNode: Sendable {
     state.withLock { state in
       state.isPoweredOn = false
       return state.process
-    }?.send(.kill)
+    }?.send(SIGKILL)
     try await namespace.killProcesses()
     try await namespace.nft("flush ruleset\n")
     _ = try await namespace.runUnchecked(["conntrack", "--flush"])
@@ -123,7 +102,7 @@ final class KubernetesNode: Sendable {
   /// Starts the node again with its disk unchanged.
   func powerOn() {
     state.withLock { $0.isPoweredOn = true }
-    wake()
+    powerOnEvents.continuation.yield()
   }
 
   // MARK: Processes

@@ -5,7 +5,7 @@
 /// - `NODE`: the node's name.
 /// - `PODS` and `ALL_PODS`: CIDR blocks.
 /// - `SERVICES`: the first cluster IP.
-/// - `PKI`, `PROGRAMS` and `LAB`: directories.
+/// - `PKI`, `BINARIES` and `LAB`: directories.
 /// - `STATE`: the node's disk, a directory in `LAB`.
 /// - `CGROUP`: the lab's cgroup.
 /// - `NODES`: the number of nodes.
@@ -22,14 +22,14 @@ enum NodeScript {
     set -u
     mkdir -p "$STATE"/{containerd,kubelet,log,cni,tmp,net.d}
     hostname "$NODE"
-    # /sys of this network, with the machine's cgroups.
+    # Mount the sysfs of this network namespace, and keep the machine's cgroups.
     mkdir -p "$STATE/tmp/cgroup"
     mount --rbind /sys/fs/cgroup "$STATE/tmp/cgroup"
     mount -t sysfs sysfs /sys
     mount --rbind "$STATE/tmp/cgroup" /sys/fs/cgroup
     umount -l "$STATE/tmp/cgroup"
-    # Gives the node a folder of its own, in which the lab's stays where it is.
-    own() {
+    # Replaces a directory with a private tmpfs. The lab's directory remains visible.
+    make_private() {
       mkdir -p "$STATE/own"
       mount -t tmpfs tmpfs "$STATE/own"
       case $LAB in
@@ -40,8 +40,8 @@ enum NodeScript {
       esac
       mount --move "$STATE/own" "$1"
     }
-    own /run
-    own /var/lib
+    make_private /run
+    make_private /var/lib
     mount --make-rshared /
     mkdir -p /run/lock /run/netns /var/lib/{kubelet,cni,containerd}
     mount --bind "$STATE/kubelet" /var/lib/kubelet
@@ -49,28 +49,28 @@ enum NodeScript {
     mount --bind "$STATE/containerd" /var/lib/containerd
     mount --bind "$STATE/cni" /var/lib/cni
     mount --bind "$STATE/log" /var/log
-    # kubelet and kube-proxy set these for the whole machine. They find what they want to see, and the machine keeps its own.
-    pretend() {
+    # The kubelet and kube-proxy would set these sysctls for the whole machine, so bind-mount files with the expected values.
+    fake_sysctl() {
       [ -e "/proc/sys/$1" ] || return 0
       echo "$2" >"$STATE/tmp/$(basename "$1")"
       mount --bind "$STATE/tmp/$(basename "$1")" "/proc/sys/$1"
     }
-    pretend vm/overcommit_memory 1
-    pretend vm/panic_on_oom 0
-    pretend kernel/panic 10
-    pretend kernel/panic_on_oops 1
-    pretend kernel/keys/root_maxkeys 1000000
-    pretend kernel/keys/root_maxbytes 25000000
-    pretend kernel/random/boot_id "$(cat /proc/sys/kernel/random/uuid)"
-    # A machine that boots has no groups. kubelet waits three seconds for each that it finds.
+    fake_sysctl vm/overcommit_memory 1
+    fake_sysctl vm/panic_on_oom 0
+    fake_sysctl kernel/panic 10
+    fake_sysctl kernel/panic_on_oops 1
+    fake_sysctl kernel/keys/root_maxkeys 1000000
+    fake_sysctl kernel/keys/root_maxbytes 25000000
+    fake_sysctl kernel/random/boot_id "$(cat /proc/sys/kernel/random/uuid)"
+    # Remove the cgroups of the previous boot, because the kubelet waits three seconds for each of them.
     for group in "/sys/fs/cgroup/$CGROUP/$NODE" /sys/fs/cgroup/*/"$CGROUP/$NODE"; do
       [ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} +
     done
     if [ -e /sys/fs/cgroup/cgroup.controllers ]; then # version 2
       mkdir -p "/sys/fs/cgroup/$CGROUP/$NODE"
-      for folder in /sys/fs/cgroup "/sys/fs/cgroup/$CGROUP" "/sys/fs/cgroup/$CGROUP/$NODE"; do
-        for controller in $(cat "$folder/cgroup.controllers"); do
-          echo "+$controller" >"$folder/cgroup.subtree_control" || true
+      for directory in /sys/fs/cgroup "/sys/fs/cgroup/$CGROUP" "/sys/fs/cgroup/$CGROUP/$NODE"; do
+        for controller in $(cat "$directory/cgroup.controllers"); do
+          echo "+$controller" >"$directory/cgroup.subtree_control" || true
         done 2>/dev/null
       done
     else
@@ -78,11 +78,11 @@ enum NodeScript {
         [ "$(basename "$tree")" != unified ] || continue
         mkdir -p "$tree$CGROUP/$NODE"
         case $tree in
-        */cpu/) echo $((1024 * NODES)) >"$tree$CGROUP/cpu.shares" ;; # as much as the rest of the machine for each node
+        */cpu/) echo $((1024 * NODES)) >"$tree$CGROUP/cpu.shares" ;; # Each node gets as much CPU time as the rest of the machine.
         */cpuset/)
-          for folder in "$tree$CGROUP" "$tree$CGROUP/$NODE"; do
-            cat "$tree/cpuset.cpus" >"$folder/cpuset.cpus"
-            cat "$tree/cpuset.mems" >"$folder/cpuset.mems"
+          for directory in "$tree$CGROUP" "$tree$CGROUP/$NODE"; do
+            cat "$tree/cpuset.cpus" >"$directory/cpuset.cpus"
+            cat "$tree/cpuset.mems" >"$directory/cpuset.mems"
           done
           ;;
         esac
@@ -94,7 +94,7 @@ enum NodeScript {
        "ipam": {"type": "host-local", "ranges": [$POD_RANGES], "routes": [$POD_ROUTES]}},
       {"type": "portmap", "capabilities": {"portMappings": true}}]}
     END
-    # Hosts beside the cluster have no way to Pods: they see the node, as with most networks for Pods.
+    # Hosts outside the cluster have no route to Pods, so masquerade Pod traffic, as most network plugins do.
     nft -f - <<END
     table ip lab-pods {
       chain postrouting {
@@ -115,14 +115,14 @@ enum NodeScript {
       sandbox_image = "docker.io/lab/pause:1"
       restrict_oom_score_adj = true
       [plugins."io.containerd.grpc.v1.cri".cni]
-        bin_dir = "$PROGRAMS"
+        bin_dir = "$BINARIES"
         conf_dir = "$STATE/net.d"
       [plugins."io.containerd.grpc.v1.cri".containerd]
         default_runtime_name = "runc"
         [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
           runtime_type = "io.containerd.runc.v2"
           [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
-            BinaryName = "$PROGRAMS/runc"
+            BinaryName = "$BINARIES/runc"
     END
     cat >"$STATE/kubelet.yaml" <<END
     apiVersion: kubelet.config.k8s.io/v1beta1
@@ -137,7 +137,7 @@ enum NodeScript {
     failCgroupV1: false
     imageGCHighThresholdPercent: 100
     evictionHard: {memory.available: 100Mi, nodefs.available: 1%, imagefs.available: 1%, nodefs.inodesFree: 1%}
-    clusterDNS: [${SERVICES%.*}.10] # nobody there; without it each Pod has a warning
+    clusterDNS: [${SERVICES%.*}.10] # No server listens here, but each Pod would get a warning without this setting.
     clusterDomain: cluster.local
     volumePluginDir: /var/lib/kubelet/plugins/volume
     $HEARTBEAT
@@ -147,7 +147,7 @@ enum NodeScript {
         --node-ip "$(cat "$STATE/address")" --v=2
     }
     run_proxy() {
-      # As an administrator who changes the mode: the old rules go first.
+      # If the mode has changed, remove the old rules first, as an administrator would.
       [ ! -e "$STATE/proxy-last" ] || cmp -s "$STATE/proxy-mode" "$STATE/proxy-last" || kube-proxy --cleanup
       cp "$STATE/proxy-mode" "$STATE/proxy-last"
       cat >"$STATE/proxy.yaml" <<END
@@ -164,8 +164,8 @@ enum NodeScript {
     END
       exec kube-proxy --config "$STATE/proxy.yaml" --v=2
     }
-    # Starts a program again that ends, as systemd would.
-    keep() {
+    # Restarts a process whenever it exits, as systemd would.
+    supervise() {
       local name=$1
       shift
       while :; do
@@ -175,18 +175,18 @@ enum NodeScript {
         sleep 1
       done
     }
-    keep containerd containerd --config "$STATE/containerd.toml" &
+    supervise containerd containerd --config "$STATE/containerd.toml" &
     until ctr version >/dev/null 2>&1; do sleep 0.1; done
     if [ ! -e "$STATE/imported" ]; then
       for archive in $ARCHIVES; do ctr -n k8s.io images import "$archive" || exit 1; done
-      # Replace the placeholders for large files in the unpacked images. See ProgramArchive.
+      # Replace the placeholders for large files in the unpacked images. See ImageArchive.
       find "$STATE/containerd" -type l -lname "$LAB/image-files/*" | while read -r link; do
         file=$(readlink "$link") && rm "$link" && ln "$file" "$link" || exit 1
       done || exit 1
       touch "$STATE/imported"
     fi
-    keep kubelet run_kubelet &
-    keep kube-proxy run_proxy &
+    supervise kubelet run_kubelet &
+    supervise kube-proxy run_proxy &
     wait
     """#
 }

@@ -32,20 +32,18 @@ struct ClientHost: Sendable {
   }
 
   /// Makes one HTTP request. Returns nil if it fails.
-  func fetch(_ address: String, port: Int = 80) async throws -> EchoResponse? {
-    guard case .succeeded(let response) = try await sendRequest(address, port: port) else {
-      return nil
-    }
+  func fetch(_ address: String) async throws -> EchoResponse? {
+    guard case .succeeded(let response) = try await sendRequest(address) else { return nil }
     return response
   }
 
   /// Makes one HTTP request.
-  func sendRequest(_ address: String, port: Int = 80) async throws -> RequestResult {
+  func sendRequest(_ address: String) async throws -> RequestResult {
     let host = address.contains(":") ? "[\(address)]" : address
     let result = try await namespace.runUnchecked([
       "curl", "--silent", "--noproxy", "*", "--connect-timeout", Self.connectTimeout, "--max-time",
       "1",
-      "--write-out", "%{stderr}%{time_connect}", "http://\(host):\(port)/",
+      "--write-out", "%{stderr}%{time_connect}", "http://\(host):80/",
     ])
     try Task.checkCancellation()
     if result.status.isSuccess, let response = EchoResponse(result.output) {
@@ -60,17 +58,17 @@ struct ClientHost: Sendable {
   }
 
   /// Repeats the request until it succeeds. Returns the response, its arrival time, and the number of failed attempts.
-  func fetchUntilSuccess(
-    _ address: String, port: Int = 80, limit: Duration = .stepTimeout
-  ) async throws -> (answer: EchoResponse, at: ContinuousClock.Instant, failures: Int) {
-    let deadline = ContinuousClock.now.advanced(by: limit)
+  func fetchUntilSuccess(_ address: String) async throws -> (
+    response: EchoResponse, at: ContinuousClock.Instant, failures: Int
+  ) {
+    let deadline = ContinuousClock.now.advanced(by: .stepTimeout)
     var failures = 0
     while ContinuousClock.now < deadline {
-      if let response = try await fetch(address, port: port) { return (response, .now, failures) }
+      if let response = try await fetch(address) { return (response, .now, failures) }
       failures += 1
     }
     throw ScenarioError.timedOut(
-      what: "a response from http://\(address):\(port)/", after: limit,
+      what: "a response from http://\(address):80/", after: .stepTimeout,
       last: "\(failures) requests failed")
   }
 
@@ -78,20 +76,12 @@ struct ClientHost: Sendable {
   func neighbor(_ address: String) async throws -> MACAddress? {
     let output = try await CommandRunner.run(
       ["ip", "-n", namespace.name, "neighbor", "show", "to", address, "dev", "eth0"])
-    return Self.macAddress(inNeighbor: output)
+    return MACAddress(after: "lladdr", in: output)
   }
 
   /// Flushes an address from the client's neighbor table, as the kernel eventually does by itself.
   func flushNeighbor(_ address: String) async throws {
     try await namespace.ip(["neighbor flush to \(address) dev eth0"])
-  }
-
-  static func macAddress(inNeighbor line: String) -> MACAddress? {
-    let words = line.split(whereSeparator: \.isWhitespace)
-    guard let index = words.firstIndex(of: "lladdr"), index + 1 < words.endIndex else {
-      return nil
-    }
-    return MACAddress(words[index + 1])
   }
 
   /// Sends up to three ARP requests for an address, and returns the MAC address of every host that replies.
@@ -104,14 +94,7 @@ struct ClientHost: Sendable {
 
   /// Finds the bracketed addresses in `Unicast reply from 192.0.2.1 [02:00:00:00:00:01]  0.7ms`.
   static func responders(inArping output: String) -> Set<MACAddress> {
-    var result: Set<MACAddress> = []
-    for line in output.split(separator: "\n") where line.contains("reply from") {
-      guard let open = line.firstIndex(of: "["), let close = line.firstIndex(of: "]"), open < close
-      else { continue }
-      if let address = MACAddress(line[line.index(after: open)..<close].lowercased()) {
-        result.insert(address)
-      }
-    }
-    return result
+    let matches = output.matches(of: /reply from [^\[\n]*\[([^\]\n]*)\]/)
+    return Set(matches.compactMap { MACAddress($0.1.lowercased()) })
   }
 }

@@ -15,7 +15,7 @@ package struct EchoServer: ServiceLifecycle.Service {
   private let pod: String
   private let logger: Logger
 
-  package init(host: String = "0.0.0.0", port: Int, node: String?, pod: String, logger: Logger) {
+  package init(host: String, port: Int, node: String?, pod: String, logger: Logger) {
     self.host = host
     self.port = port
     self.node = node
@@ -63,13 +63,9 @@ package struct EchoResponse: Sendable, Hashable, CustomStringConvertible {
   /// The name of the node, if the Pod's spec passes it to the server.
   package var node: String?
   package var client: String
+}
 
-  package init(pod: String, node: String?, client: String) {
-    self.pod = pod
-    self.node = node
-    self.client = client
-  }
-
+extension EchoResponse {
   package init?(_ text: String) {
     guard let match = text.wholeMatch(of: /pod (\S+)(?: on (\S+))?, client (\S+)\n?/) else {
       return nil

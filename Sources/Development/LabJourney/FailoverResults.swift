@@ -51,13 +51,10 @@ package struct FailoverResults: Sendable, Hashable {
     /// The connection was open when the address moved. Its state stays behind on the old node, however fast the failover is.
     package var interrupted = 0
 
-    package init() {}
-
     static func + (left: Losses, right: Losses) -> Losses {
-      var sum = left
-      sum.failedToConnect += right.failedToConnect
-      sum.interrupted += right.interrupted
-      return sum
+      Losses(
+        failedToConnect: left.failedToConnect + right.failedToConnect,
+        interrupted: left.interrupted + right.interrupted)
     }
 
     var text: String { "\(failedToConnect) failed to connect, \(interrupted) interrupted" }
@@ -69,18 +66,15 @@ package struct FailoverResults: Sendable, Hashable {
   package var trials: [Trial] = []
   package var faultTrials: [FaultTrial] = []
 
-  package init() {}
+  /// The combined results of all trials with one cause.
+  private struct Summary {
+    let trials: [Trial]
 
-  package func announcementTimes(for cause: Cause) -> Distribution {
-    Distribution(trials.filter { $0.cause == cause }.map(\.timeToAnnouncement))
-  }
-
-  package func responseTimes(for cause: Cause) -> Distribution {
-    Distribution(trials.filter { $0.cause == cause }.map(\.timeToResponse))
-  }
-
-  private func attempts(_ cause: Cause) -> Int {
-    trials.filter { $0.cause == cause }.reduce(0) { $0 + $1.attempts }
+    var announcementTimes: Distribution { Distribution(trials.map(\.timeToAnnouncement)) }
+    var responseTimes: Distribution { Distribution(trials.map(\.timeToResponse)) }
+    var attempts: Int { trials.map(\.attempts).reduce(0, +) }
+    var losses: Losses { trials.map(\.losses).reduce(Losses(), +) }
+    var failbackLosses: Losses { trials.map(\.failbackLosses).reduce(Losses(), +) }
   }
 
   private func totals(for fault: Fault) -> (rounds: Int, attempts: Int, losses: Losses) {
@@ -91,23 +85,15 @@ package struct FailoverResults: Sendable, Hashable {
     )
   }
 
-  package func losses(_ cause: Cause) -> Losses {
-    trials.filter { $0.cause == cause }.reduce(Losses()) { $0 + $1.losses }
-  }
-
-  package func failbackLosses(_ cause: Cause) -> Losses {
-    trials.filter { $0.cause == cause }.reduce(Losses()) { $0 + $1.failbackLosses }
-  }
-
   package var text: String {
     var rows: [(String, String)] = []
     for cause in Cause.allCases where trials.contains(where: { $0.cause == cause }) {
-      let name = cause.rawValue
+      let (name, summary) = (cause.rawValue, Summary(trials: trials.filter { $0.cause == cause }))
       rows += [
-        ("\(name): time to announcement", announcementTimes(for: cause).text),
-        ("\(name): time to response", responseTimes(for: cause).text),
-        ("\(name): during failover", losses(cause).text(of: attempts(cause))),
-        ("\(name): during failback", failbackLosses(cause).text),
+        ("\(name): time to announcement", summary.announcementTimes.text),
+        ("\(name): time to response", summary.responseTimes.text),
+        ("\(name): during failover", summary.losses.text(of: summary.attempts)),
+        ("\(name): during failback", summary.failbackLosses.text),
       ]
     }
     for fault in Fault.allCases where faultTrials.contains(where: { $0.fault == fault }) {
@@ -122,17 +108,18 @@ package struct FailoverResults: Sendable, Hashable {
     .object(
       JSONObject(
         Cause.allCases.map { cause -> (String, JSONValue) in
-          (
+          let summary = Summary(trials: trials.filter { $0.cause == cause })
+          return (
             cause.rawValue,
             [
-              "rounds": .integer(Int64(trials.count { $0.cause == cause })),
-              "announcedSeconds": announcementTimes(for: cause).json,
-              "answeredSeconds": responseTimes(for: cause).json,
-              "attempts": .integer(Int64(attempts(cause))),
-              "lost": .integer(Int64(losses(cause).failedToConnect)),
-              "broken": .integer(Int64(losses(cause).interrupted)),
-              "lostOnReturn": .integer(Int64(failbackLosses(cause).failedToConnect)),
-              "brokenOnReturn": .integer(Int64(failbackLosses(cause).interrupted)),
+              "rounds": .integer(Int64(summary.trials.count)),
+              "announcedSeconds": summary.announcementTimes.json,
+              "answeredSeconds": summary.responseTimes.json,
+              "attempts": .integer(Int64(summary.attempts)),
+              "lost": .integer(Int64(summary.losses.failedToConnect)),
+              "broken": .integer(Int64(summary.losses.interrupted)),
+              "lostOnReturn": .integer(Int64(summary.failbackLosses.failedToConnect)),
+              "brokenOnReturn": .integer(Int64(summary.failbackLosses.interrupted)),
             ]
           )
         }
@@ -176,12 +163,9 @@ package struct Distribution: Sendable, Hashable {
   }
 
   var json: JSONValue {
-    func seconds(_ duration: Duration?) -> JSONValue {
-      duration.map { .double($0.roundedSeconds) } ?? .null
-    }
-    return [
-      "p50": seconds(percentile(0.5)), "p90": seconds(percentile(0.9)),
-      "p99": seconds(percentile(0.99)), "max": seconds(durations.last),
+    [
+      "p50": percentile(0.5).jsonSeconds, "p90": percentile(0.9).jsonSeconds,
+      "p99": percentile(0.99).jsonSeconds, "max": durations.last.jsonSeconds,
     ]
   }
 }

@@ -72,7 +72,7 @@ extension LabScenario {
           && $0.observedGeneration == changed.metadata.generation
       } ?? false
     }
-    _ = try await client.wait(
+    try await client.wait(
       for: MetalLB.self, metalLB.name, namespace: metalLB.namespace,
       until: "become available with the \(backend) backend"
     ) { hasCondition("Available", .true, $0) && hasCondition("Progressing", .false, $0) }

@@ -13,7 +13,7 @@ extension LabScenario {
     _ address: String, from owner: String, _ summary: inout ScenarioSummary
   ) async throws {
     let (next, elapsed) = try await timeline.step("crash \(owner)") {
-      let oldMAC = try await self.owner(of: address).hardware
+      let oldMAC = try await self.owner(of: address).macAddress
       return try await host.withARPCapture {
         capture -> ((String, Duration), Timeline.Outcome) in
         let wall = Self.wallTime
@@ -25,12 +25,8 @@ extension LabScenario {
         guard next.node != owner else {
           throw ScenarioError.failed("\(address) still resolves to \(owner), which has crashed")
         }
-        let announcement = capture.frames.first { frame in
-          guard let packet = ObservedARP(frame: frame.bytes), frame.time >= wall else {
-            return false
-          }
-          return packet.isGratuitous && packet.senderAddress.description == address
-            && packet.senderMAC != oldMAC
+        let announcement = capture.frames.first {
+          $0.time >= wall && $0.announces(address) { $0 != oldMAC }
         }
         var text =
           "response after \(elapsed.secondsText) and \(failures) failed requests: \(response)"
@@ -39,7 +35,7 @@ extension LabScenario {
           "failoverSeconds": .double(elapsed.roundedSeconds),
           "failedAttempts": .integer(Int64(failures)),
         ]
-        text += "\nARP: \(address) is at \(next.hardware) (\(next.node))"
+        text += "\nARP: \(address) is at \(next.macAddress) (\(next.node))"
         if let announcement {
           let delay = announcement.time - wall
           text += ", announced after \(delay.secondsText)"
@@ -58,7 +54,7 @@ extension LabScenario {
       try await restore(node)
       _ = try await host.fetchUntilSuccess(address)
       let owner = try await self.owner(of: address)
-      return ((), .init("ready; \(address) is at \(owner.hardware) (\(owner.node))"))
+      return ((), .init("ready; \(address) is at \(owner.macAddress) (\(owner.node))"))
     }
   }
 
@@ -68,19 +64,11 @@ extension LabScenario {
   func restore(_ node: String) async throws {
     let last = try await speakerInstance(on: node)
     try await session.cluster.restart(node)
-    let deadline = ContinuousClock.now + .stepTimeout
-    while true {
-      let run = try await speakerInstance(on: node)
-      if run.isReady, run.id != last.id { break }
-      guard ContinuousClock.now < deadline else {
-        throw ScenarioError.timedOut(
-          what: "the speaker on \(node) to restart", after: .stepTimeout, last: "")
-      }
-      try await Task.sleep(for: .milliseconds(200))
+    try await poll(for: "the speaker on \(node) to restart", every: .milliseconds(200)) {
+      let current = try await speakerInstance(on: node)
+      return current.isReady && current.id != last.id ? nil : ""
     }
-    _ = try await client.wait(for: Node.self, node, until: "become ready again") {
-      $0?.condition("Ready") == .true && ($0?.spec?.taints ?? []).isEmpty
-    }
+    try await session.waitForNode(node, until: "become ready again")
     try await waitForSpeakers()
   }
 
@@ -94,7 +82,7 @@ extension LabScenario {
     return ("\(speaker?.metadata.uid ?? "") \(runs.sorted())", speaker?.isReady ?? false)
   }
 
-  /// Deletes the MetalLB object and checks for leftovers.
+  /// Deletes the MetalLB object and checks that nothing remains.
   func uninstall(
     _ metalLB: MetalLB, _ before: ObjectSnapshot, _ address: String,
     _ summary: inout ScenarioSummary
@@ -168,15 +156,10 @@ extension LabScenario {
   /// Returns the names of the running controller and speaker processes. The webhook server also uses the controller
   /// binary, but it belongs to the operator and keeps running.
   private func runningBinaries() -> [String] {
-    var result: [String] = []
-    for process in session.topology.nodes.flatMap({ session.cluster.processes(on: $0.name) }) {
-      let words = LabFiles.arguments(ofProcess: process)
-      guard let binary = words.first, binary == "/controller" || binary == "/speaker",
-        !words.contains("--webhook-mode=onlywebhook")
-      else { continue }
-      result.append(binary)
-    }
-    return result
+    session.topology.nodes.flatMap { session.cluster.processes(on: $0.name) }
+      .map(LabFiles.arguments(ofProcess:))
+      .filter { !$0.contains("--webhook-mode=onlywebhook") }
+      .compactMap(\.first).filter { ["/controller", "/speaker"].contains($0) }
   }
 
   /// The time since the Unix epoch, from the clock that timestamps captured frames.
@@ -184,6 +167,14 @@ extension LabScenario {
     var now = timespec()
     clock_gettime(CLOCK_REALTIME, &now)
     return .seconds(now.tv_sec) + .nanoseconds(now.tv_nsec)
+  }
+}
+
+extension CapturedFrame {
+  /// Returns whether the frame is a gratuitous ARP packet for an address from a matching host.
+  func announces(_ address: String, from isSender: (MACAddress) -> Bool) -> Bool {
+    guard let packet = ObservedARP(frame: bytes), packet.isGratuitous else { return false }
+    return packet.senderAddress.description == address && isSender(packet.senderMAC)
   }
 }
 

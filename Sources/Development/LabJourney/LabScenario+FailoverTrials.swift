@@ -70,7 +70,7 @@ extension LabScenario {
   private func runFailoverTrial(
     _ cause: FailoverResults.Cause, _ address: String, _ owner: String
   ) async throws -> FailoverResults.Trial {
-    let macAddress = try await self.owner(of: address).hardware
+    let macAddress = try await self.owner(of: address).macAddress
     return try await host.withARPCapture { capture in
       let load = LoadGenerator()
       return try await withThrowingTaskGroup(of: Void.self) { group in
@@ -89,7 +89,7 @@ extension LabScenario {
             $0 != macAddress
           } : wall
         try await load.waitForResponse()
-        let answered = load.lastResponseTime - begin
+        let timeToResponse = load.lastResponseTime - begin
         var (attempts, losses) = load.takeCounts()
         switch cause {
         // Until then the Service also forwards to the dead echo Pod, regardless of which node has the address.
@@ -127,7 +127,7 @@ extension LabScenario {
           )
         }
         return FailoverResults.Trial(
-          cause: cause, timeToAnnouncement: announced - wall, timeToResponse: answered,
+          cause: cause, timeToAnnouncement: announced - wall, timeToResponse: timeToResponse,
           attempts: attempts,
           losses: losses, failbackLosses: failbackLosses)
       }
@@ -139,47 +139,30 @@ extension LabScenario {
     of address: String, in capture: PacketCapture, after wall: Duration,
     by predicate: @escaping @Sendable (MACAddress) -> Bool
   ) async throws -> Duration {
-    let frame = try await withThrowingTaskGroup(of: CapturedFrame?.self) { group in
-      group.addTask {
-        await capture.first { frame in
-          guard frame.time >= wall, let packet = ObservedARP(frame: frame.bytes) else {
-            return false
-          }
-          return packet.isGratuitous && packet.senderAddress.description == address
-            && predicate(packet.senderMAC)
-        }
-      }
-      group.addTask {
-        try await Task.sleep(for: .stepTimeout)
-        return nil
-      }
-      defer { group.cancelAll() }
-      return try await group.next() ?? nil
+    let error = ScenarioError.timedOut(
+      what: "a gratuitous ARP packet for \(address)", after: .stepTimeout, last: "")
+    let timeout: BackgroundTask = {
+      try await Task.sleep(for: .stepTimeout)
+      throw error
     }
-    guard let frame else {
-      throw ScenarioError.timedOut(
-        what: "a gratuitous ARP packet for \(address)", after: .stepTimeout, last: "")
+    return try await withBackgroundTasks([timeout]) {
+      let frame = await capture.first { $0.time >= wall && $0.announces(address, from: predicate) }
+      guard let frame else { throw error }
+      return frame.time
     }
-    return frame.time
   }
 
   /// Waits until the set of nodes with endpoints of the Service satisfies the predicate.
   private func waitForEndpoints(_ predicate: (Set<String>) -> Bool) async throws {
-    let end = ContinuousClock.now + .stepTimeout
-    while ContinuousClock.now < end {
+    try await poll(for: "the endpoints of the Service to change", every: .milliseconds(100)) {
       let slices = try await client.list(EndpointSlice.self, namespace: ScenarioObjects.namespace)
       let ready = slices.items.flatMap { $0.endpoints ?? [] }.filter {
         $0.conditions?.ready != false
       }
-      if predicate(Set(ready.compactMap(\.nodeName))) {
-        // Give the proxies time to read the same EndpointSlices.
-        try await Task.sleep(for: .milliseconds(200))
-        return
-      }
-      try await Task.sleep(for: .milliseconds(100))
+      return predicate(Set(ready.compactMap(\.nodeName))) ? nil : ""
     }
-    throw ScenarioError.timedOut(
-      what: "the endpoints of the Service to change", after: .stepTimeout, last: "")
+    // Give the proxies time to read the same EndpointSlices.
+    try await Task.sleep(for: .milliseconds(200))
   }
 
   // MARK: Speakers
@@ -195,9 +178,7 @@ extension LabScenario {
 
   private func waitForExit(of process: Int32) async throws {
     for _ in 0..<1500 {
-      guard let stat = try? LabFiles.read("/proc/\(process)/stat"), !stat.contains(") Z ") else {
-        return
-      }
+      if LabFiles.hasExited(process: process) { return }
       try await Task.sleep(for: .milliseconds(20))
     }
     throw ScenarioError.timedOut(
@@ -215,7 +196,7 @@ extension LabScenario {
 
   func waitForSpeakers() async throws {
     let wanted = session.topology.nodes.count
-    _ = try await client.wait(
+    try await client.wait(
       for: DaemonSet.self, "speaker", namespace: objects.operatorNamespace,
       until: "become ready on all nodes"
     ) { $0?.status?.numberReady == wanted }
@@ -229,7 +210,8 @@ final class LoadGenerator: Sendable {
     var losses = FailoverResults.Losses()
     var lastResponseTime = ContinuousClock.now
     var lastLoss: ContinuousClock.Instant?
-    var waiters: [(after: ContinuousClock.Instant, gate: CheckedContinuation<Void, Never>)] = []
+    var waiters:
+      [(after: ContinuousClock.Instant, continuation: CheckedContinuation<Void, Never>)] = []
     var hasEnded = false
   }
 
@@ -237,7 +219,7 @@ final class LoadGenerator: Sendable {
 
   /// Sends requests until the task is canceled.
   ///
-  /// - Parameter pauseDuration: The delay between requests.
+  /// - Parameter pause: The delay between requests.
   func run(_ host: ClientHost, _ address: String, pause: Duration = .zero) async throws {
     defer { finish() }
     while !Task.isCancelled {
@@ -246,19 +228,16 @@ final class LoadGenerator: Sendable {
       if Task.isCancelled { return }
       let ready: [CheckedContinuation<Void, Never>] = state.withLock { state in
         state.attempts += 1
-        if case .succeeded = outcome {} else { state.lastLoss = .now }
         switch outcome {
-        case .succeeded: break
-        case .interrupted:
-          state.losses.interrupted += 1
-          return []
-        case .failedToConnect:
-          state.losses.failedToConnect += 1
-          return []
+        case .succeeded:
+          state.lastResponseTime = .now
+          defer { state.waiters.removeAll { $0.after <= begin } }
+          return state.waiters.filter { $0.after <= begin }.map(\.continuation)
+        case .interrupted: state.losses.interrupted += 1
+        case .failedToConnect: state.losses.failedToConnect += 1
         }
-        state.lastResponseTime = .now
-        defer { state.waiters.removeAll { $0.after <= begin } }
-        return state.waiters.filter { $0.after <= begin }.map(\.gate)
+        state.lastLoss = .now
+        return []
       }
       for continuation in ready { continuation.resume() }
       if pause > .zero { try await Task.sleep(for: pause) }
@@ -269,7 +248,7 @@ final class LoadGenerator: Sendable {
     let waiters = state.withLock { state in
       state.hasEnded = true
       defer { state.waiters = [] }
-      return state.waiters.map(\.gate)
+      return state.waiters.map(\.continuation)
     }
     for continuation in waiters { continuation.resume() }
   }

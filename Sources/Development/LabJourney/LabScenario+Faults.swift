@@ -97,16 +97,7 @@ extension LabScenario {
     _ = try await client.create(late.pool)
     _ = try await client.create(late.advertisement)
     let service = try await client.create(late.service)
-    func address() async throws -> String? {
-      try await client.get(
-        Service.self, service.metadata.name, namespace: service.metadata.namespace
-      ).status?.loadBalancer?.ingress?.first?.ip
-    }
-    _ = try await client.wait(
-      for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
-      until: "get an address"
-    ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
-    let assigned = try await address()
+    let assigned = try await client.waitForAddress(of: service).address.description
     try await withThrowingTaskGroup(of: Void.self) { group in
       for (name, namespace) in session.network.nodes {
         group.addTask { [session] in
@@ -117,10 +108,12 @@ extension LabScenario {
       try await group.waitForAll()
     }
     try await Task.sleep(for: Self.recoveryTime)
-    let kept = try await address()
-    guard let assigned, kept == assigned else {
+    let kept = try await client.get(
+      Service.self, service.metadata.name, namespace: service.metadata.namespace
+    ).firstAddress
+    guard kept == assigned else {
       throw ScenarioError.failed(
-        "the address of the Service changed from \(assigned ?? "<none>") to \(kept ?? "<none>") when the interface appeared"
+        "the address of the Service changed from \(assigned) to \(kept ?? "<none>") when the interface appeared"
       )
     }
     _ = try await host.fetchUntilSuccess(assigned)
@@ -148,7 +141,7 @@ extension LabScenario {
     let services = try await client.list(Service.self).items
     return Dictionary(
       services.compactMap { service in
-        service.status?.loadBalancer?.ingress?.first?.ip.map { ("\(service.namespacedName)", $0) }
+        service.firstAddress.map { ("\(service.namespacedName)", $0) }
       }
     ) { first, _ in first }
   }

@@ -19,33 +19,25 @@ extension LabScenario {
           ["proxyMode": .string(mode.rawValue)])
       )
     }
-    var again = ScenarioSummary()
-    let owner = try await verifyReachability(address, since: nil, &again)
-    try await failOver(address, from: owner, &again)
+    var summary = ScenarioSummary()
+    let owner = try await verifyReachability(address, since: nil, &summary)
+    try await failOver(address, from: owner, &summary)
     try await restartCrashedNode(owner, address)
   }
 
   /// Waits until a node's proxy reports that it uses the mode, and the node's kernel has only that mode's rules.
   private func waitForProxy(of node: String, _ mode: ProxyMode) async throws {
     guard let namespace = session.network.nodes[node] else { return }
-    let deadline = ContinuousClock.now + .stepTimeout
-    while true {
+    let what = "kube-proxy on \(node) to switch to \(mode.rawValue) mode"
+    try await poll(for: what, every: .milliseconds(200)) {
       let response = try await namespace.runUnchecked([
         "curl", "--silent", "--noproxy", "*", "--max-time", "2", "http://127.0.0.1:10249/proxyMode",
       ]).output
       let rules = try await namespace.run(["nft", "list", "ruleset"])
       let hasTable = rules.contains("table ip kube-proxy {")
       let hasChain = rules.contains("chain KUBE-SERVICES {")
-      if response == mode.rawValue, hasTable == (mode == .nftables), hasChain == (mode == .iptables)
-      {
-        return
-      }
-      guard ContinuousClock.now < deadline else {
-        throw ScenarioError.timedOut(
-          what: "kube-proxy on \(node) to switch to \(mode.rawValue) mode", after: .stepTimeout,
-          last: "it reports mode \"\(response)\"")
-      }
-      try await Task.sleep(for: .milliseconds(200))
+      let hasOnlyNewRules = hasTable == (mode == .nftables) && hasChain == (mode == .iptables)
+      return response == mode.rawValue && hasOnlyNewRules ? nil : "it reports mode \"\(response)\""
     }
   }
 }

@@ -41,13 +41,7 @@ extension LabScenario {
       _ = try await create(objects.pool)
       _ = try await create(objects.advertisement)
       let service = try await client.create(objects.service(like: self.objects.service))
-      let (object, assigned) = try await client.wait(
-        for: Service.self, service.metadata.name, namespace: service.metadata.namespace,
-        until: "get an address"
-      ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
-      guard let text = object?.status?.loadBalancer?.ingress?.first?.ip,
-        let address = IPAddress(text)
-      else { throw ScenarioError.failed("the Service has no address") }
+      let (address, assigned) = try await client.waitForAddress(of: service)
       let elapsed =
         try await waitForNextHops(of: address, router, nodes: session.topology.nodes.map(\.name))
         - assigned
@@ -56,7 +50,7 @@ extension LabScenario {
         (address, elapsed),
         .init(
           "the route to \(address) has \(session.topology.nodes.count) next hops \(elapsed.secondsText) after the address was assigned",
-          ["address": .string(text), "routesSeconds": .double(elapsed.roundedSeconds)])
+          ["address": .string("\(address)"), "routesSeconds": .double(elapsed.roundedSeconds)])
       )
     }
   }
@@ -64,19 +58,12 @@ extension LabScenario {
   /// Waits until the BFD sessions between the nodes and the router are up, which happens seconds after the BGP
   /// sessions.
   private func waitForBFD() async throws {
-    let deadline = ContinuousClock.now + .stepTimeout
-    while true {
+    try await poll(for: "BFD sessions to come up on all nodes", every: .milliseconds(100)) {
       let sessions = try await client.list(
         BGPSessionState.self, namespace: objects.operatorNamespace
       ).items
-      let watched = sessions.count { $0.status?.bfdStatus == .up }
-      if watched == session.topology.nodes.count { return }
-      guard ContinuousClock.now < deadline else {
-        throw ScenarioError.timedOut(
-          what: "BFD sessions to come up on all nodes", after: .stepTimeout,
-          last: "sessions that are up: \(watched)")
-      }
-      try await Task.sleep(for: .milliseconds(100))
+      let upCount = sessions.count { $0.status?.bfdStatus == .up }
+      return upCount == session.topology.nodes.count ? nil : "sessions that are up: \(upCount)"
     }
   }
 
@@ -84,16 +71,12 @@ extension LabScenario {
   private func verifyECMP(_ address: IPAddress) async throws {
     try await timeline.step("send requests over ECMP") {
       var responses: [String: Int] = [:]
-      let deadline = ContinuousClock.now + .stepTimeout
-      while responses.count < session.topology.nodes.count {
-        guard ContinuousClock.now < deadline else {
-          throw ScenarioError.timedOut(
-            what: "a response from every node", after: .stepTimeout,
-            last: "nodes that responded: \(responses.keys.sorted())")
-        }
+      try await poll(for: "a response from every node", every: .zero) {
         if let response = try await host.fetch("\(address)") {
           responses[response.node ?? "unknown", default: 0] += 1
         }
+        let isComplete = responses.count >= session.topology.nodes.count
+        return isComplete ? nil : "nodes that responded: \(responses.keys.sorted())"
       }
       let counts = responses.sorted { $0.key < $1.key }
       return (
@@ -158,21 +141,16 @@ extension LabScenario {
   ) async throws -> ContinuousClock.Instant {
     let wanted = Set(
       session.topology.nodes.filter { nodes.contains($0.name) }.map(\.address.address))
-    let deadline = ContinuousClock.now + .stepTimeout
-    while true {
+    let what =
+      nodes.isEmpty
+      ? "the route to \(address) to be withdrawn"
+      : "a route to \(address) through \(nodes.joined(separator: ", "))"
+    try await poll(for: what, every: .milliseconds(20)) {
       let present = try await router.nextHops(of: address)
-      if present == wanted { return .now }
-      guard ContinuousClock.now < deadline else {
-        throw ScenarioError.timedOut(
-          what: nodes.isEmpty
-            ? "the route to \(address) to be withdrawn"
-            : "a route to \(address) through \(nodes.joined(separator: ", "))",
-          after: .stepTimeout,
-          last: present.isEmpty
-            ? "the router has no route" : "the next hops are \(present.sorted())")
-      }
-      try await Task.sleep(for: .milliseconds(20))
+      if present == wanted { return nil }
+      return present.isEmpty ? "the router has no route" : "the next hops are \(present.sorted())"
     }
+    return .now
   }
 
   /// Waits until the router has removed the route after MetalLB was uninstalled.

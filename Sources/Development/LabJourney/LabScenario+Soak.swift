@@ -8,12 +8,12 @@ private import Synchronization
 ///
 /// Two clients send requests continuously: one over layer 2, and one through the router if there is one. Every three
 /// seconds one Service is created and another is deleted, and their Pods are started and stopped. About once a minute,
-/// one of three disturbances occurs. Requests that are lost before the cluster has recovered are attributed to that
-/// disturbance.
+/// one of three disruptions occurs. Requests that are lost before the cluster has recovered are attributed to that
+/// disruption.
 extension LabScenario {
   /// The delay between a client's requests, which leaves CPU time for the system under test.
   private static let requestInterval = Duration.milliseconds(100)
-  /// The duration of a disturbance, and the period after it during which losses are attributed to it.
+  /// The duration of a disruption, and the period after it during which losses are attributed to it.
   private static let disruptionDuration = Duration.seconds(10)
   private static let recoveryTime = Duration.seconds(15)
   /// The period after recovery, during which no request may be lost.
@@ -57,8 +57,8 @@ extension LabScenario {
         let node = crashing.isEmpty ? nil : crashing[round / causes.count % crashing.count]
         try await disrupt(cause, node)
         try await Task.sleep(for: Self.recoveryTime)
-        let disturbed = try await counts()
-        results.requestsDuringDisruptions[cause, default: .init()] += disturbed
+        let disrupted = try await counts()
+        results.requestsDuringDisruptions[cause, default: .init()] += disrupted
         try await Task.sleep(for: Self.quietPeriod)
         let sample = ProcessUsage.measure(in: session)
         results.samples.append(sample)
@@ -68,7 +68,7 @@ extension LabScenario {
         try await timeline.step("\(round): \(cause.title)") {
           (
             (),
-            .init("during: \(disturbed.text)\nafter: \(quiet.text)\n" + Self.text(of: sample))
+            .init("during: \(disrupted.text)\nafter: \(quiet.text)\n" + Self.text(of: sample))
           )
         }
       }
@@ -94,7 +94,7 @@ extension LabScenario {
     return session.topology.nodes.map(\.name).filter { !leaders.contains($0) }
   }
 
-  // MARK: Disturbances
+  // MARK: Disruptions
 
   private func disrupt(_ cause: SoakResults.Disruption, _ node: String?) async throws {
     switch cause {
@@ -141,12 +141,12 @@ private final class ServiceChurn: Sendable {
   private static let interval = Duration.seconds(3)
 
   private let scenario: LabScenario
-  private let state = Mutex((made: 0, withoutAddress: 0))
+  private let state = Mutex((created: 0, withoutAddress: 0))
 
   init(scenario: LabScenario) { self.scenario = scenario }
 
   /// The number of Services that were created, and the number that never got an address.
-  var counts: (made: Int, withoutAddress: Int) { state.withLock { $0 } }
+  var counts: (created: Int, withoutAddress: Int) { state.withLock { $0 } }
 
   /// Runs until the task is cancelled.
   func run() async throws {
@@ -155,7 +155,7 @@ private final class ServiceChurn: Sendable {
     var number = 0
     while !Task.isCancelled {
       _ = try await scenario.create(service(number))
-      state.withLock { $0.made += 1 }
+      state.withLock { $0.created += 1 }
       if number >= Self.count { try await delete(service(number - Self.count)) }
       if number.isMultiple(of: 5) {
         let replicas = number.isMultiple(of: 2) ? 1 : scenario.objects.replicas
@@ -178,9 +178,7 @@ private final class ServiceChurn: Sendable {
   private func delete(_ service: Service) async throws {
     let present = try await scenario.client.get(
       Service.self, service.metadata.name, namespace: service.metadata.namespace)
-    if present.status?.loadBalancer?.ingress?.first?.ip == nil {
-      state.withLock { $0.withoutAddress += 1 }
-    }
+    if present.firstAddress == nil { state.withLock { $0.withoutAddress += 1 } }
     try await scenario.client.delete(present)
   }
 }

@@ -98,7 +98,7 @@ package struct LabScenario: Sendable {
         throw ScenarioError.failed("the manifest does not contain a Deployment")
       }
       for name in deployments {
-        _ = try await client.wait(
+        try await client.wait(
           for: Deployment.self, name, namespace: objects.operatorNamespace,
           until: "become available"
         ) { ($0?.status?.availableReplicas ?? 0) > 0 }
@@ -127,7 +127,7 @@ package struct LabScenario: Sendable {
   private func waitForEstablished(_ definition: JSONValue) async throws {
     let group = definition[path: ["spec", "group"]]?.stringValue ?? ""
     let plural = definition[path: ["spec", "names", "plural"]]?.stringValue ?? ""
-    _ = try await client.wait(
+    try await client.wait(
       for: DefinitionConditions.self, "\(plural).\(group)", until: "be established"
     ) { object in
       (object?.status?.conditions ?? []).contains {
@@ -179,7 +179,7 @@ package struct LabScenario: Sendable {
   func addPool() async throws {
     try await timeline.step("create an AddressPool") {
       let pool = try await create(objects.addressPool)
-      _ = try await client.wait(
+      try await client.wait(
         for: AddressPool.self, pool.metadata.name, namespace: pool.metadata.namespace,
         until: "be accepted"
       ) {
@@ -193,7 +193,7 @@ package struct LabScenario: Sendable {
     try await timeline.step("deploy the echo server") {
       _ = try await client.create(objects.userNamespace)
       let deployment = try await client.create(objects.deployment)
-      _ = try await client.wait(
+      try await client.wait(
         for: Deployment.self, deployment.metadata.name, namespace: ScenarioObjects.namespace,
         until: "become available"
       ) { $0?.status?.availableReplicas == objects.replicas }
@@ -207,13 +207,11 @@ package struct LabScenario: Sendable {
     let (address, begin, assigned) = try await timeline.step("create a Service") {
       let begin = ContinuousClock.now
       let service = try await client.create(objects.service)
-      let (object, observedAt) = try await client.wait(
-        for: Service.self, service.metadata.name, namespace: ScenarioObjects.namespace,
-        until: "get an address"
-      ) { $0?.status?.loadBalancer?.ingress?.first?.ip != nil }
-      guard let address = object?.status?.loadBalancer?.ingress?.first?.ip,
-        let parsed = IPAddress(address), objects.addresses.contains(parsed)
-      else { throw ScenarioError.failed("the Service was assigned an address outside the pool") }
+      let (ip, observedAt) = try await client.waitForAddress(of: service)
+      guard objects.addresses.contains(ip) else {
+        throw ScenarioError.failed("the Service was assigned an address outside the pool")
+      }
+      let address = ip.description
       let elapsed = observedAt - begin
       return (
         (address, begin, observedAt),
@@ -243,16 +241,16 @@ package struct LabScenario: Sendable {
         var measurements: JSONObject = [
           "owner": .string(owner.node), "reachableSeconds": .double(elapsed.roundedSeconds),
         ]
-        text += "\nARP: \(address) is at \(owner.hardware) (\(owner.node))"
+        text += "\nARP: \(address) is at \(owner.macAddress) (\(owner.node))"
         if let exchange = ARPExchange(capture.frames, address: address) {
           text += ", reply in \(exchange.duration.millisecondsText)"
           measurements["arpMilliseconds"] = .double(
             (exchange.duration.inSeconds * 1e5).rounded() / 100)
         }
         let responders = try await host.resolve(address)
-        guard responders == [owner.hardware] else {
+        guard responders == [owner.macAddress] else {
           throw ScenarioError.failed(
-            "expected ARP replies for \(address) only from \(owner.hardware), but received \(responders.count): "
+            "expected ARP replies for \(address) only from \(owner.macAddress), but received \(responders.count): "
               + responders.map(\.description).sorted().joined(separator: ", "))
         }
         return ((owner.node, elapsed), .init(text + ", no other host replied", measurements))
@@ -263,7 +261,7 @@ package struct LabScenario: Sendable {
     return owner
   }
 
-  func owner(of address: String) async throws -> (node: String, hardware: MACAddress) {
+  func owner(of address: String) async throws -> (node: String, macAddress: MACAddress) {
     guard let macAddress = try await host.neighbor(address),
       let node = try await session.network.node(owning: macAddress)
     else {

@@ -64,26 +64,12 @@ package func withLabSession<Value: Sendable>(
       lab: lab, network: network, cluster: cluster, router: router,
       client: APIClient(configuration: try .kubeconfig(path: path), userAgent: "metallb-lab"),
       kubeconfigPath: path, proxyMode: options.cluster.proxyMode)
-    return try await withThrowingTaskGroup(of: Value?.self) { group in
-      defer { group.cancelAll() }
-      group.addTask {
-        try await cluster.run()
-        return nil
-      }
-      if let router {
-        group.addTask {
-          try await router.run()
-          return nil
-        }
-      }
-      group.addTask {
-        try await session.waitUntilServing()
-        return try await body(session)
-      }
-      while let result = try await group.next() {
-        if let value = result { return value }
-      }
-      throw CancellationError()
+    let tasks: [BackgroundTask] = [
+      { try await cluster.run() }, { try await session.router?.run() },
+    ]
+    return try await withBackgroundTasks(tasks) {
+      try await session.waitUntilServing()
+      return try await body(session)
     }
   }
 }
@@ -100,10 +86,13 @@ extension LabSession {
 
   /// Waits until all nodes are ready and schedulable.
   package func waitUntilReady() async throws {
-    for node in topology.nodes {
-      _ = try await client.wait(for: Node.self, node.name, until: "become ready") {
-        $0?.condition("Ready") == .true && ($0?.spec?.taints ?? []).isEmpty
-      }
+    for node in topology.nodes { try await waitForNode(node.name, until: "become ready") }
+  }
+
+  /// Waits until a node is ready and schedulable. `what` describes the wait in a timeout error.
+  func waitForNode(_ name: String, until what: String) async throws {
+    try await client.wait(for: Node.self, name, until: what) {
+      $0?.condition("Ready") == .true && ($0?.spec?.taints ?? []).isEmpty
     }
   }
 }

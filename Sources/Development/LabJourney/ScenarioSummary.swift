@@ -50,15 +50,12 @@ package struct ScenarioSummary: Sendable, Hashable {
   }
 
   package var json: JSONValue {
-    func seconds(_ duration: Duration?) -> JSONValue {
-      duration.map { .double($0.roundedSeconds) } ?? .null
-    }
     func string(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
     return [
       "address": string(address), "ownerBefore": string(ownerBefore),
-      "ownerAfter": string(ownerAfter), "availableSeconds": seconds(timeToAvailable),
-      "addressSeconds": seconds(timeToAddress), "reachableSeconds": seconds(timeToReachable),
-      "failoverSeconds": seconds(failoverTime), "router": router?.json ?? .null,
+      "ownerAfter": string(ownerAfter), "availableSeconds": timeToAvailable.jsonSeconds,
+      "addressSeconds": timeToAddress.jsonSeconds, "reachableSeconds": timeToReachable.jsonSeconds,
+      "failoverSeconds": failoverTime.jsonSeconds, "router": router?.json ?? .null,
       "operatorMemoryBytes": operatorMemory.map { .integer(Int64($0)) } ?? .null,
       "objectsLeft": remainingObjectCount.map { .integer(Int64($0)) } ?? .null,
     ]

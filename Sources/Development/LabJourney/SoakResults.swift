@@ -66,8 +66,6 @@ package struct SoakResults: Sendable, Hashable {
   /// The number of Services that had no address about 20 seconds after they were created.
   var servicesWithoutAddress = 0
 
-  package init() {}
-
   var processTrends: [ProcessTrends] {
     guard let first = samples.first, let last = samples.last else { return [] }
     return first.filter { usage in last.contains { $0.process == usage.process } }.map { usage in
@@ -151,8 +149,8 @@ package struct SoakResults: Sendable, Hashable {
     }
     rows.append(("Between disruptions", requestsBetweenDisruptions.text))
     for cause in Disruption.allCases {
-      if let fetches = requestsDuringDisruptions[cause] {
-        rows.append(("During \(cause.title)", fetches.text))
+      if let requests = requestsDuringDisruptions[cause] {
+        rows.append(("During \(cause.title)", requests.text))
       }
     }
     rows.append(

@@ -74,35 +74,22 @@ package final class Timeline: Sendable {
     _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
     guard style.isTerminal else { return try await body() }
-    return try await withThrowingTaskGroup(of: Value?.self) { group in
-      group.addTask { try await body() }
-      group.addTask {
-        while !Task.isCancelled {
-          let now = ContinuousClock.now
-          self.write(
-            self.style.progressLine(
-              TimelineText.line(at: now - self.start, duration: now - begin, title, "…")))
-          try? await Task.sleep(for: .milliseconds(100))
-        }
-        return nil
+    let showProgress: BackgroundTask = {
+      while !Task.isCancelled {
+        let now = ContinuousClock.now
+        self.write(
+          self.style.progressLine(
+            TimelineText.line(at: now - self.start, duration: now - begin, title, "…")))
+        try? await Task.sleep(for: .milliseconds(100))
       }
-      defer {
-        group.cancelAll()
-        write(style.clearLine)
-      }
-      while let result = try await group.next() {
-        if let value = result { return value }
-      }
-      throw CancellationError()
     }
+    defer { write(style.clearLine) }
+    return try await withBackgroundTasks([showProgress], body)
   }
 
   private func showHeader() {
-    let isFirst = state.withLock { state in
-      defer { state.hasHeader = true }
-      return !state.hasHeader
-    }
-    if isFirst { write(style.faint(TimelineText.header) + "\n") }
+    let hasHeader = state.withLock { exchange(&$0.hasHeader, with: true) }
+    if !hasHeader { write(style.faint(TimelineText.header) + "\n") }
   }
 
   private func record(
@@ -134,6 +121,11 @@ package final class Timeline: Sendable {
 extension Duration {
   /// Seconds, to the millisecond.
   package var roundedSeconds: Double { (inSeconds * 1000).rounded() / 1000 }
+}
+
+extension Duration? {
+  /// The number of seconds, to the millisecond, or null.
+  var jsonSeconds: JSONValue { map { .double($0.roundedSeconds) } ?? .null }
 }
 
 /// The text of a timeline's lines.

@@ -2,7 +2,7 @@ internal import Subprocess
 
 /// Runs a command to completion and captures its output.
 package enum CommandRunner {
-  /// The exit status and the output of a program. Output past a megabyte makes `run` throw.
+  /// The exit status and the output of a command. Running a command throws if its output exceeds one megabyte.
   package struct Result: Sendable, Hashable {
     /// `exited(0)`, `signaled(9)`…
     package var status: Status

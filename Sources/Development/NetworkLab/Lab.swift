@@ -185,12 +185,11 @@ extension UInt8 {
 /// the cleanup is done by the lab's guardian, a shell that waits for end of file on its standard input.
 @discardableResult
 package func withLab<Value: Sendable>(
-  baseDirectory: String = LabJournal.defaultDirectory,
   _ body: (Lab) async throws -> Value
 ) async throws -> Value {
   if let unmetRequirement = LabRequirements.unmetRequirement() { throw unmetRequirement }
   let name = "mlab-\(String(UInt16.random(in: 0x1000...UInt16.max), radix: 16))"
-  let lab = try Lab(name: name, baseDirectory: baseDirectory)
+  let lab = try Lab(name: name, baseDirectory: LabJournal.defaultDirectory)
   var options = PlatformOptions()
   options.createSession = true
   // When this task is canceled, the guardian ignores SIGTERM and exits together with the lab.

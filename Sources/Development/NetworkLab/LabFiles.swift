@@ -74,6 +74,21 @@ package enum LabFiles {
     ((try? read("/proc/\(process)/cmdline")) ?? "").split(separator: "\0").map(String.init)
   }
 
+  /// Returns the fields of a process's proc(5) `stat` file, starting with field 3, which is the state. The array is empty
+  /// if there is no such process.
+  static func statFields(ofProcess process: Int32) -> [Substring] {
+    // Field 2 is the process name in parentheses, which may contain spaces.
+    guard let stat = try? read("/proc/\(process)/stat"), let end = stat.lastIndex(of: ")") else {
+      return []
+    }
+    return stat[end...].dropFirst().split(separator: " ")
+  }
+
+  /// Returns whether a process has exited, even if it has not been reaped yet.
+  package static func hasExited(process: Int32) -> Bool {
+    statFields(ofProcess: process).first ?? "Z" == "Z"
+  }
+
   package static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
   /// Returns whether this process may write to a file or directory. The result is false on a read-only file system.

@@ -85,11 +85,7 @@ package struct LabJournal: Sendable, Hashable {
   /// Returns the start time of a process in clock ticks since boot (field 22 of proc(5) `stat`), or nil if there is no
   /// such process. Together with the ID, it uniquely identifies the process.
   package static func startTime(ofProcess id: Int32) -> UInt64? {
-    guard let stat = try? LabFiles.read("/proc/\(id)/stat"),
-      let end = stat.lastIndex(of: ")")
-    else { return nil }
-    // Field 3 follows the process name, which may contain spaces.
-    let fields = stat[end...].dropFirst().split(separator: " ")
+    let fields = LabFiles.statFields(ofProcess: id)
     // A zombie has exited, even if its parent has not collected it yet.
     return fields.count > 19 && fields[0] != "Z" ? UInt64(fields[19]) : nil
   }
@@ -130,7 +126,7 @@ extension LabJournal {
           [ ! -e "/run/netns/$name" ] || ip netns delete "$name" || status=1 ;;
         directory)
           case $name in /*/*) rm -rf "$name" || status=1 ;; esac
-          # What lies above, when nothing else is in it.
+          # Also remove the parent directory if it is empty.
           rmdir "${name%/*}" 2>/dev/null ;;
         cgroup)
           for group in "/sys/fs/cgroup/$name" /sys/fs/cgroup/*/"$name"; do

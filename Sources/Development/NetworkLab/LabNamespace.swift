@@ -65,7 +65,7 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
     let output = try await CommandRunner.run([
       "ip", "-n", name, "-o", "link", "show", "dev", interface,
     ])
-    guard let address = Self.macAddress(inLink: output) else {
+    guard let address = MACAddress(after: "link/ether", in: output) else {
       throw LabError.invalidName(interface)
     }
     return address
@@ -75,15 +75,6 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
     // Duplicate address detection would keep an IPv6 address unusable for a second.
     let flags = address.address.family == .ipv6 ? " nodad" : ""
     return "address add \(address) dev \(interface)\(flags)"
-  }
-
-  /// Finds the word after `link/ether` in a line of `ip -o link`.
-  static func macAddress(inLink line: String) -> MACAddress? {
-    let words = line.split(whereSeparator: \.isWhitespace)
-    guard let index = words.firstIndex(of: "link/ether"), index + 1 < words.endIndex else {
-      return nil
-    }
-    return MACAddress(words[index + 1])
   }
 }
 
@@ -113,4 +104,13 @@ package struct LabAddress: Sendable, Hashable, CustomStringConvertible {
 
   /// The network that the address is in.
   package var block: CIDRBlock? { CIDRBlock(address, prefixLength: prefixLength) }
+}
+
+extension MACAddress {
+  /// Parses the word that follows a keyword in the output of `ip`, such as `link/ether` or `lladdr`.
+  package init?(after keyword: String, in output: String) {
+    let words = output.split(whereSeparator: \.isWhitespace).drop { $0 != keyword }
+    guard let word = words.dropFirst().first else { return nil }
+    self.init(word)
+  }
 }

@@ -5,7 +5,7 @@ private import Synchronization
 /// A command that runs in a namespace until it exits or is killed.
 package struct LabCommand: Sendable, Hashable {
   package var namespace: LabNamespace
-  /// The program and its arguments.
+  /// The executable and its arguments.
   package var command: [String]
   /// The complete environment. No variables are inherited.
   package var environment: [String: String]
@@ -46,11 +46,12 @@ package struct LabCommand: Sendable, Hashable {
     var options = PlatformOptions()
     options.createSession = true
     let process = LabProcess()
-    let files = Mutex<String?>(nil)
+    let sandboxNamespace = Mutex<String?>(nil)
     // Daemons leave the process's session, so kill everything in the sandbox, as happens when a container stops.
-    defer { if let files = files.withLock(\.self) { Self.killProcesses(in: files) } }
+    defer { if let mounts = sandboxNamespace.withLock(\.self) { Self.killProcesses(in: mounts) } }
     if let sandbox { try LabFiles.remove(sandbox.readyFile) }
     do {
+      defer { process.processID.withLock { $0 = nil } }
       let outcome = try await Subprocess.run(
         .name(arguments[0]), arguments: .init(Array(arguments.dropFirst())),
         environment: .custom(
@@ -58,15 +59,13 @@ package struct LabCommand: Sendable, Hashable {
         ), platformOptions: options, input: .none, output: .discarded, error: .discarded
       ) { execution in
         let id = execution.processIdentifier.value
-        process.markStarted(id)
+        process.processID.withLock { $0 = id }
         guard try await waitForSandbox(process: id) else { return }
-        if sandbox != nil { files.withLock { $0 = Self.mountNamespace(of: id) } }
+        if sandbox != nil { sandboxNamespace.withLock { $0 = Self.mountNamespace(of: id) } }
         started(process)
       }
-      process.markExited()
       return CommandRunner.Status(outcome.terminationStatus)
     } catch let error as SubprocessError {
-      process.markExited()
       throw LabError.commandFailed(
         command: command.joined(separator: " "), status: "could not be started",
         message: String(describing: error))
@@ -80,8 +79,8 @@ extension LabCommand {
   private func waitForSandbox(process: Int32) async throws -> Bool {
     guard let sandbox else { return true }
     while true {
-      if let mark = try? LabFiles.read(sandbox.readyFile), !mark.isEmpty { return true }
-      if Self.hasExited(process) { return false }
+      if let text = try? LabFiles.read(sandbox.readyFile), !text.isEmpty { return true }
+      if LabFiles.hasExited(process: process) { return false }
       try await Task.sleep(for: .milliseconds(4))
     }
   }
@@ -101,30 +100,22 @@ extension LabCommand {
       for process in processes { kill(process, SIGKILL) }
     }
   }
-
-  /// Returns whether a child is a zombie, which it remains until it is reaped (proc(5) `stat`).
-  private static func hasExited(_ process: Int32) -> Bool {
-    guard let stat = try? LabFiles.read("/proc/\(process)/stat"),
-      let end = stat.lastIndex(of: ")")
-    else { return true }
-    return stat[end...].dropFirst(2).first == "Z"
-  }
 }
 
 /// The handle of a running `LabCommand`: signals reach it only while it runs.
 package final class LabProcess: Sendable {
-  private let processID = Mutex<Int32?>(nil)
+  fileprivate let processID = Mutex<Int32?>(nil)
 
   /// The process ID on the host, or nil once the process has exited.
   package var id: Int32? { processID.withLock { $0 } }
 
   /// Sends a signal to the process unless it has exited. SIGKILL is sent to the whole process group. As in a container,
   /// the process is responsible for forwarding other signals to its children.
-  package func send(_ signal: Signal) {
+  package func send(_ signal: Int32) {
     processID.withLock { id in
       guard let id else { return }
       // The process is a session and process group leader, so the group ID cannot have been reused.
-      Glibc.kill(signal == .kill ? -id : id, signal.rawValue)
+      Glibc.kill(signal == SIGKILL ? -id : id, signal)
     }
   }
 
@@ -133,11 +124,8 @@ package final class LabProcess: Sendable {
     guard let id else { return [] }
     var children: [Int32: [Int32]] = [:]
     for process in LabFiles.list("/proc").compactMap({ Int32($0) }) {
-      // The state and the parent ID follow the process name, which may contain spaces (proc(5) `stat`).
-      guard let stat = try? LabFiles.read("/proc/\(process)/stat"),
-        let end = stat.lastIndex(of: ")"),
-        let parent = stat[end...].split(separator: " ").dropFirst(2).first.flatMap({ Int32($0) })
-      else { continue }
+      let parentField = LabFiles.statFields(ofProcess: process).dropFirst().first
+      guard let parent = parentField.flatMap({ Int32($0) }) else { continue }
       children[parent, default: []].append(process)
     }
     var found = children[id] ?? []
@@ -148,20 +136,6 @@ package final class LabProcess: Sendable {
     }
     return found
   }
-
-  package enum Signal: Sendable {
-    case terminate, kill
-
-    var rawValue: Int32 {
-      switch self {
-      case .terminate: SIGTERM
-      case .kill: SIGKILL
-      }
-    }
-  }
-
-  func markStarted(_ id: Int32) { processID.withLock { $0 = id } }
-  func markExited() { processID.withLock { $0 = nil } }
 }
 
 extension LabNamespace {

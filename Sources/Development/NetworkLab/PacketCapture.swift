@@ -3,25 +3,18 @@ private import Synchronization
 
 /// The frames that an interface has seen since a capture started.
 ///
-/// The newest `limit` frames are kept. Timestamps come from the kernel, not from the time of reading.
+/// The newest 100,000 frames are kept. Timestamps come from the kernel, not from the time of reading.
 package final class PacketCapture: Sendable {
   private struct State {
-    var stream = PcapParser()
+    var parser = PcapParser()
     var frames: [CapturedFrame] = []
-    var waiters: [Int: Waiter] = [:]
-    var nextWaiter = 0
+    var subscribers: [AsyncStream<[CapturedFrame]>.Continuation] = []
     var hasEnded = false
   }
 
-  private struct Waiter {
-    var matches: @Sendable (CapturedFrame) -> Bool
-    var continuation: CheckedContinuation<CapturedFrame?, Never>
-  }
+  private static let maximumFrameCount = 100_000
 
   private let state = Mutex(State())
-  private let limit: Int
-
-  init(limit: Int) { self.limit = limit }
 
   /// Whether the capture has ended.
   package var hasEnded: Bool { state.withLock { $0.hasEnded } }
@@ -31,53 +24,33 @@ package final class PacketCapture: Sendable {
 
   /// Returns the oldest matching frame, waiting for one if necessary. Returns nil if the capture ends or the task is
   /// canceled first.
-  package func first(
-    where matches: @escaping @Sendable (CapturedFrame) -> Bool
-  ) async -> CapturedFrame? {
-    let id = state.withLock { state in
-      state.nextWaiter += 1
-      return state.nextWaiter
+  package func first(where matches: (CapturedFrame) -> Bool) async -> CapturedFrame? {
+    let (batches, subscriber) = AsyncStream.makeStream(of: [CapturedFrame].self)
+    defer { subscriber.finish() }
+    state.withLock { state in
+      subscriber.yield(state.frames)
+      if state.hasEnded { subscriber.finish() } else { state.subscribers.append(subscriber) }
     }
-    return await withTaskCancellationHandler {
-      await withCheckedContinuation { continuation in
-        let known: CapturedFrame?? = state.withLock { state in
-          if let frame = state.frames.first(where: matches) { return frame }
-          if state.hasEnded || Task.isCancelled { return .some(nil) }
-          state.waiters[id] = Waiter(matches: matches, continuation: continuation)
-          return nil
-        }
-        if let known { continuation.resume(returning: known) }
-      }
-    } onCancel: {
-      // A cancellation that comes before the waiter is stored is seen under the lock above.
-      let waiter = state.withLock { $0.waiters.removeValue(forKey: id) }
-      waiter?.continuation.resume(returning: nil)
+    for await frames in batches {
+      if let frame = frames.first(where: matches) { return frame }
     }
+    return nil
   }
 
   func append(_ bytes: [UInt8]) throws {
-    let resumed: [(Waiter, CapturedFrame)] = try state.withLock { state in
-      let frames = try state.stream.append(bytes)
+    try state.withLock { state in
+      let frames = try state.parser.append(bytes)
       state.frames += frames
-      state.frames.removeFirst(max(0, state.frames.count - limit))
-      var resumed: [(Waiter, CapturedFrame)] = []
-      for (id, waiter) in state.waiters {
-        guard let frame = frames.first(where: waiter.matches) else { continue }
-        state.waiters[id] = nil
-        resumed.append((waiter, frame))
-      }
-      return resumed
+      state.frames.removeFirst(max(0, state.frames.count - Self.maximumFrameCount))
+      for subscriber in state.subscribers { subscriber.yield(frames) }
     }
-    for (waiter, frame) in resumed { waiter.continuation.resume(returning: frame) }
   }
 
   func finish() {
-    let waiters = state.withLock { state in
+    state.withLock { state in
       state.hasEnded = true
-      defer { state.waiters = [:] }
-      return state.waiters.values.map(\.continuation)
+      for subscriber in state.subscribers { subscriber.finish() }
     }
-    for continuation in waiters { continuation.resume(returning: nil) }
   }
 }
 
@@ -85,14 +58,11 @@ extension LabNamespace {
   /// Captures on one interface for the duration of `body`, which starts once the capture is running. Throws
   /// `LabError.commandFailed` if the capture ends before the body does.
   ///
-  /// - Parameters:
-  ///   - filter: A pcap-filter(7) expression, such as `arp`.
-  ///   - limit: The number of most recent frames to keep.
+  /// - Parameter filter: A pcap-filter(7) expression, such as `arp`.
   package func withCapture<Value: Sendable>(
-    on interface: String, filter: String = "", limit: Int = 100_000,
-    _ body: (PacketCapture) async throws -> Value
+    on interface: String, filter: String = "", _ body: (PacketCapture) async throws -> Value
   ) async throws -> Value {
-    let capture = PacketCapture(limit: limit)
+    let capture = PacketCapture()
     let command =
       commandPrefix + [
         "tcpdump", "--immediate-mode", "-U", "-n", "-i", interface, "-Z", "root", "-w", "-",

@@ -6,11 +6,6 @@ package struct CapturedFrame: Sendable, Hashable {
   package var time: Duration
   /// The captured bytes of the frame, starting with the destination MAC address.
   package var bytes: [UInt8]
-
-  package init(time: Duration, bytes: [UInt8]) {
-    self.time = time
-    self.bytes = bytes
-  }
 }
 
 /// An incremental parser for pcap streams (draft-ietf-opsawg-pcap). It supports both byte orders, and microsecond and
@@ -91,7 +86,6 @@ package struct ObservedARP: Sendable, Hashable {
   package var operation: Operation
   package var senderMAC: MACAddress
   package var senderAddress: IPv4Address
-  package var targetMAC: MACAddress
   package var targetAddress: IPv4Address
 
   /// Whether the packet is a gratuitous ARP (RFC 5227 §1.2), whose sender and target addresses are the same.
@@ -105,7 +99,6 @@ package struct ObservedARP: Sendable, Hashable {
       let source = MACAddress(bytes: frame[6..<12]),
       let senderMAC = MACAddress(bytes: frame[22..<28]),
       let senderAddress = IPv4Address(bytes: frame[28..<32]),
-      let targetMAC = MACAddress(bytes: frame[32..<38]),
       let targetAddress = IPv4Address(bytes: frame[38..<42])
     else { return nil }
     frameSource = source
@@ -117,7 +110,6 @@ package struct ObservedARP: Sendable, Hashable {
     }
     self.senderMAC = senderMAC
     self.senderAddress = senderAddress
-    self.targetMAC = targetMAC
     self.targetAddress = targetAddress
   }
 }

@@ -70,7 +70,7 @@ package struct RouterConfiguration: Sendable, Hashable {
       if usesBFD { lines.append(" neighbor \(neighbor.address) bfd") }
     }
     for family in AddressFamily.allCases {
-      lines += [" !", " address-family \(Self.name(of: family)) unicast"]
+      lines += [" !", " address-family \(family.keyword) unicast"]
       lines += networks.filter { $0.family == family }.map { "  network \($0)" }
       lines += neighbors.map { "  neighbor \($0.address) activate" }
       lines.append(" exit-address-family")
@@ -88,14 +88,14 @@ package struct RouterConfiguration: Sendable, Hashable {
     ]
     for family in AddressFamily.allCases {
       lines += [
-        "protocol kernel {", "  \(Self.name(of: family)) { export where source = RTS_BGP; };",
+        "protocol kernel {", "  \(family.keyword) { export where source = RTS_BGP; };",
         "  # Spread traffic across all nodes (ECMP).",
         "  merge paths yes limit \(Self.maximumNextHops);",
         "}",
       ]
       let own = networks.filter { $0.family == family }
       if !own.isEmpty {
-        lines += ["protocol static {", "  \(Self.name(of: family));"]
+        lines += ["protocol static {", "  \(family.keyword);"]
         lines += own.map { "  route \($0) blackhole;" }
         lines.append("}")
       }
@@ -110,7 +110,7 @@ package struct RouterConfiguration: Sendable, Hashable {
     for family in AddressFamily.allCases {
       let own = networks.filter { $0.family == family }.map(\.description)
       let export = own.isEmpty ? "none" : "where net ~ [ \(own.joined(separator: ", ")) ]"
-      lines.append("  \(Self.name(of: family)) { import all; export \(export); };")
+      lines.append("  \(family.keyword) { import all; export \(export); };")
     }
     lines.append("}")
     lines += neighbors.map {
@@ -118,11 +118,9 @@ package struct RouterConfiguration: Sendable, Hashable {
     }
     return lines.map { "\($0)\n" }.joined()
   }
+}
 
-  private static func name(of family: AddressFamily) -> String {
-    switch family {
-    case .ipv4: "ipv4"
-    case .ipv6: "ipv6"
-    }
-  }
+extension AddressFamily {
+  /// The name of the family in the configuration of FRR and BIRD.
+  fileprivate var keyword: String { description.lowercased() }
 }

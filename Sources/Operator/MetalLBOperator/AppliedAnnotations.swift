@@ -45,15 +45,6 @@ enum AppliedAnnotations {
   }
 
   private static func hash(of object: RenderedObject) -> String {
-    String(sorted(object.value).jsonBytes.stableHash, radix: 16)
-  }
-
-  /// Sorts the members of all objects, because the order of a Swift dictionary differs between processes.
-  private static func sorted(_ value: JSONValue) -> JSONValue {
-    if let items = value.arrayValue { return .array(items.map(sorted)) }
-    guard let members = value.objectValue else { return value }
-    var object = JSONObject(members.map { ($0.key, sorted($0.value)) })
-    object.sort()
-    return .object(object)
+    String(object.value.withSortedKeys.jsonBytes.stableHash, radix: 16)
   }
 }

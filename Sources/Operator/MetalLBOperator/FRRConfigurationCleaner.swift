@@ -81,13 +81,10 @@ final class FRRConfigurationCleaner: Sendable {
 
   /// Records the namespace of the speakers' objects for frr-k8s.
   private func recordNamespace(of speaker: DaemonSet?) {
-    guard let speaker else { return }
-    switch BGPBackend(speaker: speaker) {
-    case .native, .frr, nil: return
-    case .frrK8s, .frrK8sExternal:
-      let named = Self.frrK8sNamespace(of: speaker) ?? namespace
-      state.withLock { _ = $0.pending.insert(named) }
+    guard let speaker, [.frrK8s, .frrK8sExternal].contains(BGPBackend(speaker: speaker)) else {
+      return
     }
+    state.withLock { _ = $0.pending.insert(Self.frrK8sNamespace(of: speaker) ?? namespace) }
   }
 
   private func sweepAll(isFinal: Bool) async throws {

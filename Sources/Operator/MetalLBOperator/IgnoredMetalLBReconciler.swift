@@ -28,7 +28,7 @@ struct IgnoredMetalLBReconciler: Reconciler {
     {
       return .done
     }
-    guard try await reporter.report(object, .unknown, problem) else { return .done }
+    guard try await reporter.report(object, problem: problem) else { return .done }
     reporter.logger.warning(
       "ignoring MetalLB resource",
       metadata: ["object": "\(name)", "reason": "\(problem.reason.rawValue)"])

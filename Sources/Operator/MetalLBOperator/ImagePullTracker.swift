@@ -33,7 +33,7 @@ struct ImagePullTracker: Sendable {
       speakers > 0, let old = objects.appliedImage(of: running), old != image
     else { return .finished }
     let name = ComponentName.speakerImage
-    let key = ObjectKey(DaemonSet.resource, NamespacedName(namespace: namespace, name: name))
+    let key = ObjectKey(DaemonSet.resource, name, namespace: namespace)
     guard let pull = objects.object(key),
       objects.appliedImage(of: try pull.value.decode(DaemonSet.self)) == image
     else { return .running }
@@ -83,10 +83,10 @@ struct ImagePullTracker: Sendable {
       ["ContainerCreating", "PodInitializing"].contains($0["reason"]?.stringValue ?? "")
     }
     // A container that started and then failed must also have pulled the image.
-    let existing = states.count - failed.count - creating.count
-    if existing >= speakers { return .finished }
+    let pulled = states.count - failed.count - creating.count
+    if pulled >= speakers { return .finished }
     // If no Pod reports a state, the cluster does not run these Pods, and waiting longer would not help.
-    if existing == 0, !states.isEmpty, failed.count >= speakers || elapsed >= timeout {
+    if pulled == 0, !states.isEmpty, failed.count >= speakers || elapsed >= timeout {
       let error = failed.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
       return .failed(error ?? "no pull has finished within five minutes")
     }

@@ -46,7 +46,7 @@ final class InstallationReconciler: SingletonReconciler {
     self.metrics = metrics
     self.time = time
     trigger = manager.makeTrigger(maximumDelay: Operator.maximumRetryDelay)
-    settings = OperatorSettings(environment, openShift: openShift)
+    settings = OperatorSettings(initialEnvironment: environment, openShift: openShift)
     installer = WorkloadInstaller(
       settings: settings, clusterInfo: clusterInfo, objects: objects,
       upstreamCleaner: UpstreamObjectCleaner(
@@ -142,8 +142,8 @@ final class InstallationReconciler: SingletonReconciler {
     guard invalid.isEmpty else {
       let text = invalid.map(\.description).joined(separator: "; ")
       try await reporter.report(
-        metalLB, .running(try installer.rolloutState(of: nil)),
-        .init(reason: .invalidSpec, message: text))
+        metalLB, rollout: try installer.rolloutState(of: nil),
+        problem: .init(reason: .invalidSpec, message: text))
       return .done
     }
     do {
@@ -151,7 +151,7 @@ final class InstallationReconciler: SingletonReconciler {
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
       if let blocked = try await takeover.prepare(metalLB, backend) {
-        try await reporter.report(metalLB, .unknown, blocked)
+        try await reporter.report(metalLB, problem: blocked)
         // The operator does not watch the workloads of another installation.
         return .requeue(after: podDiagnoser.interval)
       }
@@ -159,8 +159,8 @@ final class InstallationReconciler: SingletonReconciler {
       guard environmentProblems.isEmpty else {
         let text = environmentProblems.joined(separator: "; ")
         try await reporter.report(
-          metalLB, .running(try installer.rolloutState(of: backend)),
-          .init(reason: .invalidEnvironment, message: text))
+          metalLB, rollout: try installer.rolloutState(of: backend),
+          problem: .init(reason: .invalidEnvironment, message: text))
         return .done
       }
       try await frrK8sCRDs.install(for: backend)
@@ -189,15 +189,14 @@ final class InstallationReconciler: SingletonReconciler {
       // A timeout is a symptom, so it ranks below its possible causes but above problems that do not affect a rollout.
       let cause = problem?.effect == .unrelatedToRollout ? nil : problem
       let problems = [restart.problem, missingPods, conflict, cause, timeout, problem]
-      try await reporter.report(metalLB, .running(rolloutState), problems.compactMap(\.self).first)
+      try await reporter.report(
+        metalLB, rollout: rolloutState, problem: problems.compactMap(\.self).first)
       // There is no event when a Pod reports its image, when a Pod is rejected, or when a missing kind is installed.
       if pull != .finished { return .requeue(after: .seconds(5)) }
       if !rolloutState.isRolledOut { return .requeue(after: podDiagnoser.interval) }
       let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
       return isKindMissing || conflict != nil ? .requeue(after: .seconds(60)) : .done
-    } catch is CancellationError {
-      throw CancellationError()
-    } catch {
+    } catch let error where !(error is CancellationError) {
       await reportFailure(of: metalLB, error)
       throw error
     }
@@ -301,7 +300,7 @@ final class InstallationReconciler: SingletonReconciler {
       problem = .missingOpenShiftPermissions(error.message)
     }
     do {
-      try await reporter.report(metalLB, .unknown, problem)
+      try await reporter.report(metalLB, problem: problem)
     } catch {
       reporter.logger.debug("failed to update status", metadata: ["error": "\(error.plainText)"])
     }

@@ -32,6 +32,12 @@ struct ObjectKey: Sendable, Hashable, CustomStringConvertible {
     self.name = name
   }
 
+  /// Creates a key. The namespace is ignored if the kind is cluster-scoped.
+  init(_ resource: ResourceKind, _ name: String, namespace: String = "") {
+    self.init(
+      resource, NamespacedName(namespace: resource.isNamespaced ? namespace : "", name: name))
+  }
+
   init(_ object: RenderedObject) { self.init(object.resource, object.name) }
 
   var description: String { "\(resource.kind) \(name)" }

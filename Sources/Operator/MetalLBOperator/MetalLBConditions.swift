@@ -3,19 +3,13 @@ import MetalLBAPI
 
 /// The conditions in the status of a MetalLB object.
 struct MetalLBConditions: Sendable, Hashable {
-  /// The progress of the workloads.
-  enum Workloads: Sendable, Hashable {
-    case running(RolloutState)
-    /// The progress is unknown: the workloads could not be updated, or do not belong to this object.
-    case unknown
-  }
-
   struct Problem: Sendable, Hashable {
     var reason: MetalLBReason
     var message: String
   }
 
-  var workloads: Workloads
+  /// The progress of the workloads, or `nil` if they could not be updated or do not belong to this object.
+  var rollout: RolloutState?
   /// The problem that sets the `Degraded` condition, if any.
   var problem: Problem?
   var platform = PlatformSupport.supported
@@ -38,14 +32,12 @@ struct MetalLBConditions: Sendable, Hashable {
     status: ConditionStatus, MetalLBReason?, String
   ) {
     switch type {
-    case .available: return (ConditionStatus(workloads == .running(.ready)), nil, "")
+    case .available: return (ConditionStatus(rollout == .ready), nil, "")
     case .upgradeable:
-      return (ConditionStatus(workloads == .running(.ready) && problem == nil), nil, "")
+      return (ConditionStatus(rollout == .ready && problem == nil), nil, "")
     case .progressing:
-      guard case .running(.waiting(let what)) = workloads else {
-        return (.false, nil, "")
-      }
-      return (.true, .resourcesNotReady, what)
+      guard case .waiting(let state) = rollout else { return (.false, nil, "") }
+      return (.true, .resourcesNotReady, state)
     case .degraded:
       guard let problem else { return (.false, nil, "") }
       return (.true, problem.reason, problem.message)
@@ -61,9 +53,7 @@ struct MetalLBConditions: Sendable, Hashable {
       }
       return (.true, problem.reason, problem.message)
     case .platformSupported:
-      return (
-        ConditionStatus(rawValue: platform.status.rawValue), platform.reason, platform.message
-      )
+      return (platform.status.conditionStatus, platform.reason, platform.message)
     }
   }
 

@@ -12,14 +12,13 @@ struct MetalLBStatusReporter: Sendable {
   let speakerReports: SpeakerReports
   let logger: Logger
 
-  /// - Returns: whether the status changed.
+  /// Updates the conditions of a MetalLB resource, and returns whether they changed.
   @discardableResult
   func report(
-    _ metalLB: MetalLB, _ workloads: MetalLBConditions.Workloads,
-    _ problem: MetalLBConditions.Problem?
+    _ metalLB: MetalLB, rollout: RolloutState? = nil, problem: MetalLBConditions.Problem?
   ) async throws -> Bool {
     let conditions = MetalLBConditions(
-      workloads: workloads, problem: problem,
+      rollout: rollout, problem: problem,
       platform: PlatformSupport(
         scanner.platformInfo, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         rejections: priorities.rejections,
@@ -50,8 +49,8 @@ struct MetalLBStatusReporter: Sendable {
         .normal, reason: EventReason.available.rawValue, "the controller and speakers are running",
         on: metalLB)
     }
-    let held = change.conditions.filter { $0.status == .true }.map(\.type)
-    logger.info("updated status", metadata: ["conditions": "\(held.joined(separator: ","))"])
+    let trueTypes = change.conditions.filter { $0.status == .true }.map(\.type)
+    logger.info("updated status", metadata: ["conditions": "\(trueTypes.joined(separator: ","))"])
     return true
   }
 }

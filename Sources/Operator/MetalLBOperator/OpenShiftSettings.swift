@@ -35,22 +35,9 @@ struct OpenShiftSettings: Sendable {
     apiServers.onChange { handler($0.new.map { TLSProfile.options($0.value) }) }
   }
 
-  /// Whether the network operator is new enough to run frr-k8s.
-  func capability(minimum: SemanticVersion?) -> NetworkOperator.Capability {
-    NetworkOperator.capability(clusterOperators.store.values.first?.value, minimum: minimum)
-  }
+  /// The ClusterOperator in which the network operator reports its version.
+  var networkOperator: JSONValue? { clusterOperators.store.values.first?.value }
 
-  /// Whether the network operator has been asked to run frr-k8s.
-  enum NetworkState: Sendable, Hashable {
-    case missing
-    /// The request was not made yet. The value is the merge patch for it.
-    case notRequested(JSONValue)
-    case requested
-  }
-
-  var network: NetworkState {
-    guard let network = networks.store.values.first else { return .missing }
-    return NetworkOperator.enableFRRPatch(for: network.value).map { .notRequested($0) }
-      ?? .requested
-  }
+  /// The configuration of the network operator.
+  var network: JSONValue? { networks.store.values.first?.value }
 }

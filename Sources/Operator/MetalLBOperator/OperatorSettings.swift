@@ -2,14 +2,9 @@ import OperatorRendering
 
 /// The administrator's settings: the operator's environment and, on OpenShift, the cluster-wide TLS settings.
 struct OperatorSettings: Sendable {
-  private let initialEnvironment: OperatorEnvironment
-  private let openShift: OpenShiftSettings?
-
-  /// - Parameter openShift: `nil` on Kubernetes.
-  init(_ environment: OperatorEnvironment, openShift: OpenShiftSettings?) {
-    initialEnvironment = environment
-    self.openShift = openShift
-  }
+  let initialEnvironment: OperatorEnvironment
+  /// The cluster-wide settings, or `nil` if the platform is not OpenShift.
+  let openShift: OpenShiftSettings?
 
   var namespace: String { initialEnvironment.namespace }
 

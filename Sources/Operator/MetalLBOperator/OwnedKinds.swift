@@ -3,7 +3,7 @@ import OperatorRendering
 
 /// The kinds of the objects that the operator creates.
 enum OwnedKinds {
-  /// Returns the kinds that exist on a platform, in the order in which leftovers are deleted.
+  /// Returns the kinds that exist on a platform, in the order in which obsolete objects are deleted.
   ///
   /// The webhook comes first, because it would reject every change once its server is gone. A role binding comes before
   /// the policy that restricts it, and workloads come before the objects that they depend on.

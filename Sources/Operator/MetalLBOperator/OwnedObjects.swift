@@ -13,7 +13,7 @@ import WebhookServer
 /// object, so that only changes are written. Until the informer observes a write, the API server's response is used as
 /// the live object. If another client keeps reverting an object, the repairs back off and the conflict is reported.
 final class OwnedObjects: Sendable {
-  /// The informers, in the order in which leftovers are deleted.
+  /// The informers, in the order in which obsolete objects are deleted.
   let informers: [Informer<LiveObject>]
   private let client: APIClient
   private let logger: Logger
@@ -72,7 +72,7 @@ final class OwnedObjects: Sendable {
   }
 
   func object<R: KubernetesResource>(_ name: String, namespace: String) throws -> R? {
-    let key = ObjectKey(R.resource, NamespacedName(namespace: namespace, name: name))
+    let key = ObjectKey(R.resource, name, namespace: namespace)
     return try object(key)?.value.decode(R.self)
   }
 
@@ -187,8 +187,7 @@ final class OwnedObjects: Sendable {
     pending.withLock { $0.begin(key) }
     do {
       try await client.delete(
-        key.resource, key.name.name,
-        namespace: key.resource.isNamespaced ? key.name.namespace : nil,
+        key.resource, key.name.name, namespace: key.name.namespace,
         options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
       pending.withLock { $0.finish(key, deleted: object) }
     } catch {
@@ -218,8 +217,7 @@ final class OwnedObjects: Sendable {
   ) async throws {
     let version = object.metadata.resourceVersion ?? ""
     _ = try await client.patch(
-      key.resource, key.name.name,
-      namespace: key.resource.isNamespaced ? key.name.namespace : nil,
+      key.resource, key.name.name, namespace: key.name.namespace,
       .json([
         ["op": "replace", "path": "/metadata/managedFields", "value": .array(entries)],
         ["op": "replace", "path": "/metadata/resourceVersion", "value": .string(version)],

@@ -18,10 +18,8 @@ struct PlatformInfo: Sendable, Hashable {
   var ipFailover: String?
   /// Speakers of another installation.
   var otherMetalLB: String?
-  /// Whether kube-proxy runs in IPVS mode without strict ARP, so that every node answers ARP for every Service.
+  /// Whether kube-proxy runs in IPVS mode without strict ARP, so that every node replies to ARP requests for every Service.
   var isStrictARPMissing = false
-
-  init(version: KubernetesVersion? = nil) { self.version = version }
 
   mutating func add(_ node: Node) {
     providers[NodeProvider(node), default: 0] += 1

@@ -67,9 +67,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
     let found: PlatformInfo
     do {
       found = try await scan()
-    } catch is CancellationError {
-      throw CancellationError()
-    } catch {
+    } catch let error where !(error is CancellationError) {
       logger.debug("platform check failed", metadata: ["error": "\(error.plainText)"])
       return false
     }

@@ -1,24 +1,20 @@
 import ClusterConfiguration
+import KubernetesAPI
 import MetalLBAPI
 import OperatorRendering
 
 /// The `PlatformSupported` condition. It is advisory and never blocks an installation.
 struct PlatformSupport: Sendable, Hashable {
-  enum Status: String, Sendable, Hashable, Comparable {
-    case supported = "True"
-    /// The platform is unknown.
-    case unknown = "Unknown"
-    case unsupported = "False"
+  /// The cases are in order of increasing severity.
+  enum Status: Sendable, Hashable, Comparable {
+    case supported
+    /// The platform is not recognized.
+    case unknown
+    case unsupported
 
-    private var severity: Int {
-      switch self {
-      case .supported: 0
-      case .unknown: 1
-      case .unsupported: 2
-      }
+    var conditionStatus: ConditionStatus {
+      self == .unknown ? .unknown : ConditionStatus(self == .supported)
     }
-
-    static func < (left: Self, right: Self) -> Bool { left.severity < right.severity }
   }
 
   var status: Status
@@ -26,15 +22,13 @@ struct PlatformSupport: Sendable, Hashable {
   var message: String
 
   static let supported = PlatformSupport(status: .supported, reason: .supported, message: "")
+}
 
+extension PlatformSupport {
   /// A problem with the platform, or something that the user should check.
-  private struct Finding {
-    var status: Status
-    var reason: MetalLBReason
-    var message: String
-  }
+  private typealias Finding = PlatformSupport
 
-  /// Creates the verdict. The most severe finding determines the status and reason. The message lists all findings,
+  /// Evaluates the platform. The most severe finding determines the status and reason. The message lists all findings,
   /// most severe first.
   ///
   /// - Parameters:
@@ -56,9 +50,7 @@ struct PlatformSupport: Sendable, Hashable {
       + Self.findings(hostRulesFailures, affecting: extensions)
       + (contestedServices.isEmpty ? [] : [Self.finding(contestedServices)])
     // The sort is stable, so the first of several equally severe findings wins.
-    let ranked = findings.enumerated().sorted {
-      ($1.element.status, $0.offset) < ($0.element.status, $1.offset)
-    }.map(\.element)
+    let ranked = findings.sorted { $0.status > $1.status }
     guard let worst = ranked.first else {
       self = .supported
       return
@@ -66,12 +58,6 @@ struct PlatformSupport: Sendable, Hashable {
     self.init(
       status: worst.status, reason: worst.reason,
       message: ranked.map(\.message).joined(separator: "; "))
-  }
-
-  private init(status: Status, reason: MetalLBReason, message: String) {
-    self.status = status
-    self.reason = reason
-    self.message = message
   }
 
   private static func finding(_ rejections: [String: String]) -> Finding {

@@ -11,7 +11,7 @@ struct PriorityClassResolver: Sendable {
   let client: APIClient
   let namespace: String
 
-  /// Fills in the verdicts for the workloads.
+  /// Sets the priority admission of each workload in the input.
   ///
   /// - Parameter running: The DaemonSet of the running speakers, which may belong to a previous installation.
   func resolve(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
@@ -49,7 +49,7 @@ struct PriorityClassResolver: Sendable {
       input.priorities[component] = admission
       return Workloads.dryRunPod(of: component, input)
     }
-    // The best verdict that is still possible, followed by the fallbacks.
+    // The best result that is still possible, followed by the fallbacks.
     let best = current == .unknown ? .admitted : current
     let fallbacks: [(String) -> PriorityAdmission] = [
       PriorityAdmission.requestRejected, PriorityAdmission.classRejected,

@@ -49,7 +49,7 @@ struct TakeoverCheck: Sendable {
   private func unmanagedWorkload(_ kind: ResourceKind, _ name: String) async throws
     -> ExistingWorkload?
   {
-    let key = ObjectKey(kind, NamespacedName(namespace: settings.namespace, name: name))
+    let key = ObjectKey(kind, name, namespace: settings.namespace)
     guard objects.object(key) == nil else { return nil }
     do {
       return ExistingWorkload(name, try await client.get(kind, name, namespace: settings.namespace))

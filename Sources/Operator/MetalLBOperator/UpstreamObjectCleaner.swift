@@ -25,8 +25,7 @@ final class UpstreamObjectCleaner: Sendable {
     guard !isDone.withLock({ $0 }) else { return }
     for (kind, names) in Self.names(on: platform) {
       for name in names {
-        let key = ObjectKey(
-          kind, NamespacedName(namespace: kind.isNamespaced ? namespace : "", name: name))
+        let key = ObjectKey(kind, name, namespace: namespace)
         if !kept.contains(key) { try await remove(key) }
       }
     }
@@ -34,7 +33,7 @@ final class UpstreamObjectCleaner: Sendable {
   }
 
   private func remove(_ key: ObjectKey) async throws {
-    let namespace = key.resource.isNamespaced ? key.name.namespace : nil
+    let namespace = key.name.namespace
     do {
       let object = try LiveObject(
         await client.get(key.resource, key.name.name, namespace: namespace))
@@ -58,14 +57,9 @@ final class UpstreamObjectCleaner: Sendable {
   private static func names(on platform: Platform) -> [(ResourceKind, [String])] {
     var names: [(ResourceKind, [String])] = [
       // The webhook comes first, because it rejects every change once its server is gone.
-      (
-        ResourceKind(
-          group: "admissionregistration.k8s.io", version: "v1",
-          kind: "ValidatingWebhookConfiguration", plural: "validatingwebhookconfigurations",
-          isNamespaced: false), ["frr-k8s-validating-webhook-configuration"]
-      ),
-      (monitor("ServiceMonitor"), ["controller-monitor", "speaker-monitor", "frr-k8s-monitor"]),
-      (monitor("PodMonitor"), ["controller", "speaker"]),
+      (FRRK8sWebhook.resource, [ObjectName.frrK8sWebhookConfiguration]),
+      (Monitors.serviceMonitor, ["controller-monitor", "speaker-monitor", "frr-k8s-monitor"]),
+      (Monitors.podMonitor, ["controller", "speaker"]),
       (Deployment.resource, ["statuscleaner"]),
       (DaemonSet.resource, ["frr-k8s"]),
       (
@@ -88,10 +82,5 @@ final class UpstreamObjectCleaner: Sendable {
         ))
     }
     return names
-  }
-
-  private static func monitor(_ kind: String) -> ResourceKind {
-    ResourceKind(
-      group: "monitoring.coreos.com", version: "v1", kind: kind, plural: kind.lowercased() + "s")
   }
 }

@@ -5,7 +5,7 @@ import LegacyConfiguration
 import MetalLBAPI
 import OperatorRendering
 
-/// Installs the workloads for a MetalLB object: renders them, applies the changes, and removes leftovers.
+/// Installs the workloads for a MetalLB object: renders them, applies the changes, and deletes obsolete objects.
 struct WorkloadInstaller: Sendable {
   let settings: OperatorSettings
   let clusterInfo: ClusterInfo
@@ -40,18 +40,17 @@ struct WorkloadInstaller: Sendable {
       input.clusterOwner = clusterOwner.reference
       rendered = try Workloads.render(input)
     }
-    let speaker = ObjectKey(
-      DaemonSet.resource, NamespacedName(namespace: namespace, name: ComponentName.speaker))
+    let speaker = ObjectKey(DaemonSet.resource, ComponentName.speaker, namespace: namespace)
     var defersSpeakers =
       try isAwaitingFRRK8s(for: backend, over: running) || isAwaitingImage || pausesSpeakerRollout
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
-    var hasLimits = true
+    var hasAdmissionPolicy = true
     var lacksPrerequisite = false
     // If one object is rejected, the others are still applied.
     for object in rendered where !defersSpeakers || ObjectKey(object) != speaker {
       // The only permission that the operator grants must not exist without the policy that restricts it.
-      if object.resource == ClusterRoleBinding.resource, !hasLimits { continue }
+      if object.resource == ClusterRoleBinding.resource, !hasAdmissionPolicy { continue }
       // Do not replace running speakers with speakers that cannot start.
       if ObjectKey(object) == speaker, lacksPrerequisite, running != nil { continue }
       guard objects.isServed(object.resource) else {
@@ -75,7 +74,7 @@ struct WorkloadInstaller: Sendable {
           continue
         }
         failures.append(error)
-        if object.resource.group == NodeFailure.policy.group { hasLimits = false }
+        if object.resource.group == NodeFailure.policy.group { hasAdmissionPolicy = false }
         if [SecurityContextConstraints.resource, ConfigMap.resource].contains(object.resource) {
           lacksPrerequisite = true
         }
@@ -86,24 +85,20 @@ struct WorkloadInstaller: Sendable {
     let speakers = try objects.workload(ComponentName.speaker, namespace: namespace)
     let hasOldSpeakers = defersSpeakers || speakers?.hasOutdatedPods == true
     if hasOldSpeakers {
-      let startup = NamespacedName(namespace: namespace, name: ObjectName.frrStartup)
-      kept.insert(ObjectKey(ConfigMap.resource, startup))
+      kept.insert(ObjectKey(ConfigMap.resource, ObjectName.frrStartup, namespace: namespace))
     }
     if defersSpeakers {
       // Without this DaemonSet, the next reconcile would start to pull the image again.
-      let pull = NamespacedName(namespace: namespace, name: ComponentName.speakerImage)
-      kept.insert(ObjectKey(DaemonSet.resource, pull))
+      kept.insert(ObjectKey(DaemonSet.resource, ComponentName.speakerImage, namespace: namespace))
     }
-    if speakersNeedFRRK8s(
+    let keepsFRRK8s = speakersNeedFRRK8s(
       after: backend, areRolledOut: !defersSpeakers && speakers?.isRolledOut == true)
-    {
+    if keepsFRRK8s {
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })
-      try await objects.prune { kept.contains($0) || $0.belongsToOperator }
-      return unknownKinds.sorted()
     }
     try await objects.prune { kept.contains($0) || $0.belongsToOperator }
-    if !hasOldSpeakers {
+    if !keepsFRRK8s, !hasOldSpeakers {
       try await upstreamCleaner.removeObsoleteObjects(namespace: namespace, keeping: kept)
     }
     return unknownKinds.sorted()
@@ -132,8 +127,8 @@ struct WorkloadInstaller: Sendable {
     guard let running else { return [] }
     let current = running.spec?.template.spec.addedCapabilities ?? []
     guard LiveWorkload(running).hasOutdatedPods else { return current }
-    let name = NamespacedName(namespace: "", name: ObjectName.speakerSecurityContextConstraints)
-    let constraints = objects.object(ObjectKey(SecurityContextConstraints.resource, name))
+    let constraints = objects.object(
+      ObjectKey(SecurityContextConstraints.resource, ObjectName.speakerSecurityContextConstraints))
     let allowed = constraints?.value["allowedCapabilities"]?.arrayValue ?? []
     return current.union(allowed.compactMap(\.stringValue))
   }
@@ -154,11 +149,11 @@ struct WorkloadInstaller: Sendable {
     guard backend != .frrK8s, !settings.environment.images.areUpstreamImages, !areRolledOut else {
       return false
     }
-    let frrK8s = NamespacedName(namespace: namespace, name: ComponentName.frrK8s)
-    return objects.object(ObjectKey(DaemonSet.resource, frrK8s)) != nil
+    let frrK8s = ObjectKey(DaemonSet.resource, ComponentName.frrK8s, namespace: namespace)
+    return objects.object(frrK8s) != nil
   }
 
-  /// Removes everything, as there is no MetalLB object.
+  /// Removes all workloads. Call this when there is no MetalLB resource.
   func removeAll() async throws {
     try await objects.prune { $0.belongsToOperator }
     try await upstreamCleaner.removeObsoleteObjects(namespace: namespace, keeping: [])
@@ -189,9 +184,7 @@ struct WorkloadInstaller: Sendable {
 extension ObjectKey {
   /// Returns the key of the ConfigMap that is rendered from AddressPools.
   static func configuration(in namespace: String) -> Self {
-    Self(
-      ConfigMap.resource,
-      NamespacedName(namespace: namespace, name: LegacyDocument.configMapName))
+    Self(ConfigMap.resource, LegacyDocument.configMapName, namespace: namespace)
   }
 
   /// Whether an object belongs to the operator, not to a MetalLB object.

@@ -10,8 +10,9 @@ enum AffinityValidation {
 
   /// - Parameter field: The path of the field, such as `spec.speakerConfig.affinity`.
   static func problems(_ affinity: JSONValue?, field: String) -> [MetalLBProblem] {
-    let node = FieldValue(affinity, field)["nodeAffinity"]
-    let pods = ["podAffinity", "podAntiAffinity"].map { FieldValue(affinity, field)[$0] }
+    let root = FieldValue(value: affinity, field: field)
+    let node = root["nodeAffinity"]
+    let pods = ["podAffinity", "podAntiAffinity"].map { root[$0] }
     var problems = node[preferred].items.flatMap {
       weightProblems($0) + nodeTermProblems($0["preference"])
     }
@@ -25,20 +26,17 @@ enum AffinityValidation {
     return problems
   }
 
-  /// A value with its field.
+  /// A value and the path of its field.
   private struct FieldValue {
     var value: JSONValue?
     var field: String
 
-    init(_ value: JSONValue?, _ field: String) {
-      self.value = value
-      self.field = field
+    subscript(name: String) -> FieldValue {
+      FieldValue(value: value?[name], field: "\(field).\(name)")
     }
 
-    subscript(name: String) -> FieldValue { FieldValue(value?[name], "\(field).\(name)") }
-
     var items: [FieldValue] {
-      (value?.arrayValue ?? []).enumerated().map { FieldValue($1, "\(field)[\($0)]") }
+      (value?.arrayValue ?? []).enumerated().map { FieldValue(value: $1, field: "\(field)[\($0)]") }
     }
 
     func problem(_ message: String) -> MetalLBProblem {

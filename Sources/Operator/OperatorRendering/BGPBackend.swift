@@ -3,7 +3,7 @@ package import MetalLBAPI
 
 /// The BGP implementation of the speakers.
 package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
-  /// The BGP engine that is built into the speaker.
+  /// The BGP implementation that is built into the speaker.
   case native
   /// FRR, running as sidecar containers of the speaker.
   case frr

@@ -5,7 +5,7 @@ extension Roles {
   func controllerRoles() throws -> [RenderedObject] {
     let name = ComponentName.controller
     return try clusterRole(
-      "\(namespace):\(name)", binding: "\(namespace):\(name)", accounts: [name],
+      "\(namespace):\(name)", accounts: [name],
       [
         .allow(Verbs.read, "namespaces", "nodes", "services"),
         .allow(["patch", "update"], "services/status"),
@@ -24,11 +24,11 @@ extension Roles {
           .allow(["create", "patch"], "configmaps", named: [IPAddressPool.retentionConfigMapName]),
           .allow(["get"], "deployments", group: "apps", named: [name]),
           .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
-        ] + configurationRules + [
+          configurationRule,
           .allow(
             ["patch", "update"], "bfdprofiles/status", "bgpadvertisements/status",
             "bgppeers/status", "communities/status", "ipaddresspools/status",
-            "l2advertisements/status", group: metalLBGroup)
+            "l2advertisements/status", group: metalLBGroup),
         ])
   }
 
@@ -61,7 +61,7 @@ extension Roles {
           named: [ObjectName.speakerSecurityContextConstraints]))
     }
     return try clusterRole(
-      "\(namespace):\(name)", binding: "\(namespace):\(name)", accounts: [name],
+      "\(namespace):\(name)", accounts: [name],
       [
         .allow(Verbs.read, "namespaces", "nodes", "services"),
         .allow(Verbs.read, "endpointslices", group: "discovery.k8s.io"),
@@ -81,16 +81,16 @@ extension Roles {
           .allow(Verbs.read, "pods", "secrets", "configmaps"),
           .allow(
             ["*"], "servicebgpstatuses", "servicebgpstatuses/status", group: metalLBGroup),
-        ] + configurationRules)
+          configurationRule,
+        ])
       + role(name, accounts: [name], rules)
   }
 
-  private var configurationRules: [PolicyRule] {
-    [
-      .allow(
-        Verbs.read, "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
-        "ipaddresspools", "l2advertisements", group: metalLBGroup)
-    ]
+  /// The rule for reading the kinds that configure MetalLB.
+  var configurationRule: PolicyRule {
+    .allow(
+      Verbs.read, "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
+      "ipaddresspools", "l2advertisements", group: metalLBGroup)
   }
 }
 

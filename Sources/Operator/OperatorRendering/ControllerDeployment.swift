@@ -29,8 +29,7 @@ enum ControllerDeployment {
     spec.strategy = ["type": "RollingUpdate"]
     if input.usesFastNodeFailure { spec.replicas = 2 }
     let name = ComponentName.controller
-    var metadata = input.metadata(name, component: name)
-    metadata.annotations = priority.annotations
+    let metadata = input.metadata(name, component: name, annotations: priority.annotations)
     return Deployment(metadata: metadata, spec: spec)
   }
 

@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// FRR and its sidecars. They run in the speaker's Pod with the `frrContainer` backend, and in the frr-k8s Pod with the
-/// `frrContainer-k8s` backend. They share the Pod's process namespace and several directories:
+/// FRR and its sidecars. They run in the speaker's Pod with the `frr` backend, and in the frr-k8s Pod with the
+/// `frr-k8s` backend. They share the Pod's process namespace and several directories:
 ///
 /// ```
 /// speaker, frr-k8s ──frr.conf──▶ reloader ──vtysh──▶ frr ──vtysh──▶ frr-metrics
@@ -21,7 +21,7 @@ struct FRRContainers {
 
   // MARK: Containers
 
-  /// The init container that copies FRR's startup files to a writable directory. In FRR's image, the user `frrContainer` has UID
+  /// The init container that copies FRR's startup files to a writable directory. In FRR's image, the user `frr` has UID
   /// 100 and GID 101.
   var copyFilesContainer: Container {
     var container = Container(name: "cp-frr-files", image: image)

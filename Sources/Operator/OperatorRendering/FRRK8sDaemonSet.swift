@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The DaemonSet `frrContainer-k8s`: FRR on every node that has a speaker, configured by `FRRConfiguration` objects, of
+/// The DaemonSet `frr-k8s`: FRR on every node that has a speaker, configured by `FRRConfiguration` objects, of
 /// which the speaker writes one.
 enum FRRK8sDaemonSet {
   static func render(_ input: RenderingInput) -> DaemonSet {

@@ -10,7 +10,7 @@ extension Roles {
     let daemon = "frr-k8s-daemon-role"
     let binding = "frr-k8s-daemon-rolebinding"
     return try clusterRole(
-      "\(namespace):frr-k8s-daemon", binding: "\(namespace):frr-k8s-daemon", accounts: accounts,
+      "\(namespace):frr-k8s-daemon", accounts: accounts,
       [
         .allow(Verbs.read, "nodes"),
         .allow(
@@ -37,7 +37,7 @@ extension Roles {
           .allow(Verbs.read + ["delete"], "frrnodestates", group: group),
         ])
       + clusterRole(
-        "\(namespace):frr-k8s-proxy", binding: "\(namespace):frr-k8s-proxy", accounts: accounts,
+        "\(namespace):frr-k8s-proxy", accounts: accounts,
         PolicyRule.authDelegation)
       + securityContextRoles(accounts)
   }
@@ -66,8 +66,7 @@ extension Roles {
   func metricsReaderRoles() throws -> [RenderedObject] {
     let rule = PolicyRule(nonResourceURLs: ["/metrics"], verbs: ["get"])
     return try clusterRole(
-      "\(namespace):metrics-reader", binding: "\(namespace):metrics-reader",
-      accounts: [ServiceAccountName.metricsReader], [rule])
+      "\(namespace):metrics-reader", accounts: [ServiceAccountName.metricsReader], [rule])
       + [
         RenderedObject(
           ClusterRole(metadata: ObjectMeta(name: "metallb-metrics-reader"), rules: [rule]))

@@ -3,9 +3,7 @@ package import KubernetesAPI
 /// The `admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration` of frr-k8s. If it exists without its server,
 /// the API server rejects every `FRRConfiguration`, so it is deleted first.
 package enum FRRK8sWebhook {
-  package static let resource = ResourceKind(
-    group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
-    plural: "validatingwebhookconfigurations", isNamespaced: false)
+  package static let resource = WebhookRegistrations.configurationResource
 
   static func render(_ input: RenderingInput) -> RenderedObject {
     var metadata: JSONValue = ["name": .string(ObjectName.frrK8sWebhookConfiguration)]

@@ -12,26 +12,16 @@ enum ImageGeneration: Sendable, Hashable, Comparable {
   /// Our images and later upstream releases, which add periodic gratuitous ARP.
   case current
 
-  private static let firstVersionWithCRDs = SemanticVersion(0, 13, 0)
-  private static let firstVersionWithSecureMetrics = SemanticVersion(0, 16, 0)
-  private static let firstVersionWithHealthPort = SemanticVersion(0, 16, 1)
-
   /// - Parameter tag: The tag of an upstream image. A tag that is not a release, such as `main`, is treated as the
   ///   newest.
   init(upstreamTag tag: String?) {
-    guard let tag,
-      let version = SemanticVersion(tag.hasPrefix("v") ? String(tag.dropFirst()) : tag),
-      version <= Self.firstVersionWithHealthPort
-    else {
-      self = .current
-      return
-    }
-    if version < Self.firstVersionWithCRDs {
-      self = .configMap
-    } else if version < Self.firstVersionWithSecureMetrics {
-      self = .plainMetrics
-    } else {
-      self = version < Self.firstVersionWithHealthPort ? .secureMetrics : .healthPort
+    let version = tag.flatMap { SemanticVersion($0.hasPrefix("v") ? String($0.dropFirst()) : $0) }
+    switch version {
+    case (..<SemanticVersion(0, 13, 0))?: self = .configMap
+    case (..<SemanticVersion(0, 16, 0))?: self = .plainMetrics
+    case (..<SemanticVersion(0, 16, 1))?: self = .secureMetrics
+    case SemanticVersion(0, 16, 1)?: self = .healthPort
+    default: self = .current
     }
   }
 }

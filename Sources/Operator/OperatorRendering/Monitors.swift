@@ -56,12 +56,7 @@ package enum Monitors {
     }
     return object(
       serviceMonitor, target.monitorName, target, input,
-      spec: [
-        "endpoints": .array(endpoints),
-        "jobLabel": "app.kubernetes.io/name",
-        "namespaceSelector": ["matchNames": [.string(input.namespace)]],
-        "selector": ["matchLabels": ["name": .string(target.serviceName)]],
-      ])
+      endpoints: ("endpoints", endpoints), selector: ["name": target.serviceName])
   }
 
   private static func podMonitor(
@@ -86,12 +81,7 @@ package enum Monitors {
     }
     return object(
       podMonitor, target.rawValue, target, input,
-      spec: [
-        "podMetricsEndpoints": .array(endpoints),
-        "jobLabel": "app.kubernetes.io/name",
-        "namespaceSelector": ["matchNames": [.string(input.namespace)]],
-        "selector": ["matchLabels": .strings(target.podLabels)],
-      ])
+      endpoints: ("podMetricsEndpoints", endpoints), selector: target.podLabels)
   }
 
   /// Returns the TLS settings for scraping. OpenShift issues the certificates, and its Prometheus has the CA bundle.
@@ -121,7 +111,7 @@ package enum Monitors {
 
   private static func object(
     _ resource: ResourceKind, _ name: String, _ target: MetricsTarget, _ input: RenderingInput,
-    spec: JSONValue
+    endpoints: (field: String, values: [JSONValue]), selector: [String: String]
   ) -> RenderedObject {
     RenderedObject(
       resource,
@@ -131,7 +121,12 @@ package enum Monitors {
           "namespace": .string(input.namespace),
           "labels": .strings(target.objectLabels.merging(input.environment.monitorLabels) { $1 }),
         ],
-        "spec": spec,
+        "spec": [
+          endpoints.field: .array(endpoints.values),
+          "jobLabel": "app.kubernetes.io/name",
+          "namespaceSelector": ["matchNames": [.string(input.namespace)]],
+          "selector": ["matchLabels": .strings(selector)],
+        ],
       ])
   }
 }

@@ -68,10 +68,7 @@ package enum NodeFailure {
       [
         "maxSkew": 1, "topologyKey": "kubernetes.io/hostname",
         "whenUnsatisfiable": "DoNotSchedule", "nodeTaintsPolicy": "Honor",
-        "labelSelector": [
-          "matchLabels": .object(
-            JSONObject(labels.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) }))
-        ],
+        "labelSelector": ["matchLabels": .strings(labels)],
         // Spread each revision separately. Otherwise, a rollout of two Pods on two nodes would never finish.
         "matchLabelKeys": ["pod-template-hash"],
       ]
@@ -81,11 +78,7 @@ package enum NodeFailure {
   private static func object(
     _ kind: ResourceKind, _ name: String, _ spec: JSONValue
   ) -> RenderedObject {
-    RenderedObject(
-      kind,
-      [
-        "metadata": ["name": .string(name)], "spec": spec,
-      ])
+    RenderedObject(kind, ["metadata": ["name": .string(name)], "spec": spec])
   }
 
   /// The CEL expressions, each with its denial message. Fields are compared generically by name, so the restrictions

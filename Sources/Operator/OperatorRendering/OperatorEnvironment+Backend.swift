@@ -29,10 +29,7 @@ extension OperatorEnvironment {
 
   /// Checks for port collisions. All components except the controller use host networking, so each needs its own ports.
   private func portProblems(_ backend: BGPBackend) -> [String] {
-    var listeners = [
-      ("MEMBER_LIST_BIND_PORT", ports.memberlist), ("METRICS_PORT", ports.metrics),
-      ("OPERAND_LIVENESS_PORT", ports.liveness),
-    ]
+    var listeners: [(name: String, port: Int)] = []
     switch backend {
     case .native, .frrK8sExternal: break
     case .frr: listeners.append(("FRR_METRICS_PORT", ports.frrMetrics))
@@ -44,13 +41,11 @@ extension OperatorEnvironment {
         ("the frr-k8s webhook port", ports.frrK8sWebhook),
       ]
     }
-    return listeners.enumerated().flatMap { index, listener in
-      listeners[..<index].filter { $0.1 == listener.1 }.map {
-        """
-        \($0.0) and \(listener.0) are both \(listener.1), but the \(backend.rawValue) backend \
-        listens on both ports on the host network; choose a different port
-        """
-      }
+    return ports.conflicts(adding: listeners).map {
+      """
+      \($0.first) and \($0.second) are both \($0.port), but the \(backend.rawValue) backend \
+      listens on both ports on the host network; choose a different port
+      """
     }
   }
 }

@@ -51,9 +51,7 @@ private struct VariableReader {
   typealias Problem = OperatorEnvironmentError.Problem
 
   let variables: [String: String]
-  private(set) var problems: [Problem] = []
-
-  init(variables: [String: String]) { self.variables = variables }
+  var problems: [Problem] = []
 
   func value(_ name: String) -> String? {
     guard let value = variables[name], !value.isEmpty else { return nil }
@@ -108,16 +106,7 @@ private struct VariableReader {
     for (name, path) in names {
       if let port = port(name) { ports[keyPath: path] = port }
     }
-    // The speaker listens on these three ports with every backend.
-    let shared: [(String, Int)] = [
-      ("MEMBER_LIST_BIND_PORT", ports.memberlist), ("METRICS_PORT", ports.metrics),
-      ("OPERAND_LIVENESS_PORT", ports.liveness),
-    ]
-    for (index, (name, port)) in shared.enumerated() {
-      for (other, otherPort) in shared[..<index] where otherPort == port {
-        problems.append(.portConflict(other, name, port))
-      }
-    }
+    problems += ports.conflicts().map { .portConflict($0.first, $0.second, $0.port) }
     return ports
   }
 

@@ -8,11 +8,11 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var names = NameAffixes()
   package var images: Images
   package var ports: Ports
-  package var monitors: Monitors
+  package var monitors = Monitors.none
   /// Whether the ServiceMonitors are skipped without an error if the cluster has no CRD for them.
   package var serviceMonitorsAreOptional = false
   /// Whether there are alerting rules for Prometheus.
-  package var hasPrometheusRules: Bool
+  package var hasPrometheusRules = false
   /// Additional labels of the ServiceMonitors and PodMonitors, by which a Prometheus instance selects them.
   package var monitorLabels: [String: String] = [:]
   /// Additional labels of the PrometheusRule.
@@ -20,18 +20,18 @@ package struct OperatorEnvironment: Sendable, Hashable {
   /// The URL of the runbooks page. Each alert links to its own section of that page.
   package var runbooksURL = Self.defaultRunbooksURL
   /// Whether the controller gets a NetworkPolicy.
-  package var hasNetworkPolicies: Bool
+  package var hasNetworkPolicies = true
   /// An API server port to allow in network policies, in addition to the discovered ports.
   package var apiServerPort: Int?
   /// The port of the API server in the environment of Pods.
   package var servicePort: Int?
   /// Whether speakers also announce from Nodes that are labeled as excluded from external load balancers.
-  package var ignoresExclusionLabel: Bool
-  package var tls: TLSOptions
+  package var ignoresExclusionLabel = false
+  package var tls = TLSOptions()
   /// The namespace of a separately installed frr-k8s.
   package var externalFRRK8sNamespace: String?
   /// Whether OpenShift's network operator runs frr-k8s.
-  package var usesNetworkOperatorFRRK8s: Bool
+  package var usesNetworkOperatorFRRK8s = false
   /// The oldest version of the network operator that can run frr-k8s.
   package var minimumNetworkOperatorVersion: SemanticVersion?
 
@@ -97,6 +97,24 @@ package struct OperatorEnvironment: Sendable, Hashable {
     let frrK8sWebhook = 19443
 
     package init() {}
+
+    /// Returns the pairs of listeners that have the same port.
+    ///
+    /// - Parameter others: The listeners on the host in addition to those that the speaker has with every backend.
+    func conflicts(adding others: [(name: String, port: Int)] = []) -> [(
+      first: String, second: String, port: Int
+    )] {
+      let listeners: [(name: String, port: Int)] =
+        [
+          ("MEMBER_LIST_BIND_PORT", memberlist), ("METRICS_PORT", metrics),
+          ("OPERAND_LIVENESS_PORT", liveness),
+        ] + others
+      return listeners.enumerated().flatMap { index, listener in
+        listeners[..<index].filter { $0.port == listener.port }.map {
+          ($0.name, listener.name, $0.port)
+        }
+      }
+    }
   }
 
   /// The kind of objects that configure Prometheus' targets.
@@ -122,12 +140,6 @@ package struct OperatorEnvironment: Sendable, Hashable {
     self.namespace = namespace
     self.images = images
     self.ports = ports
-    monitors = .none
-    hasPrometheusRules = false
-    hasNetworkPolicies = true
-    ignoresExclusionLabel = false
-    tls = TLSOptions()
-    usesNetworkOperatorFRRK8s = false
   }
 }
 

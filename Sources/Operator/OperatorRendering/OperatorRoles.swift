@@ -4,13 +4,9 @@ import MetalLBAPI
 extension Roles {
   func operatorRoles() throws -> [RenderedObject] {
     let accounts = [ServiceAccountName.operator]
-    let cluster = try clusterRole(
-      "metallb-manager-role", binding: "metallb-manager-rolebinding", accounts: accounts,
-      clusterRules)
-    let own = try role(
-      "metallb-manager-role", binding: "metallb-manager-rolebinding", accounts: accounts,
-      namespaceRules)
-    return cluster + own
+    let (name, binding) = ("metallb-manager-role", "metallb-manager-rolebinding")
+    return try clusterRole(name, binding: binding, accounts: accounts, clusterRules)
+      + role(name, binding: binding, accounts: accounts, namespaceRules)
   }
 
   private var clusterRules: [PolicyRule] {
@@ -94,9 +90,7 @@ extension Roles {
         Verbs.readAndWrite, "podmonitors", "prometheusrules", "servicemonitors",
         group: Monitors.group),
       // The operator may adopt a user's ConfigMap once these objects replace all its entries.
-      .allow(
-        Verbs.read, "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
-        "ipaddresspools", "l2advertisements", group: metalLBGroup),
+      configurationRule,
       // Speakers report in these objects when FRR rejects their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),

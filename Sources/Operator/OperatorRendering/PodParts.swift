@@ -150,7 +150,7 @@ extension PodSpec {
 
   /// Returns a selector for Linux nodes with the user's labels added. The user's value wins if the keys collide.
   static func nodeSelector(adding labels: [String: String]?) -> [String: String] {
-    ["kubernetes.io/os": "linux"].merging(labels ?? [:]) { _, users in users }
+    ["kubernetes.io/os": "linux"].merging(labels ?? [:]) { $1 }
   }
 }
 

@@ -25,13 +25,13 @@ package enum PriorityAdmission: Sendable, Hashable {
   /// The operator cannot check. Pods run without the class and the request, which is better than not running at all.
   case unknown
 
-  /// The workload annotation that records why its Pods run without the class, so that the verdict survives a restart of
+  /// The workload annotation that records why its Pods run without the class, so that the result survives a restart of
   /// the operator.
   package static let classAnnotation = "metallb.io/priority-class-refused"
   /// The workload annotation that records why its Pods run without the default CPU request.
   package static let requestAnnotation = "metallb.io/cpu-request-rejected"
 
-  /// Creates the verdict that a live workload was rendered with.
+  /// Reads the value that a live workload was rendered with.
   package init(annotations: [String: String], template: PodTemplateSpec?) {
     if let message = annotations[Self.classAnnotation] {
       self = .classRejected(message)

@@ -47,3 +47,14 @@ extension RenderedObject: CustomStringConvertible {
   /// `Deployment metallb-system/controller`
   package var description: String { "\(resource.kind) \(name)" }
 }
+
+extension JSONValue {
+  /// The value with the members of all objects sorted by key. The order of a Swift dictionary differs between processes.
+  package var withSortedKeys: JSONValue {
+    if let items = arrayValue { return .array(items.map(\.withSortedKeys)) }
+    guard let members = objectValue else { return self }
+    var object = JSONObject(members.map { ($0.key, $0.value.withSortedKeys) })
+    object.sort()
+    return .object(object)
+  }
+}

@@ -54,8 +54,12 @@ package struct RenderingInput: Sendable, Hashable {
 
   var logLevel: String { spec.logLevel.flatMap { $0.isEmpty ? nil : $0 } ?? "info" }
 
-  /// Metadata of an object in the operator's namespace.
-  func metadata(_ name: String, component: String) -> ObjectMeta {
-    ObjectMeta(name: name, namespace: namespace, labels: ObjectLabel.object(component))
+  /// Returns the metadata of an object in the operator's namespace.
+  func metadata(_ name: String, component: String, annotations: [String: String] = [:])
+    -> ObjectMeta
+  {
+    ObjectMeta(
+      name: name, namespace: namespace, labels: ObjectLabel.object(component),
+      annotations: annotations)
   }
 }

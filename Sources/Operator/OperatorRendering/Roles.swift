@@ -12,22 +12,26 @@ struct Roles {
       + frrK8sRoles() + metricsReaderRoles() + toolRoles() + prometheusRoles()
   }
 
-  /// A role for the whole cluster, bound to accounts of the namespace.
+  /// Returns a ClusterRole and its binding to service accounts in the operator's namespace. The binding is named after
+  /// the role by default.
   func clusterRole(
-    _ name: String, binding: String, accounts: [String], _ rules: [PolicyRule]
+    _ name: String, binding: String? = nil, accounts: [String], _ rules: [PolicyRule]
   ) throws -> [RenderedObject] {
     [
       try RenderedObject(ClusterRole(metadata: ObjectMeta(name: name), rules: rules)),
       try RenderedObject(
         ClusterRoleBinding(
-          metadata: ObjectMeta(name: binding),
+          metadata: ObjectMeta(name: binding ?? name),
           roleRef: RoleReference(kind: "ClusterRole", name: name), subjects: subjects(accounts))),
     ]
   }
 
-  /// A role in the operator's namespace.
+  /// Returns a Role in the operator's namespace and its binding. The binding is named after the role by default.
+  ///
+  /// - Parameter accountNamespace: The namespace of the service accounts, if it is not the operator's namespace.
   func role(
-    _ name: String, binding: String? = nil, accounts: [String], _ rules: [PolicyRule]
+    _ name: String, binding: String? = nil, accounts: [String], accountNamespace: String? = nil,
+    _ rules: [PolicyRule]
   ) throws -> [RenderedObject] {
     [
       try RenderedObject(
@@ -35,37 +39,30 @@ struct Roles {
       try RenderedObject(
         RoleBinding(
           metadata: ObjectMeta(name: binding ?? name, namespace: namespace),
-          roleRef: RoleReference(kind: "Role", name: name), subjects: subjects(accounts))),
+          roleRef: RoleReference(kind: "Role", name: name),
+          subjects: subjects(accounts, in: accountNamespace))),
     ]
   }
 
-  private func subjects(_ accounts: [String]) -> [Subject] {
-    accounts.map { Subject(kind: "ServiceAccount", name: $0, namespace: namespace) }
+  private func subjects(_ accounts: [String], in accountNamespace: String? = nil) -> [Subject] {
+    accounts.map {
+      Subject(kind: "ServiceAccount", name: $0, namespace: accountNamespace ?? namespace)
+    }
   }
 
   /// Returns the role that OpenShift's Prometheus needs in the namespace to discover the targets of ServiceMonitors.
   private func prometheusRoles() throws -> [RenderedObject] {
     guard platform == .openshift else { return [] }
-    let name = "prometheus-k8s"
-    let prometheus = Subject(
-      kind: "ServiceAccount", name: name, namespace: "openshift-monitoring")
-    return [
-      try RenderedObject(
-        Role(
-          metadata: ObjectMeta(name: name, namespace: namespace),
-          rules: [.allow(Verbs.read, "endpoints", "pods", "services")])),
-      try RenderedObject(
-        RoleBinding(
-          metadata: ObjectMeta(name: name, namespace: namespace),
-          roleRef: RoleReference(kind: "Role", name: name), subjects: [prometheus])),
-    ]
+    return try role(
+      "prometheus-k8s", accounts: ["prometheus-k8s"], accountNamespace: "openshift-monitoring",
+      [.allow(Verbs.read, "endpoints", "pods", "services")])
   }
 
   /// Returns the role for processes that authorize metrics requests through the API server.
   private func authDelegatorRoles() throws -> [RenderedObject] {
     try clusterRole(
-      "\(namespace):kube-rbac-proxy", binding: "\(namespace):kube-rbac-proxy",
-      accounts: [ComponentName.controller, ComponentName.speaker], PolicyRule.authDelegation)
+      "\(namespace):kube-rbac-proxy", accounts: [ComponentName.controller, ComponentName.speaker],
+      PolicyRule.authDelegation)
   }
 }
 

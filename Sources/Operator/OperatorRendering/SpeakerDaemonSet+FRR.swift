@@ -2,7 +2,7 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension SpeakerDaemonSet {
-  /// Adds FRR to the speaker's Pod, for the backend `frrContainer`. The speaker writes FRR's configuration and signals the
+  /// Adds FRR to the speaker's Pod, for the backend `frr`. The speaker writes FRR's configuration and signals the
   /// reloader to apply it.
   static func addFRR(to pod: inout PodSpec, _ input: RenderingInput) {
     let parts = FRRContainers(

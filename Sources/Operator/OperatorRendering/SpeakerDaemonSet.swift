@@ -34,8 +34,7 @@ enum SpeakerDaemonSet {
         metadata: ObjectMeta(labels: labels, annotations: annotations), spec: pod))
     spec.updateStrategy = ["type": "RollingUpdate"]
     let name = ComponentName.speaker
-    var metadata = input.metadata(name, component: name)
-    metadata.annotations = priority.annotations
+    let metadata = input.metadata(name, component: name, annotations: priority.annotations)
     return DaemonSet(metadata: metadata, spec: spec)
   }
 
@@ -105,8 +104,7 @@ enum SpeakerDaemonSet {
       EnvVar(name: "METALLB_ML_BIND_PORT", value: String(input.environment.ports.memberlist)),
       EnvVar(name: "METALLB_ML_SECRET_KEY_PATH", value: MountPath.memberlistSecret),
     ] + gossipProfileVariables(input) + input.backendVariables + bgpVariables(input)
-      + (hasHostRules(input) ? [EnvVar(name: "METALLB_HOST_RULES", value: "Enabled")] : [])
-      + connectionHandover(input)
+      + featureVariables(input)
       + (input.runsFRRInSpeaker ? frrVariables : [])
       + (input.usesFastNodeFailure ? [NodeFailure.variable] : [])
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
@@ -121,7 +119,7 @@ enum SpeakerDaemonSet {
   }
 
   /// Returns the speaker's capabilities: NET_RAW for packet sockets, NET_BIND_SERVICE for port 179 of the native BGP
-  /// engine, SYS_NICE for real-time BFD, and NET_ADMIN for nftables. The container does not declare port 179, because a
+  /// backend, SYS_NICE for real-time BFD, and NET_ADMIN for nftables. The container does not declare port 179, because a
   /// speaker must also run on nodes where another process uses that port.
   static func capabilities(_ input: RenderingInput) -> [String] {
     let isNative = input.backend == .native
@@ -130,20 +128,20 @@ enum SpeakerDaemonSet {
       + ["NET_RAW"] + (isNative && hasRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
-  private static func hasHostRules(_ input: RenderingInput) -> Bool {
-    input.spec.extensions?.hostRules == .enabled
-  }
-
-  private static func connectionHandover(_ input: RenderingInput) -> [EnvVar] {
-    guard input.spec.extensions?.connectionHandover == .enabled else { return [] }
-    return [EnvVar(name: "METALLB_CONNECTION_HANDOVER", value: FeatureState.enabled.rawValue)]
+  /// Returns the variables of the optional features that are enabled.
+  private static func featureVariables(_ input: RenderingInput) -> [EnvVar] {
+    let extensions = input.spec.extensions
+    return [
+      ("METALLB_HOST_RULES", extensions?.hostRules),
+      ("METALLB_CONNECTION_HANDOVER", extensions?.connectionHandover),
+    ].filter { $1 == .enabled }.map { EnvVar(name: $0.0, value: FeatureState.enabled.rawValue) }
   }
 
   private static func hasRealTimeBFD(_ input: RenderingInput) -> Bool {
     input.spec.extensions?.bfdScheduling?.value == .realtime
   }
 
-  /// Returns the settings of the native BGP engine that differ from the defaults.
+  /// Returns the settings of the native BGP backend that differ from the defaults.
   private static func bgpVariables(_ input: RenderingInput) -> [EnvVar] {
     guard input.backend == .native else { return [] }
     var variables: [EnvVar] = []

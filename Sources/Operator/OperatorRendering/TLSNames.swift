@@ -3,10 +3,13 @@
 enum TLSNames {
   static let versions = ["VersionTLS10", "VersionTLS11", "VersionTLS12", "VersionTLS13"]
 
-  /// Every suite that our servers or upstream's accept in a flag.
-  static let cipherSuites = Set(ianaNames.values).union([
-    // The suites of TLS 1.3, which are always on.
+  /// The suites of TLS 1.3, which are always enabled.
+  static let tls13CipherSuites = [
     "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
+  ]
+
+  /// Every suite that our servers or upstream's accept in a flag.
+  static let cipherSuites = Set(ianaNames.values).union(tls13CipherSuites).union([
     // No profile lists this suite under its OpenSSL name.
     "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
     "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305",

@@ -16,7 +16,7 @@ package enum TLSProfile {
     let profile = object[path: ["spec", "tlsSecurityProfile"]]
     switch profile?["type"]?.stringValue {
     case "Old": return options(old, "VersionTLS10")
-    case "Modern": return options(tls13, "VersionTLS13")
+    case "Modern": return options(TLSNames.tls13CipherSuites, "VersionTLS13")
     case "Custom":
       let custom = profile?["custom"]
       let ciphers = custom?["ciphers"]?.arrayValue?.compactMap(\.stringValue) ?? []
@@ -35,11 +35,9 @@ package enum TLSProfile {
   }
 
   // The profiles from OpenShift's API reference, without the suites that none of our servers support.
-  private static let tls13 = [
-    "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
-  ]
+
   private static let intermediate =
-    tls13 + [
+    TLSNames.tls13CipherSuites + [
       "ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-RSA-AES128-GCM-SHA256",
       "ECDHE-ECDSA-AES256-GCM-SHA384", "ECDHE-RSA-AES256-GCM-SHA384",
       "ECDHE-ECDSA-CHACHA20-POLY1305", "ECDHE-RSA-CHACHA20-POLY1305",

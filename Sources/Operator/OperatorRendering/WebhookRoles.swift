@@ -10,8 +10,7 @@ extension Roles {
       (WebhookServerNames.operator, ServiceAccountName.operator), (.controller, account),
     ].flatMap { names, account in
       try clusterRole(
-        "\(namespace):\(names.configuration)", binding: "\(namespace):\(names.configuration)",
-        accounts: [account], registrationRules(names))
+        "\(namespace):\(names.configuration)", accounts: [account], registrationRules(names))
         + role(
           names.service, accounts: [account],
           [
@@ -21,7 +20,7 @@ extension Roles {
           ])
     }
       + clusterRole(
-        "\(namespace):\(account)", binding: "\(namespace):\(account)", accounts: [account],
+        "\(namespace):\(account)", accounts: [account],
         // Selectors of peers and advertisements are checked against the nodes. Services are read to warn about those that would
         // lose an address.
         [.allow(["list"], "namespaces", "nodes", "services")]

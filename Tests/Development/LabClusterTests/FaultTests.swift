@@ -93,8 +93,8 @@ import Testing
     _ = faults.inject(Fault(.latency(.milliseconds(4), afterProcessing: true)))
     let first = faults.outcome(for: Self.update)
     #expect(first.delay == .milliseconds(5) && first.responseDelay == .milliseconds(4))
-    #expect(first.decision == .rejection(code: 409, retryAfter: nil))
-    #expect(faults.outcome(for: Self.update).decision == .rejection(code: 500, retryAfter: nil))
+    #expect(first.decision == .conflict)
+    #expect(faults.outcome(for: Self.update).decision == .status(500))
     #expect(faults.remove(conflict) == FaultCounts(matched: 2, affected: 1))
     #expect(faults.remove(conflict) == FaultCounts())
   }

@@ -1,8 +1,8 @@
 import NetworkAddresses
-import NetworkLab
 import Testing
 
 @testable import LabJourney
+@testable import NetworkLab
 
 @Suite struct CapturedSessionsTests {
   private let router = IPv4Address(rawValue: 0xc000_0201)

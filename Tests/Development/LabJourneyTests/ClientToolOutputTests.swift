@@ -1,18 +1,18 @@
 import KubernetesAPI
 import NetworkAddresses
-import NetworkLab
 import Testing
 
 @testable import LabJourney
+@testable import NetworkLab
 
 /// Tests that parse the output of the client's tools.
 struct ClientToolOutputTests {
   @Test func `Neighbors are parsed from the output of ip`() {
     #expect(
-      ClientHost.macAddress(inNeighbor: "172.29.0.200 lladdr 02:4c:42:00:01:02 REACHABLE\n")
+      MACAddress(after: "lladdr", in: "172.29.0.200 lladdr 02:4c:42:00:01:02 REACHABLE\n")
         == MACAddress("02:4c:42:00:01:02"))
-    #expect(ClientHost.macAddress(inNeighbor: "172.29.0.200 FAILED\n") == nil)
-    #expect(ClientHost.macAddress(inNeighbor: "") == nil)
+    #expect(MACAddress(after: "lladdr", in: "172.29.0.200 FAILED\n") == nil)
+    #expect(MACAddress(after: "lladdr", in: "") == nil)
   }
 
   @Test func `Every host that replies is counted once`() {

@@ -19,7 +19,7 @@ struct LabAddressTests {
   @Test func `The MAC address is parsed from the output of ip`() {
     let line =
       #"2: eth0@if5: <BROADCAST> mtu 1500 state UP \    link/ether 02:00:00:00:00:0a brd ff:ff:ff"#
-    #expect(LabNamespace.macAddress(inLink: line) == MACAddress("02:00:00:00:00:0a"))
-    #expect(LabNamespace.macAddress(inLink: "link/ether") == nil)
+    #expect(MACAddress(after: "link/ether", in: line) == MACAddress("02:00:00:00:00:0a"))
+    #expect(MACAddress(after: "link/ether", in: "link/ether") == nil)
   }
 }

@@ -127,7 +127,7 @@ struct LabNamespaceTests {
   @Test func `Signals reach a running process, and cancellation kills it`() async throws {
     try await withLab { lab in
       let a = try await lab.addNamespace("a")
-      let ended = try await LabCommand(in: a, ["sleep", "1000"]).run { $0.send(.terminate) }
+      let ended = try await LabCommand(in: a, ["sleep", "1000"]).run { $0.send(SIGTERM) }
       #expect(ended == .signaled(SIGTERM))
 
       let (started, start) = AsyncStream.makeStream(of: LabProcess.self)

@@ -106,12 +106,12 @@ struct LabRouterTests {
   }
 
   @Test func `When a node dies, BIRD sends all connections to the other one`() async throws {
-    try await withRoutedService(.bird) { scene in
+    try await withRoutedService(.bird) { network in
       // Until BFD is up, only the hold timer would detect a dead node.
-      try await scene.waitForBFD()
-      try await scene.nodes[0].namespace.setLink("eth0", up: false)
-      try await scene.waitForNextHops([scene.nodes[1]])
-      #expect(try await scene.fetch(from: [scene.nodes[1]]).isEmpty)
+      try await network.waitForBFD()
+      try await network.nodes[0].namespace.setLink("eth0", up: false)
+      try await network.waitForNextHops([network.nodes[1]])
+      #expect(try await network.fetch(from: [network.nodes[1]]).isEmpty)
     }
   }
 
@@ -119,14 +119,14 @@ struct LabRouterTests {
     _ software: RouterSoftware, _ body: @escaping @Sendable (RoutedService) async throws -> Void
   ) async throws {
     try await withLab { lab in
-      let scene = try await RoutedService(software, in: lab)
+      let network = try await RoutedService(software, in: lab)
       try await withThrowingTaskGroup(of: Void.self) { group in
-        for router in scene.nodes + [scene.router] { group.addTask { try await router.run() } }
-        for server in scene.servers { group.addTask { _ = try await server.run() } }
+        for router in network.nodes + [network.router] { group.addTask { try await router.run() } }
+        for server in network.servers { group.addTask { _ = try await server.run() } }
         group.addTask {
-          try await scene.waitForNextHops(scene.nodes)
-          #expect(try await scene.fetch(from: scene.nodes).isEmpty)
-          try await body(scene)
+          try await network.waitForNextHops(network.nodes)
+          #expect(try await network.fetch(from: network.nodes).isEmpty)
+          try await body(network)
           throw CancellationError()
         }
         // If a router exits on its own, the test fails with the router's error.

@@ -172,8 +172,8 @@ import Testing
         let overlap = try await fixture.eventuallyPool(
           "silver", accepted: "False", reason: "OverlappingAddresses")
         #expect(overlap.message.hasPrefix("spec.addresses[0]"))
-        for fact in ["192.0.2.15", "192.0.2.0/28", "AddressPool \(fixture.namespace)/gold"] {
-          #expect(overlap.message.contains(fact))
+        for expected in ["192.0.2.15", "192.0.2.0/28", "AddressPool \(fixture.namespace)/gold"] {
+          #expect(overlap.message.contains(expected))
         }
         #expect(!overlap.message.contains("last valid"))
         try await fixture.eventuallyEvent("OverlappingAddresses", about: "silver")

@@ -199,11 +199,11 @@ import Testing
 
   @Test func `Objects left over while no operator ran are deleted at startup`() async throws {
     try await withOperatorFixture { fixture in
-      let leftover = ConfigMap(
+      let obsolete = ConfigMap(
         metadata: ObjectMeta(
           name: "metallb-excludel2", namespace: fixture.namespace,
           labels: [Inventory.label: fixture.namespace]))
-      _ = try await fixture.client.create(leftover)
+      _ = try await fixture.client.create(obsolete)
       _ = try await fixture.client.create(
         ConfigMap(metadata: ObjectMeta(name: "somebody-elses", namespace: fixture.namespace)))
       try await fixture.withOperator {

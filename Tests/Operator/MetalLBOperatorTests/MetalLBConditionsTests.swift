@@ -22,13 +22,13 @@ import MetalLBAPI
 
   @Test(arguments: [
     Row(
-      testDescription: "ready", conditions: .init(workloads: .running(.ready)),
+      testDescription: "ready", conditions: .init(rollout: .ready),
       summary: """
         Available=True/Available Upgradeable=True/Upgradeable Progressing=False/Progressing \
         Degraded=False/Degraded
         """),
     Row(
-      testDescription: "not ready", conditions: .init(workloads: .running(.waiting("x"))),
+      testDescription: "not ready", conditions: .init(rollout: .waiting("x")),
       summary: """
         Available=False/Available Upgradeable=False/Upgradeable \
         Progressing=True/MetalLBResourcesNotReady Degraded=False/Degraded
@@ -36,7 +36,7 @@ import MetalLBAPI
     Row(
       testDescription: "sync error",
       conditions: .init(
-        workloads: .unknown, problem: .init(reason: .failedToSync, message: "x")),
+        rollout: nil, problem: .init(reason: .failedToSync, message: "x")),
       summary: """
         Available=False/Available Upgradeable=False/Upgradeable Progressing=False/Progressing \
         Degraded=True/FailedToSyncMetalLBResources
@@ -44,7 +44,7 @@ import MetalLBAPI
     Row(
       testDescription: "wrong name",
       conditions: .init(
-        workloads: .unknown, problem: .init(reason: .incorrectName, message: "x")),
+        rollout: nil, problem: .init(reason: .incorrectName, message: "x")),
       summary: """
         Available=False/Available Upgradeable=False/Upgradeable Progressing=False/Progressing \
         Degraded=True/IncorrectMetalLBResourceName
@@ -52,7 +52,7 @@ import MetalLBAPI
     Row(
       testDescription: "monitors that are missing, everything else runs",
       conditions: .init(
-        workloads: .running(.ready), problem: .init(reason: .monitorsUnavailable, message: "x")),
+        rollout: .ready, problem: .init(reason: .monitorsUnavailable, message: "x")),
       summary: """
         Available=True/Available Upgradeable=False/Upgradeable Progressing=False/Progressing \
         Degraded=True/MonitorsUnavailable
@@ -67,20 +67,20 @@ import MetalLBAPI
   }
 
   @Test func `A transition time changes only when the status changes`() {
-    let before = MetalLBConditions(workloads: .running(.waiting("x")))
+    let before = MetalLBConditions(rollout: .waiting("x"))
       .conditions(generation: 1, previous: [], now: Self.start)
-    let still = MetalLBConditions(workloads: .running(.waiting("y")))
+    let still = MetalLBConditions(rollout: .waiting("y"))
       .conditions(generation: 1, previous: before, now: Self.later)
     #expect(still.allSatisfy { $0.lastTransitionTime == Self.start })
     #expect(still != before)
-    let after = MetalLBConditions(workloads: .running(.ready))
+    let after = MetalLBConditions(rollout: .ready)
       .conditions(generation: 1, previous: still, now: Self.later)
     let changed = after.filter { $0.lastTransitionTime == Self.later }.map(\.type)
     #expect(changed == ["Available", "Upgradeable", "Progressing", "Reconciling"])
   }
 
   @Test func `An unchanged state produces identical conditions`() {
-    let state = MetalLBConditions(workloads: .running(.ready))
+    let state = MetalLBConditions(rollout: .ready)
     let first = state.conditions(generation: 1, previous: [], now: Self.start)
     #expect(state.conditions(generation: 1, previous: first, now: Self.later) == first)
   }
@@ -88,7 +88,7 @@ import MetalLBAPI
   @Test func `An outdated Kubernetes version is reported but does not block anything`() throws {
     let version = try #require(KubernetesVersion(["major": "1", "minor": "25+"]))
     let conditions = MetalLBConditions(
-      workloads: .running(.ready), platform: PlatformSupport(PlatformInfo(version: version))
+      rollout: .ready, platform: PlatformSupport(PlatformInfo(version: version))
     ).conditions(generation: 1, previous: [], now: Self.start)
     #expect(conditions[0].status == "True")
     let platform = try #require(conditions.last)
@@ -111,7 +111,7 @@ import MetalLBAPI
   @Test func `Messages fit the schema`() {
     let message = String(repeating: "ü", count: 40000)
     let conditions = MetalLBConditions(
-      workloads: .unknown, problem: .init(reason: .failedToSync, message: message)
+      rollout: nil, problem: .init(reason: .failedToSync, message: message)
     ).conditions(generation: nil, previous: [], now: Self.start)
     #expect(conditions.allSatisfy { $0.message.count <= 32768 })
   }

@@ -70,11 +70,13 @@ import Timekeeping
       let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
       let controller = try await ShippedInstallationTests().client(of: "controller", fixture)
       let pod = try await createPod(fixture)
-      let mark: JSONValue = ["status": ["conditions": [["type": "Ready", "status": "False"]]]]
+      let notReadyPatch: JSONValue = [
+        "status": ["conditions": [["type": "Ready", "status": "False"]]]
+      ]
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.eventuallyExists(Deployment.self, "controller")
-        #expect(try await rejection(pod, mark, controller)?.isRBACDenied == true)
+        #expect(try await rejection(pod, notReadyPatch, controller)?.isRBACDenied == true)
 
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
@@ -105,7 +107,7 @@ import Timekeeping
           let rejection = try await rejection(pod, change, controller)
           #expect(rejection?.message.contains("MetalLB may") == true, "\(change.jsonText)")
         }
-        #expect(try await rejection(pod, mark, controller) == nil)
+        #expect(try await rejection(pod, notReadyPatch, controller) == nil)
         let marked = try await fixture.client.get(
           Pod.self, "web", namespace: fixture.namespace)
         #expect(!marked.isReady)
@@ -126,7 +128,7 @@ import Timekeeping
           $0?.spec?.replicas == 1
         }
         try await eventually {
-          try await rejection(pod, mark, controller)?.isRBACDenied == true
+          try await rejection(pod, notReadyPatch, controller)?.isRBACDenied == true
         }
       }
     }

@@ -12,7 +12,7 @@ import Testing
     /// The strings that the message must contain, in order.
     var texts: [String] = []
     var loadBalancerClass: String?
-    var facts: @Sendable (inout PlatformInfo) throws -> Void
+    var configure: @Sendable (inout PlatformInfo) throws -> Void
   }
 
   private static func node(
@@ -191,47 +191,47 @@ import Testing
   ]
 
   @Test(arguments: rows) func `Reports platform support and what to do`(row: Row) throws {
-    var facts = PlatformInfo()
-    try row.facts(&facts)
-    let verdict = PlatformSupport(facts, loadBalancerClass: row.loadBalancerClass)
-    #expect(verdict.status == row.status)
-    #expect(verdict.reason == row.reason)
-    #expect(verdict.message.isEmpty == (row.reason == .supported))
-    var rest = verdict.message[...]
+    var info = PlatformInfo()
+    try row.configure(&info)
+    let support = PlatformSupport(info, loadBalancerClass: row.loadBalancerClass)
+    #expect(support.status == row.status)
+    #expect(support.reason == row.reason)
+    #expect(support.message.isEmpty == (row.reason == .supported))
+    var rest = support.message[...]
     for text in row.texts {
-      let range = try #require(rest.firstRange(of: text), "\(text) in \(verdict.message)")
+      let range = try #require(rest.firstRange(of: text), "\(text) in \(support.message)")
       rest = rest[range.upperBound...]
     }
   }
 
   @Test func `Names a controller that overwrites the status of Services, and the fix`() {
-    let verdict = PlatformSupport(
+    let support = PlatformSupport(
       PlatformInfo(), contestedServices: [.init(service: "default/web", manager: "microshift")])
-    #expect(verdict.status == .unsupported && verdict.reason == .statusOverwritten)
+    #expect(support.status == .unsupported && support.reason == .statusOverwritten)
     for text in ["default/web", "microshift", "spec.loadBalancerClass"] {
-      #expect(verdict.message.contains(text))
+      #expect(support.message.contains(text))
     }
   }
 
   @Test func `Reports the nodes without connection handover only while it is enabled`() {
-    func verdict(_ state: FeatureState) -> PlatformSupport {
+    func support(_ state: FeatureState) -> PlatformSupport {
       PlatformSupport(
         PlatformInfo(), extensions: .init(connectionHandover: state),
         hostRulesFailures: ["n1: IPVS"])
     }
-    let message = verdict(.enabled).message
-    #expect(verdict(.enabled).reason == .hostRulesOff)
+    let message = support(.enabled).message
+    #expect(support(.enabled).reason == .hostRulesOff)
     #expect(message.contains("connectionHandover") && message.contains("n1: IPVS"))
     #expect(!message.contains("hostRules"))
-    #expect(verdict(.disabled) == .supported)
+    #expect(support(.disabled) == .supported)
   }
 
   @Test func `Reports the nodes that have no host rules`() {
-    let verdict = PlatformSupport(
+    let support = PlatformSupport(
       PlatformInfo(), extensions: .init(hostRules: .enabled),
       hostRulesFailures: ["n1, n2: kube-proxy runs in IPVS mode"])
-    #expect(verdict.status == .supported)
-    #expect(verdict.reason == .hostRulesOff)
-    #expect(verdict.message.contains("n1, n2: kube-proxy runs in IPVS mode"))
+    #expect(support.status == .supported)
+    #expect(support.reason == .hostRulesOff)
+    #expect(support.message.contains("n1, n2: kube-proxy runs in IPVS mode"))
   }
 }

@@ -52,10 +52,10 @@ import WebhookTesting
       try await withQuota(fixture) {
         try await fixture.withOperator {
           try await fixture.createMetalLB()
-          let refused = try await speaker(fixture)
-          #expect(refused.spec?.template.spec.priorityClassName == nil)
+          let rejected = try await speaker(fixture)
+          #expect(rejected.spec?.template.spec.priorityClassName == nil)
           #expect(
-            refused.metadata.annotations[PriorityAdmission.classAnnotation]?.contains(
+            rejected.metadata.annotations[PriorityAdmission.classAnnotation]?.contains(
               Self.rejection)
               == true
           )

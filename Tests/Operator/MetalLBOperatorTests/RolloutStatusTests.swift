@@ -30,24 +30,24 @@ import Testing
   private static let hasLua = (ProcessInfo.processInfo.environment["PATH"] ?? "")
     .split(separator: ":").contains { FileManager.default.isExecutableFile(atPath: "\($0)/lua5.1") }
 
-  private static let rows: [(MetalLBConditions.Workloads, MetalLBReason?, Rollout)] = [
-    (.running(.ready), nil, .current),
-    (.running(.waiting("x")), nil, .inProgress),
-    (.running(.waiting("x")), .podsRejected, .failed),
-    (.running(.noMatchingNodes), .noNodeSelected, .failed),
-    (.running(.ready), .invalidSpec, .failed),
-    (.unknown, .incorrectName, .failed),
-    (.unknown, .failedToSync, .inProgress),
-    (.running(.ready), .waitingForNetworkOperator, .inProgress),
-    (.running(.ready), .monitorsUnavailable, .current),
-    (.running(.waiting("x")), .monitorsUnavailable, .inProgress),
+  private static let rows: [(RolloutState?, MetalLBReason?, Rollout)] = [
+    (.ready, nil, .current),
+    (.waiting("x"), nil, .inProgress),
+    (.waiting("x"), .podsRejected, .failed),
+    (.noMatchingNodes, .noNodeSelected, .failed),
+    (.ready, .invalidSpec, .failed),
+    (nil, .incorrectName, .failed),
+    (nil, .failedToSync, .inProgress),
+    (.ready, .waitingForNetworkOperator, .inProgress),
+    (.ready, .monitorsUnavailable, .current),
+    (.waiting("x"), .monitorsUnavailable, .inProgress),
   ]
 
   private static func metalLB(
-    _ workloads: MetalLBConditions.Workloads, _ reason: MetalLBReason?
+    _ rollout: RolloutState?, _ reason: MetalLBReason?
   ) -> MetalLB {
     let state = MetalLBConditions(
-      workloads: workloads, problem: reason.map { .init(reason: $0, message: "x") })
+      rollout: rollout, problem: reason.map { .init(reason: $0, message: "x") })
     var metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", generation: 2))
     metalLB.status = .init(
       conditions: state.conditions(generation: 2, previous: [], now: Timestamp(seconds: 1)))
@@ -55,18 +55,18 @@ import Testing
   }
 
   @Test func `Only problems that block the rollout make it fail`() {
-    for (workloads, reason, expected) in Self.rows {
-      #expect(Rollout(Self.metalLB(workloads, reason)) == expected, "\(workloads) \(reason as Any)")
+    for (rollout, reason, expected) in Self.rows {
+      #expect(Rollout(Self.metalLB(rollout, reason)) == expected, "\(rollout) \(reason as Any)")
     }
   }
 
   @Test(.enabled(if: hasLua, "needs the Debian package lua5.1"))
   func `The Argo CD health check agrees with kstatus`() async throws {
-    for (workloads, reason, expected) in Self.rows {
-      let health = try await health(Self.metalLB(workloads, reason))
-      #expect(health == expected, "\(workloads) \(reason as Any)")
+    for (rollout, reason, expected) in Self.rows {
+      let health = try await health(Self.metalLB(rollout, reason))
+      #expect(health == expected, "\(rollout) \(reason as Any)")
     }
-    var changed = Self.metalLB(.running(.ready), nil)
+    var changed = Self.metalLB(.ready, nil)
     changed.metadata.generation = 3
     #expect(try await health(changed) == .inProgress)
     #expect(try await health(MetalLB(metadata: changed.metadata)) == .inProgress)

@@ -39,7 +39,7 @@ import Testing
     var upstreamOverride: String? = nil
     var areUpstreamImages: Bool
     var testDescription: String {
-      "\(controller), \(speaker), \(upstreamOverride ?? "nothing said")"
+      "\(controller), \(speaker), \(upstreamOverride ?? "no override")"
     }
   }
 

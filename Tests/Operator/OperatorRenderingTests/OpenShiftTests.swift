@@ -9,7 +9,7 @@ import Testing
   }
 
   @Test(arguments: [nil, JSONValue.null, [:], ["type": ""], ["type": "Intermediate"]])
-  func `The profile is Intermediate unless said otherwise`(value: JSONValue?) {
+  func `The profile is Intermediate by default`(value: JSONValue?) {
     let options = value.map(Self.profile) ?? TLSProfile.options([:])
     #expect(options.minVersion == "VersionTLS12")
     #expect(options.curvePreferences == "")

@@ -82,15 +82,15 @@ import Testing
 
   @Test func `A rejected class is omitted with its request, and the reason is recorded`() throws {
     var input = try WorkloadsTests.input()
-    for verdict in [PriorityAdmission.classRejected("insufficient quota"), .unknown] {
-      input.priorities = ["speaker": verdict, "controller": verdict]
+    for admission in [PriorityAdmission.classRejected("insufficient quota"), .unknown] {
+      input.priorities = ["speaker": admission, "controller": admission]
       for (kind, name) in [("DaemonSet", "speaker"), ("Deployment", "controller")] {
         #expect(try Self.precedence(input, kind, name) == .init(nil, [:]))
         let annotations = try WorkloadsTests.object(input, kind, name)[
           path: ["metadata", "annotations"]]
         #expect(
           annotations?[PriorityAdmission.classAnnotation]
-            == (verdict == .unknown ? nil : "insufficient quota"))
+            == (admission == .unknown ? nil : "insufficient quota"))
       }
     }
   }
@@ -99,20 +99,20 @@ import Testing
     PriorityAdmission.admitted, .requestRejected("minimum cpu"), .classRejected("exceeded quota"),
     .unknown,
   ])
-  func `A verdict can be read back from the workload`(verdict: PriorityAdmission) throws {
+  func `A admission can be read back from the workload`(admission: PriorityAdmission) throws {
     var input = try WorkloadsTests.input()
     input.backend = .frrK8s
     let workloads = [
       "speaker": "DaemonSet", "frr-k8s": "DaemonSet", "controller": "Deployment",
       "statuscleaner": "Deployment",
     ]
-    input.priorities = workloads.mapValues { _ in verdict }
+    input.priorities = workloads.mapValues { _ in admission }
     for (name, kind) in workloads {
       let object = try WorkloadsTests.object(input, kind, name)
       let stored = PriorityAdmission(
         annotations: try object["metadata"]?.decode(ObjectMeta.self).annotations ?? [:],
         template: try object[path: ["spec", "template"]]?.decode(PodTemplateSpec.self))
-      #expect(stored == verdict, "\(name)")
+      #expect(stored == admission, "\(name)")
     }
   }
 }

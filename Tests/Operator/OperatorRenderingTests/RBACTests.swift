@@ -45,15 +45,15 @@ import Testing
     "manager-account networkpolicies.networking.k8s.io": .source(
       "Operator/MetalLBOperator/OwnedKinds.swift", "NetworkPolicy.resource"),
     "manager-account namespaces": .source(
-      "Operator/MetalLBOperator/ClusterFacts.swift", "Namespace.self"),
+      "Operator/MetalLBOperator/ClusterInfo.swift", "Namespace.self"),
     "manager-account endpointslices.discovery.k8s.io": .source(
-      "Operator/MetalLBOperator/ClusterFacts.swift", "EndpointSlice.self"),
+      "Operator/MetalLBOperator/ClusterInfo.swift", "EndpointSlice.self"),
     "manager-account leases.coordination.k8s.io": .source(
       "Operator/MetalLBOperator/Operator.swift", "LeaderElector("),
     "manager-account secrets": .source(
       "Kubernetes/WebhookServer/CertificateReconciler.swift", "Informer<Secret>"),
     "manager-account serviceaccounts": .source(
-      "Operator/MetalLBOperator/PredecessorObjects.swift", "ServiceAccount.resource"),
+      "Operator/MetalLBOperator/UpstreamObjectCleaner.swift", "ServiceAccount.resource"),
     "manager-account validatingwebhookconfigurations.admissionregistration.k8s.io": .source(
       "Kubernetes/WebhookServer/InjectionTarget.swift", "validatingwebhookconfigurations"),
     "manager-account clusterroles.rbac.authorization.k8s.io": .source(
@@ -65,13 +65,13 @@ import Testing
     "manager-account validatingadmissionpolicybindings.admissionregistration.k8s.io": .source(
       "Operator/MetalLBOperator/OwnedKinds.swift", "NodeFailure.policyBinding"),
     "manager-account podmonitors.monitoring.coreos.com": .source(
-      "Operator/MetalLBOperator/PredecessorObjects.swift", "PodMonitor"),
+      "Operator/MetalLBOperator/UpstreamObjectCleaner.swift", "Monitors.podMonitor"),
     "manager-account servicemonitors.monitoring.coreos.com": .source(
-      "Operator/MetalLBOperator/PredecessorObjects.swift", "ServiceMonitor"),
+      "Operator/MetalLBOperator/UpstreamObjectCleaner.swift", "Monitors.serviceMonitor"),
     "manager-account frrconfigurations.frrk8s.metallb.io": .source(
-      "Operator/MetalLBOperator/FRRConfigurationSweep.swift", "FRRConfiguration.self"),
+      "Operator/MetalLBOperator/FRRConfigurationCleaner.swift", "FRRConfiguration.self"),
     "manager-account customresourcedefinitions.apiextensions.k8s.io": .source(
-      "Operator/MetalLBOperator/FRRK8sDefinitions.swift", "CustomResourceDefinitions.resource"),
+      "Operator/MetalLBOperator/FRRK8sCRDInstaller.swift", "CustomResourceDefinitions.resource"),
     "manager-account pods": .source(
       "Operator/MetalLBOperator/WebhookServerSettings.swift", "Pod.self"),
     "manager-account prometheusrules.monitoring.coreos.com": .source(

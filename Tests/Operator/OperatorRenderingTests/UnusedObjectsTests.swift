@@ -5,7 +5,7 @@ import OperatorRendering
 import Testing
 
 @Suite struct UnusedObjectsTests {
-  private static func leftovers(_ manifest: String) throws -> [String] {
+  private static func obsoleteObjects(_ manifest: String) throws -> [String] {
     let installation = Installation(
       platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
     return try installation.obsoleteObjects(in: JSONValue.documents(yaml: manifest)).map { object in
@@ -56,7 +56,7 @@ import Testing
       metadata: {name: metallb-webhook-configuration}
       """
     #expect(
-      try Self.leftovers(release) == [
+      try Self.obsoleteObjects(release) == [
         "ValidatingWebhookConfiguration frr-k8s-validating-webhook-configuration",
         "DaemonSet metallb-system release-speaker",
         "ServiceAccount metallb-system release-speaker",
@@ -67,6 +67,6 @@ import Testing
   @Test func `The installation's own manifest has no leftovers`() throws {
     let installation = Installation(
       platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
-    #expect(try Self.leftovers(installation.manifest()) == [])
+    #expect(try Self.obsoleteObjects(installation.manifest()) == [])
   }
 }

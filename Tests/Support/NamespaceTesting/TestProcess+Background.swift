@@ -3,9 +3,9 @@ import Subprocess
 
 /// Third-party processes that run in the background during a test.
 extension TestProcess {
-  package static func isInstalled(_ program: String) -> Bool {
+  package static func isInstalled(_ binary: String) -> Bool {
     ["/usr/bin", "/usr/sbin"].contains {
-      FileManager.default.isExecutableFile(atPath: "\($0)/\(program)")
+      FileManager.default.isExecutableFile(atPath: "\($0)/\(binary)")
     }
   }
 
@@ -28,9 +28,9 @@ extension TestProcess {
         let path = "/proc/\(execution.processIdentifier.value)/stat"
         let state = (try? String(contentsOfFile: path, encoding: .utf8))?.split(separator: " ")
         let output = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""
-        let program = "\(command.joined(separator: " ")) is in state \(state?[2] ?? "none")"
+        let process = "\(command.joined(separator: " ")) is in state \(state?[2] ?? "none")"
         return .failure(
-          Failure(description: "\(failure.description); \(program): \(output.suffix(2000))"))
+          Failure(description: "\(failure.description); \(process): \(output.suffix(2000))"))
       } catch {
         return .failure(error)
       }

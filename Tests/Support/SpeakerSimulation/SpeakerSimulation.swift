@@ -54,7 +54,7 @@ package struct SpeakerSimulation {
     /// By gossip metadata only. This is a secondary link on which their kernels answer no requests.
     case gossip
     /// By probing their kernels. This is a secondary link, and they publish no MAC addresses.
-    case questions
+    case probes
   }
 
   package struct Move: Sendable, Hashable {

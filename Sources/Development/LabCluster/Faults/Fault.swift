@@ -11,7 +11,7 @@ package struct Fault: Sendable, Hashable {
   }
 
   package enum Effect: Sendable, Hashable {
-    /// Delays the request before it is processed or, with `afterwards`, delays the response.
+    /// Delays the request before it is processed or, with `afterProcessing`, delays the response.
     case latency(Duration, afterProcessing: Bool = false)
     /// Rejects the request with a `Status` without processing it. `retryAfter` is in seconds.
     case status(Int, retryAfter: Int? = nil)

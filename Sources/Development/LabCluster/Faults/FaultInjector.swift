@@ -26,25 +26,26 @@ final class FaultInjector: Sendable {
     }
   }
 
-  private let entries = Mutex<(last: Int, inForce: [Entry])>((0, []))
+  private let entries = Mutex<(lastID: Int, active: [Entry])>((0, []))
 
   /// Activates a fault and returns its ID.
   func inject(_ fault: Fault) -> Int {
     entries.withLock { entries in
-      entries.last += 1
-      entries.inForce.append(
+      entries.lastID += 1
+      entries.active.append(
         Entry(
-          id: entries.last, fault: fault, generator: SplitMix64Generator(state: fault.schedule.seed)
+          id: entries.lastID, fault: fault,
+          generator: SplitMix64Generator(state: fault.schedule.seed)
         ))
-      return entries.last
+      return entries.lastID
     }
   }
 
   /// Deactivates a fault and returns its counters.
   func remove(_ id: Int) -> FaultCounts {
     entries.withLock { entries in
-      guard let index = entries.inForce.firstIndex(where: { $0.id == id }) else { return .init() }
-      return entries.inForce.remove(at: index).counts
+      guard let index = entries.active.firstIndex(where: { $0.id == id }) else { return .init() }
+      return entries.active.remove(at: index).counts
     }
   }
 
@@ -52,11 +53,11 @@ final class FaultInjector: Sendable {
   func outcome(for request: RequestAttributes) -> FaultOutcome {
     entries.withLock { entries in
       var outcome = FaultOutcome()
-      for index in entries.inForce.indices
-      where entries.inForce[index].fault.applies(to: request)
-        && entries.inForce[index].recordMatch()
+      for index in entries.active.indices
+      where entries.active[index].fault.applies(to: request)
+        && entries.active[index].recordMatch()
       {
-        outcome.add(entries.inForce[index].fault.effect)
+        outcome.add(entries.active[index].fault.effect)
       }
       return outcome
     }
@@ -84,29 +85,16 @@ private struct SplitMix64Generator: RandomNumberGenerator {
 
 /// The combined effect of all faults on one request.
 struct FaultOutcome: Sendable {
-  enum Decision: Sendable, Hashable {
-    case rejection(code: Int, retryAfter: Int?)
-    case gone
-    case reset(afterProcessing: Bool)
-    /// Closes the watch after the given number of events.
-    case closeWatch(Int)
-  }
-
   private(set) var delay = Duration.zero
   private(set) var responseDelay = Duration.zero
-  private(set) var decision: Decision?
+  /// The first effect that determines the response. It is never a latency.
+  private(set) var decision: Fault.Effect?
 
   mutating func add(_ effect: Fault.Effect) {
     switch effect {
     case .latency(let duration, afterProcessing: false): delay += duration
     case .latency(let duration, afterProcessing: true): responseDelay += duration
-    case .status(let code, let seconds): decide(.rejection(code: code, retryAfter: seconds))
-    case .conflict: decide(.rejection(code: 409, retryAfter: nil))
-    case .gone: decide(.gone)
-    case .reset(let afterProcessing): decide(.reset(afterProcessing: afterProcessing))
-    case .closeWatch(let events): decide(.closeWatch(events))
+    case .status, .conflict, .gone, .reset, .closeWatch: decision = decision ?? effect
     }
   }
-
-  private mutating func decide(_ decision: Decision) { self.decision = self.decision ?? decision }
 }

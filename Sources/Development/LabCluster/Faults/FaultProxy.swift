@@ -114,14 +114,15 @@ package final class FaultProxy: Sendable {
     var limit = Int.max
     switch outcome.decision {
     case .reset(afterProcessing: false): throw ConnectionAborted()
-    case .rejection(let code, let seconds):
+    case .conflict: return try await writer.write(Self.status(409), code: 409)
+    case .status(let code, let seconds):
       return try await writer.write(Self.status(code), code: code, retryAfter: seconds)
     case .gone where attributes.verb != "watch":
       return try await writer.write(Self.status(410), code: 410)
     case .gone:
       return try await writer.write(["type": "ERROR", "object": Self.status(410)], code: 200)
     case .closeWatch(let events): limit = events
-    case .reset(afterProcessing: true), nil: break
+    case .reset(afterProcessing: true), .latency, nil: break
     }
 
     var forwarded = HTTPClientRequest(url: "\(route.server)/\(parts[1])")

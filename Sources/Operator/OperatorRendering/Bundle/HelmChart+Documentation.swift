@@ -3,7 +3,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The chart's documentation: `valuesYAML.yaml` and `README.md`.
+/// The chart's documentation: `values.yaml` and `README.md`.
 extension HelmChart {
   static func valuesYAML(settings: [ChartSetting]) -> String {
     let groups = settings.map { $0.valuesLines().joined(separator: "\n") }
@@ -58,9 +58,7 @@ extension HelmChart {
   }
 
   private static func specFieldRows() throws -> [String] {
-    let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
-    let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
-    let schema = versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
+    let schema = try metalLBSchema()
     let fields = SchemaField.all(in: "spec", ofSchema: schema).filter { !$0.isInKubernetesType }
     return fields.compactMap { field in
       field.description.map { "| `\(field.path)` | \($0) |" }

@@ -23,7 +23,7 @@ extension HelmChart {
   ]
 
   static func schema(settings: [ChartSetting]) throws -> JSONValue {
-    let object = try specSchema()
+    let object = nullable(strictSchema(try metalLBSchema()[path: ["properties", "spec"]] ?? [:]))
     var schema: JSONValue = [:]
     for value in DocumentedValue.all {
       let path = value.path.split(separator: ".").flatMap { ["properties", String($0)] }
@@ -49,7 +49,7 @@ extension HelmChart {
     schema["required"] = .strings(settings.filter(\.isRequired).map(\.name))
     schema["$schema"] = "http://json-schema.org/draft-07/schema#"
     schema["title"] = "MetalLB chart values"
-    return sorted(schema)
+    return schema.withSortedKeys
   }
 
   /// Returns the schema of a supported upstream chart value.
@@ -100,12 +100,11 @@ extension HelmChart {
     return result
   }
 
-  /// The schema of `spec` in the MetalLB object.
-  private static func specSchema() throws -> JSONValue {
+  /// Returns the OpenAPI schema of the MetalLB resource from its CRD.
+  static func metalLBSchema() throws -> JSONValue {
     let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
-    let path = ["schema", "openAPIV3Schema", "properties", "spec"]
-    return nullable(strictSchema(versions?[0]?[path: path] ?? [:]))
+    return versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
   }
 
   /// Converts a CRD schema to JSON Schema. Kubernetes silently prunes unknown fields, but this schema rejects them.
@@ -135,12 +134,5 @@ extension HelmChart {
     if let type = schema["type"] { result["type"] = .array((type.arrayValue ?? [type]) + ["null"]) }
     if let values = schema["enum"]?.arrayValue { result["enum"] = .array(values + [.null]) }
     return result
-  }
-
-  private static func sorted(_ value: JSONValue) -> JSONValue {
-    guard let members = value.objectValue else { return value }
-    var result = JSONObject(members.map { ($0.key, sorted($0.value)) })
-    result.sort()
-    return .object(result)
   }
 }

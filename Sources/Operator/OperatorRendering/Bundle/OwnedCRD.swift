@@ -18,10 +18,11 @@ struct OwnedCRD {
     definition[path: ["spec", "names", "kind"]]?.stringValue ?? ""
   }
 
+  private var versions: [JSONValue] { definition[path: ["spec", "versions"]]?.arrayValue ?? [] }
+
   /// One entry for each version that is served.
   var descriptions: [JSONValue] {
-    let versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
-    return versions.filter { $0["served"] == true }.map { version in
+    versions.filter { $0["served"] == true }.map { version in
       let schema = version[path: ["schema", "openAPIV3Schema"]] ?? [:]
       let name = version["name"]?.stringValue ?? ""
       var entry: JSONValue = [
@@ -44,20 +45,14 @@ struct OwnedCRD {
 
   /// Whether users create objects of this kind. Status-only kinds have no spec.
   var isUserFacing: Bool {
-    let versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
-    return versions.contains { version in
+    versions.contains { version in
       let spec = version[path: ["schema", "openAPIV3Schema", "properties", "spec", "properties"]]
       return spec?.objectValue?.isEmpty == false
     }
   }
 
   private var displayName: String {
-    let known = [
-      "BFDProfile": "BFD Profile", "BGPAdvertisement": "BGP Advertisement", "BGPPeer": "BGP Peer",
-      "IPAddressPool": "IP Address Pool", "L2Advertisement": "L2 Advertisement",
-      "MetalLB": "MetalLB",
-    ]
-    return known[kind] ?? SchemaField.words(kind).joined(separator: " ")
+    kind == MetalLB.resource.kind ? kind : SchemaField.words(kind).joined(separator: " ")
   }
 
   private static func descriptor(_ field: SchemaField) -> JSONValue {

@@ -27,7 +27,7 @@ extension SharedLabTests {
   @Suite(
     .enabled(if: Implementation.upstreamDirectory != nil, "needs METALLB_UPSTREAM"),
     .timeLimit(.minutes(10)))
-  struct BesideUpstreamTests {
+  struct UpstreamInteroperabilityTests {
     @Test func `Services keep their address and node in a migration from upstream and back`()
       async throws
     {

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Tests that the single binary behaves according to the name under which it is started.
-@Suite(.timeLimit(.minutes(2))) struct ProgramNamesTests {
+@Suite(.timeLimit(.minutes(2))) struct ExecutableNamesTests {
   @Test(arguments: [
     ("metallb", "metallb <subcommand>"), ("kubectl-metallb", "kubectl metallb <subcommand>"),
     ("controller", "controller"), ("speaker", "speaker"), ("manager", "operator"),

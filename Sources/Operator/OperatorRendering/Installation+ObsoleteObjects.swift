@@ -17,10 +17,7 @@ extension Installation {
     let references = manifest.filter { !Self.isPreserved($0) }.map(reference).filter {
       !used.contains(Self.key($0))
     }
-    let ranked = references.enumerated().sorted {
-      (Self.deletionOrder($0.element), $0.offset) < (Self.deletionOrder($1.element), $1.offset)
-    }
-    return ranked.map(\.element)
+    return references.sorted { Self.deletionOrder($0) < Self.deletionOrder($1) }
   }
 
   /// The objects in use: those of the installation, those that the operator creates for a MetalLB object, and those
