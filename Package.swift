@@ -465,7 +465,7 @@ let wings: [[Target]] = [
           nioSSL, serviceLifecycle,
         ]),
       shell(
-        "LabJourney",
+        "LabScenarios",
         [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "OperatorRendering",
@@ -477,14 +477,14 @@ let wings: [[Target]] = [
         dependencies: [
           "ErrorText", "KubernetesAPI", "KubernetesClient", "OperatorRendering",
           "ClusterInspection",
-          "KubectlPlugin", "NetworkLab", "LabCluster", "LabJourney", argumentParser, logging,
+          "KubectlPlugin", "NetworkLab", "LabCluster", "LabScenarios", argumentParser, logging,
           serviceLifecycle, unixSignals,
         ],
         swiftSettings: settings),
       tests("NetworkLab", ["NetworkAddresses"]),
       tests("LabCluster", ["NetworkAddresses", "NetworkLab"]),
       tests(
-        "LabJourney",
+        "LabScenarios",
         [
           "NetworkAddresses", "KubernetesAPI", "ClusterInspection", "NetworkLab", "LabCluster",
           "GoldenFiles",
@@ -552,7 +552,7 @@ let wings: [[Target]] = [
       name: "EndToEndTests",
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
-        "OperatorRendering", "NetworkLab", "LabCluster", "LabJourney", "metallb", "metallb-lab",
+        "OperatorRendering", "NetworkLab", "LabCluster", "LabScenarios", "metallb", "metallb-lab",
         subprocess,
       ],
       exclude: [

@@ -30,7 +30,8 @@ import Testing
       name: "convert without the file", arguments: ["convert", "-f", "/nonexistent"],
       expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
-      name: "convert of a directory", arguments: ["convert", "-f", "/proc"], expectedTexts: ["/proc"]),
+      name: "convert of a directory", arguments: ["convert", "-f", "/proc"],
+      expectedTexts: ["/proc"]),
     ErrorCase(
       name: "render without the values",
       arguments: ["render", "install", "--values", "/nonexistent"],

@@ -1,6 +1,6 @@
 import Foundation
 import LabCluster
-import LabJourney
+import LabScenarios
 import NetworkLab
 import Testing
 

@@ -1,5 +1,5 @@
 import Foundation
-import LabJourney
+import LabScenarios
 import Testing
 
 /// The controller and speakers that our operator deploys.

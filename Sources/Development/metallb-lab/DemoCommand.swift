@@ -2,7 +2,7 @@ import ArgumentParser
 import ClusterInspection
 import KubectlPlugin
 import KubernetesAPI
-import LabJourney
+import LabScenarios
 import NetworkLab
 
 /// Runs through the typical life cycle of a MetalLB installation, and times each step.

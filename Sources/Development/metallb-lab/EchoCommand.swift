@@ -1,7 +1,7 @@
 import ArgumentParser
 import Glibc
 import KubernetesClient
-import LabJourney
+import LabScenarios
 import Logging
 import ServiceLifecycle
 import UnixSignals

@@ -1,5 +1,5 @@
 import ArgumentParser
-import LabJourney
+import LabScenarios
 
 /// Measures how long an address is unreachable when its node fails.
 struct FailoverCommand: AsyncParsableCommand {

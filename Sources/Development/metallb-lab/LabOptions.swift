@@ -2,7 +2,7 @@ import ArgumentParser
 import ClusterInspection
 import KubectlPlugin
 import LabCluster
-import LabJourney
+import LabScenarios
 import NetworkLab
 import OperatorRendering
 

@@ -3,7 +3,7 @@ import ClusterInspection
 import ErrorText
 import KubectlPlugin
 import KubernetesAPI
-import LabJourney
+import LabScenarios
 import NetworkLab
 import UnixSignals
 

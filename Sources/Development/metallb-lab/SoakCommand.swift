@@ -1,5 +1,5 @@
 import ArgumentParser
-import LabJourney
+import LabScenarios
 
 /// Runs an installation for hours while nodes, Services and routers come and go.
 struct SoakCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import ArgumentParser
 import KubectlPlugin
 import LabCluster
-import LabJourney
+import LabScenarios
 
 /// Runs a cluster until the process is stopped.
 struct UpCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import NetworkAddresses
 import Testing
 
-@testable import LabJourney
+@testable import LabScenarios
 @testable import NetworkLab
 
 @Suite struct CapturedSessionsTests {

@@ -1,7 +1,7 @@
 import GoldenFiles
 import Testing
 
-@testable import LabJourney
+@testable import LabScenarios
 
 /// A process on a node that never crashes, and one on a node that does, over an hour.
 struct SoakResultsTests {

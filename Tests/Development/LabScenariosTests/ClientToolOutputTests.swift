@@ -2,7 +2,7 @@ import KubernetesAPI
 import NetworkAddresses
 import Testing
 
-@testable import LabJourney
+@testable import LabScenarios
 @testable import NetworkLab
 
 /// Tests that parse the output of the client's tools.

@@ -4,7 +4,7 @@ import KubernetesAPI
 import Synchronization
 import Testing
 
-@testable import LabJourney
+@testable import LabScenarios
 
 struct TimelineTests {
   @Test(arguments: [
