@@ -3,6 +3,7 @@ import ClusterInspection
 import ErrorText
 import KubernetesAPI
 import KubernetesClient
+import KubernetesYAML
 
 /// The options that select the cluster and MetalLB's namespace.
 package struct ClusterOptions: ParsableArguments {
@@ -41,9 +42,19 @@ package struct ClusterOptions: ParsableArguments {
       userAgent: "metallb-\(verb)")
   }
 
+  /// Runs `body`. If it throws, prints the error and exits with status 1.
+  func exitingOnError<Value>(_ body: () async throws -> Value) async throws -> Value {
+    do {
+      return try await body()
+    } catch {
+      writeToStandardError("error: \(text(of: error))")
+      throw ExitCode.failure
+    }
+  }
+
   /// Describes an error. If the server does not respond, the text starts with the server's address, because a wrong
   /// address is the most likely cause.
-  func text(of error: any Error) -> String {
+  private func text(of error: any Error) -> String {
     guard let failure = error as? KubernetesError,
       [.connection, .timeout].contains(failure.failure),
       let configuration = try? ClientConfiguration.automatic(
@@ -84,6 +95,15 @@ package enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable
   case table, wide, json, yaml
 
   static var help: ArgumentHelp { ArgumentHelp("Output format.", valueName: "format") }
+
+  /// Returns a report in this format, with a trailing newline.
+  func render(text: String, json: JSONValue) throws -> String {
+    switch self {
+    case .table, .wide: text
+    case .json: json.jsonText + "\n"
+    case .yaml: try json.yamlText()
+    }
+  }
 }
 
 /// The common options of `status`, `explain` and `peers`.

@@ -67,17 +67,8 @@ package struct ConvertCommand: AsyncParsableCommand {
 
   package func run() async throws {
     do {
-      let input = try await input()
-      var options = LegacyConversion.Options()
-      options.namespace = namespace ?? input.namespace ?? options.namespace
-      options.createsSecrets = secrets
-      let result = try input.convert(options)
-      for message in result.messages { writeToStandardError(message) }
-      if let output {
-        try writeAtomically(result.yaml, to: URL(filePath: output))
-      } else {
-        print(result.yaml, terminator: "")
-      }
+      try await input().writeConverted(
+        namespace: namespace, createsSecrets: secrets, to: output.map { URL(filePath: $0) })
     } catch {
       writeToStandardError("error: \(error.plainText)")
       throw ExitCode.failure
@@ -133,15 +124,7 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
       }
       let text = try readText(url.path)
       let input = onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)
-      var options = LegacyConversion.Options()
-      options.namespace = input.namespace ?? options.namespace
-      let result = try input.convert(options)
-      for message in result.messages { writeToStandardError(message) }
-      if stdout {
-        print(result.yaml, terminator: "")
-      } else {
-        try writeAtomically(result.yaml, to: Self.directory.appending(path: "resources.yaml"))
-      }
+      try input.writeConverted(to: stdout ? nil : Self.directory.appending(path: "resources.yaml"))
     } catch {
       writeToStandardError("error: \(error.plainText)")
       throw ExitCode.failure
@@ -160,7 +143,19 @@ func readText(_ path: String) throws -> String {
   }
 }
 
-/// Writes a file atomically by writing a temporary file and renaming it.
-func writeAtomically(_ text: String, to url: URL) throws {
-  try Data(text.utf8).write(to: url, options: .atomic)
+extension ConversionInput {
+  /// Converts the input, and writes the messages to standard error.
+  ///
+  /// - Parameter file: The file to replace atomically with the resources, or nil for standard output.
+  fileprivate func writeConverted(
+    namespace: String? = nil, createsSecrets: Bool = false, to file: URL?
+  ) throws {
+    var options = LegacyConversion.Options()
+    options.namespace = namespace ?? self.namespace ?? options.namespace
+    options.createsSecrets = createsSecrets
+    let result = try convert(options)
+    for message in result.messages { writeToStandardError(message) }
+    guard let file else { return print(result.yaml, terminator: "") }
+    try Data(result.yaml.utf8).write(to: file, options: .atomic)
+  }
 }

@@ -39,7 +39,7 @@ package struct ExplainCommand: AsyncParsableCommand {
     help: ArgumentHelp(
       "A Service (NAME, NAMESPACE/NAME or svc/NAME), an IP address, gateway/NAME, pool/NAME or node/NAME.",
       valueName: "target"))
-  var what: String
+  var target: String
 
   @OptionGroup var scope: ServiceScope
   @OptionGroup var options: InspectionOptions
@@ -67,7 +67,7 @@ package struct ExplainCommand: AsyncParsableCommand {
   package func run() async throws {
     let inspector = try options.makeInspector("explain")
     let subject = ExplainTarget(
-      what, namespace: scope.namespace ?? inspector.namespace)
+      target, namespace: scope.namespace ?? inspector.namespace)
     let (isWide, style) = (options.isWide, TerminalStyle.standardOutput())
     let (history, save, namespace) = (history, save, scope.namespace)
     if history || save != nil {
@@ -87,12 +87,9 @@ package struct ExplainCommand: AsyncParsableCommand {
         BGPSessionState.resource, Node.resource,
       ])
     let inspect = { @Sendable (inspector: Inspector) async throws -> InspectionOutput in
+      var explanations: [Inspector.Explanation] = []
       switch subject {
-      case .service(let name):
-        let explanation = try await inspector.explain(name)
-        let inspection = InspectionOutput([explanation], isWide: isWide, style, inspector.commands)
-        return try await inspection.adding(
-          history: history, save: save, of: [name], style, inspector)
+      case .service(let name): explanations = [try await inspector.explain(name)]
       case .address(let address):
         let names = try await inspector.services(on: address, fallbackNamespace: namespace)
         guard !names.isEmpty else {
@@ -100,16 +97,8 @@ package struct ExplainCommand: AsyncParsableCommand {
             try await inspector.status(fallbackNamespace: namespace).explanation(
               ofUnused: address, style, inspector.commands))
         }
-        var explanations: [Inspector.Explanation] = []
         for name in names { explanations.append(try await inspector.explain(name)) }
-        let inspection = InspectionOutput(explanations, isWide: isWide, style, inspector.commands)
-        return try await inspection.adding(
-          history: history, save: save, of: names, style, inspector)
-      case .gateway(let name):
-        let explanations = try await inspector.explain(gateway: name)
-        return try await InspectionOutput(explanations, isWide: isWide, style, inspector.commands)
-          .adding(
-            history: history, save: save, of: explanations.map(\.service.service), style, inspector)
+      case .gateway(let name): explanations = try await inspector.explain(gateway: name)
       case .pool(let name):
         return InspectionOutput(
           try await inspector.status().explanation(ofPool: name, style, inspector.commands))
@@ -118,9 +107,12 @@ package struct ExplainCommand: AsyncParsableCommand {
           try await inspector.status(queriesSpeakers: true).explanation(
             ofNode: name, style, inspector.commands))
       }
+      return try await InspectionOutput(explanations, isWide: isWide, style, inspector.commands)
+        .adding(
+          history: history, save: save, of: explanations.map(\.service.service), style, inspector)
     }
     try await options.present(
-      "Checking \(what)", changes: changes, preview: { try await inspect(inspector.passive) }
+      "Checking \(target)", changes: changes, preview: { try await inspect(inspector.passive) }
     ) { try await inspect(inspector) }
   }
 }
@@ -170,9 +162,7 @@ extension InspectionOutput {
       "Saved \(capture.frames.count.counted("packet")) captured on \(capture.node) to \(path)"
     )
   }
-}
 
-extension InspectionOutput {
   /// Several Services may share an address. Their explanations follow each other, and the worst result determines the exit
   /// status.
   init(

@@ -1,6 +1,5 @@
 package import ArgumentParser
 import ClusterInspection
-import ErrorText
 import Foundation
 import KubernetesAPI
 
@@ -42,24 +41,20 @@ package struct GatherCommand: AsyncParsableCommand {
   }
 
   package func run() async throws {
-    do {
+    try await cluster.exitingOnError {
       let inspector = try cluster.inspector("gather")
-      let bytes = limit * 1_000_000
-      let files = try await ProgressIndicator.showing("Collecting diagnostic data") {
-        try await inspector.gather(limit: bytes)
+      let bundle = try await ProgressIndicator.showing("Collecting diagnostic data") {
+        try await inspector.gather(limit: limit * 1_000_000)
       }
       let now = Timestamp(seconds: Int64(Date().timeIntervalSince1970))
       let name = "metallb-\(now.rfc3339.replacing(":", with: ""))"
       var archive = TarArchive(modificationTime: now.seconds)
-      for file in files.files { archive.add(file.text, path: "\(name)/\(file.path)") }
+      for file in bundle.files { archive.add(file.text, path: "\(name)/\(file.path)") }
       let path = output ?? "\(name).tar"
       try Data(archive.bytes).write(to: URL(filePath: path), options: .atomic)
       writeToStandardError(
-        "Wrote \(files.files.count.counted("file")) to \(path). Review the contents before you share the archive."
+        "Wrote \(bundle.files.count.counted("file")) to \(path). Review the contents before you share the archive."
       )
-    } catch {
-      writeToStandardError("error: \(cluster.text(of: error))")
-      throw ExitCode(1)
     }
   }
 }

@@ -46,17 +46,17 @@ package struct PeersCommand: AsyncParsableCommand {
     let changes = ClusterWatcher(
       client: inspector.client, kinds: [BGPSessionState.resource, BGPPeer.resource, Node.resource])
     try await options.present("Querying the speakers", changes: changes) {
-      let (found, unreadable) = try await inspector.sessions()
-      var report = found
+      let (sessions, readIssues) = try await inspector.sessions()
+      var report = sessions
       if let selection { try report.filter(selection) }
       let text =
         routes
         ? report.routesText(style, namespace: namespace)
         : report.text(style, isWide: isWide)
       var json = report.json
-      json["unreadable"] = unreadable.json
+      json["unreadable"] = readIssues.json
       return InspectionOutput(
-        result: report.result, text: text + unreadable.text(inspector.commands, style), json: json)
+        result: report.result, text: text + readIssues.text(inspector.commands, style), json: json)
     }
   }
 }

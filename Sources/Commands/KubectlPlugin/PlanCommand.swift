@@ -1,7 +1,6 @@
 package import ArgumentParser
 import ChartValues
 import ClusterInspection
-import ErrorText
 import KubernetesAPI
 import KubernetesClient
 import KubernetesYAML
@@ -85,48 +84,29 @@ package struct PlanCommand: AsyncParsableCommand {
 
   package func run() async throws {
     if let drain { return try await showDrain(of: drain) }
-    let report: PlanReport
-    do {
+    let report = try await cluster.exitingOnError {
       let changes = try changes()
       let client = try cluster.client("plan")
       let namespace = try await cluster.resolveNamespace(client, preferring: namespace)
       let state = try await ClusterState(reading: client, namespace: namespace)
-      report = try PlanReport(changes, to: state, namespace: namespace)
-    } catch {
-      writeToStandardError("error: \(cluster.text(of: error))")
-      throw ExitCode(1)
+      return try PlanReport(changes, to: state, namespace: namespace)
     }
-    switch output {
-    case .table, .wide:
-      print(report.text(.standardOutput(), isWide: output == .wide), terminator: "")
-    case .json: print(report.json.jsonText)
-    case .yaml: print(try report.json.yamlText(), terminator: "")
-    }
+    let text = report.text(.standardOutput(), isWide: output == .wide)
+    print(try output.render(text: text, json: report.json), terminator: "")
     if report.isDisruptive { throw ExitCode(2) }
   }
 
   private func showDrain(of node: String) async throws {
-    let plan: DrainPlan
-    do {
+    let plan = try await cluster.exitingOnError {
       var cluster = cluster
       if let namespace { cluster.metalLBNamespace = namespace }
       let inspector = try cluster.inspector("plan")
-      if let timeout = wait?.duration {
-        plan = try await ProgressIndicator.showing("Waiting for \(node) to drain") {
-          try await inspector.waitUntilDrained(node, timeout: timeout)
-        }
-      } else {
-        plan = try await inspector.drainPlan(for: node)
+      guard let timeout = wait?.duration else { return try await inspector.drainPlan(for: node) }
+      return try await ProgressIndicator.showing("Waiting for \(node) to drain") {
+        try await inspector.waitUntilDrained(node, timeout: timeout)
       }
-    } catch {
-      writeToStandardError("error: \(cluster.text(of: error))")
-      throw ExitCode(1)
     }
-    switch output {
-    case .table, .wide: print(plan.text(.standardOutput()), terminator: "")
-    case .json: print(plan.json.jsonText)
-    case .yaml: print(try plan.json.yamlText(), terminator: "")
-    }
+    print(try output.render(text: plan.text(.standardOutput()), json: plan.json), terminator: "")
     if wait != nil, plan.progress != .drained { throw ExitCode(plan.progress.exitStatus) }
     if plan.isDisruptive { throw ExitCode(2) }
   }
@@ -147,8 +127,8 @@ package struct PlanCommand: AsyncParsableCommand {
     guard !changes.isEmpty || !delete.isEmpty else {
       throw ConfigurationChangeError.noConfiguration
     }
-    for word in delete {
-      let parts = word.split(separator: "/").map(String.init)
+    for object in delete {
+      let parts = object.split(separator: "/").map(String.init)
       changes.append(.delete(kind: parts[0], name: parts[1]))
     }
     return changes

@@ -34,15 +34,6 @@ package struct PluginCommand: AsyncParsableCommand {
       print(await PluginCompletion(arguments).text, terminator: "")
       return
     }
-    do {
-      var command = try await asyncParseAsRoot(arguments)
-      if var command = command as? any AsyncParsableCommand {
-        try await command.run()
-      } else {
-        try command.run()
-      }
-    } catch {
-      exit(withError: error)
-    }
+    await main(arguments)
   }
 }

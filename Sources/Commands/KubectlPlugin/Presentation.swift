@@ -3,8 +3,6 @@ import ClusterInspection
 import ErrorText
 import KubernetesAPI
 import KubernetesClient
-import KubernetesYAML
-import Synchronization
 
 /// The result of a command, as text and as JSON.
 struct InspectionOutput: Sendable {
@@ -13,16 +11,8 @@ struct InspectionOutput: Sendable {
   var json: JSONValue
   /// Whether the speakers may be about to resolve the problem.
   var isTransient = false
-}
 
-extension InspectionOutput {
-  func text(_ output: OutputFormat) throws -> String {
-    switch output {
-    case .table, .wide: text
-    case .json: json.jsonText + "\n"
-    case .yaml: try json.yamlText()
-    }
-  }
+  func text(_ output: OutputFormat) throws -> String { try output.render(text: text, json: json) }
 }
 
 extension InspectionOptions {
@@ -42,19 +32,18 @@ extension InspectionOptions {
     _ inspect: @escaping InspectionStep
   ) async throws {
     let (output, wait) = (output, wait?.duration)
-    let inspection: InspectionOutput
-    do {
-      guard !watch else { return try await Self.watchChanges(changes, output, preview, inspect) }
-      inspection = try await ProgressIndicator.showing(activity) {
+    let status: Int32 = try await cluster.exitingOnError {
+      guard !watch else {
+        try await Self.watchChanges(changes, output, preview, inspect)
+        return 0
+      }
+      let inspection = try await ProgressIndicator.showing(activity) {
         try await Self.retry(inspect, for: wait)
       }
       writeToStandardOutput(try inspection.text(output))
-    } catch {
-      // The inspection failed entirely. Print a one-line error and exit with the status for `unclear`.
-      writeToStandardError("error: \(cluster.text(of: error))")
-      throw ExitCode(InspectionResult.unclear.exitStatus)
+      return inspection.result.exitStatus
     }
-    guard inspection.result.exitStatus == 0 else { throw ExitCode(inspection.result.exitStatus) }
+    guard status == 0 else { throw ExitCode(status) }
   }
 
   /// Repeats `inspect` every second until it succeeds or the timeout expires.
@@ -81,8 +70,8 @@ extension InspectionOptions {
     _ inspect: @escaping InspectionStep
   ) async throws {
     let style = TerminalStyle.standardOutput()
-    let last = Mutex((preview: "", look: ""))
-    let show = { @Sendable (text: String) in
+    var (lastPreview, lastReport) = ("", "")
+    func show(_ text: String) {
       // On a terminal, each report replaces the previous one.
       writeToStandardOutput(style.isTerminal ? "\u{1B}[H\u{1B}[J\(text)" : "\(text)\n")
     }
@@ -92,21 +81,16 @@ extension InspectionOptions {
       if let preview {
         let inspection = try await preview()
         let text = try inspection.text(output)
-        let hasChanged = last.withLock { last in
-          defer { last.preview = text }
-          return last.preview != text
-        }
+        let hasChanged = text != lastPreview
+        lastPreview = text
         // If the problem persists, the following inspection shows it.
         if hasChanged, !inspection.isTransient { show(text) }
         // Measured times differ in every inspection. When writing to a file, they alone do not justify another report.
         guard hasChanged || style.isTerminal else { return }
       }
       let text = try await inspect().text(output)
-      let hasChanged = last.withLock { last in
-        defer { last.look = text }
-        return last.look != text
-      }
-      if hasChanged { show(text) }
+      if text != lastReport { show(text) }
+      lastReport = text
     }
   }
 }
@@ -116,13 +100,12 @@ enum ProgressIndicator {
   private static let delay = Duration.milliseconds(500)
 
   static func showing<Value: Sendable>(
-    _ activity: String, _ body: @escaping @Sendable () async throws -> Value
+    _ activity: String, _ body: () async throws -> Value
   ) async throws -> Value {
     let style = TerminalStyle.standardError()
     // `NO_COLOR` also disables the progress indicator.
     guard style.hasColor else { return try await body() }
-    return try await withThrowingTaskGroup(of: Value?.self) { group in
-      group.addTask { try await body() }
+    return try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
         try? await Task.sleep(for: delay)
         let begin = ContinuousClock.now
@@ -131,16 +114,12 @@ enum ProgressIndicator {
           writeToStandardError(style.progressLine("\(activity) … \(seconds) s"), terminator: "")
           try? await Task.sleep(for: .milliseconds(200))
         }
-        return nil
       }
       defer {
         group.cancelAll()
         writeToStandardError(style.clearLine, terminator: "")
       }
-      while let result = try await group.next() {
-        if let value = result { return value }
-      }
-      throw CancellationError()
+      return try await body()
     }
   }
 }

@@ -1,8 +1,5 @@
 package import ArgumentParser
 import ClusterInspection
-import ErrorText
-import KubernetesAPI
-import KubernetesYAML
 
 package struct RebalanceCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
@@ -36,19 +33,13 @@ package struct RebalanceCommand: AsyncParsableCommand {
 
   package func run() async throws {
     var hasPendingMoves = false
-    do {
+    try await cluster.exitingOnError {
       try await cluster.inspector("rebalance", probes: false).rebalance { plan in
         hasPendingMoves = !plan.moves.isEmpty && !yes
-        switch output {
-        case .table, .wide: print(plan.text(.standardOutput()), terminator: "")
-        case .json: print(plan.json.jsonText)
-        case .yaml: print(try plan.json.yamlText(), terminator: "")
-        }
+        let text = plan.text(.standardOutput())
+        print(try output.render(text: text, json: plan.json), terminator: "")
         return yes
       }
-    } catch {
-      writeToStandardError("error: \(cluster.text(of: error))")
-      throw ExitCode(1)
     }
     guard hasPendingMoves else { return }
     writeToStandardError("No addresses were moved. Run the command again with --yes to move them.")

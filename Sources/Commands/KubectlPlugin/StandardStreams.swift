@@ -5,15 +5,16 @@
 #endif
 
 /// Writes all of the text to standard output. If the reader has closed the stream, the rest is discarded.
-package func writeToStandardOutput(_ text: String) { write(text, to: STDOUT_FILENO) }
+package func writeToStandardOutput(_ text: String) { writeAll(Array(text.utf8), to: STDOUT_FILENO) }
 
 /// Writes text to standard error, followed by a newline by default.
 package func writeToStandardError(_ text: String, terminator: String = "\n") {
-  write(text + terminator, to: STDERR_FILENO)
+  writeAll(Array((text + terminator).utf8), to: STDERR_FILENO)
 }
 
-private func write(_ text: String, to descriptor: Int32) {
-  var rest = Array(text.utf8)[...]
+/// Writes all bytes to a file descriptor, and discards the rest after an error.
+package func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
+  var rest = bytes[...]
   while !rest.isEmpty {
     let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
     guard count > 0 || errno == EINTR else { return }
@@ -23,7 +24,7 @@ private func write(_ text: String, to descriptor: Int32) {
 
 /// Reads standard input to its end.
 ///
-/// - Throws: the system's error.
+/// - Throws: The error of the `read` system call.
 func readStandardInput() throws(StandardInputError) -> String {
   var contents: [UInt8] = []
   var chunk = [UInt8](repeating: 0, count: 64 << 10)

@@ -30,7 +30,7 @@ struct BackendOptions: ParsableArguments {
 
   /// The speaker's settings for FRR.
   ///
-  /// - Parameter level: the log level of this process, which FRR's log level follows.
+  /// - Parameter level: The log level of this process, which FRR's log level follows.
   func frrOptions(_ level: LogLevel) throws -> FRROptions {
     var options = FRROptions()
     let (file, reloader) = (environment("FRR_CONFIG_FILE"), environment("FRR_RELOADER_PID_FILE"))

@@ -74,11 +74,11 @@ struct ControllerCommand: AsyncParsableCommand {
 
   @OptionGroup var webhooks: WebhookFlags
 
-  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
+  @OptionGroup(visibility: .hidden) var ignoredFlags: IgnoredFlags
 
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-controller")
-    foreign.logWarnings(to: logger)
+    ignoredFlags.logWarnings(to: logger)
     let client = try process.client(component: "controller")
     let options = options(namespace: ownNamespace(namespace, client: client))
     let servesWebhooks = options.webhookMode != .disabled
@@ -101,7 +101,7 @@ struct ControllerCommand: AsyncParsableCommand {
     let webhookServer = WebhookService(
       options: webhooks.options(
         .controller.renamed(names), secret: webhookSecret, namespace: options.namespace,
-        limits: try process.tlsLimits),
+        tlsOptions: try process.tlsOptions),
       handlers: ConfigurationWebhooks(client: client, options: options).handlers, client: client,
       readiness: readiness, logger: logger)
     try await runUntilSignaled(

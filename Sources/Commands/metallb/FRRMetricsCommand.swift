@@ -72,7 +72,7 @@ struct FRRMetricsCommand: AsyncParsableCommand {
 
   @Option(help: .init("Path to vtysh.", valueName: "path", visibility: .hidden)) var vtysh = "vtysh"
 
-  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
+  @OptionGroup(visibility: .hidden) var ignoredFlags: IgnoredFlags
 
   func validate() throws {
     guard 0...65535 ~= port else {
@@ -86,7 +86,7 @@ struct FRRMetricsCommand: AsyncParsableCommand {
 
   func run() async throws {
     let logger = logLevel.startLogging(label: "frr-metrics")
-    foreign.logWarnings(to: logger)
+    ignoredFlags.logWarnings(to: logger)
     let client = APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-frr-metrics")
     let exporter = FRRExporter(shell: VTYShell(baseCommand: vtysh))
@@ -94,11 +94,11 @@ struct FRRMetricsCommand: AsyncParsableCommand {
       certificateFile.isEmpty
       ? .fixed(try .selfSigned(names: ["metallb"], at: Int64(time(nil))))
       : .files(certificate: certificateFile, key: keyFile)
-    let limits = try ServerTLSOptions(
+    let tlsOptions = try ServerTLSOptions(
       minimumVersion: tlsMinVersion, cipherSuites: tlsCipherSuites,
       curvePreferences: tlsCurvePreferences)
     var endpoint = MetricsEndpoint(
-      address: .init(host: address, port: port), security: .tls(source, limits), path: path,
+      address: .init(host: address, port: port), security: .tls(source, tlsOptions), path: path,
       authorizer: MetricsAuthorizer(client: client), logger: logger
     ) { try await exporter.renderMetrics() }
     endpoint.liveness = ("/livez", { try await Self.health(exporter) })

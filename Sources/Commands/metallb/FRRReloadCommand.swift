@@ -56,27 +56,27 @@ struct FRRReloadCommand: AsyncParsableCommand {
 
   func run() async throws {
     let logger = LogLevel.info.startLogging(label: "frr-reload")
-    var reload = reloader
+    var reloader = reloader
     // Trap the signals before publishing the process ID, because a signal would otherwise terminate the process.
     let signals = await UnixSignalsSequence(trapping: .sighup, .sigterm, .sigint)
-    try reload.write("\(getpid())", to: reload.pidFile)
-    defer { try? FileManager.default.removeItem(atPath: reload.pidFile) }
+    try reloader.write("\(getpid())", to: reloader.pidFile)
+    defer { try? FileManager.default.removeItem(atPath: reloader.pidFile) }
     logger.info("waiting for SIGHUP", metadata: ["pid": "\(getpid())"])
     let sessions = FRRSessionStateFile(
-      directory: directory, startupFile: reload.startupFile, sockets: sockets ?? "/var/run/frr")
+      directory: directory, startupFile: reloader.startupFile, sockets: sockets ?? "/var/run/frr")
     await withTaskGroup(of: Void.self) { group in
       group.addTask { await Self.report(sessions, logger) }
       for await signal in signals {
         guard signal == .sighup else { break }
-        await Self.reload(&reload, logger)
+        await Self.reload(&reloader, logger)
       }
       group.cancelAll()
     }
   }
 
-  private static func reload(_ reload: inout FRRReloader, _ logger: Logger) async {
+  private static func reload(_ reloader: inout FRRReloader, _ logger: Logger) async {
     do {
-      switch try await reload.run(now: Int64(time(nil))) {
+      switch try await reloader.run(now: Int64(time(nil))) {
       case .applied: logger.info("reloaded FRR configuration")
       case .rejected(let problem):
         logger.error(

@@ -1,10 +1,12 @@
 import ErrorText
 import Glibc
+import KubectlPlugin
 import KubernetesAPI
 import Logging
 import Synchronization
+import Timekeeping
 
-/// Writes each log entry as a JSON object on its own line, by default to standard output. The keys are `ts` (RFC 3339,
+/// Writes each log entry as a JSON object on its own line, to standard output. The keys are `ts` (RFC 3339,
 /// with milliseconds), `level`, `caller` and `msg`, followed by the metadata.
 struct JSONLogHandler: LogHandler {
   var metadata: Logger.Metadata = [:]
@@ -14,13 +16,6 @@ struct JSONLogHandler: LogHandler {
   /// Keeps lines intact when several threads log at once.
   private static let output = Mutex(())
 
-  private let descriptor: Int32
-
-  init(level: Logger.Level, descriptor: Int32 = STDOUT_FILENO) {
-    logLevel = level
-    self.descriptor = descriptor
-  }
-
   subscript(metadataKey key: String) -> Logger.Metadata.Value? {
     get { metadata[key] }
     set { metadata[key] = newValue }
@@ -28,7 +23,7 @@ struct JSONLogHandler: LogHandler {
 
   func log(event: LogEvent) {
     var line: JSONObject = [
-      "ts": .string(Self.timestamp()),
+      "ts": .string(TimeSource.system.wallClock.rfc3339Micro.dropLast(4) + "Z"),
       "level": .string(Self.name(of: event.level)),
       "caller": .string("\(Self.lastComponent(event.file)):\(event.line)"),
       "msg": .string(event.message.description),
@@ -39,17 +34,7 @@ struct JSONLogHandler: LogHandler {
     if let error = event.error { line["error"] = .string(error.plainText) }
     var bytes = JSONValue.object(line).jsonBytes
     bytes.append(UInt8(ascii: "\n"))
-    Self.output.withLock { _ in
-      bytes.withUnsafeBytes { buffer in
-        var rest = buffer[...]
-        while !rest.isEmpty {
-          let written = write(
-            descriptor, UnsafeRawBufferPointer(rebasing: rest).baseAddress, rest.count)
-          guard written > 0 || errno == EINTR else { return }
-          rest = rest.dropFirst(max(0, written))
-        }
-      }
-    }
+    Self.output.withLock { _ in writeAll(bytes, to: STDOUT_FILENO) }
   }
 
   private static func json(_ value: Logger.MetadataValue) -> JSONValue {
@@ -74,12 +59,5 @@ struct JSONLogHandler: LogHandler {
   private static func lastComponent(_ path: String) -> Substring {
     path.utf8.lastIndex(of: UInt8(ascii: "/")).map { path[path.utf8.index(after: $0)...] }
       ?? Substring(path)
-  }
-
-  private static func timestamp() -> String {
-    var now = timespec()
-    clock_gettime(CLOCK_REALTIME, &now)
-    let text = Timestamp(microseconds: Int64(now.tv_sec) * 1_000_000 + Int64(now.tv_nsec) / 1000)
-    return text.rfc3339Micro.dropLast(4) + "Z"
   }
 }

@@ -10,6 +10,8 @@ import Timekeeping
 /// The plugin's `shadow` command, extended on Linux with the ability to listen on a link.
 struct ListeningShadowCommand: AsyncParsableCommand {
   static let configuration = ShadowCommand.configuration
+  /// Only the most recent moves are stored, because the command may run for weeks.
+  private static let moveLimit = 10_000
 
   @OptionGroup var shadow: ShadowCommand
 
@@ -32,33 +34,21 @@ struct ListeningShadowCommand: AsyncParsableCommand {
     } catch {
       throw ValidationError("cannot capture ARP traffic on \(interface): \(error.plainText)")
     }
-    let moves = ObservedMoves()
+    let moves = Mutex<[ObservedMove]>([])
     let (signals, continuation) = AsyncStream.makeStream(
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
     try await withThrowingTaskGroup { group in
-      group.addTask {
+      group.addTask { @Sendable in
         try await listener.watchMoves { move in
-          moves.add(ObservedMove(time: TimeSource.system.wallClock, move: move))
+          moves.withLock { moves in
+            if moves.count >= Self.moveLimit { moves.removeFirst(Self.moveLimit / 10) }
+            moves.append(ObservedMove(time: TimeSource.system.wallClock, move: move))
+          }
           continuation.yield()
         }
       }
       defer { group.cancelAll() }
-      try await shadow.run(externalEvents: signals) { moves.all }
-    }
-  }
-}
-
-/// Stores only the most recent moves, because the command may run for weeks.
-private final class ObservedMoves: Sendable {
-  private static let limit = 10_000
-  private let moves = Mutex<[ObservedMove]>([])
-
-  var all: [ObservedMove] { moves.withLock(\.self) }
-
-  func add(_ move: ObservedMove) {
-    moves.withLock { moves in
-      if moves.count >= Self.limit { moves.removeFirst(Self.limit / 10) }
-      moves.append(move)
+      try await shadow.run(externalEvents: signals) { moves.withLock(\.self) }
     }
   }
 }

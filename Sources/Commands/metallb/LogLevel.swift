@@ -1,5 +1,4 @@
 import ArgumentParser
-import Glibc
 import Logging
 
 /// The values of `--log-level`.
@@ -17,14 +16,14 @@ enum LogLevel: String, ExpressibleByArgument, CaseIterable {
     }
   }
 
-  /// Makes this process log JSON lines, to standard output or to another file descriptor.
-  func startLogging(label: String, descriptor: Int32 = STDOUT_FILENO) -> Logger {
+  /// Makes this process log JSON lines to standard output.
+  func startLogging(label: String) -> Logger {
     let (level, isSilent) = (level, self == .none)
     LoggingSystem.bootstrap { _ in
       if isSilent {
         SwiftLogNoOpLogHandler()
       } else {
-        JSONLogHandler(level: level, descriptor: descriptor)
+        JSONLogHandler(logLevel: level)
       }
     }
     return Logger(label: label)

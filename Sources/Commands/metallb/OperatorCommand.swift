@@ -54,11 +54,11 @@ struct OperatorCommand: AsyncParsableCommand {
     help: "Restart the webhook server Pods when the TLS settings change.")
   var restartsWebhookServers = false
 
-  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
+  @OptionGroup(visibility: .hidden) var ignoredFlags: IgnoredFlags
 
   func run() async throws {
     let logger = logLevel.startLogging(label: "metallb-operator")
-    foreign.logWarnings(to: logger)
+    ignoredFlags.logWarnings(to: logger)
     // A Pod runs one operator at a time, so a restarted operator can reclaim its own Lease immediately. A host may run
     // several operators.
     var identity = environment("POD_NAME")
@@ -85,14 +85,15 @@ struct OperatorCommand: AsyncParsableCommand {
       logger.warning("TLS_CIPHER_SUITES has no effect without TLS_MIN_VERSION=VersionTLS12")
     }
     let servers = RestartingServiceGroup(installer.tls, logger: logger) { tls in
-      let limits = try ServerTLSOptions(
+      let tlsOptions = try ServerTLSOptions(
         minimumVersion: tls.minVersion, cipherSuites: tls.cipherSuites,
         curvePreferences: tls.curvePreferences)
       let metrics = try metricsAddress.endpoint(
-        registry: registry, limits: limits, client: client, logger: logger)
+        registry: registry, tlsOptions: tlsOptions, client: client, logger: logger)
       let webhookServer = WebhookService(
         options: webhooks.options(
-          .operator.renamed(environment.names), namespace: environment.namespace, limits: limits),
+          .operator.renamed(environment.names), namespace: environment.namespace,
+          tlsOptions: tlsOptions),
         handlers: OperatorWebhooks(client: client, environment: environment).handlers,
         client: client, readiness: readiness, logger: logger)
       return metrics + [webhookServer]

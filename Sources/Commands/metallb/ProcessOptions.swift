@@ -71,16 +71,16 @@ struct ProcessOptions: ParsableArguments {
     }
   }
 
-  var tlsLimits: ServerTLSOptions {
-    get throws(TLSOptionsError) { try tls.limits }
+  var tlsOptions: ServerTLSOptions {
+    get throws(TLSOptionsError) { try tls.options }
   }
 
-  /// The TLS limits, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
+  /// The TLS options, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
   /// variable is only ignored, because it may come from a ConfigMap that is intended for other software.
-  private var tls: (limits: ServerTLSOptions, leftOut: [TLSOptionsError]) {
+  private var tls: (options: ServerTLSOptions, ignored: [TLSOptionsError]) {
     get throws(TLSOptionsError) {
       var problems: [TLSOptionsError] = []
-      let limits = ServerTLSOptions(
+      let options = ServerTLSOptions(
         minimumVersion: tlsMinVersion ?? environment("TLS_MIN_VERSION"),
         cipherSuites: tlsCipherSuites ?? environment("TLS_CIPHER_SUITES"),
         curvePreferences: tlsCurvePreferences ?? environment("TLS_CURVE_PREFERENCES"),
@@ -90,7 +90,7 @@ struct ProcessOptions: ParsableArguments {
         "--tls-curve-preferences": tlsCurvePreferences,
       ].compactMapValues(\.self)
       if let problem = problems.first(where: { flags[$0.flag] != nil }) { throw problem }
-      return (limits, problems)
+      return (options, problems)
     }
   }
 
@@ -105,7 +105,7 @@ struct ProcessOptions: ParsableArguments {
     client: APIClient, logger: Logger
   ) throws -> [any Service] {
     let tls = try tls
-    for problem in tls.leftOut {
+    for problem in tls.ignored {
       logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
     readiness.checkAuthentication(of: client)
@@ -118,7 +118,7 @@ struct ProcessOptions: ParsableArguments {
     return [
       health,
       MetricsEndpoint(
-        address: .wildcard(port: port), security: .tls(source, tls.limits), registry: registry,
+        address: .wildcard(port: port), security: .tls(source, tls.options), registry: registry,
         authorizer: MetricsAuthorizer(client: client), logger: logger),
     ]
   }

@@ -74,7 +74,7 @@ struct SpeakerCommand: AsyncParsableCommand {
 
   @OptionGroup(title: "Gossip") var gossip: GossipArguments
 
-  @OptionGroup(visibility: .hidden) var foreign: IgnoredFlags
+  @OptionGroup(visibility: .hidden) var ignoredFlags: IgnoredFlags
 
   @OptionGroup(visibility: .hidden) var backend: BackendOptions
 
@@ -87,7 +87,7 @@ struct SpeakerCommand: AsyncParsableCommand {
 
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-speaker")
-    foreign.logWarnings(to: logger)
+    ignoredFlags.logWarnings(to: logger)
     let client = try process.client(component: "speaker")
     var options = SpeakerOptions(
       namespace: ownNamespace(namespace, client: client), nodeName: nodeName)

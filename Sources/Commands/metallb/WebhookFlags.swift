@@ -39,7 +39,8 @@ struct WebhookFlags: ParsableArguments {
 
   /// - Parameter secret: Overrides the Secret name in `names` unless it is empty.
   func options(
-    _ names: WebhookServerNames, secret: String = "", namespace: String, limits: ServerTLSOptions
+    _ names: WebhookServerNames, secret: String = "", namespace: String,
+    tlsOptions: ServerTLSOptions
   ) -> WebhookOptions {
     let service = NamespacedName(namespace: namespace, name: certServiceName ?? names.service)
     let targets =
@@ -51,7 +52,7 @@ struct WebhookFlags: ParsableArguments {
       certificates: disableCertRotation
         ? .directory(certDir) : .issued(secret: secret, targets: targets),
       dnsName: "\(service.name).\(namespace).svc",
-      address: .wildcard(port: WebhookServerNames.port), tlsOptions: limits,
+      address: .wildcard(port: WebhookServerNames.port), tlsOptions: tlsOptions,
       usesHTTP2: webhookHTTP2, shutdownDelay: .seconds(2))
   }
 }

@@ -44,7 +44,7 @@ struct ConversionInputTests {
       annotations: {metallb.universe.tf/address-pool: Gold_Pool}
     """
 
-  @Test func `A manifest is converted, and Services that ask for a renamed pool are listed`() throws
+  @Test func `A manifest is converted, and Services that request a renamed pool are listed`() throws
   {
     let input = try ConversionInput(
       manifests: Self.manifest(Self.data) + "\n---\n" + Self.service)

@@ -1,9 +1,10 @@
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 import Testing
+
+@testable import ClusterInspection
 
 /// Tests that `metallb explain` does not report a Service as working when some evidence contradicts that.
 @Suite struct InconclusiveResultTests {

@@ -283,7 +283,7 @@ import Testing
       // An ARP reply does not show that a UDP Service receives traffic.
       #expect(explanation.result == .looksHealthy, "\(text)")
       let (owner, probingNode) = (fixture.nodes[0], fixture.nodes[1])
-      let probe = explanation.checks.first { $0.step == .answer }
+      let probe = explanation.checks.first { $0.step == .neighborResolution }
       #expect(probe?.state == .ok, "\(text)")
       #expect(probe?.message.mentions(probingNode, "192.0.2.3", owner, "0.2 ms") == true, "\(text)")
       for node in fixture.nodes {
@@ -382,7 +382,7 @@ import Testing
         let inspector = fixture.inspector()
         let busy = ProbeReport.QueryFailure.busy
         let probe = try await inspector.explain(fixture.web).service.checks.first {
-          $0.step == .answer
+          $0.step == .neighborResolution
         }
         #expect(probe?.state == .unknown && probe?.reason == .speakerUnresponsive)
         #expect(probe?.message.hasSuffix(busy.text) == true)
@@ -397,7 +397,7 @@ import Testing
         let failed = try await inspector.status(queriesSpeakers: true).readIssues.failed
         #expect(failed.count == fixture.nodes.count)
         for node in fixture.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
-        #expect(try await inspector.sessions().unreadable.failed == failed)
+        #expect(try await inspector.sessions().readIssues.failed == failed)
       }
     }
   }
@@ -479,7 +479,7 @@ import Testing
       let kind = ConfigurationState.resource
       let before = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
       let checks = try await fixture.inspector(user).explain(fixture.web).service.checks
-      let probe = checks.first { $0.step == .answer }
+      let probe = checks.first { $0.step == .neighborResolution }
       #expect(probe?.state == .unknown && probe?.reason == .queryForbidden, "\(checks)")
       let status = try await fixture.inspector(user).status(queriesSpeakers: true)
       #expect(status.readIssues.queriesForbiddenIn == fixture.cluster.namespace)
@@ -564,7 +564,7 @@ import Testing
       let explanation = try await fixture.inspector().explain(fixture.web)
       let text =
         explanation.service.text() + explanation.readIssues.text(fixture.inspector().commands)
-      let probe = explanation.service.checks.first { $0.step == .answer }
+      let probe = explanation.service.checks.first { $0.step == .neighborResolution }
       #expect(probe?.reason == .speakerUnresponsive, "\(text)")
       #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
       #expect(!text.contains("rolebinding"), "\(text)")
@@ -676,7 +676,8 @@ import Testing
         fixture.nodes.contains { owner?.message.hasPrefix($0) == true },
         "\(explanation.service.text())")
       // Kinds that the server does not serve are not reported as unreadable.
-      #expect(explanation.readIssues.isEmpty, "\(explanation.readIssues)")
+      #expect(explanation.readIssues.forbidden == [])
+      #expect(explanation.readIssues.failed == [])
     }
   }
 

@@ -1,8 +1,9 @@
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import Testing
+
+@testable import ClusterInspection
 
 @Suite struct MoveHistoryTests {
   private static let start = Timestamp(seconds: 1_800_000_000)
@@ -39,7 +40,7 @@ import Testing
 
   @Test
   func
-    `A dead node whose Pods are no endpoints any more has a line, from however many controllers`()
+    `A node failure is listed once, even if several controllers report it`()
   {
     var history = MoveHistory(["worker-1": response(since: 3, [(10, "worker-2", .death, 740)])])
     func event(_ seconds: Int, _ reason: String = NodeFailureEvent.reason) -> Event {

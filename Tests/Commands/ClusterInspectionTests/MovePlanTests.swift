@@ -30,8 +30,8 @@ import Testing
     #expect(plan.rows.first?.nextNodes.count == 1 && plan.rows.first?.nextNodes != ["worker-2"])
     #expect(plan.rows.first?.movesOnCordon == false)
     #expect(!plan.isDisruptive)
-    #expect(plan.text.contains("drainOn"))
-    try expectGolden(plan.text, "plan-drain.txt")
+    #expect(plan.text(.plain).contains("drainOn"))
+    try expectGolden(plan.text(.plain), "plan-drain.txt")
     #expect(drain("worker-1", ShopCluster()).rows.isEmpty)
   }
 
@@ -51,7 +51,7 @@ import Testing
     #expect(plan("worker-1", connections: 0).progress.exitStatus == 0)
     #expect(plan("worker-1", connections: 17).progress.exitStatus == 3)
     #expect(plan("worker-1", connections: 17).json["heldConnections"] == 17)
-    #expect(plan("worker-1", connections: 17).text.contains("17"))
+    #expect(plan("worker-1", connections: 17).text(.plain).contains("17"))
     #expect(plan("worker-2", connections: 0).progress.exitStatus == 3)
     let alone = ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] }
     #expect(plan("worker-2", connections: 0, alone).progress.exitStatus == 2)
@@ -107,7 +107,7 @@ import Testing
       "worker-2", ShopCluster { $0.l2Advertisements = [Self.balanced(["Cordoned"])] })
     #expect(plan.rows.first?.movesOnCordon == true)
     #expect(plan.rows.first?.nextNodes.count == 1)
-    #expect(!plan.text.contains("drainOn"))
+    #expect(!plan.text(.plain).contains("drainOn"))
   }
 
   @Test func `A single upstream speaker restores the upstream election order and is reported`() {
@@ -129,7 +129,8 @@ import Testing
   @Test func `Without remembered owners there is nothing to rebalance`() {
     let shop = ShopCluster()
     let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.cluster)
-    #expect(plan.moves.isEmpty && plan.text.mentions("spec.extensions.ownership", "Balanced"))
+    #expect(
+      plan.moves.isEmpty && plan.text(.plain).mentions("spec.extensions.ownership", "Balanced"))
   }
 
   @Test func `The even share is reported before any address moves`() throws {
@@ -146,7 +147,7 @@ import Testing
     let plan = RebalancePlan(services: [shop.service, second], endpoints: [:], in: cluster)
     #expect(plan.moves.count == 1)
     #expect(plan.moves.first?.from == "worker-2")
-    try expectGolden(plan.text, "rebalance.txt")
+    try expectGolden(plan.text(.plain), "rebalance.txt")
 
     let survey = ServiceInventory([shop.service, second], in: cluster)
     let report = StatusReport(cluster, inventory: survey, plan: plan)

@@ -1,5 +1,4 @@
 import ClusterConfiguration
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import KubernetesClient
@@ -8,6 +7,8 @@ import KubernetesYAML
 import MetalLBAPI
 import ServiceAssignment
 import Testing
+
+@testable import ClusterInspection
 
 struct PlanReportTests {
   /// Runs `body` with a cluster that has one advertised pool, and one Service with an address from it.
@@ -105,8 +106,8 @@ struct PlanReportTests {
     try await withCluster { cluster in
       let moved = try await report([try manifest("10.1.0.0/24")], cluster)
       #expect(moved.isDisruptive)
-      #expect(moved.text.contains("web"))
-      #expect(moved.text.contains("10.0.0.7"))
+      #expect(moved.text(.plain).contains("web"))
+      #expect(moved.text(.plain).contains("10.0.0.7"))
       let change = moved.json["changes"]?[0]
       #expect(change?["change"] == "Changes")
       #expect(change?["after"] == ["10.1.0.0"])
@@ -114,7 +115,7 @@ struct PlanReportTests {
       let grown = try await report([try manifest("10.0.0.0/23")], cluster)
       #expect(!grown.isDisruptive)
       #expect(grown.plan.changes.isEmpty && grown.warnings.isEmpty)
-      try expectGolden(grown.text, "plan-no-change.txt")
+      try expectGolden(grown.text(.plain), "plan-no-change.txt")
 
       let error = await #expect(throws: ConfigurationChangeError.self) {
         try await report([try metalLB("", name: "other")], cluster)
@@ -134,11 +135,11 @@ struct PlanReportTests {
       #expect(other.json["changes"]?[0]?["change"] == "NotAnnounced")
       #expect(other.text(.plain, isWide: true).contains("NEW POOL"))
       #expect(other.text(.plain, isWide: true).contains("gold"))
-      #expect(!other.text.contains("gold"))
+      #expect(!other.text(.plain).contains("gold"))
       let same = "loadBalancerClass: test.metallb.io/\(cluster.namespace)"
       let nonDisruptive = try await report([try metalLB("\(same), logLevel: debug")], cluster)
       #expect(!nonDisruptive.isDisruptive)
-      #expect(nonDisruptive.text == grown.text)
+      #expect(nonDisruptive.text(.plain) == grown.text(.plain))
 
       let bad = try await report([try manifest("nonsense")], cluster)
       #expect(bad.problems.count == 1)
@@ -151,7 +152,7 @@ struct PlanReportTests {
     let shop = ShopCluster()
     let state = ClusterState(sources: shop.cluster.sources, services: [shop.service])
     func text(_ change: ConfigurationChange) throws -> String {
-      try PlanReport([change], to: state, namespace: ShopCluster.namespace).text
+      try PlanReport([change], to: state, namespace: ShopCluster.namespace).text(.plain)
     }
     try expectGolden(text(manifest("198.51.100.0/28")), "plan.txt")
     try expectGolden(text(.delete(kind: "ipaddresspool", name: "gold")), "plan-delete.txt")
@@ -239,6 +240,6 @@ struct PlanReportTests {
   @Test func `Columns are aligned and rows have no trailing spaces`() {
     var table = TextTable(header: ["A", "LONG", "C"])
     table.add(["value", "x", ""])
-    #expect(table.text == "A      LONG  C\nvalue  x\n")
+    #expect(table.text(.plain) == "A      LONG  C\nvalue  x\n")
   }
 }

@@ -1,9 +1,10 @@
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 import Testing
+
+@testable import ClusterInspection
 
 @Suite struct ServiceExplanationTests {
   @Test func `The explanation of a working Service fits on one screen`() throws {
@@ -210,7 +211,7 @@ import Testing
     }
     let check = ShopCluster { _ in }.explain(
       ProbeReport(queryFailure: nil, responses: ["worker-3": probeResponse])
-    ).checks.first { $0.step == .answer }
+    ).checks.first { $0.step == .neighborResolution }
     #expect(check?.reason == .otherHost, "\(check?.message ?? "")")
   }
 
@@ -253,7 +254,8 @@ import Testing
     #expect(moved?.message.mentions("3d", "worker-1", "0.74 s") == true)
   }
 
-  @Test func `Without probes the result is looksRight, and unclear if they could not run`() throws {
+  @Test func `Without probes the result is looksHealthy, and unclear if they could not run`() throws
+  {
     #expect(ShopCluster().explain().result == .looksHealthy)
     #expect(ShopCluster().explain(ProbeReport(queryFailure: .upstream)).result == .unclear)
     let udp = ShopCluster { $0.service.spec?.ports = [.init(protocol: "UDP", port: 53)] }
@@ -300,7 +302,7 @@ import Testing
     }
     let silent = explain(.timedOut)
     #expect(silent.result == .unclear, "\(silent.text())")
-    let local = silent.checks.first { $0.step == .fromHere }
+    let local = silent.checks.first { $0.step == .localConnection }
     #expect(local?.isInconclusive == true, "\(silent.text())")
     #expect(explain(.unreachable("no route")).result == .unclear)
     #expect(explain(.open(after: .zero)).result == .works)

@@ -1,8 +1,9 @@
 import Announcement
 import ClusterConfiguration
-import ClusterInspection
 import KubernetesAPI
 import MetalLBAPI
+
+@testable import ClusterInspection
 
 /// A cluster in which `shop/web` works. Tests can break any part of it.
 struct ShopCluster {
@@ -268,12 +269,10 @@ struct ShopCluster {
           .init(name: port.name ?? "", port: port.port, protocol: port.protocol ?? "TCP")
         })
     for (index, hint) in hints.enumerated() { slice.endpoints?[index].hints = hint }
-    var serviceObjects = ServiceObjects(
-      service: service, endpoints: endpoints.isEmpty ? [] : [slice], pods: pods, events: events,
-      ownerNodePods: ownerNodePods, otherServices: otherServices)
-    serviceObjects.networkPolicies = policies
-    serviceObjects.namespacePods = namespacePods
-    return serviceObjects
+    return ServiceObjects(
+      service: service, endpoints: endpoints.isEmpty ? [] : [slice], pods: pods,
+      namespacePods: namespacePods, events: events.sorted { $0.time < $1.time },
+      ownerNodePods: ownerNodePods, otherServices: otherServices, networkPolicies: policies)
   }
 
   func explain(_ probeReport: ProbeReport = .none) -> ServiceExplanation {

@@ -1,11 +1,12 @@
 import Announcement
 import ClusterConfiguration
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 import Testing
+
+@testable import ClusterInspection
 
 @Suite struct StatusReportTests {
   private func report(
@@ -225,7 +226,7 @@ import Testing
     var table = TextTable(header: ["NODE", "LAST ERROR"])
     let words = String(repeating: "word ", count: 30)
     table.add(["worker-1", words + "end"], below: "  fix: x")
-    #expect(table.text.split(separator: "\n").map(\.count).max() ?? 0 > 80)
+    #expect(table.text(.plain).split(separator: "\n").map(\.count).max() ?? 0 > 80)
     let lines = table.text(terminal).split(separator: "\n")
     #expect(lines.allSatisfy { $0.count <= 80 })
     #expect(lines[2].hasPrefix("          word word"))
@@ -317,12 +318,12 @@ import Testing
   }
 
   @Test func `The footer lists what was omitted and who can grant access`() throws {
-    var unreadable = ClusterReader.ReadIssues()
-    unreadable.otherInstallations = ["lab", "test"]
-    unreadable.queriesForbiddenIn = "metallb-system"
-    unreadable.forbidden = ["nodes", "ipaddresspools in metallb-system"]
-    unreadable.failed = ["bgppeers in metallb-system: internal error"]
-    try expectGolden(unreadable.text(CommandBuilder()), "unreadable.txt")
+    var readIssues = ClusterReader.ReadIssues()
+    readIssues.otherInstallations = ["lab", "test"]
+    readIssues.queriesForbiddenIn = "metallb-system"
+    readIssues.forbidden = ["nodes", "ipaddresspools in metallb-system"]
+    readIssues.failed = ["bgppeers in metallb-system: internal error"]
+    try expectGolden(readIssues.text(CommandBuilder()), "unreadable.txt")
   }
 
   @Test func `Suggested commands target the same installation`() {

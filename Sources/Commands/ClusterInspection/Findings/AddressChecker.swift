@@ -13,7 +13,7 @@ package struct AddressChecker: Sendable {
   private let decision: ServiceDecision
   /// The Service's address request, or nil if it cannot be parsed.
   private let request: ServiceRequest?
-  /// Each pool's verdict on the request, in the order in which pools are tried.
+  /// The evaluation of the request by each pool, in the order in which pools are tried.
   private let evaluations: [PoolEvaluation]
   /// A pool with `autoAssign: false` that would serve the pending Service on request.
   private let manualPool: String?
@@ -142,8 +142,8 @@ package struct AddressChecker: Sendable {
     return evaluations.prefix { $0.pool != pool }.compactMap(\.rejectionDetail)
   }
 
-  /// Each pool with a one-word verdict for the Service.
-  var poolVerdicts: [(name: String, verdict: String)] {
+  /// Each pool with the reason why it rejects the Service, or with `offers`.
+  var poolOutcomes: [(name: String, outcome: String)] {
     evaluations.map { ($0.pool, $0.rejection?.details.reason ?? "offers") }
   }
 

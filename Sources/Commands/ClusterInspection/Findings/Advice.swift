@@ -12,13 +12,6 @@ package enum Advice: Sendable, Hashable {
   static func command(_ command: String, repairs: Bool, otherwise description: String) -> Self {
     repairs ? .fix(command) : .nextStep(description, command: command)
   }
-
-  package var command: String? {
-    switch self {
-    case .fix(let command, _): command
-    case .nextStep(_, let command): command
-    }
-  }
 }
 
 extension [Advice] {

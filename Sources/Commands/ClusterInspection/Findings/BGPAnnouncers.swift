@@ -27,15 +27,15 @@ struct BGPAnnouncers {
     }
     guard !advertisements.isEmpty else { return }
     for node in view.members {
-      let rules = BGPAnnouncementPolicy(
-        node: node, ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel)
-      switch rules.decide(snapshot, cluster: view) {
+      let policy = BGPAnnouncementPolicy(
+        node: node, ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel)
+      switch policy.decide(snapshot, cluster: view) {
       case .withhold(let reason), .drain(_, let reason): withholdReasons[node] = reason
       case .announce(let announcement):
         let labels = view.nodes[node]?.labels ?? [:]
-        let here = advertisements.filter { $0.selectsNode(labels: labels) }
+        let applicable = advertisements.filter { $0.selectsNode(labels: labels) }
         let selectedPeers = cluster.configuration.peers.filter { peer in
-          peer.selectsNode(labels: labels) && here.contains { $0.selectsPeer(peer.name) }
+          peer.selectsNode(labels: labels) && applicable.contains { $0.selectsPeer(peer.name) }
         }
         if !selectedPeers.isEmpty { peers[node] = Set(selectedPeers.map(\.name)) }
         for peer in selectedPeers { record(announcement, to: peer) }
@@ -59,7 +59,7 @@ struct BGPAnnouncers {
 
   init(of service: ServiceObjects, in cluster: ClusterSnapshot) {
     self.init(
-      of: service.service, service.endpoints.map { UsableEndpoints($0) }, in: cluster,
+      of: service.service, service.usableEndpoints, in: cluster,
       cluster.view)
   }
 

@@ -1,16 +1,16 @@
 import IPAllocation
 import KubernetesAPI
 
-/// The state of one link in the chain of checks from a Service to its clients.
+/// The outcome of one check on the path from a Service to its clients.
 package enum CheckState: String, Sendable, Hashable, CaseIterable {
   case ok, warning, failed, unknown
-  /// Not checked, because an earlier link failed.
+  /// Not checked, because an earlier check failed.
   case skipped = "-"
 }
 
-/// The result of checking one link in the chain.
+/// The result of one check on the path from a Service to its clients.
 package struct Check: Sendable, Hashable {
-  /// The links in the chain. Their names appear in text and JSON output.
+  /// The steps of the diagnosis. Their names appear in text and JSON output.
   package enum Step: String, Sendable, Hashable {
     case gateway
     case serviceClass = "class"
@@ -18,8 +18,9 @@ package struct Check: Sendable, Hashable {
     case dataPlane = "data plane"
     case traffic
     case flows = "UDP"
-    case answer, connection
-    case fromHere = "from here"
+    case neighborResolution = "answer"
+    case connection
+    case localConnection = "from here"
     case handover, ping
     case peer, router
   }
@@ -44,7 +45,7 @@ package struct Check: Sendable, Hashable {
   package var isSession: Bool { peer != nil }
 
   /// The name in text output. JSON output uses ``name``.
-  var label: String { step == .answer ? "ARP/NDP" : name }
+  var label: String { step == .neighborResolution ? "ARP/NDP" : name }
 
   package struct Detail: Sendable, Hashable {
     package var subject: String
@@ -57,14 +58,11 @@ package struct Check: Sendable, Hashable {
   }
 
   package init(_ step: Step, _ state: CheckState, _ message: String, details: [Detail] = []) {
-    self.step = step
-    self.state = state
-    self.message = message
-    self.details = details
+    self.init(step, state, nil, message, details: details)
   }
 
   package init(
-    _ step: Step, _ state: CheckState, _ reason: FindingReason, _ message: String,
+    _ step: Step, _ state: CheckState, _ reason: FindingReason?, _ message: String,
     details: [Detail] = [], advice: [Advice] = [], headline: String? = nil
   ) {
     self.step = step
@@ -197,8 +195,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case unreadable = "Unreadable"
 
   /// Creates the reason that corresponds to a rejection by the controller.
-  init(_ word: PendingReason) {
-    switch word {
+  init(_ reason: PendingReason) {
+    switch reason {
     case .noPool: self = .noPool
     case .noPoolFits: self = .noPoolFits
     case .poolsFull: self = .poolsFull

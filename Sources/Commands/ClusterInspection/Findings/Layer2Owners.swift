@@ -29,11 +29,11 @@ package struct Layer2Owners: Sendable, Hashable {
   /// The previous owner, and the reason why the address moved.
   package var previous: ServiceL2Status.PreviousOwner?
   /// Whether two nodes announce the same address. Different addresses of a Service may be announced by different nodes.
-  package var areContested = false
+  package var isContested = false
   /// Whether the first node has just taken over and the previous node's status still exists.
   package var isTakeover = false
   /// Whether an owner keeps its addresses until it fails, instead of being chosen by a hash.
-  package var areRecorded = false
+  package var isBalanced = false
 
   /// Returns the conflict with another host that uses the address, if any.
   func conflict(for address: IPAddress) -> ServiceL2Status.Conflict? {
@@ -55,17 +55,19 @@ extension ClusterSnapshot {
 
   private func owners(by statuses: [ServiceL2Status]) -> Layer2Owners {
     var sorted = statuses.filter { $0.metadata.deletionTimestamp == nil }.effective
-      .sorted { ($0.since, $0.metadata.name) < ($1.since, $1.metadata.name) }
+      .sorted {
+        ($0.metadata.creationTime, $0.metadata.name) < ($1.metadata.creationTime, $1.metadata.name)
+      }
     var owners = Layer2Owners(evidence: .status, nodes: [])
     if sorted.hasConflictingOwners {
       let age = sorted.last?.metadata.creationTimestamp.map { now.duration(since: $0) }
       // The local clock may be behind.
       owners.isTakeover =
         age.map { max($0, .zero - $0) < ServiceChecker.convergenceTime } ?? false
-      owners.areContested = !owners.isTakeover
+      owners.isContested = !owners.isTakeover
       if owners.isTakeover { sorted.reverse() }
     }
-    owners.areRecorded = sorted.contains { $0.status?.extensions?.addresses != nil }
+    owners.isBalanced = sorted.contains { $0.status?.extensions?.addresses != nil }
     for status in sorted {
       guard let node = status.status?.node ?? status.node,
         !owners.nodes.contains(where: { $0.name == node })
@@ -82,7 +84,7 @@ extension ClusterSnapshot {
   ///
   /// - Throws: The reason why no node is eligible to announce the Service.
   package func eligibility(of service: ServiceObjects) throws(Ineligibility) -> Layer2Eligibility {
-    try eligibility(of: service.service, service.endpoints.map { UsableEndpoints($0) })
+    try eligibility(of: service.service, service.usableEndpoints)
   }
 
   /// - Parameters:
@@ -91,7 +93,7 @@ extension ClusterSnapshot {
   func eligibility(
     of service: Service, _ endpoints: UsableEndpoints?, in view: ClusterView? = nil
   ) throws(Ineligibility) -> Layer2Eligibility {
-    try rules.eligibility(of: snapshot(of: service, endpoints), cluster: view ?? self.view)
+    try layer2Policy.eligibility(of: snapshot(of: service, endpoints), cluster: view ?? self.view)
   }
 
   /// Returns the Service as the speakers see it.
@@ -123,11 +125,12 @@ extension ClusterSnapshot {
       owners.setRecords((statuses[name] ?? []).compactMap { AddressOwners.Record($0) }, for: name)
     }
     owners.hasSynced = true
-    _ = owners.assignOwners(view, policy: rules)
+    _ = owners.assignOwners(view, policy: layer2Policy)
     return owners
   }
 }
 
-extension ServiceL2Status {
-  fileprivate var since: Int64 { metadata.creationTimestamp?.microseconds ?? 0 }
+extension ObjectMeta {
+  /// The creation time in microseconds since the Unix epoch, or 0 if it is not set.
+  var creationTime: Int64 { creationTimestamp?.microseconds ?? 0 }
 }

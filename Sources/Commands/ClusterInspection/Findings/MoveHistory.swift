@@ -26,27 +26,16 @@ package struct MoveHistory: Sendable {
   /// The reason why no speaker was queried, or nil if at least one was.
   package let queryFailure: ProbeReport.QueryFailure?
   /// The speakers that did not respond. Their moves are missing from the history.
-  package private(set) var failuresByNode: [String: ProbeReport.QueryFailure] = [:]
+  package let failuresByNode: [String: ProbeReport.QueryFailure]
 
-  /// - Parameters:
-  ///   - responses: The speakers' responses, keyed by node name.
-  ///   - queriedNodes: The nodes of all speakers that were queried.
-  package init(
-    _ responses: [String: SpeakerResponse], queriedNodes: [String] = [],
-    queryFailure: ProbeReport.QueryFailure? = nil
-  ) {
-    self.init(
-      SpeakerQueryClient.Responses(responses: responses), queriedNodes: queriedNodes,
-      queryFailure: queryFailure)
-  }
-
+  /// - Parameter responses: The speakers' responses, keyed by node name.
   init(
-    _ replies: SpeakerQueryClient.Responses, queriedNodes: [String],
+    _ responses: [String: SpeakerResponse],
+    failuresByNode: [String: ProbeReport.QueryFailure] = [:],
     queryFailure: ProbeReport.QueryFailure? = nil
   ) {
-    let responses = replies.responses
+    self.failuresByNode = failuresByNode
     self.queryFailure = queryFailure
-    for node in queriedNodes { failuresByNode[node] = replies.queryFailure(of: node) }
     for (node, response) in responses {
       guard let recorded = response.moves else { continue }
       entries += recorded.moves.map { Entry(node: node, move: $0) }
@@ -101,11 +90,6 @@ extension MoveHistory.Entry: ReportRow {
 package struct PacketCapture: Sendable, Hashable {
   package var node: String
   package var frames: [SpeakerResponse.Frame]
-
-  package init(node: String, frames: [SpeakerResponse.Frame]) {
-    self.node = node
-    self.frames = frames
-  }
 
   /// The contents of a `.pcapng` file (draft-ietf-opsawg-pcapng): one section, one block for each interface and each frame,
   /// times in microseconds.

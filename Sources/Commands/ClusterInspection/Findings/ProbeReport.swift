@@ -69,13 +69,6 @@ package struct ProbeReport: Sendable, Hashable {
     package var source: IPAddress?
 
     var isOpen: Bool { if case .open = outcome { true } else { false } }
-
-    package init(address: IPAddress, port: Int, outcome: Outcome, source: IPAddress? = nil) {
-      self.source = source
-      self.address = address
-      self.port = port
-      self.outcome = outcome
-    }
   }
 
   /// The reason why no speaker responded, or nil if one did.
@@ -85,15 +78,6 @@ package struct ProbeReport: Sendable, Hashable {
   package var attempts: [ConnectionAttempt] = []
 
   package static let none = ProbeReport(queryFailure: .disabled)
-
-  package init(
-    queryFailure: QueryFailure?, responses: [String: SpeakerResponse] = [:],
-    attempts: [ConnectionAttempt] = []
-  ) {
-    self.queryFailure = queryFailure
-    self.responses = responses
-    self.attempts = attempts
-  }
 
   package var isEnabled: Bool { queryFailure != .disabled }
 }

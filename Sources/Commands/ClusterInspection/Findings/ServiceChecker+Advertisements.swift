@@ -14,9 +14,7 @@ extension ServiceChecker {
     }
     guard let pool = address.pool else { return Check(.advertised, .skipped, "") }
     let headline = "no node is announcing \(addressList)"
-    let advertisements =
-      pool.l2Advertisements.map { AnyAdvertisement($0) }
-      + pool.bgpAdvertisements.map { AnyAdvertisement($0) }
+    let advertisements: [any Advertisement] = pool.l2Advertisements + pool.bgpAdvertisements
     guard !advertisements.isEmpty else {
       return cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
         ? notAdvertisedCheck(for: pool, headline: headline)
@@ -26,19 +24,22 @@ extension ServiceChecker {
             "advertisements", L2Advertisement.resource, BGPAdvertisement.resource))
     }
     let labels = service.service.metadata.labels
-    let suitable = advertisements.filter { $0.selectsService(labels) }
+    let suitable = advertisements.filter { $0.selectsService(labels: labels) }
     guard !suitable.isEmpty else {
       return Check(
         .advertised, .failed, .otherServicesOnly,
-        "\(advertisements.map(\.name).formattedList()) \(advertisements.count == 1 ? "selects" : "select") pool \(pool.name), but the serviceSelectors do not match this Service",
+        "\(advertisements.map(\.source.reference.kindAndName).formattedList()) \(advertisements.count == 1 ? "selects" : "select") pool \(pool.name), but the serviceSelectors do not match this Service",
         advice: advertisements.prefix(1).map {
           .nextStep(
-            "label the Service, or change the serviceSelectors", command: commands.edit($0.source))
+            "label the Service, or change the serviceSelectors",
+            command: commands.edit($0.source.reference))
         }, headline: headline)
     }
-    let selective = suitable.filter { $0.isLayer2 && $0.hasServiceSelectors }
+    let selective = pool.l2Advertisements.filter {
+      !$0.serviceSelectors.isEmpty && $0.selectsService(labels: labels)
+    }
     if !selective.isEmpty, ServiceInfo(service.service).hasSharingAnnotation {
-      let names = selective.compactMap(\.source.name).joined(separator: " ")
+      let names = selective.compactMap(\.source.reference.name).joined(separator: " ")
       return Check(
         .advertised, .failed, .sharedWithSelector,
         Layer2WithholdReason.sharedIPWithServiceSelector(leader: nil).descriptor.message,
@@ -52,15 +53,16 @@ extension ServiceChecker {
         ], headline: headline)
     }
     return Check(
-      .advertised, .ok, "by \(suitable.map(\.name).formattedList()), \(scope(of: suitable))")
+      .advertised, .ok,
+      "by \(suitable.map(\.source.reference.kindAndName).formattedList()), \(scope(of: suitable))")
   }
 
   /// Describes the nodes that the advertisements select.
-  private func scope(of advertisements: [AnyAdvertisement]) -> String {
+  private func scope(of advertisements: [any Advertisement]) -> String {
     guard let nodes = cluster.nodes, !advertisements.contains(where: { $0.nodeSelectors.isEmpty })
     else { return "from all nodes" }
     let selected = nodes.filter { node in
-      advertisements.contains { $0.selectsNode(node.metadata.labels) }
+      advertisements.contains { $0.selectsNode(labels: node.metadata.labels) }
     }
     return "from \(selected.count) of \(nodes.count.counted("node"))"
   }
@@ -133,34 +135,19 @@ extension CommandBuilder {
 }
 
 /// The fields that L2Advertisements and BGPAdvertisements share.
-private struct AnyAdvertisement {
-  var source: ObjectReference
-  var isLayer2: Bool
-  var nodeSelectors: [LabelSelector]
-  var hasServiceSelectors: Bool
-  var selectsService: ([String: String]) -> Bool
-  var selectsNode: ([String: String]) -> Bool
+private protocol Advertisement {
+  var source: ConfigurationObject { get }
+  var nodeSelectors: [LabelSelector] { get }
+  func selectsService(labels: [String: String]) -> Bool
+  func selectsNode(labels: [String: String]) -> Bool
+}
 
-  init(_ advertisement: ConfiguredL2Advertisement) {
-    source = advertisement.source.reference
-    isLayer2 = true
-    nodeSelectors = advertisement.nodeSelectors
-    hasServiceSelectors = !advertisement.serviceSelectors.isEmpty
-    selectsService = { advertisement.selectsService(labels: $0) }
-    selectsNode = { advertisement.selectsNode(labels: $0) }
-  }
+extension ConfiguredL2Advertisement: Advertisement {}
+extension ConfiguredBGPAdvertisement: Advertisement {}
 
-  init(_ advertisement: ConfiguredBGPAdvertisement) {
-    source = advertisement.source.reference
-    isLayer2 = false
-    nodeSelectors = advertisement.nodeSelectors
-    hasServiceSelectors = !advertisement.serviceSelectors.isEmpty
-    selectsService = { advertisement.selectsService(labels: $0) }
-    selectsNode = { advertisement.selectsNode(labels: $0) }
-  }
-
-  /// The kind and name, for example `L2Advertisement gold`.
-  var name: String { "\(source.kind ?? "") \(source.name ?? "")" }
+extension ObjectReference {
+  /// The kind and name, for example `IPAddressPool gold`.
+  var kindAndName: String { "\(kind ?? "") \(name ?? "")" }
 }
 
 extension ConfigurationSources {

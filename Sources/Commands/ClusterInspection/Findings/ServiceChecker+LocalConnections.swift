@@ -19,11 +19,11 @@ extension ServiceChecker {
       let text = failures.map { "port \($0.port): \($0.outcome.text)" }.joined(separator: "; ")
       // An earlier check has already found the cause.
       guard !earlier.contains(where: { $0.state == .failed || $0.isInconclusive }) else {
-        return Check(.fromHere, .unknown, .unreachableFromLocalHost, text)
+        return Check(.localConnection, .unknown, .unreachableFromLocalHost, text)
       }
       let cause = likelyCause(of: failure, hasOpenPort: failures.count < attempts.count, earlier)
       return Check(
-        .fromHere, .warning, cause.reason, text, advice: cause.advice,
+        .localConnection, .warning, cause.reason, text, advice: cause.advice,
         headline: "this machine cannot connect; \(cause.text)")
     }
   }
@@ -31,10 +31,10 @@ extension ServiceChecker {
   private func successCheck(for attempts: [ProbeReport.ConnectionAttempt]) -> Check {
     let ports = attempts.map { "port \($0.port) \($0.outcome.text)" }.joined(separator: ", ")
     guard let source = attempts.first?.source, cluster.isInsideCluster(source) else {
-      return Check(.fromHere, .ok, "connected to \(ports)")
+      return Check(.localConnection, .ok, "connected to \(ports)")
     }
     return Check(
-      .fromHere, .unknown, .insideCluster,
+      .localConnection, .unknown, .insideCluster,
       "connected to \(ports), but connections from a node or Pod do not use the announcement")
   }
 

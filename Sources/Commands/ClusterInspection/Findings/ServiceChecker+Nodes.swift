@@ -10,9 +10,9 @@ extension ServiceChecker {
 
   mutating func nodesCheck() -> (Check, Layer2Eligibility?) {
     guard cluster.nodes != nil, cluster.speakers != nil, cluster.canReadPools else {
-      let gap = cluster.readFailureMessage(
+      let reason = cluster.readFailureMessage(
         "nodes, speaker Pods or address pools", Node.resource, Pod.resource, IPAddressPool.resource)
-      return (Check(.nodes, .unknown, .unreadable, gap), nil)
+      return (Check(.nodes, .unknown, .unreadable, reason), nil)
     }
     let eligibility: Layer2Eligibility
     do throws(Ineligibility) {
@@ -20,7 +20,7 @@ extension ServiceChecker {
     } catch {
       return (Check(.nodes, .unknown, error.descriptor.message), nil)
     }
-    nodeVerdicts =
+    nodeOutcomes =
       eligibility.order.sorted().map { ($0, "candidate") }
       + eligibility.rejections.sorted { $0.key < $1.key }.map { ($0.key, $0.value.descriptor.code) }
     let groups = Dictionary(grouping: eligibility.rejections.keys) { node in
@@ -85,7 +85,7 @@ extension ServiceChecker {
       let nodes = groups.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) })?.value,
       let first = nodes.first, let remedy = reasons[first]?.remedy
     else { return [] }
-    let endpoints = service.endpoints.map { UsableEndpoints($0) }
+    let endpoints = service.usableEndpoints
     switch remedy {
     case .removeExclusionLabel:
       var view = cluster.view
@@ -209,7 +209,7 @@ extension ServiceChecker {
       let before = owners.nodes.dropFirst().map(\.name).formattedList()
       return Check(.owner, .ok, "\(owner.name)\(since), taking over from \(before)")
     }
-    guard !owners.areContested else {
+    guard !owners.isContested else {
       isConverging = true
       let names = owners.nodes.map(\.name)
       return Check(
@@ -235,7 +235,7 @@ extension ServiceChecker {
         headline: rejection == .noSpeaker && !probeReport.isEnabled
           ? "the speaker on \(owner.name) is not running" : nil)
     }
-    if owners.areRecorded {
+    if owners.isBalanced {
       return Check(
         .owner, .ok,
         "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible"
@@ -251,7 +251,7 @@ extension ServiceChecker {
   /// A note that owners are not remembered although the advertisement asks for it, and why.
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(
-      of: service.service, service.endpoints.map { UsableEndpoints($0) })
+      of: service.service, service.usableEndpoints)
     guard let node = cluster.upstreamSpeakers.first, snapshot.recordsOwners else { return "" }
     return "; Balanced ownership is inactive because \(node) runs an upstream MetalLB speaker"
   }

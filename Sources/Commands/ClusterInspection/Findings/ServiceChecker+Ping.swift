@@ -12,11 +12,11 @@ extension ServiceChecker {
         "not tested; addresses reply to ping only if spec.extensions.hostRules is Enabled in the MetalLB resource"
       )
     }
-    let obstacles = ConfigurationState.hostRulesFailures(in: cluster.states.items)
-    guard obstacles.isEmpty else {
+    let failures = ConfigurationState.hostRulesFailures(in: cluster.states.items)
+    guard failures.isEmpty else {
       return Check(
         .ping, .warning, .withoutHostRules,
-        "host rules are not active on \(obstacles.joined(separator: "; "))")
+        "host rules are not active on \(failures.joined(separator: "; "))")
     }
     let clients = sourceRanges.isEmpty ? "" : " from clients in \(sourceRanges.formattedList())"
     return Check(

@@ -44,9 +44,9 @@ extension ServiceChecker {
       return "the EndpointSlices do not list the port"
     }
     let containers = containerPorts
-    if let namesake = containers.first(where: { $0.name == name }) {
+    if let sameName = containers.first(where: { $0.name == name }) {
       return
-        "container port \"\(name)\" uses \(namesake.protocol ?? .tcp), but the Service port uses \(port.protocol ?? .tcp)"
+        "container port \"\(name)\" uses \(sameName.protocol ?? .tcp), but the Service port uses \(port.protocol ?? .tcp)"
     }
     let names = Set(containers.compactMap(\.name)).sorted()
     return "no container has a port named \"\(name)\""
@@ -109,30 +109,30 @@ extension ServiceChecker {
   ///   possible cause, because containers do not have to declare their ports.
   func target(
     of port: Int, isRefused: Bool = false
-  ) -> (text: String, isNamedByContainers: Bool, advice: [Advice]) {
+  ) -> (text: String, isDeclared: Bool, advice: [Advice]) {
     let ports = service.service.spec?.ports ?? []
     guard let index = ports.firstIndex(where: { $0.port == port }) else {
       return ("port \(port)", true, [])
     }
     let targetPortNumber = (service.endpoints ?? []).flatMap { $0.ports ?? [] }
       .first { $0.matches(ports[index]) }?.port
-    let named = Set(containerPorts.map(\.containerPort))
-    let isNamed = targetPortNumber.map { named.isEmpty || named.contains($0) } ?? true
+    let declared = Set(containerPorts.map(\.containerPort))
+    let isDeclared = targetPortNumber.map { declared.isEmpty || declared.contains($0) } ?? true
     let change = retargetCommand(for: ports[index], at: index).map { command in
       Advice.command(
         command, repairs: isRefused,
         otherwise: "if the Pods listen on the port that they declare, change targetPort")
     }
     return (
-      targetPortNumber.map { "port \($0)" } ?? ports[index].target, isNamed,
-      isNamed ? [] : [change ?? editTargetPortAdvice]
+      targetPortNumber.map { "port \($0)" } ?? ports[index].target, isDeclared,
+      isDeclared ? [] : [change ?? editTargetPortAdvice]
     )
   }
 
   /// Returns a hint that the containers declare other ports. This is not conclusive, because declaring ports is
   /// optional.
   func declaredPortsHint(for port: Int) -> String {
-    guard !target(of: port).isNamedByContainers else { return "" }
+    guard !target(of: port).isDeclared else { return "" }
     let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
     return
       " (the containers declare \(names.count == 1 ? "port" : "ports") \(names.formattedList()))"

@@ -235,7 +235,7 @@ extension ServiceChecker {
 
 extension [String: String] {
   /// The labels in selector syntax, for example `app=web,tier=front`.
-  fileprivate var selectorText: String {
+  var selectorText: String {
     sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
   }
 }

@@ -2,11 +2,11 @@ import ClusterConfiguration
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// Why a Service works, or why not. The checks follow the chain from its class to its clients:
+/// Why a Service works, or why not. The checks, shown here with their labels in the output, follow the chain from its class to its clients:
 ///
 /// ```
-/// class ─▶ address ─▶ endpoints ─▶ advertised ─┬▶ nodes ─▶ owner ─▶ interface ─▶ data plane ─▶ answer ─▶ connection ─┬▶ from here
-///                                              └▶ one line for each BGP peer ─▶ router ───────────────────────────────┘
+/// class ─▶ address ─▶ endpoints ─▶ advertised ─┬▶ nodes ─▶ owner ─▶ interface ─▶ data plane ─▶ ARP/NDP ─▶ connection ─┬▶ from here
+///                                              └▶ one line for each BGP peer ─▶ router ────────────────────────────────┘
 /// ```
 ///
 /// A failed check ends the chain, with two exceptions: the advertisements are checked even without endpoints, and
@@ -16,10 +16,10 @@ package struct ServiceExplanation: Sendable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
   package var checks: [Check] = []
-  /// Each pool with a one-word verdict, in the order in which the controller tries them.
-  package var pools: [(name: String, verdict: String)]
+  /// Each pool with the reason why it rejects the Service or with `offers`, in the order in which the controller tries them.
+  package var pools: [(name: String, outcome: String)]
   /// Each node with its eligibility in one word.
-  package var nodes: [(name: String, verdict: String)] = []
+  package var nodes: [(name: String, outcome: String)] = []
   /// The BGP sessions of the nodes that announce the Service.
   package var peers: [SessionReport.Session] = []
   /// Whether the speakers may be about to resolve the problem, so that it is worth checking again.
@@ -35,14 +35,14 @@ package struct ServiceExplanation: Sendable {
       address ?? AddressChecker(service.service, in: cluster, otherServices: service.otherServices)
     self.service = service.name
     addresses = address.addresses
-    pools = address.poolVerdicts
-    var examination = ServiceChecker(
+    pools = address.poolOutcomes
+    var checker = ServiceChecker(
       service: service, cluster: cluster, address: address, probeReport: probeReport,
       commands: commands)
-    checks = examination.run()
-    nodes = examination.nodeVerdicts
-    peers = examination.sessions
-    isConverging = examination.isConverging
+    checks = checker.run()
+    nodes = checker.nodeOutcomes
+    peers = checker.sessions
+    isConverging = checker.isConverging
     result = Self.result(of: checks, probeReport, service: service)
   }
 
@@ -56,7 +56,7 @@ package struct ServiceExplanation: Sendable {
   var hasProbeFailure: Bool {
     checks.contains { check in
       (check.state == .failed || check.isInconclusive)
-        && [.answer, .connection, .fromHere].contains(check.step)
+        && [.neighborResolution, .connection, .localConnection].contains(check.step)
     }
   }
 
@@ -71,7 +71,9 @@ package struct ServiceExplanation: Sendable {
     if checks.contains(where: { $0.state == .failed }) { return .broken }
     if checks.contains(where: \.isInconclusive) { return .unclear }
     // An ARP reply or an advertised route does not show that traffic reaches the Pods.
-    if checks.contains(where: { $0.state == .ok && [.connection, .fromHere].contains($0.step) }) {
+    if checks.contains(where: {
+      $0.state == .ok && [.connection, .localConnection].contains($0.step)
+    }) {
       return .works
     }
     let isKnown = checks.contains { $0.step == .address && $0.state != .unknown }
@@ -89,7 +91,7 @@ struct ServiceChecker {
   let address: AddressChecker
   let probeReport: ProbeReport
   let commands: CommandBuilder
-  var nodeVerdicts: [(name: String, verdict: String)] = []
+  var nodeOutcomes: [(name: String, outcome: String)] = []
   var sessions: [SessionReport.Session] = []
   var isConverging = false
 
@@ -100,7 +102,7 @@ struct ServiceChecker {
   private func nodeIndependentChecks() -> [Check] {
     var checks = [classCheck()]
     guard checks[0].state != .failed else { return checks }
-    if let foreign = unmanagedAddressCheck() { checks.append(foreign) }
+    if let check = unmanagedAddressCheck() { checks.append(check) }
     checks.append(address.check(commands, events: service.events))
     guard !address.addresses.isEmpty else { return checks }
     checks += address.externalIPChecks(commands)
@@ -124,7 +126,8 @@ struct ServiceChecker {
       checks += bgpChecks(for: pool)
     }
     if let check = proxyNameCheck(probes: checks) {
-      checks.insert(check, at: checks.firstIndex { $0.step == .answer } ?? checks.endIndex)
+      checks.insert(
+        check, at: checks.firstIndex { $0.step == .neighborResolution } ?? checks.endIndex)
     }
     let features = checks.contains { $0.state == .failed } ? [] : [handoverCheck(), pingCheck()]
     return checks + localConnectionChecks(after: checks) + features.compactMap(\.self)

@@ -86,7 +86,7 @@ package struct ServiceInventory: Sendable {
     _ endpoints: [NamespacedName: UsableEndpoints], in cluster: ClusterSnapshot
   ) {
     let view = cluster.view
-    let lost = cluster.bgpStatuses.value == nil ? SessionReport(cluster).downPeersByNode : [:]
+    let downPeers = cluster.bgpStatuses.value == nil ? SessionReport(cluster).downPeersByNode : [:]
     let canExplain = cluster.canRead(
       Node.resource, Pod.resource, EndpointSlice.resource, L2Advertisement.resource,
       BGPAdvertisement.resource)
@@ -104,7 +104,7 @@ package struct ServiceInventory: Sendable {
         rows[index].owners = [expected]
       } else if cluster.bgpStatuses.value == nil {
         let announcers = BGPAnnouncers(of: service, usable, in: cluster, view).peers
-          .filter { node, peers in !peers.isSubset(of: lost[node] ?? []) }
+          .filter { node, peers in !peers.isSubset(of: downPeers[node] ?? []) }
         rows[index].owners = announcers.keys.sorted()
         rows[index].isBGP = true
       }
@@ -116,7 +116,7 @@ package struct ServiceInventory: Sendable {
           ? ServiceChecker.missingNodeNameMessage
           : UnannouncedReason(
             cluster.snapshot(of: service, usable), cluster: view,
-            ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel, cache: &elections)?
+            ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel, cache: &elections)?
             .description
       }
     }
@@ -124,7 +124,7 @@ package struct ServiceInventory: Sendable {
 
   /// Removes conclusions that depend on objects which this user may not read.
   ///
-  /// - Parameter isPartial: whether the Services of only one namespace could be read.
+  /// - Parameter isPartial: Whether the Services of only one namespace could be read.
   package mutating func markUnknownStates(in cluster: ClusterSnapshot, isPartial: Bool) {
     self.isPartial = isPartial
     let hasStatusObjects = cluster.layer2Statuses.value != nil && cluster.bgpStatuses.value != nil

@@ -17,10 +17,7 @@ package struct StatusReport: Sendable {
     package var advertisedBy: [String]
 
     /// The total number of addresses, capped at `Int64.max` for large IPv6 pools.
-    package var total: Int64 {
-      let (sum, isTooLarge) = used.addingReportingOverflow(free)
-      return isTooLarge ? .max : sum
-    }
+    package var total: Int64 { saturatingSum(used, free) }
   }
 
   /// The state of a node's speaker Pod.
@@ -131,8 +128,7 @@ package struct StatusReport: Sendable {
     var text =
       "addresses are unevenly distributed: \(full.name) announces \(full.addresses) of \(total) (an even share is \(full.evenShare ?? 0))"
     if let empty = nodes.first(where: { $0.addresses == 0 && plan.gain(of: $0.name) > 0 }) {
-      let ready = cluster.speaker(on: empty.name)?.status?.conditions?.first { $0.type == "Ready" }
-      let since = ready?.lastTransitionTime.map {
+      let since = cluster.speaker(on: empty.name)?.readinessTransitionTime.map {
         " (ready for \(cluster.now.duration(since: $0).ageText))"
       }
       text += ", and \(empty.name)\(since ?? "") announces none"
@@ -151,16 +147,12 @@ package struct StatusReport: Sendable {
   private func pool(_ pool: ConfiguredPool) -> Pool {
     let counters = inventory?.counters(ofPool: pool.name)
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == pool.name }?.status
-    func sum(_ left: Int64?, _ right: Int64?) -> Int64 {
-      let (sum, overflow) = (left ?? 0).addingReportingOverflow(right ?? 0)
-      return overflow ? .max : sum
-    }
     return Pool(
       name: pool.name, addresses: pool.ranges.map(\.notation),
-      used: sum(
+      used: saturatingSum(
         counters?.ipv4.assigned ?? status?.assignedIPv4,
         counters?.ipv6.assigned ?? status?.assignedIPv6),
-      free: sum(
+      free: saturatingSum(
         counters?.ipv4.available ?? status?.availableIPv4,
         counters?.ipv6.available ?? status?.availableIPv6),
       advertisedBy: (pool.l2Advertisements.isEmpty ? [] : ["layer2"])
@@ -190,12 +182,18 @@ package struct StatusReport: Sendable {
           ? own.count(where: \.isEstablished) : nil,
         sessions: own.count,
         rejections: view.rejections(
-          of: NodeInfo(node), ignoresExclusionLabel: cluster.rules.ignoresExclusionLabel),
+          of: NodeInfo(node), ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel),
         version: responses[name]?.version ?? pod?.imageVersion,
         macAddresses: (state?.links ?? []).map(\.hardwareAddress),
         interfaces: state?.interfaces ?? [], members: state?.members)
     }
   }
+}
+
+/// Adds two counts of addresses. A missing count is 0, and the result is capped at `Int64.max`.
+private func saturatingSum(_ left: Int64?, _ right: Int64?) -> Int64 {
+  let (sum, overflow) = (left ?? 0).addingReportingOverflow(right ?? 0)
+  return overflow ? .max : sum
 }
 
 extension StatusReport.Pool: ReportRow {

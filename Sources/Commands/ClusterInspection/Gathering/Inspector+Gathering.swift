@@ -10,22 +10,23 @@ extension Inspector {
   /// - Parameter limit: The maximum total size of all files, in bytes.
   /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
   package func gather(limit: Int) async throws -> SupportBundle {
-    var files = SupportBundle(limit: limit)
+    var bundle = SupportBundle(limit: limit)
     let reader = ClusterReader(client: client)
     let cluster = try await cluster(reader)
     let namespace = cluster.location.namespace
 
     let status = try await self.status(queriesSpeakers: true)
-    files.add(status.text(.plain, commands: commands), path: "status.txt")
-    files.add(status.allProblemsText(.plain, commands: commands), path: "problems.txt")
-    files.add(status.json(.nodes, name: nil, namespace: nil).prettyPrinted(), path: "speakers.json")
-    files.add(
+    bundle.add(status.text(.plain, commands: commands), path: "status.txt")
+    bundle.add(status.allProblemsText(.plain, commands: commands), path: "problems.txt")
+    bundle.add(
+      status.json(.nodes, name: nil, namespace: nil).prettyPrinted(), path: "speakers.json")
+    bundle.add(
       status.json(.services, name: nil, namespace: nil).prettyPrinted(), path: "services.json")
     let (sessions, _) = try await self.sessions()
-    files.add(sessions.text(.plain, isWide: true), path: "peers.txt")
-    files.add(sessions.routesText(.plain, namespace: nil), path: "routes.txt")
+    bundle.add(sessions.text(.plain, isWide: true), path: "peers.txt")
+    bundle.add(sessions.routesText(.plain, namespace: nil), path: "routes.txt")
     if let version = try? await client.getJSON("/version") {
-      files.add(version.prettyPrinted(), path: "kubernetes-version.json")
+      bundle.add(version.prettyPrinted(), path: "kubernetes-version.json")
     }
 
     var omissions: [String] = []
@@ -40,7 +41,7 @@ extension Inspector {
         let texts = try objects.map {
           try "---\n" + kind.resource.sanitizedObject(from: $0).yamlText()
         }
-        files.add(texts.joined(), path: "objects/\(kind.resource.plural).yaml")
+        bundle.add(texts.joined(), path: "objects/\(kind.resource.plural).yaml")
       } catch let error as KubernetesError where !error.affectsAllRequests {
         if !error.isNotFound {
           omissions.append("objects/\(kind.resource.plural).yaml: \(error.summary)")
@@ -52,15 +53,15 @@ extension Inspector {
       let responses = try await query(.rules, in: cluster, reader).responses
       for node in SpeakerQueryClient.speakers(cluster.states.items).keys.sorted() {
         if let rules = responses[node]?.rules {
-          files.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
+          bundle.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
         } else {
           omissions.append("rules/\(node).txt: the speaker did not report its nftables rules")
         }
       }
     }
-    omissions += try await addLogs(of: namespace, to: &files)
-    files.finish(omissions: omissions)
-    return files
+    omissions += try await addLogs(of: namespace, to: &bundle)
+    bundle.finish(omissions: omissions)
+    return bundle
   }
 
   private struct GatheredKind {
@@ -101,8 +102,9 @@ extension Inspector {
     ]
   }
 
-  /// - Returns: the logs that could not be read.
-  private func addLogs(of namespace: String, to files: inout SupportBundle) async throws -> [String]
+  /// Adds the logs of all Pods in the namespace, and returns a message for each log that could not be read.
+  private func addLogs(of namespace: String, to bundle: inout SupportBundle) async throws
+    -> [String]
   {
     var omissions: [String] = []
     var logs: [(pod: String, container: String, isPrevious: Bool)] = []
@@ -120,13 +122,13 @@ extension Inspector {
     }
     for (index, log) in logs.enumerated() {
       // Each log gets an equal share of the remaining space, so that a verbose log does not crowd out the others.
-      let share = files.remainingBytes / (logs.count - index)
+      let share = bundle.remainingBytes / (logs.count - index)
       let path = Pod.resource.path(namespace: namespace, name: log.pod, subresource: "log")
       let query = "container=\(log.container)&previous=\(log.isPrevious)&tailLines=50000"
       let file = "logs/\(log.pod)/\(log.container)\(log.isPrevious ? "-before" : "").log"
       do {
         let text = try await client.getText("\(path)?\(query)")
-        files.add(SecretRedactor.redact(text: text), path: file, maximumSize: share)
+        bundle.add(SecretRedactor.redact(text: text), path: file, maximumSize: share)
       } catch let error as KubernetesError where !error.affectsAllRequests {
         omissions.append("\(file): \(error.summary)")
       }

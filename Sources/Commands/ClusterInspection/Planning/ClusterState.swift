@@ -10,16 +10,11 @@ import Synchronization
 package struct ClusterState: Sendable {
   package var sources: ConfigurationSources
   package var services: [Service]
-  /// The class of Services that the controller serves.
-  package var loadBalancerClass: String
+  /// The class of Services that the controller serves, or empty for Services without a class.
+  package var loadBalancerClass = ""
+}
 
-  /// Creates the state of a cluster whose controller handles Services without a class.
-  package init(sources: ConfigurationSources, services: [Service]) {
-    self.sources = sources
-    self.services = services
-    loadBalancerClass = ""
-  }
-
+extension ClusterState {
   /// Reads the state from a cluster. Kinds that are not installed are treated as empty, but unreadable kinds are an
   /// error.
   ///
@@ -39,22 +34,15 @@ package struct ClusterState: Sendable {
     if let omission { throw omission.value }
     sources.namespaces = try await namespaces
     self.services = try await services
-    do {
-      let metalLB = try await client.find(
-        MetalLB.self, MetalLB.singletonName, namespace: namespace)
-      loadBalancerClass = metalLB?.spec?.loadBalancerClass ?? ""
-    } catch let error as KubernetesError where error.isNotFound {
-      loadBalancerClass = ""
-    }
+    let metalLB = try await client.find(MetalLB.self, MetalLB.singletonName, namespace: namespace)
+    loadBalancerClass = metalLB?.spec?.loadBalancerClass ?? ""
     // Without the operator, only the controller's arguments specify the class.
     if loadBalancerClass.isEmpty {
       let components = try await ClusterReader(client: client).components(in: namespace)
       loadBalancerClass = components?.loadBalancerClass ?? ""
     }
   }
-}
 
-extension ClusterState {
   /// Applies the change. The only relevant field of the MetalLB object is the class, which determines which Services
   /// are served.
   ///

@@ -58,8 +58,8 @@ package struct DrainPlan: Sendable {
     self.node = node
     var view = cluster.view
     view.members.remove(node)
-    let now = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
-    let then = cluster.recordedOwners(of: services, endpoints, in: view)
+    let before = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
+    let after = cluster.recordedOwners(of: services, endpoints, in: view)
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items.effective) { $0.service }
     let routes = Dictionary(grouping: cluster.bgpStatuses.items) { $0.service }
     for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
@@ -67,28 +67,28 @@ package struct DrainPlan: Sendable {
       let snapshot = cluster.snapshot(of: service, endpoints[name])
       guard let eligible = try? snapshot.eligibility.get() else { continue }
       let labels = service.metadata.labels
-      let links = eligible.pool.l2Advertisements.filter { $0.selectsService(labels: labels) }
-      if now.recordsOwners(name) {
-        let present = now.placement(of: name, in: cluster.view, policy: cluster.rules)
-        let next = then.placement(of: name, in: view, policy: cluster.rules)
+      let layer2 = eligible.pool.l2Advertisements.filter { $0.selectsService(labels: labels) }
+      func addLayer2Row(_ addresses: [IPAddress], successor: String?) {
+        rows.append(
+          Row(
+            service: name, addresses: addresses, announcementProtocol: .layer2,
+            nextNodes: successor.map { [$0] } ?? [],
+            movesOnCordon: layer2.contains { $0.drainTriggers.contains(.cordoned) }))
+      }
+      if before.recordsOwners(name) {
+        let present = before.placement(of: name, in: cluster.view, policy: cluster.layer2Policy)
+        let next = after.placement(of: name, in: view, policy: cluster.layer2Policy)
         for placement in present where placement.node == node {
           let successor = next.first { $0.addresses == placement.addresses }?.node
-          rows.append(
-            Row(
-              service: name, addresses: placement.addresses, announcementProtocol: .layer2,
-              nextNodes: successor.map { [$0] } ?? [], movesOnCordon: links.drainOnCordon))
+          addLayer2Row(placement.addresses, successor: successor)
         }
-      } else if !links.isEmpty {
+      } else if !layer2.isEmpty {
         let present = statuses[name]?.compactMap { $0.status?.node }
         let expected = try? cluster.eligibility(of: service, endpoints[name]).order.first
         let owners = present ?? (cluster.layer2Statuses.value == nil ? [expected ?? ""] : [])
         if owners.contains(node) {
-          let successor = try? cluster.eligibility(of: service, endpoints[name], in: view).order
-            .first
-          rows.append(
-            Row(
-              service: name, addresses: eligible.addresses, announcementProtocol: .layer2,
-              nextNodes: successor.map { [$0] } ?? [], movesOnCordon: links.drainOnCordon))
+          let next = try? cluster.eligibility(of: service, endpoints[name], in: view)
+          addLayer2Row(eligible.addresses, successor: next?.order.first)
         }
       }
       // Older installations have no status objects for BGP. Then the rules determine the announcing nodes.
@@ -97,17 +97,17 @@ package struct DrainPlan: Sendable {
         ? Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, cluster.view).peers.keys)
         : Set((routes[name] ?? []).compactMap { $0.status?.node })
       guard announcing.contains(node) else { continue }
-      let peers = eligible.pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
+      let bgp = eligible.pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
       var next = announcing.subtracting([node])
       // With `maxNextHops`, a node that does not advertise the address now takes over.
-      if next.isEmpty, peers.contains(where: { $0.maxNextHops != nil }) {
+      if next.isEmpty, bgp.contains(where: { $0.maxNextHops != nil }) {
         next = Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, view).peers.keys)
       }
       rows.append(
         Row(
           service: name, addresses: eligible.addresses, announcementProtocol: .bgp,
           nextNodes: next.sorted(),
-          movesOnCordon: !peers.isEmpty && peers.allSatisfy { $0.drainTriggers.contains(.cordoned) }
+          movesOnCordon: !bgp.isEmpty && bgp.allSatisfy { $0.drainTriggers.contains(.cordoned) }
         ))
     }
   }
@@ -121,43 +121,37 @@ package struct DrainPlan: Sendable {
     return rows.isEmpty && count == 0 ? .drained : .draining
   }
 
-  package var text: String { text(.plain) }
-
   package func text(_ style: TerminalStyle) -> String {
     switch heldConnections {
     case .notCounted: movesText(style)
     case .counted(let count):
       movesText(style) + "Node \(node) holds \(count.counted("open connection")).\n"
     case .unknown(let reason):
-      movesText(style) + style.wrapped("Cannot count the open connections on \(node): \(reason).")
-        + "\n"
+      movesText(style) + style.paragraph("Cannot count the open connections on \(node): \(reason).")
     }
   }
 
   private func movesText(_ style: TerminalStyle) -> String {
     guard !rows.isEmpty else { return "Node \(node) does not announce any addresses.\n" }
     var text = TextTable(rows).text(style)
-    let late = rows.contains { !$0.movesOnCordon && !$0.nextNodes.isEmpty }
+    let movesOnShutdown = rows.contains { !$0.movesOnCordon && !$0.nextNodes.isEmpty }
     if rows.contains(where: { !$0.nextNodes.isEmpty }) {
       let outlook =
         heldConnections == .notCounted
         ? "may break" : "continue while the node runs, if connection handover covers their Service"
-      text +=
-        style.wrapped(
-          "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook)."
-        ) + "\n"
+      text += style.paragraph(
+        "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook)."
+      )
     }
-    if late {
-      text +=
-        style.wrapped(
-          "To move addresses as soon as the node is cordoned, set spec.extensions.drainOn to [Cordoned] in their advertisements."
-        ) + "\n"
+    if movesOnShutdown {
+      text += style.paragraph(
+        "To move addresses as soon as the node is cordoned, set spec.extensions.drainOn to [Cordoned] in their advertisements."
+      )
     }
     if isDisruptive {
-      text +=
-        style.wrapped(
-          "Some addresses have no other eligible node. They stay on \(node) and become unreachable when it shuts down."
-        ) + "\n"
+      text += style.paragraph(
+        "Some addresses have no other eligible node. They stay on \(node) and become unreachable when it shuts down."
+      )
     }
     return text
   }
@@ -183,9 +177,4 @@ extension DrainPlan.Row: ReportRow {
     },
     .init(key: "onCordon") { .bool($0.movesOnCordon) },
   ]
-}
-
-extension [ConfiguredL2Advertisement] {
-  /// Whether at least one advertisement moves addresses when a node is cordoned.
-  fileprivate var drainOnCordon: Bool { contains { $0.drainTriggers.contains(.cordoned) } }
 }

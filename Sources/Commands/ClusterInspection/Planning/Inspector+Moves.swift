@@ -6,7 +6,7 @@ import Timekeeping
 
 /// Plans for moving addresses between nodes.
 extension Inspector {
-  /// - Throws: ``InspectionError`` when there is no such node, or Services may not be read.
+  /// - Throws: ``InspectionError`` if the node does not exist, or if the Services cannot be read.
   package func drainPlan(for node: String) async throws -> DrainPlan {
     let (cluster, services, endpoints) = try await readPlanInputs()
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
@@ -54,15 +54,11 @@ extension Inspector {
     guard let state, let key = state.metadata.labels[StatusLabel.nodeName] else {
       return .unknown(reason: "the node has no speaker that responds to queries")
     }
-    do {
-      let replies = try await SpeakerQueryClient(
-        client: client, namespace: cluster.location.namespace, time: time
-      ).send([.init(speaker: state, topics: [.handover])], about: nil)
-      return replies.queryFailure(of: key).map { .unknown(reason: $0.text) }
-        ?? HeldConnections(replies.responses[key])
-    } catch let error as KubernetesError where error.isRBACDenied {
+    guard let results = try await queryClient(for: cluster).send([(state, [.handover])]) else {
       return .forbidden
     }
+    return results.queryFailures[key].map { .unknown(reason: $0.text) }
+      ?? HeldConnections(results.responses[key])
   }
 
   /// - Parameter shouldExecute: A closure that receives the plan and returns whether to execute it.

@@ -37,17 +37,16 @@ package struct PlanReport: Sendable {
   /// Whether the user should review the plan before making the change.
   package var isDisruptive: Bool { plan.isDisruptive || !problems.isEmpty }
 
-  /// The plan in aligned columns, followed by problems and warnings, one per line.
-  package var text: String { text(.plain) }
-
+  /// Formats the plan as a table, followed by problems and warnings, one per line.
+  ///
   /// - Parameter isWide: Whether to also show the pools.
   package func text(_ style: TerminalStyle, isWide: Bool = false) -> String {
     var text =
       plan.changes.isEmpty
       ? "No Service addresses would change.\n"
       : TextTable(plan.changes, isWide ? .wide : .overview).text(style)
-    for problem in problems { text += style.wrapped("error: \(problem)") + "\n" }
-    for warning in warnings { text += style.wrapped("warning: \(warning)") + "\n" }
+    for problem in problems { text += style.paragraph("error: \(problem)") }
+    for warning in warnings { text += style.paragraph("warning: \(warning)") }
     return text
   }
 

@@ -2,20 +2,12 @@ package import Announcement
 package import KubernetesAPI
 package import KubernetesClient
 import MetalLBAPI
-package import NetworkAddresses
+import NetworkAddresses
 
 /// The moves that `metallb rebalance` makes to give all nodes an even share. Only addresses with remembered owners are
 /// moved, because the owners of other addresses are determined by a hash, as in upstream.
 package struct RebalancePlan: Sendable {
-  package struct Move: Sendable, Hashable {
-    /// The Services that have the addresses.
-    package var services: [NamespacedName]
-    package var addresses: [IPAddress]
-    package var from: String
-    package var to: String
-  }
-
-  package private(set) var moves: [Move] = []
+  package private(set) var moves: [AddressOwners.Move] = []
   /// The number of Services whose owners are remembered.
   package private(set) var serviceCount = 0
   /// The next owner of each address to hand over, keyed by the name of the current owner's status object.
@@ -30,9 +22,7 @@ package struct RebalancePlan: Sendable {
   ) {
     let owners = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
     serviceCount = services.count { owners.recordsOwners($0.namespacedName) }
-    moves = owners.rebalancingMoves(cluster.view, policy: cluster.rules).map { move in
-      Move(services: move.services, addresses: move.addresses, from: move.from, to: move.to)
-    }
+    moves = owners.rebalancingMoves(cluster.view, policy: cluster.layer2Policy)
     for move in moves {
       guard let address = move.addresses.first else { continue }
       let objects = cluster.layer2Statuses.items.filter { object in
@@ -71,13 +61,11 @@ package struct RebalancePlan: Sendable {
     }
   }
 
-  package var text: String { text(.plain) }
-
   package func text(_ style: TerminalStyle) -> String {
     guard serviceCount > 0 else {
-      return style.wrapped(
+      return style.paragraph(
         "No Services use Balanced ownership. To enable it, set spec.extensions.ownership to Balanced in an L2Advertisement."
-      ) + "\n"
+      )
     }
     guard !moves.isEmpty else { return "Addresses are already evenly distributed.\n" }
     return TextTable(moves).text(style)
@@ -86,7 +74,7 @@ package struct RebalancePlan: Sendable {
   package var json: JSONValue { ["moves": moves.json] }
 }
 
-extension RebalancePlan.Move: ReportRow {
+extension AddressOwners.Move: ReportRow {
   static let fields: [ReportField<Self>] = [
     .init(column: "NAMESPACE") { .list(Set($0.services.map(\.namespace)).sorted()) },
     .init(column: "SERVICE") { .list($0.services.map(\.name)) },

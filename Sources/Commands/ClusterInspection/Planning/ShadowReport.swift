@@ -38,24 +38,24 @@ package struct ShadowReport: Sendable {
   private var servicesByAddress: [IPAddress: NamespacedName] = [:]
 
   /// - Parameters:
-  ///   - serviceCount: All LoadBalancer Services, and all Services with external IPs.
+  ///   - services: All LoadBalancer Services, and all Services with external IPs.
   ///   - endpoints: The endpoints of the announced Services.
   ///   - cluster: The cluster as it is now.
   ///   - migrated: The cluster with the settings and the speakers that it would have after the migration.
   init(
-    _ serviceCount: [Service], endpoints: [NamespacedName: UsableEndpoints],
+    _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot, migrated: ClusterSnapshot
   ) {
     rejected = cluster.assessment.problems.map(\.description)
     let plan = AssignmentPlan(
-      takingOver: serviceCount, by: cluster.assessment,
+      takingOver: services, by: cluster.assessment,
       loadBalancerClass: migrated.loadBalancerClass ?? "")
     addressChanges = plan.changes
-    let inventory = ServiceInventory(serviceCount, in: cluster)
+    let inventory = ServiceInventory(services, in: cluster)
     let owners = Dictionary(grouping: cluster.layer2Statuses.items.effective) { $0.service }
-    let handled = Set(ServiceInventory(serviceCount, in: migrated).rows.map(\.name))
+    let handled = Set(ServiceInventory(services, in: migrated).rows.map(\.name))
     for row in inventory.rows where !row.addresses.isEmpty {
-      self.serviceCount += 1
+      serviceCount += 1
       for address in row.addresses { servicesByAddress[address] = row.name }
       guard handled.contains(row.name) else {
         abandoned.append(row.name)
@@ -78,11 +78,11 @@ package struct ShadowReport: Sendable {
 
   /// Compares the running MetalLB with the workloads that the operator would run.
   init(
-    _ serviceCount: [Service], endpoints: [NamespacedName: UsableEndpoints],
+    _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot, preview: MigrationPreview
   ) throws {
     self.init(
-      serviceCount, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
+      services, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
     lostSettings = preview.takeover.lostSettings
     preservingResource = preview.preservingResource
   }
@@ -129,7 +129,7 @@ package struct ShadowReport: Sendable {
     if manifest != nil {
       lines.append("To keep the settings that have a field, use this resource:")
     }
-    return lines.map { style.wrapped($0) + "\n" }.joined() + (manifest.map { "---\n\($0)" } ?? "")
+    return lines.map { style.paragraph($0) }.joined() + (manifest.map { "---\n\($0)" } ?? "")
   }
 
   package var json: JSONValue {

@@ -75,8 +75,6 @@ package final class ClusterReader: Sendable {
     package var user: String?
 
     package init() {}
-
-    package var isEmpty: Bool { forbidden.isEmpty && failed.isEmpty }
   }
 
   package init(client: APIClient, time: TimeSource = .system) {

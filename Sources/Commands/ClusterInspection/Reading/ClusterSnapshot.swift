@@ -67,7 +67,7 @@ package struct ClusterSnapshot: Sendable {
     self.now = now
   }
 
-  /// - Throws: when the API server cannot be reached, or rejects the user's credentials.
+  /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
   package init(_ reader: ClusterReader, location: MetalLBLocation, now: Timestamp) async throws {
     let namespace = location.namespace
     async let components = reader.components(in: namespace)
@@ -225,14 +225,16 @@ package struct ClusterSnapshot: Sendable {
     return view
   }
 
-  /// The speakers' rules, with the settings of this installation.
-  package var rules: Layer2Policy {
+  /// The speakers' layer 2 policy, with the settings of this installation.
+  package var layer2Policy: Layer2Policy {
     Layer2Policy(node: "", ignoresExclusionLabel: components?.ignoresExclusionLabel ?? false)
   }
 
   /// The speaker's Pod on a node.
   package func speaker(on node: String) -> Pod? {
-    speakers?.filter { $0.spec?.nodeName == node }.max { $0.created < $1.created }
+    speakers?.filter { $0.spec?.nodeName == node }.max {
+      $0.metadata.creationTime < $1.metadata.creationTime
+    }
   }
 }
 
@@ -251,8 +253,4 @@ extension ConfigurationState {
     let lines = (status?.errorSummary ?? "").split(separator: "\n").map(String.init)
     return lines.isEmpty ? ["the configuration is invalid"] : lines
   }
-}
-
-extension Pod {
-  fileprivate var created: Int64 { metadata.creationTimestamp?.microseconds ?? 0 }
 }

@@ -31,7 +31,7 @@ package struct ClusterWatcher: Sendable {
   /// - Parameter onInterruption: Called with the first error in a series of consecutive transient errors.
   package func forEach(
     onInterruption: @Sendable (KubernetesError) -> Void = { _ in },
-    _ body: @escaping @Sendable () async throws -> Void
+    _ body: () async throws -> Void
   ) async throws {
     let (signals, continuation) = AsyncStream.makeStream(
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -69,10 +69,7 @@ package struct ClusterWatcher: Sendable {
     while true {
       do {
         let options = WatchOptions(timeoutSeconds: 300, representation: .metadata)
-        for try await event in try await client.watch(kind, options: options).encoded {
-          _ = event
-          signal()
-        }
+        for try await _ in try await client.watch(kind, options: options).encoded { signal() }
       } catch let error as KubernetesError where !error.isTransient && !error.isGone {
         return
       } catch is KubernetesError {

@@ -48,12 +48,16 @@ package struct Inspector: Sendable {
   /// The default namespace for Service names that do not include one.
   package var namespace: String { client.namespace }
 
-  /// - Throws: when the API server cannot be reached, does not answer, or rejects the user's credentials.
+  /// - Throws: An error if the API server is unreachable, does not respond, or rejects the user's credentials.
   func cluster(_ reader: ClusterReader) async throws -> ClusterSnapshot {
     let location = try await MetalLBLocation(named: metalLBNamespace, reader: reader)
     try reader.checkServer()
     reader.updateReadIssues { $0.otherInstallations = location.otherNamespaces }
     return try await ClusterSnapshot(reader, location: location, now: time.wallClock)
+  }
+
+  func queryClient(for cluster: ClusterSnapshot) -> SpeakerQueryClient {
+    SpeakerQueryClient(client: client, namespace: cluster.location.namespace, time: time)
   }
 
   // MARK: Services
@@ -63,7 +67,7 @@ package struct Inspector: Sendable {
     package var readIssues: ClusterReader.ReadIssues
   }
 
-  /// - Throws: ``InspectionError`` when there is no such Service.
+  /// - Throws: ``InspectionError`` if the Service does not exist.
   package func explain(_ name: NamespacedName) async throws -> Explanation {
     try await explain(name, gateway: nil)
   }
@@ -188,11 +192,11 @@ package struct Inspector: Sendable {
     async let attempts = ProbeReport.ConnectionAttempt.connectAll(
       to: addresses, ports: Array(ports))
     // If the API objects already show a problem, there is no need to probe the link.
-    let examination = ServiceChecker(
+    let checker = ServiceChecker(
       service: observation.service, cluster: observation.cluster, address: observation.address,
       probeReport: .none,
       commands: commands)
-    guard !examination.hasNodeIndependentFailure else {
+    guard !checker.hasNodeIndependentFailure else {
       return await ProbeReport(queryFailure: .noSpeaker, attempts: attempts)
     }
     let (responses, queryFailure) = try await querySpeakers(about: observation)
@@ -202,27 +206,21 @@ package struct Inspector: Sendable {
   /// Queries the speakers that are involved with a Service.
   private func querySpeakers(
     about observation: Observation
-  ) async throws -> (answers: [String: SpeakerResponse], silence: ProbeReport.QueryFailure?) {
+  ) async throws -> (responses: [String: SpeakerResponse], failure: ProbeReport.QueryFailure?) {
     let cluster = observation.cluster
     let speakers = SpeakerQueryClient.speakers(cluster.states.items)
     guard !speakers.isEmpty else { return ([:], Self.queryFailure(of: cluster)) }
     let topicsByNode = Self.queryTopics(for: observation, speakers: Set(speakers.keys))
-    let queries = topicsByNode.compactMap { node, topic in
-      speakers[node].map { SpeakerQueryClient.Request(speaker: $0, topics: topic) }
+    let requests = topicsByNode.compactMap { node, topics in
+      speakers[node].map { (speaker: $0, topics: topics) }
     }
-    do {
-      let replies = try await SpeakerQueryClient(
-        client: client, namespace: cluster.location.namespace, time: time
-      ).send(queries, about: observation.service.name)
-      let queryFailures = topicsByNode.filter { $0.value.contains(.answer) }.keys.sorted()
-        .map { replies.queryFailure(of: $0) }
-      // One response is enough.
-      return (
-        replies.responses, queryFailures.contains(nil) ? nil : queryFailures.first ?? .noSpeaker
-      )
-    } catch let error as KubernetesError where error.isRBACDenied {
-      return ([:], .forbidden)
-    }
+    let results = try await queryClient(for: cluster).send(
+      requests, about: observation.service.name)
+    guard let results else { return ([:], .forbidden) }
+    let failures = topicsByNode.filter { $0.value.contains(.answer) }.keys.sorted()
+      .map { results.queryFailures[$0] }
+    // One response is enough.
+    return (results.responses, failures.contains(nil) ? nil : failures.first ?? .noSpeaker)
   }
 
   /// Returns the reason why no speaker in the cluster can be queried.
@@ -270,7 +268,8 @@ package struct Inspector: Sendable {
     history: MoveHistory, now: Timestamp
   ) {
     let reader = ClusterReader(client: client, time: time)
-    var (history, now) = try await moves(of: service, in: try await cluster(reader))
+    let cluster = try await cluster(reader)
+    var history = try await moves(of: service, in: cluster)
     history.recordNodeFailures(
       from: try await reader.list(
         Event.self, in: service.namespace,
@@ -279,28 +278,21 @@ package struct Inspector: Sendable {
             "involvedObject.kind=Service,involvedObject.name=\(service.name),reason=\(NodeFailureEvent.reason)"
         )
       ).items)
-    return (history, now)
+    return (history, cluster.now)
   }
 
   private func moves(
     of service: NamespacedName, in cluster: ClusterSnapshot
-  ) async throws -> (history: MoveHistory, now: Timestamp) {
-    guard sendsProbes else { return (MoveHistory([:], queryFailure: .disabled), cluster.now) }
+  ) async throws -> MoveHistory {
+    guard sendsProbes else { return MoveHistory([:], queryFailure: .disabled) }
     let speakers = SpeakerQueryClient.speakers(cluster.states.items).values
     guard !speakers.isEmpty else {
-      return (MoveHistory([:], queryFailure: Self.queryFailure(of: cluster)), cluster.now)
+      return MoveHistory([:], queryFailure: Self.queryFailure(of: cluster))
     }
-    do {
-      let replies = try await SpeakerQueryClient(
-        client: client, namespace: cluster.location.namespace, time: time
-      ).send(
-        speakers.map { SpeakerQueryClient.Request(speaker: $0, topics: [.moves, .frames]) },
-        about: service)
-      let queried = speakers.compactMap { $0.metadata.labels[StatusLabel.nodeName] }
-      return (MoveHistory(replies, queriedNodes: queried), cluster.now)
-    } catch let error as KubernetesError where error.isRBACDenied {
-      return (MoveHistory([:], queryFailure: .forbidden), cluster.now)
-    }
+    let results = try await queryClient(for: cluster)
+      .send(speakers.map { (speaker: $0, topics: [.moves, .frames]) }, about: service)
+    guard let results else { return MoveHistory([:], queryFailure: .forbidden) }
+    return MoveHistory(results.responses, failuresByNode: results.queryFailures)
   }
 
   // MARK: The installation
@@ -346,11 +338,11 @@ package struct Inspector: Sendable {
         options: ListOptions(fieldSelector: "reason=FailedCreate"), reportsFailure: false
       ).items
     }
-    var replies = SpeakerQueryResults()
+    var results = SpeakerQueryResults()
     if sendsProbes, queriesSpeakers {
-      replies = try await query(.state, in: cluster, reader)
+      results = try await query(.state, in: cluster, reader)
     } else if sendsProbes {
-      replies = try await responseCache.replies(now: time.now) {
+      results = try await responseCache.results(now: time.now) {
         let nodes = Set(cluster.members.shuffled().prefix(SpeakerResponseCache.sampleSize))
         return try await query(.state, of: nodes, in: cluster, reader)
       }
@@ -363,8 +355,8 @@ package struct Inspector: Sendable {
     }
     await reader.identifyUser()
     var report = StatusReport(
-      cluster, inventory: inventory, responses: replies.responses,
-      queryFailures: replies.queryFailures, plan: plan,
+      cluster, inventory: inventory, responses: results.responses,
+      queryFailures: results.queryFailures, plan: plan,
       readIssues: reader.readIssues, commands: commands)
     if reader.unreadableKinds.isDisjoint(with: [EndpointSlice.resource]) {
       report.localEndpoints = localEndpoints
@@ -373,14 +365,14 @@ package struct Inspector: Sendable {
   }
 
   package func sessions() async throws -> (
-    report: SessionReport, unreadable: ClusterReader.ReadIssues
+    report: SessionReport, readIssues: ClusterReader.ReadIssues
   ) {
     let reader = ClusterReader(client: client, time: time)
     let cluster = try await cluster(reader)
-    let replies = sendsProbes ? try await query(.peers, in: cluster, reader) : SpeakerQueryResults()
+    let results = sendsProbes ? try await query(.peers, in: cluster, reader) : SpeakerQueryResults()
     await reader.identifyUser()
     let report = SessionReport(
-      cluster, responses: replies.responses, queryFailures: replies.queryFailures)
+      cluster, responses: results.responses, queryFailures: results.queryFailures)
     return (report, reader.readIssues)
   }
 
@@ -393,70 +385,14 @@ package struct Inspector: Sendable {
   ) async throws -> SpeakerQueryResults {
     let speakers = SpeakerQueryClient.speakers(cluster.states.items)
       .filter { nodes?.contains($0.key) ?? true }
-    let namespace = cluster.location.namespace
-    do {
-      let replies = try await SpeakerQueryClient(client: client, namespace: namespace, time: time)
-        .send(speakers.values.map { .init(speaker: $0, topics: [topic]) }, about: nil)
-      var result = SpeakerQueryResults(responses: replies.responses)
-      for node in speakers.keys {
-        guard let queryFailure = replies.queryFailure(of: node) else { continue }
-        result.queryFailures[node] = queryFailure
-        reader.updateReadIssues { $0.failed.insert("the speaker on \(node): \(queryFailure.text)") }
-      }
-      return result
-    } catch let error as KubernetesError where error.isRBACDenied {
-      reader.updateReadIssues { $0.queriesForbiddenIn = namespace }
+    let requests = speakers.values.map { (speaker: $0, topics: [topic]) }
+    guard let results = try await queryClient(for: cluster).send(requests) else {
+      reader.updateReadIssues { $0.queriesForbiddenIn = cluster.location.namespace }
       return SpeakerQueryResults()
     }
-  }
-}
-
-extension ClusterReader {
-  /// Above this number of Services, the EndpointSlices of the whole cluster are listed together.
-  private static let maximumIndividualRequests = 50
-
-  /// Returns the nodes that have endpoints, for the Services that are announced only from nodes with local endpoints.
-  func endpoints(
-    ofLocal services: [Service]
-  ) async throws -> [NamespacedName: UsableEndpoints] {
-    let local = services.filter { $0.spec?.externalTrafficPolicy == .local }
-    return try await endpoints(of: local.map(\.namespacedName))
-  }
-
-  /// Returns the nodes that have endpoints of the given Services. A Service whose endpoints cannot be read is assumed
-  /// to have endpoints.
-  func endpoints(
-    of services: [NamespacedName]
-  ) async throws -> [NamespacedName: UsableEndpoints] {
-    let unknown = UsableEndpoints(exist: true, nodes: [])
-    guard services.count > Self.maximumIndividualRequests else {
-      return try await withThrowingTaskGroup(of: (NamespacedName, UsableEndpoints).self) { group in
-        for name in services {
-          group.addTask {
-            (name, try await self.endpoints(of: name).map { UsableEndpoints($0) } ?? unknown)
-          }
-        }
-        return try await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
-      }
+    for (node, failure) in results.queryFailures {
+      reader.updateReadIssues { $0.failed.insert("the speaker on \(node): \(failure.text)") }
     }
-    let wanted = Set(services)
-    var found: [NamespacedName: UsableEndpoints] = [:]
-    let result = try await read(EndpointSlice.resource, in: nil) {
-      let options = ListOptions(representation: .protobuf)
-      try await client.forEach(EndpointSlice.resource, options: options) { item in
-        let slice = try item.decode(EndpointSlice.self)
-        let name = NamespacedName(
-          namespace: slice.metadata.namespace ?? "",
-          name: slice.metadata.labels[EndpointSlice.serviceNameLabel] ?? "")
-        guard wanted.contains(name) else { return }
-        let usable = UsableEndpoints([slice])
-        var known = found[name] ?? .none
-        known.exist = known.exist || usable.exist
-        known.nodes.formUnion(usable.nodes)
-        found[name] = known
-      }
-    }
-    return result.isUnreadable
-      ? Dictionary(uniqueKeysWithValues: wanted.map { ($0, unknown) }) : found
+    return results
   }
 }

@@ -33,8 +33,6 @@ package struct InstalledComponents: Sendable, Hashable {
   /// The port on which speakers gossip, or nil if it is not set explicitly.
   private(set) var gossipPort: String?
 
-  package init() {}
-
   /// - Parameters:
   ///   - deployments: The Deployments, or nil if the user may not read them.
   ///   - daemonSets: The DaemonSets, or nil if the user may not read them.
@@ -109,7 +107,7 @@ extension InstalledComponents.Component: ReportRow {
 }
 
 extension ClusterReader {
-  /// The parts of the installation in a namespace; nil if neither kind of workload can be read.
+  /// Returns the components in a namespace, or nil if neither Deployments nor DaemonSets can be read.
   package func components(in namespace: String) async throws -> InstalledComponents? {
     async let deployments = list(Deployment.self, in: namespace)
     async let daemonSets = list(DaemonSet.self, in: namespace)
@@ -143,19 +141,17 @@ extension ObjectMeta {
 extension Container {
   /// Whether the image is an upstream speaker image. Upstream has one image per component, including in third-party
   /// builds (`metallb-speaker`), whereas this project has a single image.
-  var isUpstreamSpeaker: Bool { imageName.hasSuffix("speaker") }
+  var isUpstreamSpeaker: Bool { imageNameAndTag.first?.hasSuffix("speaker") ?? false }
 
-  /// The last part of the image's name, without tag and digest.
-  private var imageName: Substring {
+  /// The last path component of the image's name, followed by the tag if there is one.
+  private var imageNameAndTag: [Substring] {
     let path = (image ?? "").split(separator: "@", maxSplits: 1).first ?? ""
-    let last = path.split(separator: "/").last ?? ""
-    return last.split(separator: ":").first ?? ""
+    return (path.split(separator: "/").last ?? "").split(separator: ":")
   }
 
+  /// The tag of the image, without the `v` before a version number.
   var imageVersion: String? {
-    let path = (image ?? "").split(separator: "@", maxSplits: 1).first ?? ""
-    let last = path.split(separator: "/").last ?? ""
-    guard let tag = last.split(separator: ":").dropFirst().first else { return nil }
+    guard let tag = imageNameAndTag.dropFirst().first else { return nil }
     let isNumbered = tag.first == "v" && tag.dropFirst().first?.isNumber == true
     return String(isNumbered ? tag.dropFirst() : tag)
   }

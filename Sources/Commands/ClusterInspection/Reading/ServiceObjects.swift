@@ -1,3 +1,4 @@
+import Announcement
 package import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
@@ -6,13 +7,13 @@ import MetalLBAPI
 package struct ServiceObjects: Sendable {
   package var service: Service
   /// The Service's EndpointSlices, or nil if the user may not read them.
-  package var endpoints: [EndpointSlice]?
+  package var endpoints: [EndpointSlice]? = []
   /// The Pods that match the Service's selector, or nil if the user may not read them.
-  package var pods: [Pod]?
+  package var pods: [Pod]? = []
   /// All Pods in the namespace if the selector matches none. Nil if the user may not read them.
   package var namespacePods: [Pod]?
   /// The Service's events in chronological order.
-  package var events: [Event]
+  package var events: [Event] = []
   /// The Pods on the node that announces the Service, or nil if the user may not read them.
   package var ownerNodePods: [Pod]?
   /// The Services that can occupy addresses, if they are needed to explain the address of this Service.
@@ -21,19 +22,10 @@ package struct ServiceObjects: Sendable {
   /// them.
   package var networkPolicies: [NetworkPolicy]?
 
-  package init(
-    service: Service, endpoints: [EndpointSlice]? = [], pods: [Pod]? = [], events: [Event] = [],
-    ownerNodePods: [Pod]? = nil, otherServices: [Service]? = nil
-  ) {
-    self.service = service
-    self.endpoints = endpoints
-    self.pods = pods
-    self.events = events.sorted { $0.time < $1.time }
-    self.ownerNodePods = ownerNodePods
-    self.otherServices = otherServices
-  }
-
   package var name: NamespacedName { service.namespacedName }
+
+  /// The endpoints that can receive traffic, or nil if the user may not read the EndpointSlices.
+  var usableEndpoints: UsableEndpoints? { endpoints.map { UsableEndpoints($0) } }
 
   /// The names of the NetworkPolicies that restrict connections to the Service's Pods.
   var filteringPolicies: [String]? {
@@ -68,7 +60,7 @@ extension Event {
 extension ClusterReader {
   /// Reads the objects that belong to a Service.
   ///
-  /// - Parameter cluster: determines which further objects are needed.
+  /// - Parameter cluster: The cluster, which determines the node whose Pods are read.
   package func objects(
     of service: Service, in cluster: ClusterSnapshot
   ) async throws -> ServiceObjects {
@@ -80,7 +72,8 @@ extension ClusterReader {
       options: ListOptions(
         fieldSelector: "involvedObject.kind=Service,involvedObject.name=\(name.name)"))
     var objects = try await ServiceObjects(
-      service: service, endpoints: endpoints, pods: pods, events: events.items)
+      service: service, endpoints: endpoints, pods: pods,
+      events: events.items.sorted { $0.time < $1.time })
     if objects.pods?.isEmpty == true, service.spec?.selector?.isEmpty == false {
       objects.namespacePods = try await list(Pod.self, in: name.namespace, reportsFailure: false)
         .value
@@ -103,10 +96,9 @@ extension ClusterReader {
 
   private func pods(selectedBy service: Service) async throws -> [Pod]? {
     guard let selector = service.spec?.selector, !selector.isEmpty else { return [] }
-    let labels = selector.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
     return try await list(
       Pod.self, in: service.namespacedName.namespace,
-      options: ListOptions(labelSelector: labels.joined(separator: ","))
+      options: ListOptions(labelSelector: selector.selectorText)
     ).value
   }
 

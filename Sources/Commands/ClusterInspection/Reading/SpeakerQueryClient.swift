@@ -1,54 +1,38 @@
-package import KubernetesAPI
-package import KubernetesClient
-package import MetalLBAPI
+import KubernetesAPI
+import KubernetesClient
+import MetalLBAPI
 import Synchronization
-package import Timekeeping
+import Timekeeping
+
+/// The results of queries to several speakers.
+struct SpeakerQueryResults: Sendable {
+  /// The responses, keyed by node name.
+  var responses: [String: SpeakerResponse] = [:]
+  /// The reason for each speaker that sent no usable response, keyed by node name.
+  var queryFailures: [String: ProbeReport.QueryFailure] = [:]
+}
 
 /// Sends queries to speakers and collects their responses through annotations of their `ConfigurationState`.
 ///
 /// ```
-/// read state ─▶ another client's query?    wait ─▶ write ours at that version ─▶ watch for the answer ─▶ remove both
-///      ▲                                                  │ conflict
-///      └──────────────────────────────────────────────────┘
+/// read the object ─▶ wait for other queries ─▶ write the query ─▶ watch for the response ─▶ remove both
+///        ▲                                           │ conflict
+///        └───────────────────────────────────────────┘
 /// ```
 ///
 /// Only speakers that advertise support for queries are queried.
-package struct SpeakerQueryClient: Sendable {
+struct SpeakerQueryClient: Sendable {
   /// How long to wait for one speaker's response.
-  package static let timeout = Duration.seconds(3)
+  static let timeout = Duration.seconds(3)
   private static let pollInterval = Duration.milliseconds(50)
 
-  package struct Request: Sendable {
-    /// The speaker's state object, as returned by ``speakers(_:)``.
-    var speaker: ConfigurationState
-    var topics: [SpeakerQuery.Topic]
-  }
-
-  package struct Responses: Sendable {
-    /// The responses, keyed by node name.
-    package var responses: [String: SpeakerResponse] = [:]
-    /// The API server's error for each query that it did not deliver, keyed by node name.
-    package var undelivered: [String: String] = [:]
-
-    /// Returns the reason why a speaker sent no usable response, or nil if it sent one.
-    func queryFailure(of node: String) -> ProbeReport.QueryFailure? {
-      undelivered[node].map { .undelivered($0) } ?? ProbeReport.QueryFailure(responses[node])
-    }
-  }
-
-  private let client: APIClient
-  private let namespace: String
-  private let time: TimeSource
-
-  /// - Parameter namespace: MetalLB's namespace.
-  package init(client: APIClient, namespace: String, time: TimeSource = .system) {
-    self.client = client
-    self.namespace = namespace
-    self.time = time
-  }
+  let client: APIClient
+  /// MetalLB's namespace.
+  let namespace: String
+  let time: TimeSource
 
   /// Returns the speakers that support queries, keyed by node name.
-  package static func speakers(_ states: [ConfigurationState]) -> [String: ConfigurationState] {
+  static func speakers(_ states: [ConfigurationState]) -> [String: ConfigurationState] {
     let supported = states.filter(\.acceptsQueries)
     return Dictionary(
       supported.compactMap { state in
@@ -57,42 +41,48 @@ package struct SpeakerQueryClient: Sendable {
     ) { first, _ in first }
   }
 
-  /// Queries several speakers concurrently. Speakers that do not respond in time are omitted.
+  /// Queries several speakers concurrently.
   ///
-  /// - Throws: A `KubernetesError` if the user is not allowed to query speakers.
-  package func send(
-    _ requests: [Request], about service: NamespacedName?
-  ) async throws -> Responses {
-    try await withThrowingTaskGroup(of: (node: String, Outcome).self) { group in
-      for request in requests {
-        let speaker = request.speaker
-        group.addTask {
-          let node = speaker.metadata.labels[StatusLabel.nodeName] ?? ""
-          let query = SpeakerQuery(id: Self.newID(), about: service, want: request.topics)
-          return (node, try await reply(to: query, of: speaker))
+  /// - Parameter requests: The state object of each speaker, as returned by ``speakers(_:)``, and the topics to query.
+  /// - Returns: The results, or nil if the user is not allowed to query speakers.
+  func send(
+    _ requests: [(speaker: ConfigurationState, topics: [SpeakerQuery.Topic])],
+    about service: NamespacedName? = nil
+  ) async throws -> SpeakerQueryResults? {
+    do {
+      return try await withThrowingTaskGroup(of: (node: String, Outcome).self) { group in
+        for (speaker, topics) in requests {
+          group.addTask {
+            let node = speaker.metadata.labels[StatusLabel.nodeName] ?? ""
+            let id = String(UInt64.random(in: .min ... .max), radix: 16)
+            let query = SpeakerQuery(id: id, about: service, want: topics)
+            return (node, try await outcome(of: query, to: speaker))
+          }
         }
-      }
-      var replies = Responses()
-      for try await (node, reply) in group {
-        switch reply {
-        case .responded(let response): replies.responses[node] = response
-        case .undelivered(let reason): replies.undelivered[node] = reason
-        case .timedOut: break
+        var results = SpeakerQueryResults()
+        for try await (node, outcome) in group {
+          switch outcome {
+          case .responded(let response):
+            results.responses[node] = response
+            results.queryFailures[node] = ProbeReport.QueryFailure(response)
+          case .failed(let failure): results.queryFailures[node] = failure
+          }
         }
+        return results
       }
-      return replies
+    } catch let error as KubernetesError where error.isRBACDenied {
+      return nil
     }
   }
 
   private enum Outcome {
     case responded(SpeakerResponse)
-    case timedOut
-    case undelivered(String)
+    case failed(ProbeReport.QueryFailure)
   }
 
   /// Queries one speaker. If the API server is slow or fails, the speaker is not reported as unresponsive.
-  private func reply(
-    to query: SpeakerQuery, of speaker: ConfigurationState
+  private func outcome(
+    of query: SpeakerQuery, to speaker: ConfigurationState
   ) async throws -> Outcome {
     let delivery = Mutex<ContinuousClock.Instant?>(nil)
     let start = time.now
@@ -105,23 +95,20 @@ package struct SpeakerQueryClient: Sendable {
       where !error.isRBACDenied && !error.affectsAllRequests
     {
       // The object is deleted together with the speaker's Pod.
-      return error.isNotFound ? .timedOut : .undelivered(error.summary)
+      return .failed(error.isNotFound ? .timedOut : .undelivered(error.summary))
     }
     try? await withdraw(query, speaker.metadata.name)
     if let response = response ?? nil { return .responded(response) }
     guard let delivered = delivery.withLock(\.self) else {
-      return .undelivered("the request timed out after \(Self.timeout.components.seconds) s")
+      return .failed(
+        .undelivered("the request timed out after \(Self.timeout.components.seconds) s"))
     }
     // The speaker needs several similar requests in order to respond, so slow delivery explains the timeout.
     let delay = delivered - start
-    return delay * 4 < Self.timeout
-      ? .timedOut
-      : .undelivered(
-        "the request took \(delay.latencyText), which left too little time for a response")
-  }
-
-  private static func newID() -> String {
-    String(UInt64.random(in: .min ... .max), radix: 16)
+    guard delay * 4 >= Self.timeout else { return .failed(.timedOut) }
+    return .failed(
+      .undelivered(
+        "the request took \(delay.latencyText), which left too little time for a response"))
   }
 
   /// - Parameter onDelivery: Called once the query has been written to the object that the speaker watches.

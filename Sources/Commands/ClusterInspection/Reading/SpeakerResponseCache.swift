@@ -10,24 +10,16 @@ final class SpeakerResponseCache: Sendable {
   static let sampleSize = 5
   private static let lifetime = Duration.seconds(10)
 
-  private let last = Mutex<(replies: SpeakerQueryResults, at: ContinuousClock.Instant)?>(nil)
+  private let last = Mutex<(results: SpeakerQueryResults, at: ContinuousClock.Instant)?>(nil)
 
   /// Returns the last responses if they are recent, and otherwise the result of `query`.
-  func replies(
+  func results(
     now: ContinuousClock.Instant, query: () async throws -> SpeakerQueryResults
   ) async rethrows -> SpeakerQueryResults {
-    if let last = last.withLock({ $0 }), now - last.at < Self.lifetime { return last.replies }
-    let replies = try await query()
+    if let last = last.withLock({ $0 }), now - last.at < Self.lifetime { return last.results }
+    let results = try await query()
     // Speakers that are still starting cannot be queried yet.
-    if !replies.responses.isEmpty { last.withLock { $0 = (replies, now) } }
-    return replies
+    if !results.responses.isEmpty { last.withLock { $0 = (results, now) } }
+    return results
   }
-}
-
-/// The result of sending the same query to several speakers.
-struct SpeakerQueryResults: Sendable {
-  /// The responses, keyed by node name.
-  var responses: [String: SpeakerResponse] = [:]
-  /// The reason for each speaker that sent no usable response, keyed by node name.
-  var queryFailures: [String: ProbeReport.QueryFailure] = [:]
 }

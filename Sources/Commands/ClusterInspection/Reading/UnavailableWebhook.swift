@@ -14,8 +14,6 @@ package struct UnavailableWebhook: Sendable, Hashable {
   package var deployment: String?
   /// The Deployment's desired number of replicas.
   package var replicas: Int?
-
-  package init(service: NamespacedName) { self.service = service }
 }
 
 extension ClusterReader {
@@ -56,13 +54,13 @@ extension ClusterReader {
       found[service, default: UnavailableWebhook(service: service)].unconvertibleKinds.append(
         String(name.prefix { $0 != "." }))
     }
-    var unserved: [UnavailableWebhook] = []
+    var unavailable: [UnavailableWebhook] = []
     for webhook in found.values.sorted(by: { $0.service < $1.service }) {
       guard let slices = try await endpoints(of: webhook.service), !UsableEndpoints(slices).exist
       else { continue }
-      unserved.append(try await withDeployment(webhook))
+      unavailable.append(try await withDeployment(webhook))
     }
-    return unserved
+    return unavailable
   }
 
   private func withDeployment(_ webhook: UnavailableWebhook) async throws -> UnavailableWebhook {

@@ -72,9 +72,9 @@ extension StatusReport {
         "Pool \(name) is \(style.error("not working")): no L2Advertisement or BGPAdvertisement selects it\n\n"
     } else {
       result = .unclear
-      let gap = cluster.readFailureMessage(
+      let reason = cluster.readFailureMessage(
         "advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
-      text = "Pool \(name) \(rest); \(gap)\n\n"
+      text = "Pool \(name) \(rest); \(reason)\n\n"
     }
     if !canReadServices, result == .looksHealthy { result = .unclear }
     if own.contains(where: { $0.state == .failed }) { result = .broken }

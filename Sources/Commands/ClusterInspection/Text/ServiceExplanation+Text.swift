@@ -53,8 +53,8 @@ extension ServiceExplanation {
       "service": ["namespace": .string(service.namespace), "name": .string(service.name)],
       "addresses": .strings(addresses.map(\.description)), "result": .string(result.rawValue),
       "checks": checks.json,
-      "pools": .array(pools.map { ["name": .string($0.name), "verdict": .string($0.verdict)] }),
-      "nodes": .array(nodes.map { ["name": .string($0.name), "verdict": .string($0.verdict)] }),
+      "pools": .array(pools.map { ["name": .string($0.name), "verdict": .string($0.outcome)] }),
+      "nodes": .array(nodes.map { ["name": .string($0.name), "verdict": .string($0.outcome)] }),
       "peers": peers.json,
     ]
   }
@@ -64,14 +64,14 @@ extension CheckState {
   /// Returns the state's name, padded with spaces and colored if the style supports color.
   func text(_ style: TerminalStyle, width: Int) -> String {
     let space = String(repeating: " ", count: max(0, width - rawValue.count))
-    let word =
+    let name =
       switch self {
       case .ok, .unknown: rawValue
       case .warning: style.warning(rawValue)
       case .failed: style.error(rawValue)
       case .skipped: style.faint(rawValue)
       }
-    return word + space
+    return name + space
   }
 }
 
@@ -92,7 +92,7 @@ extension ClusterReader.ReadIssues {
   package func text(_ commands: CommandBuilder, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
-    var lines = failed.sorted().map { style.wrapped("warning: failed to query \($0)") + "\n" }
+    var lines = failed.sorted().map { style.paragraph("warning: failed to query \($0)") }
       .joined()
     if !otherInstallations.isEmpty {
       lines += style.line(

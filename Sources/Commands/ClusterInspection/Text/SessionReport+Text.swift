@@ -23,18 +23,17 @@ extension SessionReport {
     text += table.text(style) + invalidPeerText(style)
     for peer in idlePeers {
       text +=
-        style.wrapped("warning: BGPPeer \(peer) does not select any node that runs a speaker")
-        + "\n"
+        style.paragraph("warning: BGPPeer \(peer) does not select any node that runs a speaker")
     }
     return text + (isWide ? omissionText : "")
   }
 
-  private func text(of absence: EmptyReason, _ style: TerminalStyle) -> String {
-    invalidPeers.isEmpty ? absence.text + "\n" : invalidPeerText(style)
+  private func text(of reason: EmptyReason, _ style: TerminalStyle) -> String {
+    invalidPeers.isEmpty ? reason.text + "\n" : invalidPeerText(style)
   }
 
   private func invalidPeerText(_ style: TerminalStyle) -> String {
-    invalidPeers.values.sorted().map { style.wrapped("error: \($0)") + "\n" }.joined()
+    invalidPeers.values.sorted().map { style.paragraph("error: \($0)") }.joined()
   }
 
   private var omissionText: String {

@@ -16,7 +16,6 @@ package struct TextTable: Sendable {
   }
 
   package var isEmpty: Bool { rows.count == 1 }
-  package var text: String { text(.plain) }
 
   /// Formats the table. Every row ends with a newline and has no trailing spaces. Words that indicate a problem are
   /// colored if the style supports color. On a terminal the last column may wrap, and it moves below its row if it does

@@ -19,8 +19,7 @@ extension ProbeReport.ConnectionAttempt {
       for address in addresses {
         for port in ports { group.addTask { await connect(to: address, port: port) } }
       }
-      var attempts: [Self] = []
-      for await attempt in group { attempts.append(attempt) }
+      let attempts = await group.reduce(into: [Self]()) { $0.append($1) }
       return attempts.sorted { ($0.address, $0.port) < ($1.address, $1.port) }
     }
   }

@@ -32,6 +32,9 @@ extension TerminalStyle {
     return lines.joined(separator: "\n" + String(repeating: " ", count: column))
   }
 
+  /// Wraps text at word boundaries and appends a newline.
+  func paragraph(_ text: String) -> String { wrapped(text) + "\n" }
+
   /// Formats a sentence followed by a command. The command is never wrapped, so that it can be copied.
   func line(_ sentence: String, _ command: String) -> String {
     isTerminal ? "\(wrapped(sentence))\n  \(command)\n" : "\(sentence) \(command)\n"

@@ -77,8 +77,8 @@ extension ServiceChecker {
     let probingNodes = probeReport.responses.filter { $0.value.answer?.isEmpty == false }
     guard !probingNodes.isEmpty else {
       // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.
-      let claim = address.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
-      return claim.map { [conflictCheck($0.hardwareAddress, on: $0.interface, $0.address)] }
+      let conflict = address.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
+      return conflict.map { [conflictCheck($0.hardwareAddress, on: $0.interface, $0.address)] }
         ?? notProbedCheck().map { [$0] } ?? []
     }
     var checks: [Check] = []
@@ -100,7 +100,7 @@ extension ServiceChecker {
     case .disabled: return nil
     case .forbidden:
       return Check(
-        .answer, .unknown, .queryForbidden, ProbeReport.QueryFailure.forbidden.text,
+        .neighborResolution, .unknown, .queryForbidden, ProbeReport.QueryFailure.forbidden.text,
         advice: [
           .nextStep(
             "ask an administrator to grant the permission",
@@ -108,16 +108,16 @@ extension ServiceChecker {
         ])
     case .upstream:
       return Check(
-        .answer, .unknown, .noSpeakerToQuery,
+        .neighborResolution, .unknown, .noSpeakerToQuery,
         "\(ProbeReport.QueryFailure.upstream.text); to test manually, run this command on another host: \(example)"
       )
     case .busy, .timedOut, .notServed, .undelivered:
       return Check(
-        .answer, .unknown, .speakerUnresponsive,
+        .neighborResolution, .unknown, .speakerUnresponsive,
         "no speaker ran the probe: \(probeReport.queryFailure?.text ?? "")")
     case .noSpeaker, nil:
       return Check(
-        .answer, .unknown, .noSpeakerToQuery,
+        .neighborResolution, .unknown, .noSpeakerToQuery,
         "no other speaker can run the probe; to test manually, run this command on another host: \(example)"
       )
     }
@@ -126,7 +126,7 @@ extension ServiceChecker {
   private func conflictCheck(_ macAddress: String, on link: String?, _ address: String) -> Check {
     let place = link.map { " on \($0)" } ?? ""
     return Check(
-      .answer, .failed, .otherHost,
+      .neighborResolution, .failed, .otherHost,
       "MAC address \(macAddress) replies for \(address)\(place), but does not belong to a node",
       advice: [ProblemDetector.conflictAdvice(pool: self.address.pool?.name)],
       headline: "another host is using \(address)")
@@ -141,37 +141,37 @@ extension ServiceChecker {
       (response.answer ?? []).filter { $0.address == address.description }.map { neighbor in
         var neighbor = neighbor
         if let from = neighbor.from, own.contains(from) { neighbor.node = owners.nodes.first?.name }
-        return (witness: probingNode, neighbor: neighbor)
+        return (probingNode: probingNode, neighbor: neighbor)
       }
     }
     let replies = results.filter { $0.neighbor.from != nil }
-    let claim = owners.conflict(for: address)
+    let conflict = owners.conflict(for: address)
     // If one node can be identified by its MAC address, the other nodes could be identified too.
     let canIdentifyNodes = !own.isEmpty || replies.contains { $0.neighbor.node != nil }
     let conflicting = replies.map(\.neighbor).first { neighbor in
-      neighbor.node == nil && (canIdentifyNodes || neighbor.from == claim?.hardwareAddress)
+      neighbor.node == nil && (canIdentifyNodes || neighbor.from == conflict?.hardwareAddress)
     }
     if let conflicting {
       return conflictCheck(conflicting.from ?? "", on: conflicting.interface, conflicting.address)
     }
     let recentConflict =
-      claim.map { "; another host (\($0.hardwareAddress)) recently claimed the address" } ?? ""
+      conflict.map { "; another host (\($0.hardwareAddress)) recently claimed the address" } ?? ""
     let responders = Set(replies.compactMap { $0.neighbor.node ?? $0.neighbor.from }).sorted()
     guard responders.count < 2 else {
       return Check(
-        .answer, .failed, .multipleResponders,
+        .neighborResolution, .failed, .multipleResponders,
         "received replies from \(responders.formattedList())",
         advice: [
           cluster.isStrictARPMissing ? commands.enableStrictARPAdvice : commands.checkGossipAdvice
         ],
         headline: "more than one host replies for \(address)")
     }
-    let names = Set(results.map(\.witness)).sorted()
+    let names = Set(results.map(\.probingNode)).sorted()
     guard let first = replies.first else {
       let interfaces = Set(results.map(\.neighbor.interface)).sorted()
       let link = interfaces.isEmpty ? "" : " on \(interfaces.formattedList())"
       return Check(
-        .answer, .failed, .noNeighborReply,
+        .neighborResolution, .failed, .noNeighborReply,
         "\(names.formattedList()) sent three requests\(link) and received no reply\(recentConflict)",
         advice: [
           .nextStep(
@@ -179,14 +179,14 @@ extension ServiceChecker {
           )
         ] + platformAdvice, headline: "no node replies to ARP or NDP requests for \(address)")
     }
-    let failedNodes = Set(names).subtracting(replies.map(\.witness)).sorted()
+    let failedNodes = Set(names).subtracting(replies.map(\.probingNode)).sorted()
     let time = first.neighbor.microseconds.map { " in \(Duration.microseconds($0).latencyText)" }
     let text =
-      "\(first.witness) resolved \(address) to \(responders.formattedList())\(time ?? "")"
+      "\(first.probingNode) resolved \(address) to \(responders.formattedList())\(time ?? "")"
     return failedNodes.isEmpty
-      ? Check(.answer, .ok, "\(text); no other host replied\(recentConflict)")
+      ? Check(.neighborResolution, .ok, "\(text); no other host replied\(recentConflict)")
       : Check(
-        .answer, .warning, .noNeighborReply,
+        .neighborResolution, .warning, .noNeighborReply,
         "\(text); \(failedNodes.formattedList()) received no reply\(recentConflict)")
   }
 
@@ -198,16 +198,16 @@ extension ServiceChecker {
   private func connectionCheck(
     _ address: IPAddress, _ probingNodes: [String: SpeakerResponse], _ owners: Layer2Owners
   ) -> Check? {
-    let tried = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
+    let connections = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
       (response.connection ?? []).filter { $0.address == address.description }
-        .map { (witness: probingNode, connection: $0) }
+        .map { (probingNode: probingNode, connection: $0) }
     }
-    guard !tried.isEmpty else { return nonTCPCheck }
-    let allowed = tried.filter { sourceRangesAllow($0.witness) }
+    guard !connections.isEmpty else { return nonTCPCheck }
+    let allowed = connections.filter { sourceRangesAllow($0.probingNode) }
     guard !allowed.isEmpty else {
       return Check(
         .connection, .skipped,
-        "not tested: loadBalancerSourceRanges (\(sourceRanges.formattedList())) does not include \(tried.map(\.witness).commaSeparatedNodes)"
+        "not tested: loadBalancerSourceRanges (\(sourceRanges.formattedList())) does not include \(connections.map(\.probingNode).commaSeparatedNodes)"
       )
     }
     return connectionCheck(allowed, owners)
@@ -229,10 +229,11 @@ extension ServiceChecker {
   }
 
   private func connectionCheck(
-    _ tried: [(witness: String, connection: SpeakerResponse.Connection)], _ owners: Layer2Owners
+    _ connections: [(probingNode: String, connection: SpeakerResponse.Connection)],
+    _ owners: Layer2Owners
   ) -> Check {
     let owner = owners.nodes.first?.name ?? "the announcing node"
-    let ports = Dictionary(grouping: tried, by: \.connection.port).sorted { $0.key < $1.key }
+    let ports = Dictionary(grouping: connections, by: \.connection.port).sorted { $0.key < $1.key }
     var open: [String] = []
     for (port, attempts) in ports {
       if let success = attempts.first(where: { $0.connection.outcome == .open }) {
@@ -243,13 +244,14 @@ extension ServiceChecker {
         continue
       }
       let isRefused = attempts.contains { $0.connection.outcome == .refused }
-      let allPortsFailed = !tried.contains { $0.connection.outcome == .open }
+      let allPortsFailed = !connections.contains { $0.connection.outcome == .open }
       return isRefused
         ? connectionRefusedCheck(port: port, owner: owner)
         : connectionTimeoutCheck(port: port, owner: owner, allPortsFailed: allPortsFailed)
     }
-    let failedNodes = Set(tried.filter { $0.connection.outcome != .open }.map(\.witness)).sorted()
-    let probingNode = tried.first { $0.connection.outcome == .open }?.witness ?? ""
+    let failedNodes = Set(connections.filter { $0.connection.outcome != .open }.map(\.probingNode))
+      .sorted()
+    let probingNode = connections.first { $0.connection.outcome == .open }?.probingNode ?? ""
     let text = "\(probingNode) connected to \(open.joined(separator: ", "))"
     return failedNodes.isEmpty
       ? Check(.connection, .ok, text)

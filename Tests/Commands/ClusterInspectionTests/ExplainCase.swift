@@ -1,8 +1,9 @@
-import ClusterInspection
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 import Testing
+
+@testable import ClusterInspection
 
 /// A broken cluster, and the failure that `metallb explain` must report for it.
 struct ExplainCase: CustomTestStringConvertible {
@@ -70,7 +71,7 @@ extension ExplainCase {
 
   static let all = common + misleading
 
-  /// Faults whose cause is easy to miss, or for which an obvious command would not be a fix.
+  /// Failures whose cause is easy to miss, or for which an obvious command would not be a fix.
   private static let misleading = [
     ExplainCase(
       "the Service is headless",

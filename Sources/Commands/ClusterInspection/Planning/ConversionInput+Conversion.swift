@@ -8,20 +8,20 @@ extension ConversionInput {
   /// Converts a valid configuration into equivalent objects.
   /// - Throws: ``ConversionError`` with all errors, expressed in terms of the input.
   package func convert(_ options: LegacyConversion.Options) throws -> ConversionResult {
-    let reading =
+    let parsed =
       configMap?.legacyText.map { LegacyDocument.read($0, skipsUnknownKeys: true) }
       ?? LegacyParseResult(document: LegacyDocument())
-    guard reading.problems.isEmpty else {
-      throw ConversionError.invalid(reading.problems.map(\.description))
+    guard parsed.problems.isEmpty else {
+      throw ConversionError.invalid(parsed.problems.map(\.description))
     }
     // If the text is not a MetalLB configuration, all of its keys are unknown.
-    guard reading.document != LegacyDocument() || !self.addressPools.isEmpty else {
-      throw reading.skippedKeys.isEmpty
+    guard parsed.document != LegacyDocument() || !self.addressPools.isEmpty else {
+      throw parsed.skippedKeys.isEmpty
         ? ConversionError.nothingToConvert
         : .invalid(
-          ["the input contains no MetalLB configuration"] + reading.skippedKeys.map { "\($0)" })
+          ["the input contains no MetalLB configuration"] + parsed.skippedKeys.map { "\($0)" })
     }
-    let (document, addressPools, omissions) = try unconvertedEntries(of: reading.document)
+    let (document, addressPools, omissions) = try unconvertedEntries(of: parsed.document)
     let conversion: LegacyConversion
     do {
       conversion = try LegacyConversion(document, addressPools: addressPools, options: options)
@@ -36,7 +36,7 @@ extension ConversionInput {
       ])
     }
     var messages =
-      notes + omissions + reading.skippedKeys.map { "\($0) (ignored)" } + conversion.notes
+      notes + omissions + parsed.skippedKeys.map { "\($0) (ignored)" } + conversion.notes
     for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
       for key in ["metallb.io/address-pool", "metallb.universe.tf/address-pool"] {
         guard let pool = service.metadata.annotations[key],

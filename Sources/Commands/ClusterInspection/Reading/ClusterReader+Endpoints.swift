@@ -1,0 +1,53 @@
+import Announcement
+import KubernetesAPI
+import KubernetesClient
+
+extension ClusterReader {
+  /// Above this number of Services, the EndpointSlices of the whole cluster are listed together.
+  private static let maximumIndividualRequests = 50
+
+  /// Returns the nodes that have endpoints, for the Services that are announced only from nodes with local endpoints.
+  func endpoints(
+    ofLocal services: [Service]
+  ) async throws -> [NamespacedName: UsableEndpoints] {
+    let local = services.filter { $0.spec?.externalTrafficPolicy == .local }
+    return try await endpoints(of: local.map(\.namespacedName))
+  }
+
+  /// Returns the nodes that have endpoints of the given Services. A Service whose endpoints cannot be read is assumed
+  /// to have endpoints.
+  func endpoints(
+    of services: [NamespacedName]
+  ) async throws -> [NamespacedName: UsableEndpoints] {
+    let unknown = UsableEndpoints(exist: true, nodes: [])
+    guard services.count > Self.maximumIndividualRequests else {
+      return try await withThrowingTaskGroup(of: (NamespacedName, UsableEndpoints).self) { group in
+        for name in services {
+          group.addTask {
+            (name, try await self.endpoints(of: name).map { UsableEndpoints($0) } ?? unknown)
+          }
+        }
+        return try await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+      }
+    }
+    let wanted = Set(services)
+    var found: [NamespacedName: UsableEndpoints] = [:]
+    let result = try await read(EndpointSlice.resource, in: nil) {
+      let options = ListOptions(representation: .protobuf)
+      try await client.forEach(EndpointSlice.resource, options: options) { item in
+        let slice = try item.decode(EndpointSlice.self)
+        let name = NamespacedName(
+          namespace: slice.metadata.namespace ?? "",
+          name: slice.metadata.labels[EndpointSlice.serviceNameLabel] ?? "")
+        guard wanted.contains(name) else { return }
+        let usable = UsableEndpoints([slice])
+        var known = found[name] ?? .none
+        known.exist = known.exist || usable.exist
+        known.nodes.formUnion(usable.nodes)
+        found[name] = known
+      }
+    }
+    return result.isUnreadable
+      ? Dictionary(uniqueKeysWithValues: wanted.map { ($0, unknown) }) : found
+  }
+}

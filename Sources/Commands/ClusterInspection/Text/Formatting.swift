@@ -1,0 +1,46 @@
+/// Human-readable formatting of lists and durations.
+extension BidirectionalCollection where Element == String {
+  /// Formats the list as `a`, `a and b` or `a, b and c`. Long lists show the first elements and a count of the rest.
+  package func formattedList(limit: Int = 5) -> String {
+    guard count > limit + 1 else {
+      let head = dropLast().joined(separator: ", ")
+      return head.isEmpty ? last ?? "" : "\(head) and \(suffix(1).joined())"
+    }
+    return "\(prefix(limit).joined(separator: ", ")) and \(count - limit) more"
+  }
+
+  /// The node names for use within a sentence, or only their number if there are many.
+  package var nodeSummary: String { count <= 6 ? formattedList() : "\(count) nodes" }
+
+  /// The node names for use at the start of a sentence, for example `worker-1, worker-2, worker-3`.
+  package var commaSeparatedNodes: String {
+    count <= 6 ? joined(separator: ", ") : "\(count) nodes"
+  }
+}
+
+extension Duration {
+  /// The duration in its largest unit only, as in kubectl's AGE column: `42s`, `4m`, `5h`, `3d`.
+  package var ageText: String {
+    let seconds = Swift.max(0, components.seconds)
+    return switch seconds {
+    case ..<60: "\(seconds)s"
+    case ..<3600: "\(seconds / 60)m"
+    case ..<172_800: "\(seconds / 3600)h"
+    default: "\(seconds / 86_400)d"
+    }
+  }
+
+  /// A duration with a suitable unit: `0.2 ms`.
+  package var latencyText: String {
+    let microseconds = components.seconds * 1_000_000 + components.attoseconds / 1_000_000_000_000
+    let tenths = (microseconds + 50) / 100
+    return "\(tenths / 10).\(tenths % 10) ms"
+  }
+}
+
+extension Int {
+  /// `1 node`, `3 nodes`.
+  package func counted(_ noun: String, _ plural: String? = nil) -> String {
+    self == 1 ? "1 \(noun)" : "\(self) \(plural ?? noun + "s")"
+  }
+}

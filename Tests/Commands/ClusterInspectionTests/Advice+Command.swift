@@ -1,0 +1,11 @@
+import ClusterInspection
+
+extension Advice {
+  /// The command of a fix or of a next step.
+  var command: String? {
+    switch self {
+    case .fix(let command, _): command
+    case .nextStep(_, let command): command
+    }
+  }
+}
