@@ -24,7 +24,7 @@ let benchmarks = { @Sendable () -> Void in
       benchmark.measurement(.operationsPerSecond, Int(Double(2 * count) / (time / .seconds(1))))
     }
   } setup: {
-    Filled(pools: 1_000, prefixLength: 18, services: 100_000)
+    FilledAllocator(pools: 1_000, prefixLength: 18, services: 100_000)
   }
 
   // A different address is free in each iteration. The slowest iterations are slow only because the kernel interrupts
@@ -42,12 +42,12 @@ let benchmarks = { @Sendable () -> Void in
       benchmark.measurement(.nanoseconds("slowest"), times[times.count - 1])
     }
   } setup: {
-    Filled(pools: 1, prefixLength: 8, services: 1 << 24)
+    FilledAllocator(pools: 1, prefixLength: 8, services: 1 << 24)
   }
 }
 
 /// An allocator with equally sized pools in 10.0.0.0/8, and Services that are assigned to the pools round-robin.
-final class Filled: Sendable {
+final class FilledAllocator: Sendable {
   private let allocator: Mutex<Allocator>
   private let services: Int
   /// The requests of Services that have no address yet.

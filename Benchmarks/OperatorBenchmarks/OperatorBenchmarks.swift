@@ -19,7 +19,7 @@ let benchmarks = { @Sendable () -> Void in
   ) { benchmark, load in
     for _ in benchmark.scaledIterations {
       let sample = try await load.reconcile()
-      benchmark.measurement(.reconcile, Int(sample.took / .microseconds(1)))
+      benchmark.measurement(.reconcile, Int(sample.duration / .microseconds(1)))
       benchmark.measurement(.writes, sample.writes)
     }
   } setup: {

@@ -19,11 +19,11 @@ final class OperatorLoad: Sendable {
   private let server: Task<Void, any Error>
   private let reconciles: ReconcileCounter
   private let writes: WriteCounter
-  /// Owned here, cancelled by ``stop()``.
-  private let running: Task<Void, any Error>
+  /// Runs the operator until ``stop()`` cancels the task.
+  private let operatorTask: Task<Void, any Error>
 
   struct Sample: Sendable {
-    var took: Duration
+    var duration: Duration
     var writes: Int
   }
 
@@ -48,14 +48,14 @@ final class OperatorLoad: Sendable {
       metrics: reconciles, logger: Logger(label: "operator") { _ in SwiftLogNoOpLogHandler() })
     self.writes = writes
     self.reconciles = reconciles
-    running = Task { try await service.run() }
+    operatorTask = Task { try await service.run() }
   }
 
   static func start(pools: Int) async throws -> OperatorLoad {
     let (clusters, started) = AsyncThrowingStream.makeStream(of: TestCluster.self)
     let server = Task {
       do {
-        try await withTestCluster(completesImmediately: true) { cluster in
+        try await withTestCluster(isExclusive: true) { cluster in
           started.yield(cluster)
           try await Task.sleep(for: .seconds(1_000_000))
         }
@@ -77,8 +77,8 @@ final class OperatorLoad: Sendable {
       defer { load = nil }
       return load
     }
-    load?.running.cancel()
-    _ = await load?.running.result
+    load?.operatorTask.cancel()
+    _ = await load?.operatorTask.result
     load?.server.cancel()
     _ = await load?.server.result
   }
@@ -119,14 +119,14 @@ final class OperatorLoad: Sendable {
     let begin = ContinuousClock.now
     try await touch()
     let end = await reconciles.wait(beyond: seen)
-    return Sample(took: end - begin, writes: writes.count - before)
+    return Sample(duration: end - begin, writes: writes.count - before)
   }
 
   /// Deletes the speakers' DaemonSet.
   ///
   /// - Returns: The time until it was recreated.
   func repair() async throws -> Duration {
-    guard let old = try await speaker() else { throw MissingBinariesError() }
+    guard let old = try await speaker() else { throw MissingDaemonSetError() }
     let changes = try await client.watch(
       DaemonSet.resource, namespace: Self.namespace,
       options: WatchOptions(resourceVersion: old.metadata.resourceVersion))
@@ -139,12 +139,12 @@ final class OperatorLoad: Sendable {
         return ContinuousClock.now - begin
       }
     }
-    throw MissingBinariesError()
+    throw MissingDaemonSetError()
   }
 
   private func speaker() async throws -> DaemonSet? {
     try await client.find(DaemonSet.self, ComponentName.speaker, namespace: Self.namespace)
   }
 
-  struct MissingBinariesError: Error {}
+  struct MissingDaemonSetError: Error {}
 }

@@ -47,25 +47,25 @@ final class ReconcileCounter: MetricsFactory {
   }
 
   func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {
-    let isWaitingForOwner =
+    let isInstallationReconcile =
       label == "metallb_operator_reconciles_total"
       && dimensions.contains { $0 == ("what", "installation") }
-    guard isWaitingForOwner else {
-      return Self.nowhere.makeCounter(label: label, dimensions: dimensions)
+    guard isInstallationReconcile else {
+      return Self.noOpMetrics.makeCounter(label: label, dimensions: dimensions)
     }
     return Handler(increase: { [self] in increment() })
   }
 
-  private static let nowhere = NOOPMetricsHandler.instance
+  private static let noOpMetrics = NOOPMetricsHandler.instance
 
   func makeRecorder(
     label: String, dimensions: [(String, String)], aggregate: Bool
   ) -> any RecorderHandler {
-    Self.nowhere.makeRecorder(label: label, dimensions: dimensions, aggregate: aggregate)
+    Self.noOpMetrics.makeRecorder(label: label, dimensions: dimensions, aggregate: aggregate)
   }
 
   func makeTimer(label: String, dimensions: [(String, String)]) -> any TimerHandler {
-    Self.nowhere.makeTimer(label: label, dimensions: dimensions)
+    Self.noOpMetrics.makeTimer(label: label, dimensions: dimensions)
   }
 
   func destroyCounter(_ handler: any CounterHandler) {}

@@ -13,7 +13,7 @@ struct BenchmarkRouter: Sendable {
   /// The root of the router's files, or `/` for the installed release.
   let root: String
 
-  /// Reads `bird` or `bird=/directory`.
+  /// Parses `bird` or `bird=/directory`.
   init?(_ text: String) {
     let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
     guard let daemon = Daemon(rawValue: parts.first ?? "") else { return nil }
@@ -21,7 +21,7 @@ struct BenchmarkRouter: Sendable {
     root = parts.count > 1 ? parts[1] : "/"
   }
 
-  /// Name and number, such as `BIRD 2.0.12`.
+  /// Returns the name and version, such as `BIRD 2.0.12`.
   func version() async throws -> String {
     let (title, command) =
       switch daemon {

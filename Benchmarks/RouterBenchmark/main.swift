@@ -1,7 +1,7 @@
 import Foundation
 import NamespaceTesting
 
-// routers-benchmark [ROUTER[=FOLDER]…]
+// routers-benchmark [ROUTER[=DIRECTORY]…]
 //
 // Measures the outage when a node that announces a Service restarts its speaker, dies, loses power for five seconds, or
 // is removed. Each router is frr, bird or gobgp, either as installed or from a directory that contains another unpacked

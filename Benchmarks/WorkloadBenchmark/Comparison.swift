@@ -2,12 +2,12 @@ import Glibc
 
 /// Prints a Markdown table that compares our results with those of other implementations. Lower is better in every row.
 struct Comparison<Measurements> {
-  /// The runs of each program, ours first.
+  /// The runs of each implementation, ours first.
   private let runs: [[Measurements]]
 
-  /// Measures the programs alternately, `rounds` times, and prints the table header.
+  /// Measures the implementations alternately, `rounds` times, and prints the table header.
   ///
-  /// - Parameter implementations: The programs to measure, with ours first.
+  /// - Parameter implementations: The implementations to measure, with ours first.
   init<Executable: CustomStringConvertible>(
     _ title: String, of implementations: [Executable], rounds: Int = 1,
     _ measure: (Executable) async throws -> Measurements
@@ -25,7 +25,7 @@ struct Comparison<Measurements> {
     Self.line(Array(repeating: "---", count: implementations.count + 1))
   }
 
-  /// Prints each program's median, and the ratio of each other program's median to ours.
+  /// Prints each implementation's median, and the ratio of each other implementation's median to ours.
   ///
   /// - Parameter value: Returns the measurement, or nil for a run that did not get that far.
   func row(_ name: String, _ unit: String, _ value: (Measurements) -> Double?) {
@@ -46,7 +46,7 @@ struct Comparison<Measurements> {
     row("Resident memory", "MB") { Double(measurements($0).resident) / megabyte }
   }
 
-  /// At least two significant digits.
+  /// Formats a value with at least two significant digits.
   private static func text(_ value: Double) -> String {
     guard value < 10 else { return "\(Int(value.rounded()))" }
     let scale = value < 0.1 ? 1000.0 : value < 2 ? 100 : 10

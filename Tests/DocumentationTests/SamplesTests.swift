@@ -6,21 +6,22 @@ import KubernetesYAML
 import MetalLBAPI
 import Testing
 
-/// `samples/` is what people start from: every object is taken by an API server without a warning, and
-/// our types read all of it.
+/// Checks that an API server accepts every object in `samples/`, and that the Swift types decode all of its fields.
 @Suite struct SamplesTests {
   static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../samples").standardizedFileURL
 
-  /// All but Helm values, which are no objects.
+  /// Returns the paths of the manifests. Helm values are not included.
   static func files() throws -> [String] {
-    try ["", "legacy/"].flatMap { place in
-      try FileManager.default.contentsOfDirectory(atPath: directory.appending(path: place).path)
-        .filter { $0.hasSuffix(".yaml") }.map { place + $0 }
+    try ["", "legacy/"].flatMap { subdirectory in
+      try FileManager.default.contentsOfDirectory(
+        atPath: directory.appending(path: subdirectory).path
+      )
+      .filter { $0.hasSuffix(".yaml") }.map { subdirectory + $0 }
     }.sorted()
   }
 
-  /// The kinds of the samples; the second version of AddressPool reads like the first.
+  /// The type for each kind. Both versions of AddressPool use the same type.
   static let kinds: [String: any KubernetesResource.Type] = [
     "MetalLB": MetalLB.self, "AddressPool": AddressPool.self, "IPAddressPool": IPAddressPool.self,
     "L2Advertisement": L2Advertisement.self, "Service": KubernetesAPI.Service.self,
@@ -30,19 +31,19 @@ import Testing
   ]
 
   @Test(arguments: try files())
-  func `A sample is valid, and its type reads all of it`(file: String) async throws {
+  func `A sample is valid, and its type decodes all of its fields`(file: String) async throws {
     let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
     let documents = try JSONValue.documents(yaml: text)
     #expect(!documents.isEmpty)
-    // Its conversion would need the webhook server. The versions differ in fields that no sample has.
-    let converts = file == "legacy/bgppeer-v1beta1.yaml"
-    if converts, !TestCluster.supportsExclusiveAccess {
-      try Test.cancel("the cluster is shared with others")
+    // Conversion would need the webhook server. The versions differ only in fields that no sample uses.
+    let needsConversion = file == "legacy/bgppeer-v1beta1.yaml"
+    if needsConversion, !TestCluster.supportsExclusiveAccess {
+      try Test.cancel("the cluster is shared with other tests")
     }
-    try await withTestCluster(isExclusive: converts) { cluster in
+    try await withTestCluster(isExclusive: needsConversion) { cluster in
       for definition in CustomResourceDefinitions.yaml {
         var document = try JSONValue(yaml: definition.text)
-        if converts { document[path: ["spec", "conversion"]] = nil }
+        if needsConversion { document[path: ["spec", "conversion"]] = nil }
         try await cluster.installCRDs(yaml: document.yamlText())
       }
       for var document in documents {
