@@ -25,22 +25,22 @@ let settings: [SwiftSetting] = [
 /// An executable target.
 ///
 /// - Parameter targets: The targets of the parent package that it depends on.
-func program(
-  _ name: String, folder: String, _ targets: [String], _ products: [Target.Dependency] = [],
+func executable(
+  _ name: String, directory: String, _ targets: [String], _ products: [Target.Dependency] = [],
   plugins: [Target.PluginUsage] = []
 ) -> Target {
   .executableTarget(
     name: name,
     dependencies: targets.map { .product(name: $0, package: "metallb") } + products,
-    path: folder, packageAccess: false, swiftSettings: settings, plugins: plugins)
+    path: directory, packageAccess: false, swiftSettings: settings, plugins: plugins)
 }
 
 /// A target of benchmarks that use the `benchmark` package.
 func benchmarks(
   _ name: String, _ targets: [String], _ products: [Target.Dependency] = []
 ) -> Target {
-  program(
-    name, folder: name, targets, products + [.product(name: "Benchmark", package: "benchmark")],
+  executable(
+    name, directory: name, targets, products + [.product(name: "Benchmark", package: "benchmark")],
     plugins: [.plugin(name: "BenchmarkPlugin", package: "benchmark")])
 }
 
@@ -71,44 +71,44 @@ let package = Package(
         "KubernetesTesting", "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "MetalLBAPI",
         "LegacyConfiguration", "ClusterConfiguration", "OperatorRendering", "MetalLBOperator",
       ], [coreMetrics, logging]),
-    program(
-      "arp-benchmark", folder: "ARPBenchmark",
+    executable(
+      "arp-benchmark", directory: "ARPBenchmark",
       [
         "NetworkAddresses", "Layer2", "LinuxNetwork", "Layer2Transport", "BGP", "BGPTransport",
         "PrometheusMetrics", "NamespaceTesting",
       ], [coreMetrics, logging]),
-    program(
-      "bfd-benchmark", folder: "BFDBenchmark",
+    executable(
+      "bfd-benchmark", directory: "BFDBenchmark",
       ["NetworkAddresses", "BFD", "LinuxNetwork", "BFDTransport", "NamespaceTesting"],
       [coreMetrics, logging]),
-    program(
-      "host-rules-benchmark", folder: "HostRulesBenchmark",
+    executable(
+      "host-rules-benchmark", directory: "HostRulesBenchmark",
       [
         "NetworkAddresses", "KubernetesAPI", "HostRules", "LinuxNetwork", "MetalLBSpeaker",
         "NamespaceTesting",
       ]),
-    program(
-      "routers-benchmark", folder: "RouterBenchmark",
+    executable(
+      "routers-benchmark", directory: "RouterBenchmark",
       [
         "NetworkAddresses", "BFD", "LinuxNetwork", "BFDTransport", "BGP", "BGPTransport",
         "NamespaceTesting", "NetworkLab",
       ], [coreMetrics, logging, subprocess]),
-    program(
-      "workload-benchmark", folder: "WorkloadBenchmark",
+    executable(
+      "workload-benchmark", directory: "WorkloadBenchmark",
       [
         "NetworkAddresses", "LinuxNetwork", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
         "KubernetesClient", "KubernetesTesting", "BGPMessages", "BGP", "BGPTransport", "FRRControl",
         "FRRTesting",
         "NamespaceTesting",
       ], [coreMetrics, logging, serviceLifecycle, unixSignals, subprocess]),
-    program(
-      "election-benchmark", folder: "ElectionBenchmark",
+    executable(
+      "election-benchmark", directory: "ElectionBenchmark",
       [
         "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "Layer2",
         "Announcement",
       ]),
-    program(
-      "configuration-benchmark", folder: "ConfigurationBenchmark",
+    executable(
+      "configuration-benchmark", directory: "ConfigurationBenchmark",
       ["KubernetesAPI", "MetalLBAPI", "ClusterConfiguration"]),
   ]
 )

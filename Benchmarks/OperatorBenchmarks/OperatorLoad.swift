@@ -16,7 +16,7 @@ final class OperatorLoad: Sendable {
 
   private let client: APIClient
   /// Keeps the API server running until the task is canceled.
-  private let server: Task<Void, any Error>
+  private let server: Task<Void, Never>
   private let reconciles: ReconcileCounter
   private let writes: WriteCounter
   /// Runs the operator until ``stop()`` cancels the task.
@@ -34,7 +34,7 @@ final class OperatorLoad: Sendable {
     func increment() { value.add(1, ordering: .sequentiallyConsistent) }
   }
 
-  private init(server: Task<Void, any Error>, cluster: TestCluster) throws {
+  private init(server: Task<Void, Never>, cluster: TestCluster) throws {
     self.server = server
     client = APIClient(configuration: cluster.configuration, userAgent: "benchmark")
     let (writes, reconciles) = (WriteCounter(), ReconcileCounter())
