@@ -1,3 +1,4 @@
+import Timekeeping
 import Announcement
 import ConfigurationWatch
 import ControllerRuntime
@@ -28,6 +29,8 @@ actor NodeStateReconciler: Reconciler {
     case kubeProxyHealth
     /// Polls kube-proxy while new addresses are waiting for its rules.
     case kubeProxyRules
+    /// Publishes through gossip whether this speaker has started recently.
+    case tenure
   }
 
   /// The maximum number of node addresses that the CRD accepts.
@@ -47,6 +50,7 @@ actor NodeStateReconciler: Reconciler {
   private nonisolated let stateWriter: ConfigurationStateWriter
   private let queries: QueryResponder
   private let recorder: EventRecorder
+  private let time: TimeSource
   private let logger: Logger
   /// The kube-proxy failures for which some speaker has already emitted an event, keyed by node name.
   private var knownFailures: [String: KubeProxyFailure] = [:]
@@ -67,11 +71,13 @@ actor NodeStateReconciler: Reconciler {
     self.kubeProxy = kubeProxy
     self.stateWriter = stateWriter
     self.recorder = recorder
+    time = manager.time
     logger = manager.logger
     queries = QueryResponder(
       options: options, client: client, view: view, tracker: tracker, hostRules: hostRules,
-      time: manager.time,
-      logger: manager.logger)
+      time: manager.time, logger: manager.logger)
+    gossip.updateMetadata { $0.tenure = .starting }
+    queue.add(.tenure)
   }
 
   nonisolated var watches: [Watch<Key>] {
@@ -105,6 +111,10 @@ actor NodeStateReconciler: Reconciler {
           metadata: [LogKey.service: "\(service)"])
         tracker.enqueue(service)
       }
+    case .tenure:
+      let (tenure, now) = (view.tenure, time.now)
+      gossip.updateMetadata { $0.tenure = tenure.tenure(now: now) }
+      if let delay = tenure.timeUntilChange(now: now) { return .requeue(after: delay) }
     }
     return .done
   }
@@ -112,7 +122,7 @@ actor NodeStateReconciler: Reconciler {
   /// Waits for only those informers that the key needs.
   private func waitForCaches(of key: Key) async throws {
     switch key {
-    case .kubeProxyRules: break
+    case .kubeProxyRules, .tenure: break
     case .kubeProxyHealth, .kubeProxyFailures:
       try await cancelWhenGracefulShutdown { [informers] in try await informers.waitForSync() }
     case .configurationStatus, .deadNodes, .nodeAddresses, .query:

@@ -1,3 +1,4 @@
+import ErrorText
 import Announcement
 import ControllerRuntime
 import DequeModule
@@ -54,41 +55,70 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case checkLater
   }
 
+  /// A queue of subjects that has its own workers.
+  enum Lane: Hashable, Sendable {
+    case immediate
+    /// Pauses while announcements change.
+    case backlog
+  }
+
   /// The keys of this writer in the queue of ``StatusReconciler``.
   enum Work: Hashable, Sendable {
-    /// Waits for the cache, and then queues the subjects that were scheduled in the meantime.
+    /// Waits for the cache, and then starts writing.
     case start
-    case subject(Object.Subject)
-    /// Writes the oldest subject in the backlog. The number of these keys limits the backlog's concurrency.
-    case backlog(worker: Int)
+    /// Schedules a subject once its delay has passed.
+    case due(Object.Subject)
+    /// Writes the oldest subject in a lane. The number of these keys limits the lane's concurrency.
+    case write(Lane, worker: Int)
+  }
+
+  /// A first-in, first-out queue without duplicates.
+  private struct SubjectQueue {
+    private(set) var subjects = Deque<Object.Subject>()
+    private var members: Set<Object.Subject> = []
+
+    mutating func append(_ subject: Object.Subject) {
+      if members.insert(subject).inserted { subjects.append(subject) }
+    }
+
+    mutating func popFirst() -> Object.Subject? {
+      guard let subject = subjects.popFirst() else { return nil }
+      members.remove(subject)
+      // Release the storage for thousands of subjects.
+      if subjects.isEmpty { self = SubjectQueue() }
+      return subject
+    }
   }
 
   private struct State {
     var source: (any NodeStatusSource<Object>)?
-    /// The subjects that were scheduled before writing started, or nil once it has started.
-    var deferredSubjects: Set<Object.Subject>? = []
-    /// True from when the queue exceeds the backlog threshold until it may contain only backlog keys.
-    var isDiverting = false
-    var backlog = Deque<Object.Subject>()
-    /// The elements of `backlog`.
-    var backlogged: Set<Object.Subject> = []
-    /// The subjects that are being written. A subject can be in the queue and in the backlog at the same time.
-    var activeSubjects: Set<Object.Subject> = []
+    var isStarted = false
+    var immediate = SubjectQueue()
+    var backlog = SubjectQueue()
+    /// The subjects that are being written, and whether each must be written again afterward.
+    var activeSubjects: [Object.Subject: Bool] = [:]
+    /// The number of consecutive failures of each subject.
+    var failures: [Object.Subject: Int] = [:]
     /// The writes that the informer has not delivered yet.
     var pending = PendingWrites<NamespacedName, Object>()
     /// Whether the API server has denied access to this kind of object.
     var isForbidden = false
 
-    mutating func addToBacklog(_ subject: Object.Subject) {
-      if backlogged.insert(subject).inserted { backlog.append(subject) }
+    /// Moves all subjects to the backlog if too many are waiting, and returns whether it did.
+    mutating func divertToBacklog() -> Bool {
+      guard immediate.subjects.count > AnnouncementBurst.backlogThreshold else { return false }
+      while let subject = immediate.popFirst() { backlog.append(subject) }
+      return true
     }
 
-    mutating func takeFromBacklog() -> Object.Subject? {
-      guard let subject = backlog.popFirst() else { return nil }
-      backlogged.remove(subject)
-      // Release the storage for thousands of subjects.
-      if backlog.isEmpty { (backlog, backlogged) = ([], []) }
-      return subject
+    /// Removes the oldest subject that no other worker is writing from a lane, and marks it as active.
+    mutating func beginWrite(in lane: Lane) -> Object.Subject? {
+      while let subject = lane == .immediate ? immediate.popFirst() : backlog.popFirst() {
+        let isActive = activeSubjects[subject] != nil
+        activeSubjects[subject] = isActive
+        if !isActive { return subject }
+      }
+      return nil
     }
   }
 
@@ -99,8 +129,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private static var recreationDelay: Duration { .seconds(5) }
   /// The interval for rechecking an object that may have to be deleted later.
   private static var recheckInterval: Duration { .seconds(30) }
-  /// The delay for a subject that another worker is writing.
-  private static var busyDelay: Duration { .milliseconds(20) }
+  /// The delays between the attempts for a subject that keeps failing.
+  private static var backoff: Backoff {
+    Backoff(initial: .milliseconds(5), cap: .seconds(120), jitter: 0)
+  }
   /// The interval at which a paused backlog checks whether it may continue.
   private static var pollInterval: Duration { .milliseconds(100) }
 
@@ -113,7 +145,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     self.reconciler = reconciler
     cache.informer.skipOwnWrites(
       lastWrite: { [self] name in state.withLock { $0.pending.lastWrite(of: name) } },
-      hasBacklog: { [self] in !state.withLock(\.backlog.isEmpty) })
+      hasBacklog: { [self] in !state.withLock(\.backlog.subjects.isEmpty) })
     cache.informer.onChange { [self] change in
       let written = state.withLock { state in
         defer { state.pending.observe(change.key, change.new) }
@@ -139,13 +171,19 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   /// Schedules a subject whose status may have changed.
   func schedule(_ subject: Object.Subject, after delay: Duration = .zero) {
-    if delay <= .zero, deferIfNotStarted(subject) { return }
-    reconciler.queue.add(key(.subject(subject)), after: delay)
+    guard delay <= .zero else { return reconciler.queue.add(key(.due(subject)), after: delay) }
+    // Workers continue until their lane is empty, so only the first subject has to wake them.
+    let needsWorkers = state.withLock { state in
+      defer { state.immediate.append(subject) }
+      return state.isStarted && state.immediate.subjects.isEmpty
+    }
+    if needsWorkers { wakeWorkers(of: .immediate) }
   }
 
-  /// Holds a subject back if writing has not started, and returns whether it did.
-  private func deferIfNotStarted(_ subject: Object.Subject) -> Bool {
-    state.withLock { $0.deferredSubjects?.insert(subject) != nil }
+  private func wakeWorkers(of lane: Lane) {
+    for worker in 0..<StatusReconciler.workersPerLane {
+      reconciler.queue.add(key(.write(lane, worker: worker)))
+    }
   }
 
   private func key(_ work: Work) -> StatusReconciler.Key {
@@ -156,64 +194,50 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     switch work {
     case .start:
       try await cancelWhenGracefulShutdown { try await self.cache.informer.waitForSync() }
-      let held = state.withLock { exchange(&$0.deferredSubjects, with: nil) } ?? []
-      if held.count > AnnouncementBurst.backlogThreshold {
-        addToBacklog(Array(held))
-      } else {
-        for subject in held { schedule(subject) }
+      state.withLock { $0.isStarted = true }
+      wakeWorkers(of: .immediate)
+    case .due(let subject): schedule(subject)
+    case .write(let lane, _):
+      if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(of: .backlog) }
+      while lane == .backlog, reconciler.tracker.pausesBacklogs {
+        try await reconciler.time.sleep(for: Self.pollInterval)
       }
-      return .done
-    case .subject(let subject):
-      if deferIfNotStarted(subject) { return .done }
-      let queued = reconciler.queue.count
-      let isDiverting = state.withLock { state in
-        let limit =
-          state.isDiverting
-          ? StatusReconciler.allBacklogWorkers : AnnouncementBurst.backlogThreshold
-        state.isDiverting = queued > limit
-        return state.isDiverting
-      }
-      guard isDiverting else { return try await reconcileExclusively(subject) }
-      addToBacklog([subject])
-      return .done
-    case .backlog:
-      return try await writeFromBacklog()
-    }
-  }
-
-  private func addToBacklog(_ subjects: [Object.Subject]) {
-    state.withLock { state in
-      for subject in subjects { state.addToBacklog(subject) }
-    }
-    for worker in 0..<StatusReconciler.backlogWorkers {
-      reconciler.queue.add(key(.backlog(worker: worker)))
-    }
-  }
-
-  private func writeFromBacklog() async throws -> ReconcileResult {
-    while reconciler.tracker.pausesBacklogs {
-      try await reconciler.time.sleep(for: Self.pollInterval)
-    }
-    guard let subject = state.withLock({ $0.takeFromBacklog() }) else { return .done }
-    do {
-      if case .requeue(let delay) = try await reconcileExclusively(subject) {
-        schedule(subject, after: delay)
-      }
+      guard let source = state.withLock({ $0.source }),
+        let subject = state.withLock({ $0.beginWrite(in: lane) })
+      else { return .done }
+      try await process(subject, source: source)
       return .requeue(after: .zero)
-    } catch {
-      // Retry the subject with its own backoff, so that it cannot hold up the backlog if it keeps failing.
-      schedule(subject)
-      throw error
     }
+    return .done
   }
 
-  private func reconcileExclusively(_ subject: Object.Subject) async throws -> ReconcileResult {
-    guard let source = state.withLock({ $0.source }) else { return .done }
-    guard state.withLock({ $0.activeSubjects.insert(subject).inserted }) else {
-      return .requeue(after: Self.busyDelay)
+  /// Reconciles an active subject. A failure is retried with the subject's own backoff, so that it does not hold up the
+  /// lane. Throws `CancellationError`.
+  private func process(_ subject: Object.Subject, source: any NodeStatusSource<Object>) async throws
+  {
+    defer {
+      let isOutdated = state.withLock { $0.activeSubjects.removeValue(forKey: subject) }
+      if isOutdated == true { schedule(subject) }
     }
-    defer { state.withLock { _ = $0.activeSubjects.remove(subject) } }
-    return try await reconcile(subject, source: source)
+    do {
+      let result = try await reconcile(subject, source: source)
+      state.withLock { $0.failures[subject] = nil }
+      if case .requeue(let delay) = result { schedule(subject, after: delay) }
+    } catch let error where !(error is CancellationError) {
+      let failures = state.withLock { state in
+        state.failures[subject, default: 0] += 1
+        return state.failures[subject, default: 0]
+      }
+      var generator = SystemRandomNumberGenerator()
+      let delay = Self.backoff.delay(afterFailures: failures, using: &generator)
+      reconciler.logger.warning(
+        "reconcile failed",
+        metadata: [
+          "controller": "status", "key": "\(subject)", LogKey.error: "\(error.plainText)",
+          "retryIn": "\(delay)",
+        ])
+      schedule(subject, after: delay)
+    }
   }
 
   // MARK: Writing

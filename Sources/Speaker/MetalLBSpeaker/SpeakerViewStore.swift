@@ -18,17 +18,19 @@ final class SpeakerViewStore: Sendable {
     var view: SpeakerView?
     var kernelAddresses: KernelAddresses?
     var missingSpeakers = MissingSpeakerTracker()
+    var tenure: TenureTracker
   }
 
   let queue: WorkQueue<ClusterViewReconciler.Key>
   private let nodeStateQueue: WorkQueue<NodeStateReconciler.Key>
   private let time: TimeSource
-  private let state = Mutex(State())
+  private let state: Mutex<State>
 
   init(manager: Manager, nodeStateQueue: WorkQueue<NodeStateReconciler.Key>) {
     queue = manager.makeQueue()
     self.nodeStateQueue = nodeStateQueue
     time = manager.time
+    state = Mutex(State(tenure: TenureTracker(now: time.now)))
   }
 
   /// The latest view, or nil until the configuration and the members are known.
@@ -37,7 +39,17 @@ final class SpeakerViewStore: Sendable {
   /// The addresses of this node's kernel, or nil until they have been read.
   var kernelAddresses: KernelAddresses? { state.withLock(\.kernelAddresses) }
 
-  func publish(_ view: SpeakerView) { state.withLock { $0.view = view } }
+  /// Tracks how long this speaker has been a member.
+  var tenure: TenureTracker { state.withLock(\.tenure) }
+
+  func publish(_ view: SpeakerView) {
+    let now = time.now
+    state.withLock { state in
+      state.view = view
+      state.tenure.update(hasPeers: view.hasOtherMembers, now: now)
+    }
+    nodeStateQueue.add(.tenure)
+  }
 
   /// Records the addresses of this node's kernel after a change of its interfaces.
   func update(_ kernel: KernelAddresses) {

@@ -19,15 +19,14 @@ struct StatusReconciler: Reconciler {
     func hash(into hasher: inout Hasher) { work.hash(into: &hasher) }
   }
 
-  /// The number of workers that the backlog of one kind may occupy.
-  static let backlogWorkers = 4
-  /// The number of workers that the backlogs of all three kinds may occupy.
-  static let allBacklogWorkers = 3 * backlogWorkers
+  /// The number of concurrent writes in each lane of a writer.
+  static let workersPerLane = 4
 
   let queue: WorkQueue<Key>
-  /// Four workers remain for new changes even if every kind has a backlog.
+  /// One worker for every write key of three kinds with two lanes each, and one for the timers, which do not block. Slow
+  /// writes of one kind therefore never delay another kind.
   let concurrency = ReconcileConcurrency(
-    workers: allBacklogWorkers + 4, executor: EventLoopTaskExecutor.shared)
+    workers: 3 * 2 * workersPerLane + 1, executor: EventLoopTaskExecutor.shared)
   let client: APIClient
   /// The Pod that owns this node's status objects.
   let pod: CurrentPod

@@ -1,3 +1,4 @@
+import ConfigurationWatch
 import Announcement
 import ControllerRuntime
 import KubernetesAPI
@@ -14,6 +15,7 @@ import Timekeeping
 @Suite struct Layer2ReconcilerTests {
   private let clock = ManualClock()
   private let reconciler: Layer2Reconciler
+  private let nodeState: NodeStateReconciler
 
   init() throws {
     let (time, logger) = (TimeSource(clock: clock), Logger(label: "speaker"))
@@ -25,23 +27,32 @@ import Timekeeping
       options: options, client: client, metrics: registry,
       backends: SpeakerBackends(layer2: FakeLayer2Daemon()), time: time, logger: logger)
     let informers = SpeakerInformers(client: client, options: options, time: time, logger: logger)
-    let view = SpeakerViewStore(manager: manager, nodeStateQueue: manager.makeQueue())
+    let nodeStateQueue: WorkQueue<NodeStateReconciler.Key> = manager.makeQueue()
+    let view = SpeakerViewStore(manager: manager, nodeStateQueue: nodeStateQueue)
     let kubeProxy = KubeProxyProber(
       node: options.nodeName, queue: manager.makeQueue(), informers: informers, time: time,
       fetchSyncStatus: { nil }, runProbe: { _ in .notSent })
     let tracker = AnnouncementTracker(
       informers: informers, view: view, kubeProxy: kubeProxy, metrics: speaker.metrics, time: time)
+    let gossip = try SpeakerGossip(
+      options: options, informers: informers, metrics: registry, time: time, logger: logger)
+    let recorder = EventRecorder(
+      client: client, component: "speaker", host: options.nodeName, time: time, logger: logger)
     reconciler = speaker.layer2Reconciler(
-      manager: manager, informers: informers,
-      gossip: try SpeakerGossip(
-        options: options, informers: informers, metrics: registry, time: time, logger: logger),
-      view: view, tracker: tracker,
+      manager: manager, informers: informers, gossip: gossip, view: view, tracker: tracker,
       statuses: StatusReconciler(
         queue: manager.makeQueue(), client: client,
         pod: CurrentPod("speaker", namespace: options.namespace, client: client), tracker: tracker,
         time: time, logger: logger),
-      recorder: EventRecorder(
-        client: client, component: "speaker", host: options.nodeName, time: time, logger: logger))
+      recorder: recorder)
+    nodeState = NodeStateReconciler(
+      manager: manager, queue: nodeStateQueue, options: options, client: client,
+      informers: informers, gossip: gossip, view: view, tracker: tracker, kubeProxy: kubeProxy,
+      hostRules: nil,
+      stateWriter: ConfigurationStateWriter(
+        .speaker(node: options.nodeName), namespace: options.namespace,
+        states: informers.states.store, client: client, time: time, logger: logger, owner: { nil }),
+      recorder: recorder)
   }
 
   private var offersGracefulRestart: Bool {
@@ -63,15 +74,27 @@ import Timekeeping
     #expect(offersGracefulRestart)
   }
 
-  @Test func `A repeating timer runs ahead of a backlog of Services`() async {
+  @Test func `A timer runs ahead of a backlog of Services`() async {
     let enqueue = { (name: String) in
       reconciler.queue.add(.service(NamespacedName(namespace: "default", name: name)))
     }
     enqueue("first")
-    #expect(reconciler.reconcile(.publishTenure) == .done)
-    clock.advance(by: TenureTracker.startupPeriod)
+    reconciler.pauseGracefulRestart()
+    clock.advance(by: .seconds(600))
     // Adding a key also queues the timers that are due.
     enqueue("second")
-    #expect(await reconciler.queue.next() == .publishTenure)
+    #expect(await reconciler.queue.next() == .resumeGracefulRestart)
+  }
+
+  @Test func `The tenure advances although no cache has synced`() async throws {
+    var tenure: SpeakerMetadata.Tenure?
+    reconciler.gossip.updateMetadata { tenure = $0.tenure }
+    #expect(tenure == .starting)
+    #expect(await nodeState.queue.next() == .tenure)
+    #expect(try await nodeState.reconcile(.tenure) == .requeue(after: TenureTracker.startupPeriod))
+    clock.advance(by: TenureTracker.startupPeriod)
+    _ = try await nodeState.reconcile(.tenure)
+    reconciler.gossip.updateMetadata { tenure = $0.tenure }
+    #expect(tenure == .new)
   }
 }

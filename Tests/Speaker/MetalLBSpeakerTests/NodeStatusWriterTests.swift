@@ -1,3 +1,5 @@
+import Synchronization
+import ManualTime
 import Announcement
 import KubernetesAPI
 import KubernetesClient
@@ -15,23 +17,34 @@ import Timekeeping
 @Suite(.timeLimit(.minutes(3))) struct NodeStatusWriterTests {
   private typealias Writer = NodeStatusWriter<ServiceL2Status>
 
-  /// Wants an object for only one subject, and fails to create it.
-  private struct FailingSource: NodeStatusSource {
-    typealias Object = ServiceL2Status
+  /// Records the subjects in the order in which they are reconciled, and fails to create the object for one of them.
+  private final class RecordingSource<Object: NodeStatusObject>: NodeStatusSource {
     struct Failure: Error {}
 
-    let subject: NamespacedName
+    let subjects = Mutex<[Object.Subject]>([])
+    private let failing: (subject: Object.Subject, status: Object.Status)?
 
-    func desiredStatus(of subject: NamespacedName) -> NodeStatusWriter<Object>.DesiredStatus {
-      guard subject == self.subject else { return .absent }
-      return .present(ServiceL2Status.makeStandbyStatus(for: subject, node: "node1", terms: [:]))
+    init(failing: (subject: Object.Subject, status: Object.Status)? = nil) {
+      self.failing = failing
+    }
+
+    func desiredStatus(of subject: Object.Subject) -> NodeStatusWriter<Object>.DesiredStatus {
+      subjects.withLock { $0.append(subject) }
+      guard let failing, failing.subject == subject else { return .absent }
+      return .present(failing.status)
     }
 
     func mayCreate() async throws -> Bool { throw Failure() }
   }
 
+  private let clock = ManualClock()
+  /// Enough subjects to form a backlog.
+  private let others = (0...AnnouncementBurst.backlogThreshold).map {
+    NamespacedName(namespace: "default", name: "other-\($0)")
+  }
+
   private func makeReconciler(_ options: SpeakerOptions, client: APIClient) -> StatusReconciler {
-    let manager = Manager(logger: Logger(label: "speaker"))
+    let manager = Manager(time: TimeSource(clock: clock), logger: Logger(label: "speaker"))
     let (time, logger) = (manager.time, manager.logger)
     let informers = SpeakerInformers(client: client, options: options, time: time, logger: logger)
     let tracker = AnnouncementTracker(
@@ -49,33 +62,73 @@ import Timekeeping
       logger: logger)
   }
 
+  private func makeCache<Object>(_ fixture: SpeakerFixture) -> NodeStatusCache<Object> {
+    NodeStatusCache(
+      of: .ownNode, options: fixture.options(node: fixture.nodes[0]), client: fixture.client,
+      time: .system, logger: Logger(label: "speaker"))
+  }
+
+  /// Reconciles keys until none is queued.
+  private func drain(_ reconciler: StatusReconciler) async throws {
+    while reconciler.queue.count > 0, let key = await reconciler.queue.next() {
+      if case .requeue = try await reconciler.reconcile(key) { reconciler.queue.add(key) }
+      reconciler.queue.done(key)
+    }
+  }
+
   @Test func `A subject that fails leaves the backlog and is retried on its own`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
-      let options = fixture.options(node: fixture.nodes[0])
-      let reconciler = makeReconciler(options, client: fixture.client)
-      let cache = NodeStatusCache<ServiceL2Status>(
-        of: .ownNode, options: options, client: fixture.client, time: reconciler.time,
-        logger: reconciler.logger)
+      let reconciler = makeReconciler(
+        fixture.options(node: fixture.nodes[0]), client: fixture.client)
+      let cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
       let writer = reconciler.makeWriter(for: cache)
       async let _ = cache.informer.run()
 
-      writer.schedule(fixture.service)
-      for index in 0..<AnnouncementBurst.backlogThreshold {
-        writer.schedule(NamespacedName(namespace: fixture.namespace, name: "other-\(index)"))
-      }
-      writer.start(source: FailingSource(subject: fixture.service))
+      let status = ServiceL2Status.makeStandbyStatus(
+        for: fixture.service, node: "node1", terms: [:])
+      let source = RecordingSource<ServiceL2Status>(failing: (fixture.service, status))
+      let subjects = [fixture.service] + others
+      for subject in subjects { writer.schedule(subject) }
+      writer.start(source: source)
+      try await drain(reconciler)
+      #expect(source.subjects.withLock { $0 } == subjects)
 
-      var failed: [Writer.Work?] = []
-      while reconciler.queue.count > 0, let key = await reconciler.queue.next() {
-        do {
-          if case .requeue = try await reconciler.reconcile(key) { reconciler.queue.add(key) }
-        } catch is FailingSource.Failure {
-          failed.append(key.work as? Writer.Work)
-        }
-        reconciler.queue.done(key)
-      }
-      // The first attempt is made by a backlog worker.
-      #expect(failed.dropFirst() == [.subject(fixture.service)])
+      async let _ = reconciler.queue.run()
+      await clock.waitForSleepers()
+      clock.advance(by: .seconds(1))
+      let key = await reconciler.queue.next()
+      #expect(key?.work as? Writer.Work == .due(fixture.service))
+      writer.schedule(fixture.service)
+      try await drain(reconciler)
+      #expect(source.subjects.withLock { $0 } == subjects + [fixture.service])
+    }
+  }
+
+  @Test func `Stalled writes of one kind do not delay another kind`() async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let reconciler = makeReconciler(
+        fixture.options(node: fixture.nodes[0]), client: fixture.client)
+      let layer2Cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
+      let bgpCache: NodeStatusCache<ServiceBGPStatus> = makeCache(fixture)
+      let layer2 = reconciler.makeWriter(for: layer2Cache)
+      let bgp = reconciler.makeWriter(for: bgpCache)
+      async let _ = layer2Cache.informer.run()
+      async let _ = bgpCache.informer.run()
+      let source = RecordingSource<ServiceL2Status>()
+      layer2.start(source: source)
+      bgp.start(source: RecordingSource<ServiceBGPStatus>())
+      try await drain(reconciler)
+
+      // Keys that are taken and never finished stand for stalled writes.
+      for subject in others { bgp.schedule(subject) }
+      #expect(reconciler.queue.count == StatusReconciler.workersPerLane)
+      while reconciler.queue.count > 0 { _ = await reconciler.queue.next() }
+
+      layer2.schedule(fixture.service)
+      let key = try #require(await reconciler.queue.next())
+      #expect(key.work as? Writer.Work == .write(.immediate, worker: 0))
+      _ = try await reconciler.reconcile(key)
+      #expect(source.subjects.withLock { $0 } == [fixture.service])
     }
   }
 }

@@ -11,6 +11,12 @@ import Synchronization
 /// BGP and BFD both start immediately and never wait for each other, because some routers start BFD only after the BGP
 /// session is up, and others do the opposite.
 extension BGPReconciler {
+  struct BFDState {
+    /// A copy of ``BGPReconciler/peers``.
+    var peers: [ConfiguredPeer] = []
+    var sessions: [(peer: String, settings: SessionSettings)] = []
+  }
+
   /// Runs the BFD daemon and handles its events until it stops.
   func runBFD(_ bfd: BFDDaemon) async throws {
     try await withThrowingDiscardingTaskGroup { group in
@@ -19,7 +25,7 @@ extension BGPReconciler {
       for await transition in bfd.transitions {
         // Bypass the queue, because a path failure must close the BGP session immediately.
         if let change = PathChange(transition.event) {
-          for session in state.withLock({ $0.bfdSessions })
+          for session in bfdState.withLock({ $0.sessions })
           where session.settings.key == transition.key {
             backend.bfdChanged(peer: session.peer, to: change)
           }
@@ -38,9 +44,9 @@ extension BGPReconciler {
   func updateBFDSessions() {
     guard let bfd else { return }
     let addresses = Dictionary(backend.peers.map { ($0.name, $0.address) }) { first, _ in first }
-    state.withLock { state in
-      let old = state.bfdSessions.map(\.settings)
-      state.bfdSessions = state.peers.compactMap { peer in
+    bfdState.withLock { state in
+      let old = state.sessions.map(\.settings)
+      state.sessions = state.peers.compactMap { peer in
         // A renamed peer has no status yet, but its BFD session must stay up.
         let previous = old.first {
           $0.key.interface.map(ConfiguredPeer.Endpoint.interface) == peer.endpoint
@@ -48,7 +54,7 @@ extension BGPReconciler {
         return SessionSettings(peer, address: addresses[peer.name] ?? previous?.key.peer)
           .map { (peer.name, $0) }
       }
-      let new = state.bfdSessions.map(\.settings)
+      let new = state.sessions.map(\.settings)
       // Hold the lock so that the last call has the latest sessions.
       if new != old { bfd.setSessions(new) }
     }
@@ -56,9 +62,9 @@ extension BGPReconciler {
 
   /// Returns the state of the path to a peer, or nil if the BFD daemon does not monitor it.
   ///
-  /// `socketError` is the local reason why the path cannot be monitored.
+  /// `problem` is the local reason why the path cannot be monitored.
   func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortTaken: Bool)? {
-    guard let session = state.withLock({ $0.bfdSessions }).first(where: { $0.peer == peer })
+    guard let session = bfdState.withLock({ $0.sessions }).first(where: { $0.peer == peer })
     else { return nil }
     let status = bfd?.statuses.first { $0.key == session.settings.key }
     return (status?.state == .up, status?.socketError, status?.conflictingPort != nil)

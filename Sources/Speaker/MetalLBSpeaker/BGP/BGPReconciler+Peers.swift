@@ -28,7 +28,7 @@ extension BGPReconciler {
     for subject in Set(previous.map(\.sessionKey)).subtracting(peers.map(\.sessionKey)) {
       sessionStateWriter?.schedule(subject)
     }
-    // Bypass the queue, because BFD must not wait for the initial sync of all Services.
+    bfdState.withLock { $0.peers = peers }
     reconcileSessions()
   }
 
@@ -50,7 +50,7 @@ extension BGPReconciler {
     if let peer = peers.first(where: { $0.name == report.peer }) {
       events.record(report.event, of: peer)
     }
-    queue.add(.sessions, priority: Priority.sessionsAndStatus)
+    reconcileSessions()
     switch report.event {
     case .established, .lost, .failed, .noNextHop:
       scheduleAdvertisedPeers { $0.recordSessionChange(now: $1) }
@@ -60,6 +60,8 @@ extension BGPReconciler {
   }
 
   /// Updates the BFD sessions and the `BGPSessionState` objects of all peers.
+  ///
+  /// Changes of peers and BGP sessions call this directly, because BFD must not wait for the initial sync of all Services.
   func reconcileSessions() {
     updateBFDSessions()
     for peer in peers { sessionStateWriter?.schedule(peer.sessionKey) }

@@ -18,7 +18,7 @@ import Timekeeping
 /// Service ─▶ reconcile(_:in:) ─▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
 ///
 /// BGPBackend.reports ─┬─▶ BGPEventRecorder ─▶ events
-///                     ├─▶ Key.sessions ─────▶ BFDDaemon, BGPSessionState
+///                     ├─▶ reconcileSessions ─▶ BFDDaemon, BGPSessionState
 ///                     └─▶ Key.advertisedPeers ─▶ ServiceBGPStatus
 /// ```
 ///
@@ -27,7 +27,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   enum Key: Hashable, Sendable {
     /// A Service has changed, or its drain time has expired.
     case service(NamespacedName)
-    /// A BGP or BFD session has changed state.
+    /// A BFD session has changed state.
     case sessions
     /// The peers that have received the routes of some Services may have changed.
     case advertisedPeers
@@ -46,7 +46,6 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     var identifier: IPv4Address?
     /// Whether ``FRRK8sTakeover`` has finished.
     var canStartSessions = false
-    var bfdSessions: [(peer: String, settings: SessionSettings)] = []
     var sessionHistory = BGPSessionHistory()
 
     var announcements: BGPAnnouncementTracker
@@ -67,6 +66,8 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let backend: any BGPBackend
   /// Nil if the backend runs BFD itself.
   let bfd: BFDDaemon?
+  /// A path failure must not wait for ``state``, which is locked while all Services are checked.
+  let bfdState = Mutex(BFDState())
   let options: SpeakerOptions
   let client: APIClient
   let informers: SpeakerInformers

@@ -32,8 +32,6 @@ final class Layer2Reconciler: Advertiser {
     case reannounce
     /// Publish the interfaces in gossip after a carrier loss has been held back.
     case publishInterfaces
-    /// Publish in gossip whether this speaker has started recently.
-    case publishTenure
     /// Offer graceful restart again after a pause.
     case resumeGracefulRestart
   }
@@ -41,7 +39,6 @@ final class Layer2Reconciler: Advertiser {
   struct State {
     var ownership: Layer2Ownership
     var moveHistory: TakeoverHistory
-    var tenure: TenureTracker
     var carrierLoss = CarrierLossDebouncer()
     /// When each Service was yielded to a node that is missing from gossip, and whether that has been reported.
     var yielded: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
@@ -101,9 +98,7 @@ final class Layer2Reconciler: Advertiser {
     state = Mutex(
       State(
         ownership: Layer2Ownership(policy: policy),
-        moveHistory: TakeoverHistory(startTime: time.wallClock),
-        tenure: TenureTracker(now: time.now)))
-    gossip.updateMetadata { $0.tenure = .starting }
+        moveHistory: TakeoverHistory(startTime: time.wallClock)))
   }
 
   static func key(for service: NamespacedName) -> Key { .service(service) }
@@ -130,9 +125,6 @@ final class Layer2Reconciler: Advertiser {
   }
 
   func apply(_ view: SpeakerView) {
-    let now = time.now
-    state.withLock { $0.tenure.update(hasPeers: view.hasOtherMembers, now: now) }
-    schedule(.publishTenure)
     prober.queue.add(.linkAddresses)
     // Assign owners before the Services are queued, so that each Service is reconciled only once.
     assignOwners(in: view.cluster)
@@ -150,12 +142,6 @@ final class Layer2Reconciler: Advertiser {
       for address in state.withLock(\.ownership.announcedAddresses) { backend.defend(address) }
     case .publishInterfaces:
       publishInterfaces()
-    case .publishTenure:
-      let (tenureTracker, now) = (state.withLock(\.tenure), time.now)
-      gossip.updateMetadata { $0.tenure = tenureTracker.tenure(now: now) }
-      if let delay = tenureTracker.timeUntilChange(now: now) {
-        schedule(.publishTenure, after: delay)
-      }
     case .resumeGracefulRestart:
       gossip.updateMetadata { $0.capabilities.insert(.gracefulRestart) }
     }
