@@ -365,6 +365,7 @@ let wings: [[Target]] = [
           "BGPTransport", "KubernetesAPI",
           "MetalLBAPI",
           "LegacyConfiguration", "Announcement", "Layer2Transport", "LinuxNetwork", "Membership",
+          "ConfigurationWatch",
           "KubernetesClient",
           "ControllerRuntime", "MetalLBController", "KubernetesTesting", "LabCluster", "ManualTime",
           "NamespaceTesting", "FRR", "HostRules",

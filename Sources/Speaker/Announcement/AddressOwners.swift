@@ -8,9 +8,9 @@ package import NetworkAddresses
 /// addresses.
 ///
 /// ```
-///  ServiceL2Status objects ─▶ records ─┐               ┌─▶ an owner keeps its address as long as it can announce it
-///  Services, EndpointSlices ───────────┼─▶ settle(…) ──┤
-///  members, Nodes, configuration ──────┘               └─▶ an address without an owner goes to the node with the fewest
+///  ServiceL2Status objects ─▶ records ─┐                 ┌─▶ an owner keeps its address as long as it can announce it
+///  Services, EndpointSlices ───────────┼─▶ assignOwners ─┤
+///  members, Nodes, configuration ──────┘                 └─▶ an address without an owner goes to the node with the fewest
 /// ```
 ///
 /// The owner of an address records it in its `ServiceL2Status`, with a term that increases with each new owner. Among
@@ -81,7 +81,7 @@ package struct AddressOwners: Sendable {
     var addressGroups: [[IPAddress]]
     var constraints: PlacementConstraints
 
-    /// The first address of each part, which identifies the part.
+    /// The first address of each group, which identifies the group.
     var keys: [IPAddress] { addressGroups.compactMap(\.first) }
   }
 
@@ -310,21 +310,22 @@ package struct AddressOwners: Sendable {
       }
     }
     // Assign the addresses with the fewest eligible nodes first.
-    let order = unowned.map { (demand: $0.key, addresses: $0.value.sorted()) }.sorted {
+    let order = unowned.map { (constraints: $0.key, addresses: $0.value.sorted()) }.sorted {
       let counts = (
-        eligibleNodes[$0.demand]?.best.count ?? 0, eligibleNodes[$1.demand]?.best.count ?? 0
+        eligibleNodes[$0.constraints]?.best.count ?? 0,
+        eligibleNodes[$1.constraints]?.best.count ?? 0
       )
       return counts.0 == counts.1
         ? ($0.addresses.first ?? .v4(.unspecified)) < ($1.addresses.first ?? .v4(.unspecified))
         : counts.0 < counts.1
     }
     for (constraints, addresses) in order {
-      var share = AddressDistributor(
+      var distributor = AddressDistributor(
         addresses.count, to: eligibleNodes[constraints]?.best ?? [], loads: loads)
       for address in addresses {
         let name = services[address]?.first
         let avoided = name.flatMap { siblingOwners[$0] } ?? []
-        guard let node = share.assign(address, avoiding: avoided) else { break }
+        guard let node = distributor.assign(address, avoiding: avoided) else { break }
         pendingOwners[address] = node
         loads[node, default: 0] += 1
         if let name, (entries[name]?.addressGroups.count ?? 0) > 1 {

@@ -14,12 +14,6 @@ package struct SuppressedAggregate: Sendable, Hashable {
   package var prefix: CIDRBlock
   package var advertisement: ConfigurationObject
   package var reason: Reason
-
-  package init(_ prefix: CIDRBlock, of advertisement: ConfigurationObject, _ reason: Reason) {
-    self.prefix = prefix
-    self.advertisement = advertisement
-    self.reason = reason
-  }
 }
 
 extension SuppressedAggregate {
@@ -39,14 +33,14 @@ extension SuppressedAggregate {
 }
 
 extension BGPAnnouncementPolicy {
-  /// Returns the prefix to advertise for an address. The prefix is nil if the aggregate is declined and another
+  /// Returns the prefix to advertise for an address. The prefix is nil if the aggregate is suppressed and another
   /// advertisement already provides a host route to the same peers.
   ///
   /// - Parameter all: The advertisements through which this node announces the Service.
   func prefix(
     of address: IPAddress, _ service: ServiceInfo, _ advertisement: ConfiguredBGPAdvertisement,
     among all: [ConfiguredBGPAdvertisement], _ cluster: ClusterView
-  ) -> (prefix: CIDRBlock?, declined: SuppressedAggregate?) {
+  ) -> (prefix: CIDRBlock?, suppressed: SuppressedAggregate?) {
     let width = address.family.bitWidth
     let length = advertisement.aggregationLength(for: address.family)
     guard length < width, let aggregate = CIDRBlock(address, prefixLength: length) else {
@@ -68,7 +62,7 @@ extension BGPAnnouncementPolicy {
     }
     return (
       hasHostRoute ? nil : CIDRBlock(address),
-      SuppressedAggregate(aggregate, of: advertisement.source, reason)
+      SuppressedAggregate(prefix: aggregate, advertisement: advertisement.source, reason: reason)
     )
   }
 

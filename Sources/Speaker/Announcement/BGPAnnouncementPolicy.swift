@@ -49,9 +49,9 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
         let peers: NameSelection =
           advertisement.peers.isEmpty ? .all : .named(Set(advertisement.peers))
         for address in service.addresses {
-          let (prefix, declined) = prefix(
+          let (prefix, suppressed) = prefix(
             of: address, service.info, advertisement, among: used, cluster)
-          if let declined { announcement.suppressedAggregates.append(declined) }
+          if let suppressed { announcement.suppressedAggregates.append(suppressed) }
           guard let prefix else { continue }
           announcement.routes.append(
             RouteAnnouncement(prefix: prefix, attributes: attributes, peers: peers))

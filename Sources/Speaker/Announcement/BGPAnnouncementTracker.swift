@@ -7,12 +7,12 @@ package import KubernetesAPI
 ///            ┌───────────────── withheld ◀──────────────┐
 ///            │ decided to                               │ drain time expires, or another reason applies
 ///            ▼         other nodes announce it          │
-///        announced ───────────────────────────────▶ leaving
+///        announced ───────────────────────────────▶ draining
 ///            ▲                                          │
 ///            └──────────────────────────────────────────┘
 /// ```
 ///
-/// A node that is leaving first asks routers to prefer other nodes, so that no packets reach it after the withdrawal.
+/// A node that is draining first asks routers to prefer other nodes, so that no packets reach it after the withdrawal.
 package struct BGPAnnouncementTracker: Sendable {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {

@@ -22,15 +22,6 @@ package struct BGPAnnouncement: Sendable, Hashable {
   /// The aggregates that are not advertised, in the order of the routes.
   package var suppressedAggregates: [SuppressedAggregate] = []
 
-  package init(
-    pool: String, addresses: [IPAddress], routes: [RouteAnnouncement], ignoredEntries: [String] = []
-  ) {
-    self.pool = pool
-    self.addresses = addresses
-    self.routes = routes
-    self.ignoredEntries = ignoredEntries
-  }
-
   /// Returns the prefixes for a peer, regardless of which address families its session carries.
   package func prefixes(for peer: String) -> [CIDRBlock] {
     routes.filter { $0.peers.contains(peer) }.map(\.prefix)

@@ -14,7 +14,7 @@ package struct BGPSessionKey: Hashable, Sendable, CustomStringConvertible {
     self.vrf = vrf
   }
 
-  /// Creates the subject for a peer address. An IPv6 address is fully expanded, with dashes in place of colons.
+  /// Creates the key for a peer address. An IPv6 address is fully expanded, with dashes in place of colons.
   package init(_ address: IPAddress, vrf: String) {
     let peer: String
     switch address {

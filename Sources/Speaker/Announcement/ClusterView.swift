@@ -102,7 +102,7 @@ package struct ClusterView: Sendable, Hashable {
     }
   }
 
-  /// The same cluster without the members whose speaker is away.
+  /// The same cluster without the members whose speaker is restarting.
   var withoutRestartingMembers: ClusterView {
     var view = self
     view.members.subtract(restartingMembers.keys)
@@ -174,6 +174,6 @@ package struct ClusterView: Sendable, Hashable {
 }
 
 extension [Set<String>] {
-  /// Returns whether a node may announce a Service with these holders (``ClusterView/nodesWithAddresses(of:)``).
+  /// Returns whether a node may announce a Service, given the result of ``ClusterView/nodesWithAddresses(of:)``.
   func allow(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
 }

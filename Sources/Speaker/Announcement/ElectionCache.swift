@@ -29,8 +29,8 @@ package struct ElectionCache: Sendable {
     var nodes: Set<String>
     /// The candidates with the highest score.
     var preferred: Set<String>
-    /// The changes to ``preferred`` in recent turns, oldest first.
-    var changes: [(gone: Set<String>, new: Set<String>)] = []
+    /// The changes to ``preferred`` in recent revisions, oldest first.
+    var changes: [(removed: Set<String>, added: Set<String>)] = []
   }
 
   private struct Leader {
@@ -84,13 +84,13 @@ package struct ElectionCache: Sendable {
     leader(of: service.primaryAddress, group(for: service, endpoints, cluster, policy), nil)
   }
 
-  /// True when at least one node may announce the Service.
+  /// Returns whether at least one node may announce the Service.
   package mutating func hasCandidate(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
     _ policy: Layer2Policy
   ) -> Bool { !group(for: service, endpoints, cluster, policy).candidates.isEmpty }
 
-  /// True when this node is next in the election after the present owner.
+  /// Returns whether this node follows the current owner in the election order.
   mutating func isNext(
     after owner: String, for service: EligibleService, _ endpoints: UsableEndpoints,
     _ cluster: ClusterView, _ policy: Layer2Policy
@@ -116,12 +116,7 @@ package struct ElectionCache: Sendable {
         groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
       }
     }
-    return group(AddressOwners.PlacementConstraints(service, endpoints), policy)
-  }
-
-  private mutating func group(
-    _ constraints: AddressOwners.PlacementConstraints, _ policy: Layer2Policy
-  ) -> Group {
+    let constraints = AddressOwners.PlacementConstraints(service, endpoints)
     let old = groups[constraints]
     if let old, old.viewGeneration == viewGeneration { return old }
     var rejections: [String: NodeRejection]?
@@ -166,8 +161,8 @@ package struct ElectionCache: Sendable {
     if let cached, cached.isExact, let name = cached.name {
       let missed = group.revision - cached.revision
       let changes = group.changes.suffix(missed)
-      if changes.count == missed, !changes.contains(where: { $0.gone.contains(name) }) {
-        contenders = changes.reduce(into: Set([name])) { $0.formUnion($1.new) }.intersection(
+      if changes.count == missed, !changes.contains(where: { $0.removed.contains(name) }) {
+        contenders = changes.reduce(into: Set([name])) { $0.formUnion($1.added) }.intersection(
           group.preferred)
       }
     }

@@ -45,7 +45,7 @@ package struct KubeProxySyncGate: Sendable {
   ///
   /// - Parameters:
   ///   - isPreexisting: Whether the Service existed before this process started. Such a Service is not delayed.
-  ///   - wallClockStart: The wall-clock time, relative to the Unix epoch.
+  ///   - time: The wall-clock time, relative to the Unix epoch.
   package mutating func pendingAddresses(
     of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant, time: Duration
   ) -> Set<IPAddress> {

@@ -2,7 +2,7 @@ package import KubernetesAPI
 package import NetworkAddresses
 
 /// The current layer 2 announcements of this node. An address that several Services share is announced once, with their
-/// merged terms.
+/// merged settings.
 package struct Layer2AnnouncementTable: Sendable {
   /// The effect of a change on the links.
   package enum Change: Sendable, Hashable {
@@ -11,16 +11,11 @@ package struct Layer2AnnouncementTable: Sendable {
     case withdraw(IPAddress)
   }
 
-  private var announcements: [NamespacedName: Layer2Announcement] = [:]
-  /// The Services that use each announced address, with their terms.
+  private(set) var announcements: [NamespacedName: Layer2Announcement] = [:]
+  /// The Services that use each announced address, with their settings.
   private var settingsByAddress: [IPAddress: [NamespacedName: AnnouncementSettings]] = [:]
 
   package init() {}
-
-  package subscript(service: NamespacedName) -> Layer2Announcement? { announcements[service] }
-
-  /// The announced Services, in no particular order.
-  package var services: some Collection<NamespacedName> { announcements.keys }
 
   /// The announced addresses, in no particular order.
   package var addresses: some Collection<IPAddress> { settingsByAddress.keys }
@@ -30,7 +25,7 @@ package struct Layer2AnnouncementTable: Sendable {
     settingsByAddress[address].map { Array($0.keys) } ?? []
   }
 
-  /// The terms of an announced address.
+  /// The settings of an announced address.
   package func settings(of address: IPAddress) -> AnnouncementSettings? {
     AnnouncementSettings.merged((settingsByAddress[address] ?? [:]).values)
   }
@@ -55,10 +50,9 @@ package struct Layer2AnnouncementTable: Sendable {
     return changes
   }
 
-  /// Withdraws everything.
-  package mutating func removeAll() -> [Change] {
-    defer { self = Layer2AnnouncementTable() }
-    return settingsByAddress.keys.sorted().map { .withdraw($0) }
+  /// Removes all announcements, and returns the addresses to withdraw in ascending order.
+  package mutating func removeAll() -> [IPAddress] {
+    exchange(&self, with: Self()).addresses.sorted()
   }
 
   private mutating func updateSettings(

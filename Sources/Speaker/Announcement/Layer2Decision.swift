@@ -15,21 +15,11 @@ package struct Layer2Announcement: Sendable, Hashable {
   /// The Service's other addresses, for which this node has no suitable interface.
   package var missingInterfaces: MissingInterfaces?
   /// Status entries that belong to no pool, such as addresses and hostnames set by other controllers.
-  package var ignoredEntries: [String]
+  package var ignoredEntries: [String] = []
   /// The Service's addresses that other nodes own, with their owners.
   package var otherOwners: [IPAddress: String] = [:]
   /// The addresses in ``otherOwners`` whose owner is partitioned from gossip.
   package var watchedAddresses: [IPAddress] = []
-
-  package init(
-    pool: String, addresses: [IPAddress], settings: AnnouncementSettings,
-    ignoredEntries: [String] = []
-  ) {
-    self.pool = pool
-    self.addresses = addresses
-    self.settings = settings
-    self.ignoredEntries = ignoredEntries
-  }
 }
 
 /// Why this node does not announce a Service on layer 2, in the order in which the reasons are checked.

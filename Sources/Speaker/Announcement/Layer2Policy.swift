@@ -7,7 +7,7 @@ import NetworkAddresses
 ///
 /// ```
 /// Service, EndpointSlices, configuration ──▶ ServiceSnapshot ─┬─▶ Layer2Policy ──▶ Layer2Decision
-/// Nodes, membership ───────────────────────▶ ClusterView ──────┘
+/// Nodes, membership ───────────────────────▶ ClusterView ─────┘
 /// ```
 ///
 /// The decision depends only on the inputs and not on the current owner, so all speakers with the same view of the
@@ -30,22 +30,15 @@ package struct Layer2Policy: Sendable, Hashable {
 
   /// Decides whether this node announces a Service.
   ///
-  /// - Parameter observedOwners: The nodes that are partitioned from gossip, proven alive, and seen answering for the
-  ///   Service's addresses on the link. Including them gives both sides of a split brain the same candidates, so that
-  ///   only one owner remains.
-  package func decide(
-    _ snapshot: ServiceSnapshot, cluster: ClusterView, observedOwners: Set<String> = []
-  ) -> Layer2Decision {
-    decide(
-      snapshot, cluster: cluster, observedOwners: observedOwners, owners: nil, cachedElection: nil)
-  }
-
   /// - Parameters:
-  ///   - owners: the recorded owners, if any.
-  ///   - cachedElection: the cached result of the election, if any.
+  ///   - observedOwners: The nodes that are partitioned from gossip, proven alive, and seen answering for the Service's
+  ///     addresses on the link. Including them gives both sides of a split brain the same candidates, so that only one
+  ///     owner remains.
+  ///   - owners: The recorded owners, if any.
+  ///   - cachedElection: The cached result of the election, if any.
   func decide(
     _ snapshot: ServiceSnapshot, cluster: ClusterView, observedOwners: Set<String> = [],
-    owners: AddressOwners?, cachedElection: ElectionCache.Result?
+    owners: AddressOwners? = nil, cachedElection: ElectionCache.Result? = nil
   ) -> Layer2Decision {
     do throws(Layer2WithholdReason) {
       let service = try snapshot.eligibility.mapError(Layer2WithholdReason.ineligible).get()
@@ -85,11 +78,11 @@ package struct Layer2Policy: Sendable, Hashable {
         throw candidates.isEmpty ? .noCandidate : .ownerUndecided
       }
       guard leader == node else { throw .ownedByOtherNode(leader) }
-      var announcement = Layer2Announcement(
-        pool: service.pool.name, addresses: placement.addresses,
-        settings: settings(of: advertisements, cluster), ignoredEntries: service.ignoredEntries)
-      announcement.otherOwners = placement.otherOwners
-      return .announce(announcement)
+      return .announce(
+        Layer2Announcement(
+          pool: service.pool.name, addresses: placement.addresses,
+          settings: settings(of: advertisements, cluster), ignoredEntries: service.ignoredEntries,
+          otherOwners: placement.otherOwners))
     } catch {
       return .withhold(error)
     }
@@ -99,12 +92,11 @@ package struct Layer2Policy: Sendable, Hashable {
     of advertisements: [ConfiguredL2Advertisement], _ cluster: ClusterView
   ) -> AnnouncementSettings {
     guard advertisements.resolveAddresses else { return .routedOnly }
-    var settings = AnnouncementSettings(
+    return AnnouncementSettings(
       interfaces: interfaces(of: advertisements, node: node, cluster),
       refreshInterval: advertisements.compactMap { $0.refreshInterval ?? refreshInterval }.min(),
-      detectsDuplicates: advertisements.allSatisfy(\.detectsDuplicates))
-    settings.usesGracefulRestart = advertisements.useGracefulRestart
-    return settings
+      detectsDuplicates: advertisements.allSatisfy(\.detectsDuplicates),
+      usesGracefulRestart: advertisements.useGracefulRestart)
   }
 
   /// Returns the nodes that may announce the Service, with their scores.
@@ -223,8 +215,8 @@ private struct Placement {
   var otherOwners: [IPAddress: String] = [:]
 
   /// - Parameters:
-  ///   - owners: the recorded owners, if any.
-  ///   - cachedElection: the cached result of the election, if any.
+  ///   - owners: The recorded owners, if any.
+  ///   - cachedElection: The cached result of the election, if any.
   init(
     of service: EligibleService, on candidates: [Layer2Election.Candidate], node: String,
     owners: AddressOwners?, cachedElection: ElectionCache.Result?

@@ -10,7 +10,7 @@ package struct LocalInterfaces: Sendable, Hashable {
     case unusable(UnusableInterface, master: String?)
   }
 
-  /// The abilities, keyed by interface name.
+  /// The supported families, keyed by interface name.
   package var supportByName: [String: FamilySupport]
   /// The interfaces that are used only if an advertisement names them (`ResponderInterface.requiresExplicitSelection`).
   package var requiringExplicitSelection: Set<String> = []
@@ -101,14 +101,8 @@ package struct MissingInterfaces: Sendable, Hashable {
   package var addresses: [IPAddress]
   /// Whether the advertisements list specific interfaces, in which case other interfaces are ignored.
   package var isExplicitSelection: Bool
-  /// The obstacles, sorted by interface name.
+  /// The problems, sorted by interface name.
   package var problems: [InterfaceProblem]
-
-  package init(addresses: [IPAddress], isExplicitSelection: Bool, problems: [InterfaceProblem]) {
-    self.addresses = addresses
-    self.isExplicitSelection = isExplicitSelection
-    self.problems = problems
-  }
 }
 
 extension MissingInterfaces: CustomStringConvertible {

@@ -4,10 +4,9 @@ import NetworkAddresses
 /// The reason why a node may not announce a Service, in the order in which ``Layer2Policy`` checks them. Some reasons
 /// also apply to BGP.
 ///
-/// To add a reason, add a case and its ``descriptor``. If the reason is a Node condition or label, give the row a
-/// ``ReasonDescriptor/NodeMarker`` with its own capability bit (``ReasonDescriptor/NodeMarker/requiredCapabilities``). Both protocols and the `explain` and
-/// `status` commands then honor it. A reason that depends on the Service or on other nodes also needs a check in the
-/// rules.
+/// To add a reason, add a case and its ``descriptor``. If the reason is a Node condition or label, give the descriptor a
+/// ``ReasonDescriptor/NodeMarker`` with its own capability bit. Both protocols and the `explain` and `status` commands
+/// then honor it. A reason that depends on the Service or on other nodes also needs a check in the policies.
 package enum NodeRejection: Sendable, Hashable, CaseIterable {
   /// The node has no live speaker.
   case noSpeaker
@@ -90,14 +89,14 @@ extension ClusterView {
 
 /// Which nodes may announce a Service on layer 2, and why the others may not.
 package struct Layer2Eligibility: Sendable, Hashable {
-  /// The candidates. The first one announces, the others follow in the order of the election.
+  /// The candidates. The first one announces, and the others follow in election order.
   package var order: [String] = []
   /// The reason why each other node is ineligible, keyed by node name.
   package var rejections: [String: NodeRejection] = [:]
 }
 
 extension Layer2Policy {
-  /// Returns the eligibility of every node, using the same rules as ``decide(_:cluster:observedOwners:)``.
+  /// Returns the eligibility of every node, using the same rules as ``decide(_:cluster:observedOwners:owners:cachedElection:)``.
   ///
   /// - Throws: The reason why the Service itself is ineligible. A Service without ready endpoints is not an error.
   package func eligibility(

@@ -34,7 +34,7 @@ package struct OwnerProbeSchedule: Sendable {
 
   package init() {}
 
-  /// Starts, updates or stops watching a Service.
+  /// Starts, updates or stops probing a Service.
   ///
   /// - Parameter target: Nil if another node is next, or if no node announces the Service.
   package mutating func setTarget(
@@ -48,7 +48,7 @@ package struct OwnerProbeSchedule: Sendable {
   /// addresses in total.
   package func dueProbes(
     limit: Int, now: ContinuousClock.Instant
-  ) -> [(service: NamespacedName, subject: ProbeTarget, hosts: [IPAddress: MACAddress])] {
+  ) -> [(service: NamespacedName, target: ProbeTarget, hosts: [IPAddress: MACAddress])] {
     let all = entries.filter { $0.value.due <= now }
       .sorted { ($0.value.due, $0.key) < ($1.value.due, $1.key) }
     guard let interfaces = all.first?.value.target.interfaces else { return [] }
@@ -59,7 +59,7 @@ package struct OwnerProbeSchedule: Sendable {
     }.map { ($0.key, $0.value.target, $0.value.hosts) }
   }
 
-  /// The time at which the next check is due, or nil if nothing is watched.
+  /// The time at which the next check is due, or nil if no Service is probed.
   package var nextDeadline: ContinuousClock.Instant? { entries.values.map(\.due).min() }
 
   /// Records which host answered for each address.

@@ -9,7 +9,7 @@
 /// | Does this node announce it over BGP? | ``BGPWithholdReason`` |
 /// | Which nodes may announce it over any protocol? | ``NodeRejection`` |
 ///
-/// To add a reason, add a case to one of these types. The compiler then requires its row.
+/// To add a reason, add a case to one of these types. The compiler then requires its descriptor.
 package struct ReasonDescriptor: Sendable, Hashable {
   /// How to fix the problem. `explain` prints the commands for the reason that applies to the most nodes.
   package enum Remedy: Sendable, Hashable {
@@ -30,8 +30,8 @@ package struct ReasonDescriptor: Sendable, Hashable {
   package struct NodeMarker: Sendable, Hashable {
     var isLabel = false
     package var name: String
-    /// The capabilities that all speakers must publish through gossip before the sign takes effect, so that they elect
-    /// the same node. Leave this empty for a sign that upstream supports. A new sign uses the next free bit, starting
+    /// The capabilities that all speakers must publish through gossip before the marker takes effect, so that they elect
+    /// the same node. Leave this empty for a marker that upstream supports. A new marker uses the next free bit, starting
     /// at bit 16: `.init(rawValue: 1 << 16)`.
     package var requiredCapabilities: SpeakerMetadata.Capabilities = []
   }

@@ -1,4 +1,4 @@
-/// The state of a load balancer Service in the whole cluster, according to the rules.
+/// The state of a load balancer Service in the whole cluster.
 package enum ServiceAnnouncementState: String, Sendable, Hashable, CaseIterable {
   /// At least one node announces the Service.
   case announced

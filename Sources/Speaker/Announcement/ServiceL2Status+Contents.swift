@@ -12,7 +12,7 @@ extension ServiceL2Status: ServiceStatusObject {
   /// - Parameters:
   ///   - usableInterfaces: The interfaces on which the node can announce. The status omits other interfaces, even if an
   ///     advertisement lists them.
-  ///   - settings: The term of each address, if owners are recorded.
+  ///   - terms: The term of each address, if owners are recorded.
   package static func makeStatus(
     of announcement: Layer2Announcement, for service: NamespacedName, node: String,
     usableInterfaces: Set<String>, conflicts: [Conflict] = [], previous: PreviousOwner? = nil,

@@ -45,7 +45,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     case starting = 2
   }
 
-  /// The optional features of a speaker. Bits 16 and above are reserved for the rows of ``NodeRejection``.
+  /// The optional features of a speaker. Bits 16 and above are reserved for the node markers of ``NodeRejection``.
   package struct Capabilities: OptionSet, Sendable, Hashable {
     package let rawValue: UInt32
 
@@ -185,77 +185,57 @@ package struct SpeakerMetadata: Sendable, Hashable {
       defer { rest = rest.dropFirst(count) }
       return rest.prefix(count)
     }
-    func readString() -> String? {
-      rest.popFirst().flatMap { take(Int($0)) }.map { String(decoding: $0, as: UTF8.self) }
+    func readBytes() -> ArraySlice<UInt8>? { rest.popFirst().flatMap { take(Int($0)) } }
+    func readString() -> String? { readBytes().map { String(decoding: $0, as: UTF8.self) } }
+    /// Reads a count, followed by that many elements.
+    func readList<Element>(_ readElement: () -> Element?) -> [Element]? {
+      guard let count = rest.popFirst() else { return nil }
+      let elements = (0..<count).compactMap { _ in readElement() }
+      return elements.count == count ? elements : nil
     }
-    guard let flags = take(4), let version = readString(), let count = rest.popFirst() else {
+    func readMACAddress() -> MACAddress? { take(6).flatMap { MACAddress(bytes: $0) } }
+
+    guard let flags = take(4), let version = readString(), let names = readList(readString) else {
       return nil
     }
-    let capabilities = Capabilities(rawValue: flags.reduce(0) { $0 << 8 | UInt32($1) })
-    var names: [String] = []
-    for _ in 0..<count {
-      guard let name = readString() else { return nil }
-      names.append(name)
-    }
+    let features = Capabilities(rawValue: flags.reduce(0) { $0 << 8 | UInt32($1) })
+    self.init(
+      version: version, capabilities: features.subtracting([.linkAddresses, .connectionHandover]))
     var families = Array(repeating: UInt8(3), count: names.count)
-    if capabilities.contains(.familyAvailability) {
+    if features.contains(.familyAvailability) {
       guard let values = take(names.count) else { return nil }
       families = Array(values)
     }
-    var addresses: Set<MACAddress> = []
-    if capabilities.contains(.macAddresses) {
-      guard let count = rest.popFirst() else { return nil }
-      for _ in 0..<count {
-        guard let address = take(6).flatMap({ MACAddress(bytes: $0) }) else { return nil }
-        addresses.insert(address)
-      }
+    interfaces = Dictionary(zip(names, families.map(Self.families))) { first, _ in first }
+    if features.contains(.macAddresses) {
+      guard let addresses = readList(readMACAddress) else { return nil }
+      macAddresses = Set(addresses)
     }
-    var tenure = Tenure.settled
-    if capabilities.contains(.balancedOwnership) {
+    if features.contains(.balancedOwnership) {
       guard let byte = rest.popFirst() else { return nil }
       // Later versions may define more values.
       tenure = Tenure(rawValue: byte) ?? .settled
     }
-    var links: [MACAddress] = []
-    if capabilities.contains(.gracefulRestart) {
-      guard let count = rest.popFirst(), count == 0 || count == names.count else { return nil }
-      for _ in 0..<count {
-        guard let address = take(6).flatMap({ MACAddress(bytes: $0) }) else { return nil }
-        links.append(address)
+    if features.contains(.gracefulRestart) {
+      guard let links = readList(readMACAddress), links.isEmpty || links.count == names.count else {
+        return nil
       }
+      interfaceMACAddresses = NodeMACAddresses(Dictionary(zip(names, links)) { first, _ in first })
     }
-    var serving = ServingStatus()
-    if capabilities.contains(.servingChecks) {
+    if features.contains(.servingChecks) {
       guard let status = ServingStatus(consuming: &rest) else { return nil }
       serving = status
     }
-    var linkAddresses: [IPAddress] = []
-    if capabilities.contains(.linkAddresses) {
-      guard let count = rest.popFirst() else { return nil }
-      for _ in 0..<count {
-        guard let length = rest.popFirst(), let bytes = take(Int(length)),
-          let address = IPAddress(bytes: bytes)
-        else { return nil }
-        linkAddresses.append(address)
+    if features.contains(.linkAddresses) {
+      guard let addresses = readList({ readBytes().flatMap { IPAddress(bytes: $0) } }) else {
+        return nil
       }
+      linkAddresses = addresses
     }
-    var handover: HandoverStatus?
-    if capabilities.contains(.connectionHandover) {
+    if features.contains(.connectionHandover) {
       guard let status = HandoverStatus(consuming: &rest) else { return nil }
       handover = status
     }
-    self.init(
-      version: version,
-      capabilities: capabilities.subtracting([.linkAddresses, .connectionHandover]),
-      interfaces: Dictionary(
-        zip(names, families.map(Self.families)), uniquingKeysWith: { first, _ in first }),
-      macAddresses: addresses)
-    self.linkAddresses = linkAddresses
-    self.handover = handover
-    self.tenure = tenure
-    self.serving = serving
-    self.interfaceMACAddresses = NodeMACAddresses(
-      Dictionary(zip(names, links)) { first, _ in first })
   }
 
   private static func families(_ bits: UInt8) -> Set<AddressFamily> {

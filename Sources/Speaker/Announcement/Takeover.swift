@@ -14,18 +14,6 @@ package struct Takeover: Sendable, Hashable {
   /// An upper bound for the outage, measured from when the previous node was last seen. Nil if it was never seen.
   package var outage: Duration?
 
-  package init(
-    service: NamespacedName, addresses: [IPAddress], previousOwner: String, cause: MoveCause,
-    time: Timestamp, outage: Duration?
-  ) {
-    self.service = service
-    self.addresses = addresses
-    self.previousOwner = previousOwner
-    self.cause = cause
-    self.time = time
-    self.outage = outage
-  }
-
   /// Describes how a former member left.
   package struct Departure: Sendable, Hashable {
     /// Whether the speaker left gracefully.
@@ -70,7 +58,7 @@ package struct TakeoverHistory: Sendable {
 
   package init(startTime: Timestamp) { self.startTime = startTime }
 
-  /// The move that brought the Service here; nil when it had no previous owner, or is not announced here.
+  /// The move of the Service to this node, or nil if it had no previous owner or is not announced here.
   package subscript(service: NamespacedName) -> Takeover? { latestByService[service] }
 
   /// Records a decision about a Service.

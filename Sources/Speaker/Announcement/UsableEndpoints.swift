@@ -9,13 +9,13 @@ package struct UsableEndpoints: Sendable, Hashable {
   /// The nodes whose usable endpoints are all terminating.
   private(set) var terminatingNodes: Set<String> = []
 
-  /// - Parameter nodes: the nodes that host one endpoint each.
+  /// - Parameter nodes: The nodes that host one endpoint each.
   package init(exist: Bool, nodes: Set<String>) {
     self.exist = exist
     counts = Dictionary(uniqueKeysWithValues: nodes.map { ($0, 1) })
   }
 
-  /// - Parameter slices: all slices of the Service, of either family.
+  /// - Parameter slices: All slices of the Service, of either family.
   package init(_ slices: some Sequence<EndpointSlice>) {
     exist = false
     // A dual-stack Pod is in one slice of each family.

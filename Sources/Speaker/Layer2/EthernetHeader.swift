@@ -14,23 +14,19 @@ package struct EthernetHeader: Hashable, Sendable {
   package static let ipv4: UInt16 = 0x0800
   package static let ipv6: UInt16 = 0x86dd
 
-  package init(destination: MACAddress, source: MACAddress, etherType: UInt16) {
-    self.destination = destination
-    self.source = source
-    self.etherType = etherType
+  package func encode(into bytes: inout [UInt8]) {
+    bytes.append(destination)
+    bytes.append(source)
+    bytes.append(network: etherType)
   }
+}
 
-  /// Nil when the frame is shorter than the header.
+extension EthernetHeader {
+  /// Returns nil if the frame is shorter than the header.
   package init?(decoding frame: RawSpan) {
     guard let destination = frame.macAddress(at: 0), let source = frame.macAddress(at: 6),
       let etherType = frame.networkUInt16(at: 12)
     else { return nil }
     self.init(destination: destination, source: source, etherType: etherType)
-  }
-
-  package func encode(into bytes: inout [UInt8]) {
-    bytes.append(destination)
-    bytes.append(source)
-    bytes.append(network: etherType)
   }
 }

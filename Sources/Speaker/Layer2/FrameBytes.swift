@@ -35,8 +35,13 @@ extension RawSpan {
   }
 }
 
-/// Appending in network byte order.
+/// Writes in network byte order.
 extension [UInt8] {
+  mutating func set(_ number: UInt16, at offset: Int) {
+    self[offset] = UInt8(number >> 8)
+    self[offset + 1] = UInt8(truncatingIfNeeded: number)
+  }
+
   mutating func append(network value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }

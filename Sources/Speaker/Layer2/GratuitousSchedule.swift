@@ -26,7 +26,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     var roundsLeft: Int
     /// The interval between rounds after the burst, or nil to send none.
     var refreshInterval: Duration?
-    /// Identifies the current queue entry. Entries with another ticket are stale.
+    /// Identifies the current queue entry. Entries with another generation are stale.
     var generation: UInt64
   }
 

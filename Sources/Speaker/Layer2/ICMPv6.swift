@@ -37,22 +37,15 @@ struct ICMPv6Header: Hashable, Sendable {
     bytes.append(destination)
     let message = bytes.count
     body(&bytes)
-    let length = UInt16(truncatingIfNeeded: bytes.count - message)
-    bytes[start + 4] = UInt8(length >> 8)
-    bytes[start + 5] = UInt8(truncatingIfNeeded: length)
-    let checksum = Self.checksum(
-      source: source, destination: destination,
-      message: bytes.span.bytes.extracting(message..<bytes.count))
-    bytes[message + 2] = UInt8(checksum >> 8)
-    bytes[message + 3] = UInt8(truncatingIfNeeded: checksum)
+    bytes.set(UInt16(truncatingIfNeeded: bytes.count - message), at: start + 4)
+    let checksum = checksum(of: bytes.span.bytes.extracting(message..<bytes.count))
+    bytes.set(checksum, at: message + 2)
   }
 
   /// Computes the checksum over the pseudo-header and the message (RFC 8200 §8.1).
-  static func checksum(
-    source: IPv6Address, destination: IPv6Address, message: RawSpan
-  ) -> UInt16 {
+  func checksum(of message: RawSpan) -> UInt16 {
     InternetChecksum.of(
-      message, from: .v6(source), to: .v6(destination), protocolNumber: nextHeader)
+      message, from: .v6(source), to: .v6(destination), protocolNumber: Self.nextHeader)
   }
 }
 

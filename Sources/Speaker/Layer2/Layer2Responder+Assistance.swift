@@ -14,9 +14,7 @@ extension Layer2Responder {
     {
       return
     }
-    var new = makeEntry(selection, .init(), .assisting)
-    new.owner = owner
-    replace(address, with: new, now: nil)
+    replace(address, with: Entry(selection: selection, stage: .assisting, owner: owner), now: nil)
   }
 
   /// Stops ``assist(_:on:as:)`` once the owner has announced the address itself, or at the deadline.

@@ -70,7 +70,7 @@ extension Layer2Responder {
     _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
   ) {
     guard entries[address]?.stage != .watched else { return }
-    replace(address, with: makeEntry(selection, .init(), .watched), now: now)
+    replace(address, with: Entry(selection: selection, stage: .watched), now: now)
     setTimer(address, due: now + Self.watchInterval)
   }
 
@@ -225,14 +225,6 @@ extension Layer2Responder {
   }
 
   // MARK: Probes
-
-  mutating func beginProbing(
-    _ address: IPAddress, on selection: NameSelection, options: AnnouncementOptions,
-    now: ContinuousClock.Instant
-  ) {
-    replace(address, with: makeEntry(selection, options, .probing(sent: 0)), now: nil)
-    setTimer(address, due: now)
-  }
 
   mutating func setTimer(_ address: IPAddress, due: ContinuousClock.Instant) {
     lastGeneration += 1

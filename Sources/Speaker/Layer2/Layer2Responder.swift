@@ -5,14 +5,14 @@ import Timekeeping
 /// discovery for IPv6 (RFC 4861).
 ///
 /// The state consists of the announced addresses, the interfaces and the bursts of gratuitous frames in progress. The
-/// inputs are frames, interface changes and the current time. The outputs are frames, reports and multicast group
+/// inputs are frames, interface changes and the current time. The outputs are frames, events and multicast group
 /// changes. Looking up an address takes constant time.
 ///
 /// ```
 ///             announce(probesFirst)             no host answers
 ///  (nothing) ───────────────────────▶ probing ─────────────────▶ announced ──handOver──▶ handing over
 ///      │                               ▲    │ a host does           ▲  │                     │
-///      │            after half a second└──◀ taken                   │  │watch                │ another host announces
+///      │            after half a second└──◀ in use                  │  │watch                │ another host announces
 ///      ├────────────────────── announce ────────────────────────────┘  ▼                     ▼ it, or timeout
 ///      └──────────────────────── watch ───────────────────────────▶ watched               (nothing)
 /// ```
@@ -34,12 +34,6 @@ package struct Layer2Responder: Sendable {
     package var interface: Int32
     /// The host to which a probe is sent, or nil to send it to all hosts.
     package var host: MACAddress?
-
-    package init(address: IPAddress, interface: Int32, host: MACAddress? = nil) {
-      self.address = address
-      self.interface = interface
-      self.host = host
-    }
   }
 
   /// The result of a received frame.
@@ -51,12 +45,12 @@ package struct Layer2Responder: Sendable {
 
   struct Entry {
     var selection: NameSelection
-    var options: AnnouncementOptions
+    var options = AnnouncementOptions()
     var stage: Stage
-    /// Identifies the current timer. Timers with another ticket are stale.
+    /// Identifies the current timer. Timers with another generation are stale.
     var generation: UInt64 = 0
     /// When a claim was last reported, separately for peers and for other hosts.
-    var lastReport: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?)
+    var lastReport: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?) = (nil, nil)
     var lastDefense: ContinuousClock.Instant?
     /// The last claim by a peer while the address was announced, or by any host while this node was assisting.
     var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
@@ -104,7 +98,7 @@ package struct Layer2Responder: Sendable {
   var proxyDetector = ProxyARPDetector()
   var lastGeneration: UInt64 = 0
   var probeLimiter = RateLimiter(burst: 64, interval: .microseconds(200))
-  /// By interface, as each link has its own rate limit.
+  /// The schedule of each interface, because each link has its own rate limit.
   private var schedules: [Int32: GratuitousSchedule<IPAddress>] = [:]
   private let timing: GratuitousSchedule<IPAddress>.Timing
   private var groups = SolicitedNodeGroups()
@@ -125,18 +119,10 @@ package struct Layer2Responder: Sendable {
     limiter = requesterLimit.map(ReplyRateLimiter.init)
   }
 
-  /// The addresses that this node replies for as their owner, in no particular order.
-  package var addresses: some Collection<IPAddress> {
-    entries.lazy.filter(\.value.isOwned).map(\.key)
-  }
-
   package func owns(_ address: IPAddress) -> Bool { entries[address]?.isOwned ?? false }
 
   /// The events since the last call, in order.
-  package mutating func takeEvents() -> [AddressEvent] {
-    defer { pendingEvents = [] }
-    return pendingEvents
-  }
+  package mutating func takeEvents() -> [AddressEvent] { exchange(&pendingEvents, with: []) }
 
   // MARK: Addresses
 
@@ -150,9 +136,12 @@ package struct Layer2Responder: Sendable {
   ) {
     guard let old = entries[address] else {
       if options.probesFirst {
-        beginProbing(address, on: selection, options: options, now: now)
+        let entry = Entry(selection: selection, options: options, stage: .probing(sent: 0))
+        replace(address, with: entry, now: nil)
+        setTimer(address, due: now)
       } else {
-        replace(address, with: makeEntry(selection, options, .announced), now: now)
+        replace(
+          address, with: Entry(selection: selection, options: options, stage: .announced), now: now)
       }
       return
     }
@@ -170,7 +159,7 @@ package struct Layer2Responder: Sendable {
       new.stage = .announced
       pendingEvents.append(.announcedAfterProbing(address))
     case .handingOver, .watched, .assisting:
-      new = makeEntry(selection, options, .announced)
+      new = Entry(selection: selection, options: options, stage: .announced)
     }
     replace(address, with: new, now: now)
   }
@@ -178,12 +167,6 @@ package struct Layer2Responder: Sendable {
   /// Stops replying for an address and cancels its bursts.
   package mutating func withdraw(_ address: IPAddress) {
     replace(address, with: nil, now: nil)
-  }
-
-  func makeEntry(
-    _ selection: NameSelection, _ options: AnnouncementOptions, _ stage: Stage
-  ) -> Entry {
-    Entry(selection: selection, options: options, stage: stage, lastReport: (nil, nil))
   }
 
   /// Replaces the entry of an address and updates the bursts and groups on each interface. No burst starts if `now` is

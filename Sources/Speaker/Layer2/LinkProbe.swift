@@ -103,14 +103,14 @@ package struct LinkProbe: Sendable {
     var outcome: Connection.Outcome?
   }
 
-  /// Creates an inquiry.
+  /// Creates a link probe.
   ///
   /// - Parameters:
   ///   - links: The links on which to send requests. There must be at least one.
   ///   - hosts: The known host of each address. For such an address, only the last request goes to all hosts.
   ///   - stopsAtFirstReply: Whether to finish early, once each address has one reply.
   ///   - node: The MAC addresses of a node. If set, no address is requested, and the ports are checked at that node on
-  ///     every link. The inquiry then finishes at the first response.
+  ///     every link. The link probe then finishes at the first response.
   ///   - generator: Chooses the source port and the sequence number.
   package init(
     _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
@@ -144,7 +144,7 @@ package struct LinkProbe: Sendable {
 
   // MARK: Time
 
-  /// The time at which ``takeFrames(now:)`` must be called next, or nil when the inquiry is finished.
+  /// The time at which ``takeFrames(now:)`` must be called next, or nil when the link probe is finished.
   package var nextDeadline: ContinuousClock.Instant? {
     var times: [ContinuousClock.Instant] = []
     if requestsSent < Self.requestCount {
@@ -214,7 +214,8 @@ package struct LinkProbe: Sendable {
     guard let source = check.link.source(check.address.family) else { return [] }
     var bytes: [UInt8] = []
     TCPSegment(
-      from: source, sourcePort, to: check.address, check.port, sequence: sequence, flags: flags
+      source: source, destination: check.address, sourcePort: sourcePort,
+      destinationPort: check.port, sequence: sequence, flags: flags
     ).encodeFrame(from: check.link.interface.macAddress, to: check.host, into: &bytes)
     return [
       Frame(

@@ -3,10 +3,15 @@ package import NetworkAddresses
 /// The format shared by solicitations and advertisements, with sizes in bytes: 24 bytes of ICMPv6 (type 1, code 1,
 /// checksum 2, flags 4, target 16), followed by options (type 1, length 1 in units of 8 bytes, value).
 enum NeighborDiscovery {
-  static let solicitation: UInt8 = 135
-  static let advertisement: UInt8 = 136
-  static let sourceLinkLayerAddress: UInt8 = 1
-  static let targetLinkLayerAddress: UInt8 = 2
+  /// The ICMPv6 type of a message.
+  enum Kind: UInt8 {
+    case solicitation = 135
+    case advertisement = 136
+
+    /// The type of the source link-layer address option of a solicitation, or of the target link-layer address option of
+    /// an advertisement (RFC 4861 §4.6.1).
+    var linkLayerOption: UInt8 { self == .solicitation ? 1 : 2 }
+  }
 
   struct Message {
     var header: ICMPv6Header
@@ -17,24 +22,20 @@ enum NeighborDiscovery {
   }
 
   /// Decodes an IPv6 packet and applies the checks common to both message types (RFC 4861 §7.1.1, §7.1.2).
-  static func decode(
-    _ packet: RawSpan, type: UInt8, linkLayerOption: UInt8
-  ) throws(NeighborDiscoveryError) -> Message {
+  static func decode(_ packet: RawSpan, as kind: Kind) throws(NeighborDiscoveryError) -> Message {
     let (header, range) = try ICMPv6Header.decode(packet)
     let message = packet.extracting(range)
     guard let actualType = message.byte(at: 0), let code = message.byte(at: 1),
       let flags = message.networkUInt32(at: 4), let target = message.ipv6Address(at: 8)
     else { throw .truncated(actual: packet.byteCount) }
-    guard actualType == type else { throw .notNeighborDiscovery }
+    guard actualType == kind.rawValue else { throw .notNeighborDiscovery }
     guard header.hopLimit == 255 else { throw .hopLimit(header.hopLimit) }
-    let checksum = ICMPv6Header.checksum(
-      source: header.source, destination: header.destination, message: message)
-    guard checksum == 0 else { throw .checksum }
+    guard header.checksum(of: message) == 0 else { throw .checksum }
     guard code == 0 else { throw .code(code) }
     guard !target.isMulticast else { throw .multicastTarget }
     return Message(
       header: header, flags: flags, target: target,
-      linkLayerAddress: try linkLayerAddress(message, option: linkLayerOption))
+      linkLayerAddress: try linkLayerAddress(message, option: kind.linkLayerOption))
   }
 
   /// Validates the length of every option and returns the first one of the requested type (RFC 4861 §4.6).
@@ -54,15 +55,13 @@ enum NeighborDiscovery {
     return found
   }
 
-  static func encode(
-    _ message: Message, type: UInt8, linkLayerOption: UInt8, into bytes: inout [UInt8]
-  ) {
+  static func encode(_ message: Message, as kind: Kind, into bytes: inout [UInt8]) {
     message.header.encode(into: &bytes) { bytes in
-      bytes.append(network: UInt32(type) << 24)
+      bytes.append(network: UInt32(kind.rawValue) << 24)
       bytes.append(network: message.flags)
       bytes.append(message.target)
       if let address = message.linkLayerAddress {
-        bytes.append(linkLayerOption)
+        bytes.append(kind.linkLayerOption)
         bytes.append(1)
         bytes.append(address)
       }
@@ -77,22 +76,12 @@ package struct NeighborSolicitation: Hashable, Sendable {
   package var destination: IPv6Address
   package var target: IPv6Address
   package var sourceLinkLayerAddress: MACAddress?
+}
 
-  package init(
-    source: IPv6Address, destination: IPv6Address, target: IPv6Address,
-    sourceLinkLayerAddress: MACAddress?
-  ) {
-    self.source = source
-    self.destination = destination
-    self.target = target
-    self.sourceLinkLayerAddress = sourceLinkLayerAddress
-  }
-
+extension NeighborSolicitation {
   /// Reads an IPv6 packet and validates it (RFC 4861 §7.1.1).
   package init(decoding packet: RawSpan) throws(NeighborDiscoveryError) {
-    let message = try NeighborDiscovery.decode(
-      packet, type: NeighborDiscovery.solicitation,
-      linkLayerOption: NeighborDiscovery.sourceLinkLayerAddress)
+    let message = try NeighborDiscovery.decode(packet, as: .solicitation)
     self.init(
       source: message.header.source, destination: message.header.destination,
       target: message.target, sourceLinkLayerAddress: message.linkLayerAddress)
@@ -110,8 +99,7 @@ package struct NeighborSolicitation: Hashable, Sendable {
       NeighborDiscovery.Message(
         header: ICMPv6Header(hopLimit: 255, source: source, destination: destination), flags: 0,
         target: target, linkLayerAddress: sourceLinkLayerAddress),
-      type: NeighborDiscovery.solicitation,
-      linkLayerOption: NeighborDiscovery.sourceLinkLayerAddress, into: &bytes)
+      as: .solicitation, into: &bytes)
   }
 }
 
@@ -119,32 +107,19 @@ package struct NeighborSolicitation: Hashable, Sendable {
 package struct NeighborAdvertisement: Hashable, Sendable {
   package var source: IPv6Address
   package var destination: IPv6Address
-  package var isRouter: Bool
+  package var isRouter = false
   /// Whether it is a reply to a solicitation, which confirms that the sender is reachable.
   package var isSolicited: Bool
   /// Whether it replaces the receiver's cache entry.
   package var isOverride: Bool
   package var target: IPv6Address
   package var targetLinkLayerAddress: MACAddress?
+}
 
-  package init(
-    source: IPv6Address, destination: IPv6Address, isRouter: Bool = false, isSolicited: Bool,
-    isOverride: Bool, target: IPv6Address, targetLinkLayerAddress: MACAddress?
-  ) {
-    self.source = source
-    self.destination = destination
-    self.isRouter = isRouter
-    self.isSolicited = isSolicited
-    self.isOverride = isOverride
-    self.target = target
-    self.targetLinkLayerAddress = targetLinkLayerAddress
-  }
-
+extension NeighborAdvertisement {
   /// Reads an IPv6 packet and validates it (RFC 4861 §7.1.2).
   package init(decoding packet: RawSpan) throws(NeighborDiscoveryError) {
-    let message = try NeighborDiscovery.decode(
-      packet, type: NeighborDiscovery.advertisement,
-      linkLayerOption: NeighborDiscovery.targetLinkLayerAddress)
+    let message = try NeighborDiscovery.decode(packet, as: .advertisement)
     self.init(
       source: message.header.source, destination: message.header.destination,
       isRouter: message.flags >> 31 & 1 == 1, isSolicited: message.flags >> 30 & 1 == 1,
@@ -161,8 +136,7 @@ package struct NeighborAdvertisement: Hashable, Sendable {
       NeighborDiscovery.Message(
         header: ICMPv6Header(hopLimit: 255, source: source, destination: destination),
         flags: flags, target: target, linkLayerAddress: targetLinkLayerAddress),
-      type: NeighborDiscovery.advertisement,
-      linkLayerOption: NeighborDiscovery.targetLinkLayerAddress, into: &bytes)
+      as: .advertisement, into: &bytes)
   }
 
   /// Appends a whole frame.
@@ -195,7 +169,7 @@ struct RouterSolicitation {
       bytes in
       // The type is followed by the code, the checksum and four reserved bytes.
       bytes.append(network: UInt64(Self.type) << 56)
-      bytes += [NeighborDiscovery.sourceLinkLayerAddress, 1]
+      bytes += [NeighborDiscovery.Kind.solicitation.linkLayerOption, 1]
       bytes.append(sourceLinkLayerAddress)
     }
     return frame

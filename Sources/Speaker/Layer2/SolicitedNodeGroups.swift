@@ -28,8 +28,5 @@ package struct SolicitedNodeGroups: Sendable {
   }
 
   /// The changes since the last call, in order.
-  mutating func takeChanges() -> [Change] {
-    defer { changes.removeAll() }
-    return changes
-  }
+  mutating func takeChanges() -> [Change] { exchange(&changes, with: []) }
 }

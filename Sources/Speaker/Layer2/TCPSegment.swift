@@ -29,7 +29,9 @@ struct TCPSegment: Hashable, Sendable {
   private static let protocolNumber: UInt8 = 6
   private static let ipv4HeaderLength = 20
   private static let ipv6HeaderLength = 40
+}
 
+extension TCPSegment {
   /// Decodes a complete frame, or returns nil unless it is TCP over IP.
   ///
   /// Checksums are ignored, because frames from the same machine often have none yet.
@@ -69,18 +71,6 @@ struct TCPSegment: Hashable, Sendable {
     self.flags = Flags(rawValue: flags)
   }
 
-  init(
-    from source: IPAddress, _ sourcePort: UInt16, to destination: IPAddress,
-    _ destinationPort: UInt16, sequence: UInt32, flags: Flags
-  ) {
-    self.source = source
-    self.destination = destination
-    self.sourcePort = sourcePort
-    self.destinationPort = destinationPort
-    self.sequence = sequence
-    self.flags = flags
-  }
-
   /// Appends a whole frame; both addresses must be of one family.
   func encodeFrame(from sender: MACAddress, to receiver: MACAddress, into bytes: inout [UInt8]) {
     let isIPv4 = destination.family == .ipv4
@@ -94,14 +84,14 @@ struct TCPSegment: Hashable, Sendable {
       // Do not fragment.
       bytes.append(network: 0x0000_4000 as UInt32)
       bytes += [64, Self.protocolNumber, 0, 0]
-      append(source, destination, to: &bytes)
+      bytes += source.bytes + destination.bytes
       let checksum = InternetChecksum.of(bytes.span.bytes.extracting(packet..<bytes.count))
       bytes.set(checksum, at: packet + 10)
     } else {
       bytes.append(network: 0x6000_0000 as UInt32)
       bytes.append(network: UInt16(Self.length))
       bytes += [Self.protocolNumber, 64]
-      append(source, destination, to: &bytes)
+      bytes += source.bytes + destination.bytes
     }
     let segment = bytes.count
     bytes.append(network: sourcePort)
@@ -117,21 +107,5 @@ struct TCPSegment: Hashable, Sendable {
     bytes.set(checksum, at: segment + 16)
     let padding = EthernetHeader.minimumFrameLength - (bytes.count - packet + EthernetHeader.length)
     if padding > 0 { bytes.append(contentsOf: repeatElement(0, count: padding)) }
-  }
-
-  private func append(_ source: IPAddress, _ destination: IPAddress, to bytes: inout [UInt8]) {
-    for address in [source, destination] {
-      switch address {
-      case .v4(let address): bytes.append(address)
-      case .v6(let address): bytes.append(address)
-      }
-    }
-  }
-}
-
-extension [UInt8] {
-  fileprivate mutating func set(_ number: UInt16, at offset: Int) {
-    self[offset] = UInt8(number >> 8)
-    self[offset + 1] = UInt8(truncatingIfNeeded: number)
   }
 }

@@ -56,7 +56,7 @@ struct UnknownClaimants: Sendable {
     claim.interface = interface
     claims[host] = claim
     let time = mayBePeer ? Self.partitionedConfirmationDelay : Self.confirmationDelay
-    if let asked = claim.querySentTime, now - asked >= time { return nil }
+    if let sent = claim.querySentTime, now - sent >= time { return nil }
     return max(claim.queryDeadline, now) + Self.confirmationDelay
   }
 

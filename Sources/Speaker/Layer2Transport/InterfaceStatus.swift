@@ -22,7 +22,7 @@ package struct InterfaceStatus: Hashable, Sendable {
     self.usability = usability
   }
 
-  /// The interface for the responder. Nil when it cannot be used.
+  /// The interface for the responder, or nil if it cannot be used.
   package var responderInterface: ResponderInterface? {
     switch usability {
     case .usable(let interface): interface
@@ -31,27 +31,26 @@ package struct InterfaceStatus: Hashable, Sendable {
   }
 }
 
-extension InterfaceStatus {
-  init(_ interface: NetworkInterface, master: String?) {
-    let properties = LinkProperties(
-      index: interface.index, name: interface.name, macAddress: interface.macAddress,
-      isUp: interface.flags.contains(.up), hasCarrier: interface.flags.contains(.running),
-      hasMaster: interface.master != nil,
-      hasAddressResolution: !interface.flags.contains(.noARP),
-      canBroadcast: interface.flags.contains(.broadcast),
-      linkLocalAddress: interface.linkLocalAddress, ipv4Address: interface.ipv4Address)
+extension InterfaceStatus.Usability {
+  /// Determines whether addresses can be announced on an interface. It does not need an IPv4 address.
+  static func of(_ interface: NetworkInterface) -> Self {
+    let (flags, linkLocalAddress) = (interface.flags, interface.linkLocalAddress)
+    guard flags.contains(.up) else { return .unusable(.isDown) }
+    guard interface.master == nil else { return .unusable(.hasMaster) }
+    guard !flags.contains(.noARP) else { return .unusable(.hasNoAddressResolution) }
+    guard let macAddress = interface.macAddress, macAddress != .zero else {
+      return .unusable(.hasNoHardwareAddress)
+    }
+    guard flags.contains(.broadcast) || linkLocalAddress != nil else {
+      return .unusable(.answersNoFamily)
+    }
+    var usable = ResponderInterface(
+      index: interface.index, name: interface.name, macAddress: macAddress,
+      hasCarrier: flags.contains(.running), supportsARP: flags.contains(.broadcast),
+      linkLocalAddress: linkLocalAddress, ipv4Address: interface.ipv4Address)
     let subnets = interface.addresses.filter { $0.address.family == .ipv4 && $0.prefixLength <= 30 }
       .compactMap { CIDRBlock($0.address, prefixLength: $0.prefixLength) }
-    self.init(
-      index: interface.index, name: interface.name, master: master,
-      usability: {
-        do throws(UnusableInterface) {
-          var usable = try properties.responderInterface()
-          usable.ipv4Subnets = Set(subnets).sorted()
-          return .usable(usable)
-        } catch {
-          return .unusable(error)
-        }
-      }())
+    usable.ipv4Subnets = Set(subnets).sorted()
+    return .usable(usable)
   }
 }

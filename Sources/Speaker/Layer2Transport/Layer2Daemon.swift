@@ -60,7 +60,7 @@ package final class Layer2Daemon: Sendable {
   /// falls thousands behind.
   package let events: AsyncStream<AddressEvent>
 
-  /// Creates an announcer.
+  /// Creates a daemon.
   ///
   /// - Throws: `InterfaceExclusion.InvalidPattern`, or `LinuxError` if the process is out of file descriptors.
   package init(
@@ -105,7 +105,7 @@ package final class Layer2Daemon: Sendable {
     updateResponder { $0.withdraw(address) }
   }
 
-  /// Keeps replying for an address until its next owner announces it or the duration elapses. A report gives the
+  /// Keeps replying for an address until its next owner announces it or the duration elapses. An event reports the
   /// outcome.
   package func handOver(_ address: IPAddress, within duration: Duration) {
     updateResponder {
@@ -143,7 +143,7 @@ package final class Layer2Daemon: Sendable {
 
   /// Finds the hosts that reply for addresses on this node's links, and checks whether their TCP ports are open.
   ///
-  /// Inquiries run one at a time, take up to about a second each, and do not delay announcements.
+  /// Link probes run one at a time, take up to about a second each, and do not delay announcements.
   package func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
     await withCheckedContinuation { continuation in
       guard linkProbes.enqueue(request, continuation) else {
@@ -184,7 +184,7 @@ package final class Layer2Daemon: Sendable {
   /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.
   ///
   /// - Throws: `LinuxError` at startup if the namespace cannot be entered, or if netlink or packet sockets are not
-  ///   permitted. Later errors do not stop the announcer; see ``Layer2EventLoop``.
+  ///   permitted. Later errors do not stop the daemon; see ``Layer2EventLoop``.
   package func run() async throws {
     defer {
       linkProbes.close()

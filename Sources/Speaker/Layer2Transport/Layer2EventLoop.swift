@@ -17,8 +17,8 @@ final class Layer2EventLoop {
   let poller: Poller
   private(set) var monitor: InterfaceMonitor
   private var memberships = GroupMemberships()
-  private(set) var sockets: [SocketKey: SocketBox] = [:]
-  /// The inquiry in progress. Only one runs at a time.
+  private var sockets: [SocketKey: SocketBox] = [:]
+  /// The link probe in progress. Only one runs at a time.
   var activeLinkProbe: ActiveLinkProbe?
   private var metrics: Layer2Metrics
   private var nextResynchronization: ContinuousClock.Instant
@@ -30,7 +30,7 @@ final class Layer2EventLoop {
 
   private static let neighborTableReadInterval = Duration.seconds(5)
 
-  /// Tokens of the poller that belong to no packet socket.
+  /// The poller tokens that do not belong to a packet socket.
   private static let signalToken = UInt64.max
   private static let monitorToken = UInt64.max - 1
 
@@ -154,7 +154,9 @@ final class Layer2EventLoop {
         let master = interface.master.flatMap { index in
           monitor.interfaces.first { $0.index == index }?.name
         }
-        isChanged = try update(InterfaceStatus(interface, master: master)) || isChanged
+        let status = InterfaceStatus(
+          index: interface.index, name: interface.name, master: master, usability: .of(interface))
+        isChanged = try update(status) || isChanged
       case .updated(let interface):
         isChanged = remove(interface.index) || isChanged
       case .removed(let index):
@@ -400,21 +402,15 @@ final class Layer2EventLoop {
     learnNeighbors()
     daemon.state.withLock { state in
       for target in targets {
-        let key = SocketKey(interface: target.interface, family: target.address.family)
-        guard let box = sockets[key], let frame = state.responder.probeFrame(for: target) else {
-          continue
-        }
-        buffers.outgoing.removeAll()
-        buffers.outgoing.bytes += frame
-        buffers.outgoing.endFrame()
-        _ = send(buffers.outgoing, on: box)
+        guard let frame = state.responder.probeFrame(for: target) else { continue }
+        send(frame, on: target.interface, target.address.family, &buffers.outgoing)
       }
     }
   }
 
   // MARK: Other hosts
 
-  /// Delivers address reports. For a claim by an unknown host, it first reads the kernel's neighbor table, which
+  /// Delivers address events. For a claim by an unknown host, it first reads the kernel's neighbor table, which
   /// contains most peers.
   private func deliverEvents() {
     let events = daemon.state.withLock { $0.responder.takeEvents() }
@@ -448,8 +444,19 @@ final class Layer2EventLoop {
     }
   }
 
+  /// Sends one frame if the interface has a socket for the family.
+  func send(
+    _ frame: [UInt8], on interface: Int32, _ family: AddressFamily, _ buffer: inout OutgoingFrames
+  ) {
+    guard let box = sockets[SocketKey(interface: interface, family: family)] else { return }
+    buffer.removeAll()
+    buffer.bytes += frame
+    buffer.endFrame()
+    _ = send(buffer, on: box)
+  }
+
   /// Sends frames and returns how many the kernel accepted.
-  func send(_ frames: borrowing OutgoingFrames, on box: SocketBox) -> Int {
+  private func send(_ frames: borrowing OutgoingFrames, on box: SocketBox) -> Int {
     do throws(LinuxError) {
       return try box.socket.send(frames)
     } catch {
@@ -474,16 +481,13 @@ struct SocketKey: Hashable {
   var interface: Int32
   var family: AddressFamily
 
-  init(interface: Int32, family: AddressFamily) {
-    self.interface = interface
-    self.family = family
-  }
-
   /// The interface's index and one bit for the family.
   var token: UInt64 {
     UInt64(UInt32(bitPattern: interface)) << 1 | (family == .ipv6 ? 1 : 0)
   }
+}
 
+extension SocketKey {
   init(token: UInt64) {
     interface = Int32(truncatingIfNeeded: token >> 1)
     family = token & 1 == 1 ? .ipv6 : .ipv4

@@ -4,10 +4,4 @@ package struct LinkFrame: Sendable, Hashable {
   /// The name of the interface.
   package var interface: String
   package var bytes: [UInt8]
-
-  package init(time: ContinuousClock.Instant, interface: String, bytes: [UInt8]) {
-    self.time = time
-    self.interface = interface
-    self.bytes = bytes
-  }
 }

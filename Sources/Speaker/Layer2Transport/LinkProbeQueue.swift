@@ -3,18 +3,18 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// The inquiries queued for the announcer's thread, which runs them one at a time.
+/// The link probes queued for the daemon's thread, which runs them one at a time.
 final class LinkProbeQueue: Sendable {
   typealias Continuation = CheckedContinuation<LinkProbeResult, Never>
 
   private struct State {
-    var pending: [(question: LinkProbeRequest, answer: Continuation)] = []
+    var pending: [(request: LinkProbeRequest, continuation: Continuation)] = []
     var isClosed = false
   }
 
   private let state = Mutex(State())
 
-  /// Queues an inquiry. Returns false if the thread has already exited.
+  /// Queues a link probe. Returns false if the thread has already exited.
   func enqueue(_ request: LinkProbeRequest, _ continuation: Continuation) -> Bool {
     state.withLock { state in
       guard !state.isClosed else { return false }
@@ -23,27 +23,26 @@ final class LinkProbeQueue: Sendable {
     }
   }
 
-  func dequeue() -> (question: LinkProbeRequest, answer: Continuation)? {
+  func dequeue() -> (request: LinkProbeRequest, continuation: Continuation)? {
     state.withLock { $0.pending.isEmpty ? nil : $0.pending.removeFirst() }
   }
 
-  /// Completes all queued inquiries with an empty result, after the thread has exited.
+  /// Completes all queued link probes with an empty result, after the thread has exited.
   func close() {
     let rest = state.withLock { state in
       state.isClosed = true
-      defer { state.pending = [] }
-      return state.pending
+      return exchange(&state.pending, with: [])
     }
     for (_, continuation) in rest { continuation.resume(returning: LinkProbeResult()) }
   }
 }
 
-/// The inquiry in progress, with its own sockets for responses to SYNs. It is confined to the announcer's thread.
+/// The link probe in progress, with its own sockets for responses to SYNs. It is confined to the daemon's thread.
 final class ActiveLinkProbe {
-  private(set) var probe: LinkProbe
+  var probe: LinkProbe
   private let continuation: LinkProbeQueue.Continuation
-  /// The sockets by poller token, one per interface and family. They are closed with the inquiry.
-  private(set) var sockets: [UInt64: LinkProbeSocket] = [:]
+  /// The sockets by poller token, one per interface and family. They are closed with the link probe.
+  private(set) var sockets: [UInt64: SocketBox] = [:]
   private var isCompleted = false
 
   init(_ probe: LinkProbe, _ continuation: LinkProbeQueue.Continuation) {
@@ -52,46 +51,26 @@ final class ActiveLinkProbe {
   }
 
   deinit {
-    // The thread exited during the inquiry.
+    // The thread exited during the link probe.
     if !isCompleted { continuation.resume(returning: LinkProbeResult()) }
   }
 
-  /// Opens a socket for the responses to SYNs. If that fails, the ports are reported as silent.
-  func listen(
-    _ interface: Int32, _ family: AddressFamily, token: UInt64, _ poller: borrowing Poller
-  ) {
+  /// Opens a socket for the responses to SYNs. If that fails, the ports are reported as timed out.
+  func listen(on interface: ResponderInterface, _ family: AddressFamily, _ poller: borrowing Poller)
+  {
+    let key = SocketKey(interface: interface.index, family: family)
+    let token = Layer2EventLoop.linkProbeTokenBase | key.token
     guard
       let socket = try? PacketSocket(
-        interface: interface, filter: .tcp(family, toPort: probe.sourcePort),
+        interface: interface.index, filter: .tcp(family, toPort: probe.sourcePort),
         receiveBufferSize: 1 << 16),
       (try? poller.add(socket.descriptor, token: token)) != nil
     else { return }
-    sockets[token] = LinkProbeSocket(socket, interface: interface)
-  }
-
-  func takeFrames(now: ContinuousClock.Instant) -> [LinkProbe.Frame] {
-    probe.takeFrames(now: now)
-  }
-
-  func receive(
-    _ frame: RawSpan, receivedOn interface: Int32, now: ContinuousClock.Instant
-  ) -> [LinkProbe.Frame] {
-    probe.receive(frame, receivedOn: interface, now: now)
+    sockets[token] = SocketBox(socket, interfaceName: interface.name)
   }
 
   func finish(_ result: LinkProbeResult) {
     isCompleted = true
     continuation.resume(returning: result)
-  }
-}
-
-/// Wraps a noncopyable socket so that it can be stored in a dictionary.
-final class LinkProbeSocket {
-  let socket: PacketSocket
-  let interface: Int32
-
-  init(_ socket: consuming PacketSocket, interface: Int32) {
-    self.socket = socket
-    self.interface = interface
   }
 }

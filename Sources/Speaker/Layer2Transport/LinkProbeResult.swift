@@ -30,17 +30,6 @@ package struct LinkProbeResult: Sendable, Hashable {
     /// The name of the peer that has this MAC address.
     package var peer: String?
     package var delay: Duration
-
-    package init(
-      address: IPAddress, interface: String, macAddress: MACAddress, peer: String?,
-      delay: Duration
-    ) {
-      self.address = address
-      self.interface = interface
-      self.macAddress = macAddress
-      self.peer = peer
-      self.delay = delay
-    }
   }
 
   /// The names of the interfaces on which requests were sent.

@@ -14,7 +14,7 @@ struct RetryTracker {
   /// Records a failure. Returns whether it still needs to be logged, and when to retry.
   mutating func recordFailure(
     _ failure: String, now: ContinuousClock.Instant
-  ) -> (isNews: Bool, next: ContinuousClock.Instant) {
+  ) -> (isNew: Bool, next: ContinuousClock.Instant) {
     if !hasFailed { failedAttempts += 1 }
     hasFailed = true
     let delay = backoff.delay(afterFailures: failedAttempts, using: &generator)

@@ -36,9 +36,4 @@ package struct SentFrameCount: Sendable, Hashable {
   package var replies = 0
   /// Gratuitous ARP packets and unsolicited advertisements.
   package var gratuitous = 0
-
-  package init(replies: Int = 0, gratuitous: Int = 0) {
-    self.replies = replies
-    self.gratuitous = gratuitous
-  }
 }

@@ -22,14 +22,6 @@ struct AnnouncementEventRecorder: Sendable {
     metrics.updateAnnounced(service, protocolName: protocolName, from: old, to: new)
   }
 
-  func recordAnnounced(
-    _ key: NamespacedName, _ addresses: [IPAddress], pool: String,
-    _ service: KubernetesAPI.Service?
-  ) {
-    logAnnounced(key, addresses, pool: pool)
-    recordNodeAssigned(on: service)
-  }
-
   func logAnnounced(_ key: NamespacedName, _ addresses: [IPAddress], pool: String) {
     logger.info(
       "service announced",

@@ -74,11 +74,6 @@ final class AnnouncementTracker: Sendable {
     state.withLock { $0.handlers.append(handler) }
   }
 
-  /// Returns a protocol's last result for a Service, or nil if the Service was deleted or has not been reconciled.
-  func result(of service: NamespacedName, protocolName: String) -> AnnouncementResult? {
-    state.withLock { $0.results[protocolName]?[service] }
-  }
-
   /// Returns whether this node announces a Service over any protocol.
   func isAnnounced(_ service: NamespacedName) -> Bool {
     state.withLock { $0.results.values.contains { $0[service] == .announced } }
@@ -110,11 +105,8 @@ final class AnnouncementTracker: Sendable {
   func apply(_ view: SpeakerView) {
     for advertiser in advertisers {
       advertiser.apply(view)
-      guard
-        state.withLock(\.activeAdvertisers).contains(where: {
-          $0.protocolName == advertiser.protocolName
-        })
-      else { continue }
+      let active = state.withLock(\.activeAdvertisers)
+      guard active.contains(where: { $0.protocolName == advertiser.protocolName }) else { continue }
       for service in informers.services.store.keys { advertiser.enqueue(service) }
     }
   }
@@ -149,13 +141,10 @@ final class AnnouncementTracker: Sendable {
   }
 
   /// Reconciles a Service for one advertiser. Does nothing after ``stop()``.
-  func reconcile(_ service: NamespacedName, with advertiser: some Advertiser) {
-    reconcile(service, with: advertiser, isInitial: false)
-  }
-
+  ///
   /// - Parameter isInitial: Whether the Service is part of the initial list.
-  private func reconcile(
-    _ service: NamespacedName, with advertiser: some Advertiser, isInitial: Bool
+  func reconcile(
+    _ service: NamespacedName, with advertiser: some Advertiser, isInitial: Bool = false
   ) {
     guard !state.withLock(\.isStopped), let view = view.current else { return }
     metrics.updates.increment()

@@ -13,7 +13,7 @@ extension ClusterViewReconciler {
     fileprivate var counts: [ServiceAnnouncementState: Int] = [:]
     /// The Services that no node announces, with the time at which each is reported next.
     fileprivate var unannounced:
-      [NamespacedName: (obstacle: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
+      [NamespacedName: (reason: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
   }
 
   /// How long a Service must stay unannounced before it is reported, because related objects are rarely created at the
@@ -49,7 +49,7 @@ extension ClusterViewReconciler {
   /// Reports why no node announces a Service if the report is due, and schedules the next review.
   private func reportWhenDue(_ reason: UnannouncedReason, of key: NamespacedName) {
     let now = time.now
-    let scheduled = reviews.unannounced[key].flatMap { $0.obstacle == reason ? $0.due : nil }
+    let scheduled = reviews.unannounced[key].flatMap { $0.reason == reason ? $0.due : nil }
     var due = scheduled ?? now + Self.reportDelay
     if due <= now {
       due = now + Self.reportInterval

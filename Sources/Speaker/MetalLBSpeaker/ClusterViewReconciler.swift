@@ -199,9 +199,9 @@ actor ClusterViewReconciler: Reconciler {
       // Without the Pods, the running speakers are unknown.
       let running = speakers == nil ? [] : ready
       peerMetadata.update(metadata, nodes: Set(info.keys), running: running, absentees: absentees)
-      let aliveNonMembers = store.withMissingSpeakers { lost in
-        lost.update(running: running, members: metadata.keys, now: now)
-        return lost.confirmedAlive(now: now)
+      let aliveNonMembers = store.withMissingSpeakers { missing in
+        missing.update(running: running, members: metadata.keys, now: now)
+        return missing.confirmedAlive(now: now)
       }
       let startup =
         self.startupGracePeriod

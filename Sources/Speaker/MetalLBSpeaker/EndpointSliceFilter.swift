@@ -16,7 +16,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
   /// Nil until the first review, so that the initial list does not count as a burst.
   private let policy = Mutex<EndpointSliceWatchPolicy?>(nil)
 
-  /// - Parameter filterChosen: The gate that starts `slices`. It opens when the first filter has been chosen.
+  /// - Parameter filterChosen: The latch that starts `slices`. It opens when the first filter has been chosen.
   init(
     services: Informer<KubernetesAPI.Service>, slices: Informer<EndpointSlice>, filterChosen: Latch,
     client: APIClient,

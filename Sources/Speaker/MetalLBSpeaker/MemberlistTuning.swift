@@ -1,4 +1,3 @@
-import ErrorText
 import FoundationEssentials
 import KubernetesAPI
 import Membership
@@ -9,14 +8,6 @@ import Membership
 /// The file is a JSON object whose keys are memberlist's field names. As in upstream, durations are strings such as
 /// `500ms` and are required, and a missing number or Boolean is treated as 0 or false.
 enum MemberlistTuning {
-  /// The error thrown when the file cannot be read or is invalid.
-  struct InvalidFileError: Error, CustomStringConvertible {
-    var path: String
-    var reason: String
-
-    var description: String { "\(path): \(reason)" }
-  }
-
   /// Returns the parameters of a speaker. With `nodeFailure: Fast`, no silence is tolerated, whatever the profile.
   ///
   /// - Parameter gossip: The gossip options, or nil if gossip is off.
@@ -39,14 +30,7 @@ enum MemberlistTuning {
       case (.upstream, false): .lan
       }
     guard options.hasTuningFile else { return profile }
-    do {
-      let text = try String(contentsOf: URL(filePath: options.tuningPath), encoding: .utf8)
-      return try parameters(json: text, base: profile)
-    } catch let invalid as InvalidFileError {
-      throw InvalidFileError(path: options.tuningPath, reason: invalid.reason)
-    } catch {
-      throw InvalidFileError(path: options.tuningPath, reason: error.plainText)
-    }
+    return try parseFile(at: options.tuningPath) { try parameters(json: $0, base: profile) }
   }
 
   /// - Parameter base: Provides the parameters that have no corresponding memberlist field.
@@ -55,7 +39,7 @@ enum MemberlistTuning {
   ) throws -> MemberlistParameters {
     let object = try JSONValue(parsing: text)
     guard object.objectValue != nil else {
-      throw InvalidFileError(path: "", reason: "expected a JSON object")
+      throw InvalidFileError(reason: "expected a JSON object")
     }
     let reader = Reader(object: object)
     var parameters = base
@@ -87,11 +71,10 @@ enum MemberlistTuning {
 
     func duration(_ name: String) throws(InvalidFileError) -> Duration {
       guard let text = object[name]?.stringValue else {
-        throw InvalidFileError(path: "", reason: "\(name) must be a duration such as 500ms")
+        throw InvalidFileError(reason: "\(name) must be a duration such as 500ms")
       }
       guard let duration = Duration(goDuration: text), duration >= .zero else {
         throw InvalidFileError(
-          path: "",
           reason: "\(name) has the invalid value \(text): must be a duration such as 500ms")
       }
       return duration
@@ -101,7 +84,7 @@ enum MemberlistTuning {
       guard let value = object[name], !value.isNull else { return 0 }
       // No field has a sensible value outside of this range.
       guard let number = value.integerValue, 0...1_000_000 ~= number else {
-        throw InvalidFileError(path: "", reason: "\(name) must be an integer between 0 and 1000000")
+        throw InvalidFileError(reason: "\(name) must be an integer between 0 and 1000000")
       }
       return Int(number)
     }
@@ -109,7 +92,7 @@ enum MemberlistTuning {
     func bool(_ name: String) throws(InvalidFileError) -> Bool {
       guard let value = object[name], !value.isNull else { return false }
       guard let bool = value.boolValue else {
-        throw InvalidFileError(path: "", reason: "\(name) must be true or false")
+        throw InvalidFileError(reason: "\(name) must be true or false")
       }
       return bool
     }

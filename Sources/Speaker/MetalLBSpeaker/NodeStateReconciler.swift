@@ -1,4 +1,3 @@
-import Timekeeping
 import Announcement
 import ConfigurationWatch
 import ControllerRuntime
@@ -9,6 +8,7 @@ import Logging
 import MetalLBAPI
 import NetworkAddresses
 import ServiceLifecycle
+import Timekeeping
 
 /// Checks the state of this node and maintains this speaker's `ConfigurationState`.
 ///

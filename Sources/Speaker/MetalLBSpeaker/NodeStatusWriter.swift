@@ -1,7 +1,7 @@
-import ErrorText
 import Announcement
 import ControllerRuntime
 import DequeModule
+import ErrorText
 import KubernetesAPI
 import KubernetesClient
 import Logging

@@ -47,12 +47,8 @@ struct ShutdownInspector: Sendable {
     }
     let mayLeave = SpeakerShutdownReason(node: node, isReplaced: false) == .nodeDrain
     let owner = await owner(within: mayLeave ? Self.shortTimeout : Self.timeout)
-    var daemonSet: DaemonSet?
-    switch owner {
-    case .deleted: return .uninstalled
-    case .found(let found): daemonSet = found
-    case .unknown: break
-    }
+    if case .deleted = owner { return .uninstalled }
+    let daemonSet: DaemonSet? = if case .found(let found) = owner { found } else { nil }
     let pods = speakers?.all ?? []
     let own = pods.first { $0.metadata.name == podName }
     return .departure(

@@ -1,4 +1,5 @@
 import Announcement
+import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
 import KubernetesClient
@@ -13,9 +14,9 @@ import Timekeeping
 /// Gossips with the other speakers to track which are alive and to notify them when this speaker leaves.
 ///
 /// ```
-///  speakers' Pods ─▶ addresses ─┐                    ┌─▶ live speakers, and their metadata
-///  secret files ──▶ keys ───────┼─▶ MembershipDaemon ──┤
-///  interfaces ────▶ metadata ───┘                    └─▶ this node was suspected: announce again
+///  speakers' Pods ─▶ addresses ─┐                     ┌─▶ live speakers, and their metadata
+///  secret files ──▶ keys ───────┼─▶ MembershipDaemon ─┤
+///  interfaces ────▶ metadata ───┘                     └─▶ this node was suspected: announce again
 /// ```
 ///
 /// Membership is unknown until the first join attempt has finished, so that a new speaker does not assume that it is
@@ -51,15 +52,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     var announcedLinks = AnnouncedLinks()
   }
 
-  private struct Handlers {
-    var onChange: [@Sendable () -> Void] = []
-    var onPossibleSplitBrain: [@Sendable () -> Void] = []
-  }
-
   private let options: GossipOptions?
   private let nodeName: String
   private let informers: SpeakerInformers
-  /// The Pods of all speakers; nil where every Node counts as having one.
+  /// The Pods of all speakers, or nil if every Node is assumed to have one.
   private let speakers: SpeakerPods?
   private let parameters: MemberlistParameters
   private let metrics: MembershipMetrics?
@@ -67,9 +63,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private let logger: Logger
   private let membershipKnown = Latch()
   private let state: Mutex<State>
-  private let handlers = Mutex(Handlers())
+  private let changes = EventSource<Void>()
+  /// Fires when other nodes may have considered this node dead and announced its addresses.
+  let possibleSplitBrains = EventSource<Void>()
 
-  /// Throws ``MemberlistTuning/InvalidFileError`` when the file with parameters cannot be used.
+  /// Throws ``InvalidFileError`` if the memberlist configuration file is unreadable or invalid.
   init(
     options: SpeakerOptions, informers: SpeakerInformers, metrics factory: any MetricsFactory,
     time: TimeSource, logger: Logger
@@ -95,15 +93,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   }
 
   /// Calls the handler when members join, leave or change their metadata.
-  func onChange(_ handler: @escaping @Sendable () -> Void) {
-    handlers.withLock { $0.onChange.append(handler) }
-  }
-
-  /// Registers a handler that is called when other nodes may have considered this node dead and announced its
-  /// addresses.
-  func onPossibleSplitBrain(_ handler: @escaping @Sendable () -> Void) {
-    handlers.withLock { $0.onPossibleSplitBrain.append(handler) }
-  }
+  func onChange(_ handler: @escaping @Sendable () -> Void) { changes.subscribe { handler() } }
 
   var membership: MembershipState {
     state.withLock { state in
@@ -188,11 +178,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   /// Changes the metadata of this speaker.
   func updateMetadata(_ change: (inout SpeakerMetadata) -> Void) {
-    let (node, metadata) = state.withLock { state in
+    let (daemon, metadata) = state.withLock { state in
       change(&state.metadata)
       return (state.daemon, state.metadata.encoded)
     }
-    node?.setMetadata(metadata)
+    daemon?.setMetadata(metadata)
   }
 
   /// Leaves the gossip cluster. Returns when enough members have been notified, or after one second.
@@ -231,22 +221,22 @@ final class SpeakerGossip: ServiceLifecycle.Service {
         "no memberlist key is configured; gossip between speakers is not encrypted or authenticated"
       )
     }
-    let node = MembershipDaemon(configuration, metrics: metrics, logger: logger) { view, events in
+    let daemon = MembershipDaemon(configuration, metrics: metrics, logger: logger) { view, events in
       self.handle(view, events)
     }
     defer { state.withLock { $0.daemon = nil } }
     let metadata = state.withLock { state in
-      state.daemon = node
+      state.daemon = daemon
       return state.metadata.encoded
     }
-    node.setMetadata(metadata)
+    daemon.setMetadata(metadata)
     try await withThrowingDiscardingTaskGroup { group in
       // These two tasks throw only when they are canceled.
       group.addTask {
         try? await cancelWhenGracefulShutdown { try await self.watchKeys(source, from: keys) }
       }
       group.addTask { try? await cancelWhenGracefulShutdown { try await self.watchPeers() } }
-      do { try await node.run() } catch is CancellationError {}
+      do { try await daemon.run() } catch is CancellationError {}
     }
   }
 
@@ -259,7 +249,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       metadata: [LogKey.path: "\(options?.secretDirectory ?? "")"])
     state.withLock { $0.isJoining = false }
     membershipKnown.open()
-    notifyChange()
+    changes.send(())
     return try? await cancelWhenGracefulShutdown { [time] in
       while true {
         try await time.sleep(for: Self.keyReloadInterval)
@@ -287,14 +277,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   // MARK: Peers
 
   private func watchPeers() async throws {
-    let (changes, change) = AsyncStream.makeStream(
+    let (updates, continuation) = AsyncStream.makeStream(
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    speakers?.onChange { change.yield() }
+    speakers?.onChange { continuation.yield() }
     try await speakers?.waitForSync()
     readPeers()
     // Without permission to read Pods, there are no peers to join, so membership follows readiness.
     if speakers?.all == nil { membershipKnown.open() }
-    for await _ in changes { readPeers() }
+    for await _ in updates { readPeers() }
   }
 
   private func readPeers() {
@@ -309,11 +299,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return (name, address)
     }
     let names = Dictionary(known) { _, latest in latest }
-    let node = state.withLock { state in
+    let daemon = state.withLock { state in
       state.peers = names
       return state.daemon
     }
-    node?.setPeers(Set(known.map(\.1)), names: names)
+    daemon?.setPeers(Set(known.map(\.1)), names: names)
     updateLinkAddresses()
   }
 
@@ -327,14 +317,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
     updateLinkAddresses()
     membershipKnown.open()
-    notifyChange()
-    if isSplitBrainPossible {
-      for handler in handlers.withLock(\.onPossibleSplitBrain) { handler() }
-    }
-  }
-
-  private func notifyChange() {
-    for handler in handlers.withLock(\.onChange) { handler() }
+    changes.send(())
+    if isSplitBrainPossible { possibleSplitBrains.send(()) }
   }
 }
 
@@ -363,9 +347,7 @@ extension Set<String> {
       }
       return false
     case .updated, .suspected, .nodeHealthChanged, .conflict, .reachableOnlyOverTCP, .peerJoined,
-      .peerFailed,
-      .ignored,
-      .hasLeft:
+      .peerFailed, .ignored, .hasLeft:
       return false
     }
   }

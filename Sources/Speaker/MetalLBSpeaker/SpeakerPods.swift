@@ -1,19 +1,18 @@
-import Timekeeping
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import Logging
 import ServiceLifecycle
 import Synchronization
+import Timekeeping
 
 /// Tracks the Pods of all speakers. They are watched if permitted, and polled otherwise, as with upstream's RBAC rules.
 final class SpeakerPods: ServiceLifecycle.Service {
   private struct State {
-    /// The last list; nil while the watch works.
+    /// The result of the last list request, or nil while the watch works.
     var listed: [Pod]?
     /// Whether Pods may be neither watched nor listed.
     var isForbidden = false
-    var handlers: [@Sendable () -> Void] = []
   }
 
   private let informer: Informer<Pod>
@@ -25,6 +24,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   private let time: TimeSource
   private let backoff: Backoff
   private let synced = Latch()
+  private let lists = EventSource<Void>()
   private let state = Mutex(State())
 
   init(
@@ -57,7 +57,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   /// Calls the handler after each change, and after each list.
   func onChange(_ handler: @escaping @Sendable () -> Void) {
     informer.onChange { _ in handler() }
-    state.withLock { $0.handlers.append(handler) }
+    lists.subscribe { handler() }
   }
 
   /// Returns once ``all`` is complete; throws `CancellationError`.
@@ -105,7 +105,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   private func update(_ pods: [Pod]?) {
     state.withLock { ($0.listed, $0.isForbidden) = (pods, pods == nil) }
     synced.open()
-    for handler in state.withLock({ $0.handlers }) { handler() }
+    lists.send(())
   }
 }
 

@@ -39,7 +39,7 @@ import Testing
     ) throws -> Layer2Ownership.Change {
       var info = ServiceInfo(key: key, addresses: addresses)
       info.hasMultipleAddresses = several
-      let situation = ServiceSnapshot(
+      let snapshot = ServiceSnapshot(
         key, info, endpoints: endpoints,
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
@@ -49,9 +49,9 @@ import Testing
         ]))
       let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
       _ = ownership.setRecords(records, for: key)
-      var change = ownership.reconcile(situation, cluster: view, interfaces: interfaces, now: now)
+      var change = ownership.reconcile(snapshot, cluster: view, interfaces: interfaces, now: now)
       if ownership.owners.needsAssignment, !ownership.assignOwners(view).isEmpty {
-        change = ownership.reconcile(situation, cluster: view, interfaces: interfaces, now: now)
+        change = ownership.reconcile(snapshot, cluster: view, interfaces: interfaces, now: now)
       }
       return try #require(change)
     }

@@ -1,9 +1,10 @@
-import Announcement
 import BGP
 import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 import Testing
+
+@testable import Announcement
 
 /// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
 /// the Service.
@@ -36,7 +37,7 @@ struct BGPScenario: CustomTestStringConvertible {
     change(&self)
   }
 
-  private var situation: ServiceSnapshot {
+  private var snapshot: ServiceSnapshot {
     let pool = ConfiguredPool(
       name: "gold", source: .object,
       ranges: ["192.168.1.0/24", "fc00:f853:ccd:e799::/64"].compactMap { AddressRange($0) },
@@ -46,9 +47,9 @@ struct BGPScenario: CustomTestStringConvertible {
       configuration: ValidatedConfiguration(pools: [pool]))
   }
 
-  var decision: BGPDecision { policy.decide(situation, cluster: cluster) }
+  var decision: BGPDecision { policy.decide(snapshot, cluster: cluster) }
 
-  var isAnnouncedElsewhere: Bool { policy.isAnnouncedElsewhere(situation, cluster: cluster) }
+  var isAnnouncedElsewhere: Bool { policy.isAnnouncedElsewhere(snapshot, cluster: cluster) }
 
   var outcome: Outcome {
     switch decision {
@@ -267,8 +268,8 @@ extension ConfiguredBGPAdvertisement {
     },
   ]
 
-  @Test(arguments: scenarios) func `Makes the expected decision`(situation: BGPScenario) {
-    #expect(situation.outcome == situation.expected)
+  @Test(arguments: scenarios) func `Makes the expected decision`(scenario: BGPScenario) {
+    #expect(scenario.outcome == scenario.expected)
   }
 
   /// The layer 2 election order for the address is node3, node1, node2.
@@ -281,19 +282,19 @@ extension ConfiguredBGPAdvertisement {
     count: Int, announcing: [String]
   ) {
     for node in ["node1", "node2", "node3"] {
-      let situation = BGPScenario("", .announce([])) {
+      let scenario = BGPScenario("", .announce([])) {
         $0.policy.node = node
         $0.advertisements = [.with { $0.maxNextHops = count }]
       }
       #expect(
-        situation.outcome
+        scenario.outcome
           == (announcing.contains(node) ? .announce(Self.web) : .leave(.maxNextHopsReached)))
     }
   }
 
   @Test func `The next node takes the place of one that is drained`() {
     let announcing = ["node1", "node2", "node3"].filter { node in
-      let situation = BGPScenario("", .announce([])) {
+      let scenario = BGPScenario("", .announce([])) {
         $0.policy.node = node
         $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned]
         $0.advertisements = [
@@ -303,7 +304,7 @@ extension ConfiguredBGPAdvertisement {
           }
         ]
       }
-      return situation.outcome == .announce(Self.web)
+      return scenario.outcome == .announce(Self.web)
     }
     #expect(announcing == ["node1"])
   }
@@ -311,7 +312,7 @@ extension ConfiguredBGPAdvertisement {
   @Test func `A route carries the attributes of its advertisement`() throws {
     let standard = try BGPCommunity("65000:1")
     let extended = try BGPExtendedCommunity("rt:65000:2")
-    let situation = BGPScenario("", .announce([])) {
+    let scenario = BGPScenario("", .announce([])) {
       $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"]
         .compactMap { IPAddress($0) }
       $0.service?.hasLocalTrafficPolicy = true
@@ -330,8 +331,8 @@ extension ConfiguredBGPAdvertisement {
     let attributes = AnnouncementAttributes(
       localPref: 5, multiExitDiscriminator: 6, asPathPrepend: 7, communities: [standard],
       extendedCommunities: [extended], linkBandwidth: 1)
-    guard case .announce(let announcement) = situation.decision else {
-      Issue.record("\(situation.decision)")
+    guard case .announce(let announcement) = scenario.decision else {
+      Issue.record("\(scenario.decision)")
       return
     }
     #expect(
@@ -344,18 +345,18 @@ extension ConfiguredBGPAdvertisement {
   }
 
   @Test func `A declined aggregate is reported with its reason`() throws {
-    let situation = BGPScenario("", .announce([])) {
+    let scenario = BGPScenario("", .announce([])) {
       $0.service?.hasLocalTrafficPolicy = true
       $0.advertisements = [.length(26)]
     }
-    guard case .announce(let announcement) = situation.decision else {
-      Issue.record("\(situation.decision)")
+    guard case .announce(let announcement) = scenario.decision else {
+      Issue.record("\(scenario.decision)")
       return
     }
     let aggregate = try #require(CIDRBlock("192.168.1.192/26"))
     #expect(
       announcement.suppressedAggregates
-        == [SuppressedAggregate(aggregate, of: .object, .localPolicy)])
+        == [SuppressedAggregate(prefix: aggregate, advertisement: .object, reason: .localPolicy)])
     let text = announcement.suppressedAggregates[0].explanation
     #expect(text.contains("192.168.1.192/26"))
     #expect(text.contains("spec.aggregationLength"))
@@ -364,22 +365,22 @@ extension ConfiguredBGPAdvertisement {
   @Test
   func `Detects whether a Service is announced by another node as well or only by the local node`()
   {
-    var situation = BGPScenario("", .announce([]))
-    #expect(situation.isAnnouncedElsewhere)
-    situation.service?.hasLocalTrafficPolicy = true
-    situation.endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
-    #expect(!situation.isAnnouncedElsewhere)
-    situation.endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
-    #expect(situation.isAnnouncedElsewhere)
-    situation.cluster.members = ["node1", "node3"]
-    #expect(!situation.isAnnouncedElsewhere)
+    var scenario = BGPScenario("", .announce([]))
+    #expect(scenario.isAnnouncedElsewhere)
+    scenario.service?.hasLocalTrafficPolicy = true
+    scenario.endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
+    #expect(!scenario.isAnnouncedElsewhere)
+    scenario.endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
+    #expect(scenario.isAnnouncedElsewhere)
+    scenario.cluster.members = ["node1", "node3"]
+    #expect(!scenario.isAnnouncedElsewhere)
   }
 
   @Test func `Link bandwidth is set only for Services with the Local traffic policy`() {
-    let situation = BGPScenario("", .announce([])) {
+    let scenario = BGPScenario("", .announce([])) {
       $0.advertisements = [.with { $0.attributes.linkBandwidth = .endpoints }]
     }
-    guard case .announce(let announcement) = situation.decision else { return }
+    guard case .announce(let announcement) = scenario.decision else { return }
     #expect(announcement.routes.map(\.attributes.linkBandwidth) == [nil])
   }
 }

@@ -16,7 +16,7 @@ import Testing
     .v4(IPv4Address(rawValue: 0xc0a8_0100 + UInt32(index)))
   }
 
-  private func situation(
+  private func snapshot(
     _ index: Int, _ configuration: ValidatedConfiguration, local: Set<String>? = nil
   ) -> ServiceSnapshot {
     ServiceSnapshot(
@@ -57,7 +57,7 @@ import Testing
           )
         }), members: Set(names.prefix(6)))
     let rules = Layer2Policy(node: "node0")
-    var memory = ElectionCache()
+    var cache = ElectionCache()
     let local = (0..<20).map { _ in
       Int.random(in: 0..<4, using: &generator) == 0
         ? Set(names.shuffled(using: &generator).prefix(4)) : nil
@@ -72,19 +72,19 @@ import Testing
       }
       // Only some Services are reconciled before the next change.
       for index in 0..<20 where Bool.random(using: &generator) {
-        let situation = situation(index, configuration, local: local[index])
-        guard let service = try? situation.eligibility.get() else { continue }
-        let known = memory.result(
-          for: service, situation.endpoints, cluster, rules, electsLeader: true)
+        let snapshot = snapshot(index, configuration, local: local[index])
+        guard let service = try? snapshot.eligibility.get() else { continue }
+        let known = cache.result(
+          for: service, snapshot.endpoints, cluster, rules, electsLeader: true)
         #expect(
-          rules.decide(situation, cluster: cluster, owners: nil, cachedElection: known)
-            == rules.decide(situation, cluster: cluster))
-        let order = try rules.eligibility(of: situation, cluster: cluster).order
+          rules.decide(snapshot, cluster: cluster, owners: nil, cachedElection: known)
+            == rules.decide(snapshot, cluster: cluster))
+        let order = try rules.eligibility(of: snapshot, cluster: cluster).order
         #expect(
-          memory.hasCandidate(for: service, situation.endpoints, cluster, rules) == !order.isEmpty)
+          cache.hasCandidate(for: service, snapshot.endpoints, cluster, rules) == !order.isEmpty)
         for owner in order.prefix(2) {
-          let isNext = memory.isNext(
-            after: owner, for: service, situation.endpoints, cluster, rules)
+          let isNext = cache.isNext(
+            after: owner, for: service, snapshot.endpoints, cluster, rules)
           #expect(isNext == (order.first { $0 != owner } == rules.node) || owner == rules.node)
         }
       }
@@ -99,20 +99,20 @@ import Testing
       nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
       members: Set(names))
     let rules = Layer2Policy(node: "worker-7")
-    var memory = ElectionCache()
+    var cache = ElectionCache()
     func reconcile() throws {
       for index in 0..<100 {
-        let situation = situation(index, configuration)
-        _ = memory.result(
-          for: try situation.eligibility.get(), situation.endpoints, cluster, rules,
+        let snapshot = snapshot(index, configuration)
+        _ = cache.result(
+          for: try snapshot.eligibility.get(), snapshot.endpoints, cluster, rules,
           electsLeader: true)
       }
     }
     try reconcile()
-    #expect(memory.comparisonCount == 100 * 60)
+    #expect(cache.comparisonCount == 100 * 60)
     cluster.members.remove("worker-9")
     try reconcile()
-    #expect(memory.comparisonCount < 100 * 60 + 600)
+    #expect(cache.comparisonCount < 100 * 60 + 600)
   }
 
   /// Nodes join and leave while Services are reconciled, first with provisional leaders and then with exact ones.
@@ -132,22 +132,22 @@ import Testing
     let now = ContinuousClock.now
     for round in 0..<6 {
       for index in 0..<30 {
-        let situation = situation(index, configuration)
+        let snapshot = snapshot(index, configuration)
         let change = ownership.reconcile(
-          situation, cluster: cluster, interfaces: interfaces, now: now)
-        let expected = rules.decide(situation, cluster: cluster)
+          snapshot, cluster: cluster, interfaces: interfaces, now: now)
+        let expected = rules.decide(snapshot, cluster: cluster)
         if case .announce = expected {
           #expect(change?.outcome.announcement != nil)
         } else {
           #expect(change?.outcome.announcement == nil)
         }
         guard round > 2, case .withhold(let reason) = expected else { continue }
-        let order = try rules.eligibility(of: situation, cluster: cluster).order
+        let order = try rules.eligibility(of: snapshot, cluster: cluster).order
         let isNext = order.dropFirst().first == rules.node
         #expect(
-          ownership.ownerToMonitor(of: situation, cluster: cluster, now: now)
+          ownership.ownerToMonitor(of: snapshot, cluster: cluster, now: now)
             == (isNext ? order.first : nil))
-        #expect(ownership[situation.key] == .withheld(reason))
+        #expect(ownership[snapshot.key] == .withheld(reason))
       }
       for _ in 0..<4 {
         let name = names.randomElement(using: &generator) ?? ""

@@ -56,7 +56,7 @@ private struct FakeKubeProxy {
 @Suite struct KubeProxySyncGateTests {
   private static let start = ContinuousClock.now
 
-  private static func situation(
+  private static func snapshot(
     _ addresses: [String], isLocal: Bool = false, endpointsOn nodes: Set<String> = ["node1"]
   ) -> ServiceSnapshot {
     let key = NamespacedName(namespace: "shop", name: "web")
@@ -73,11 +73,11 @@ private struct FakeKubeProxy {
 
   /// Returns the delayed addresses of a Service at a time relative to the start.
   private static func delayedAddresses(
-    _ waits: inout KubeProxySyncGate, _ situation: ServiceSnapshot, isOld: Bool = false,
+    _ waits: inout KubeProxySyncGate, _ snapshot: ServiceSnapshot, isOld: Bool = false,
     at time: Duration = .zero
   ) -> Set<IPAddress> {
     waits.pendingAddresses(
-      of: situation, isPreexisting: isOld, now: start + time, time: FakeKubeProxy.epoch + time)
+      of: snapshot, isPreexisting: isOld, now: start + time, time: FakeKubeProxy.epoch + time)
   }
 
   private static func handleReport(
@@ -103,7 +103,7 @@ private struct FakeKubeProxy {
     }
 
     var waits = KubeProxySyncGate(node: "node1")
-    let web = Self.situation(["192.0.2.1"])
+    let web = Self.snapshot(["192.0.2.1"])
     #expect(Self.delayedAddresses(&waits, web, at: .seconds(3)) == Set(web.info?.addresses ?? []))
     var now = Duration.seconds(3) + milliseconds(0...5)
     while !waits.isEmpty {
@@ -124,7 +124,7 @@ private struct FakeKubeProxy {
     var proxy = FakeKubeProxy()
     proxy.recordChange(at: .seconds(3), syncDuration: .milliseconds(40))
     var waits = KubeProxySyncGate(node: "node1")
-    let web = Self.situation(["192.0.2.1"])
+    let web = Self.snapshot(["192.0.2.1"])
     _ = Self.delayedAddresses(&waits, web, at: .seconds(3))
     #expect(
       Self.handleReport(
@@ -138,13 +138,13 @@ private struct FakeKubeProxy {
 
   @Test func `No address waits if kube-proxy has never responded`() {
     var waits = KubeProxySyncGate(node: "node1")
-    let web = Self.situation(["192.0.2.1"])
+    let web = Self.snapshot(["192.0.2.1"])
     _ = Self.delayedAddresses(&waits, web)
     #expect(Self.handleReport(&waits, nil, at: .milliseconds(1)) == [web.key])
     // If kube-proxy has responded before, it is expected to return.
     let page = FakeKubeProxy().page(now: .zero)
     _ = Self.handleReport(&waits, KubeProxySyncStatus(metrics: page), at: .seconds(1))
-    _ = Self.delayedAddresses(&waits, Self.situation(["192.0.2.2"]), at: .seconds(2))
+    _ = Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.2"]), at: .seconds(2))
     #expect(Self.handleReport(&waits, nil, at: .seconds(3)) == [])
     #expect(Self.handleReport(&waits, nil, at: .seconds(4)) == [web.key])
   }
@@ -152,13 +152,13 @@ private struct FakeKubeProxy {
   @Test func `Only new addresses wait`() {
     var waits = KubeProxySyncGate(node: "node1")
     // Addresses that predate this process already have rules, as do addresses that another node announced until now.
-    #expect(Self.delayedAddresses(&waits, Self.situation(["192.0.2.1"]), isOld: true).isEmpty)
-    #expect(Self.delayedAddresses(&waits, Self.situation(["192.0.2.1"])).isEmpty)
+    #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"]), isOld: true).isEmpty)
+    #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"])).isEmpty)
     #expect(
-      Self.delayedAddresses(&waits, Self.situation(["192.0.2.1", "2001:db8::1"]))
+      Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1", "2001:db8::1"]))
         == Set(["2001:db8::1"].compactMap { IPAddress($0) }))
     // An address that the Service loses while it waits is forgotten.
-    #expect(Self.delayedAddresses(&waits, Self.situation(["192.0.2.1"])).isEmpty)
+    #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"])).isEmpty)
     #expect(waits.isEmpty)
   }
 
@@ -167,11 +167,11 @@ private struct FakeKubeProxy {
     let address = Set(["192.0.2.1"].compactMap { IPAddress($0) })
     func delayedAddresses(_ isLocal: Bool, _ nodes: Set<String>) -> Set<IPAddress> {
       Self.delayedAddresses(
-        &waits, Self.situation(["192.0.2.1"], isLocal: isLocal, endpointsOn: nodes),
+        &waits, Self.snapshot(["192.0.2.1"], isLocal: isLocal, endpointsOn: nodes),
         at: .seconds(1))
     }
     #expect(
-      Self.delayedAddresses(&waits, Self.situation(["192.0.2.1"], endpointsOn: []), isOld: true)
+      Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"], endpointsOn: []), isOld: true)
         .isEmpty)
     #expect(delayedAddresses(true, ["node2"]).isEmpty)
     #expect(delayedAddresses(true, ["node2", "node1"]) == address)
@@ -192,7 +192,7 @@ private struct FakeKubeProxy {
     let time = try #require(Timestamp("2026-12-24T07:54:19.452987Z"))
     #expect(report.statusByFamily[.ipv4]?.lastSynced == .microseconds(time.microseconds))
     var waits = KubeProxySyncGate(node: "node1")
-    let web = Self.situation(["192.0.2.1"])
+    let web = Self.snapshot(["192.0.2.1"])
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)
     _ = waits.pendingAddresses(of: web, isPreexisting: false, now: Self.start, time: event)
     let now = Self.start + .milliseconds(60)

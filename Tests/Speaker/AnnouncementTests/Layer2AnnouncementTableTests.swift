@@ -1,8 +1,9 @@
-import Announcement
 import KubernetesAPI
 import Layer2
 import NetworkAddresses
 import Testing
+
+@testable import Announcement
 
 @Suite struct Layer2AnnouncementTableTests {
   var table = Layer2AnnouncementTable()
@@ -35,11 +36,11 @@ import Testing
     #expect(
       table.set(announcement(five, six), for: web)
         == [announce(five), announce(six)])
-    #expect(table[web] == announcement(five, six))
+    #expect(table.announcements[web] == announcement(five, six))
     #expect(table.set(announcement(five, six), for: web) == [])
     #expect(table.set(nil, for: web) == [.withdraw(five), .withdraw(six)])
     #expect(table.set(nil, for: web) == [])
-    #expect(table[web] == nil)
+    #expect(table.announcements[web] == nil)
   }
 
   @Test mutating func `Changes only the addresses that differ, withdrawals first`() {
@@ -83,9 +84,9 @@ import Testing
   @Test mutating func `Removing all announcements withdraws every address`() {
     _ = table.set(announcement(six), for: web)
     _ = table.set(announcement(five, six), for: dns)
-    #expect(Set(table.services) == [web, dns])
-    #expect(table.removeAll() == [.withdraw(five), .withdraw(six)])
-    #expect(table.services.isEmpty)
+    #expect(Set(table.announcements.keys) == [web, dns])
+    #expect(table.removeAll() == [five, six])
+    #expect(table.announcements.isEmpty)
     #expect(table.removeAll() == [])
   }
 }

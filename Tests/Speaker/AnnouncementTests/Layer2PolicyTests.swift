@@ -1,9 +1,10 @@
-import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import Layer2
 import NetworkAddresses
 import Testing
+
+@testable import Announcement
 
 /// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
 /// the Service.
@@ -33,10 +34,10 @@ struct Scenario: CustomTestStringConvertible {
   }
 
   var decision: Layer2Decision {
-    policy.decide(situation, cluster: cluster, observedOwners: observedOwners)
+    policy.decide(snapshot, cluster: cluster, observedOwners: observedOwners)
   }
 
-  private var situation: ServiceSnapshot {
+  private var snapshot: ServiceSnapshot {
     ServiceSnapshot(
       ServiceInfo.web.key, service, endpoints: endpoints, configuration: configuration,
       loadBalancerClass: loadBalancerClass)
@@ -44,7 +45,7 @@ struct Scenario: CustomTestStringConvertible {
 
   /// The eligibility of each node, or nil if the Service itself is ineligible.
   var eligibility: Layer2Eligibility? {
-    try? policy.eligibility(of: situation, cluster: cluster)
+    try? policy.eligibility(of: snapshot, cluster: cluster)
   }
 
   private var configuration: ValidatedConfiguration {
@@ -444,10 +445,10 @@ extension ServiceInfo {
     var slow = quick
     slow.refreshInterval = .seconds(60)
     slow.detectsDuplicates = false
-    let situation = Scenario("refreshed", Scenario.announced()) {
+    let scenario = Scenario("refreshed", Scenario.announced()) {
       $0.advertisements = [slow, quick]
     }
-    guard case .announce(let announcement) = situation.decision else {
+    guard case .announce(let announcement) = scenario.decision else {
       Issue.record("not announced")
       return
     }
@@ -461,10 +462,10 @@ extension ServiceInfo {
     for (advertisement, expected) in [
       (quick, 30), (ConfiguredL2Advertisement.everywhere, 90),
     ] {
-      var situation = Scenario("refreshed", Scenario.announced())
-      situation.advertisements = [advertisement]
-      situation.policy.refreshInterval = .seconds(90)
-      guard case .announce(let announcement) = situation.decision else {
+      var scenario = Scenario("refreshed", Scenario.announced())
+      scenario.advertisements = [advertisement]
+      scenario.policy.refreshInterval = .seconds(90)
+      guard case .announce(let announcement) = scenario.decision else {
         Issue.record("not announced")
         return
       }
@@ -473,20 +474,22 @@ extension ServiceInfo {
   }
 
   @Test(arguments: scenarios)
-  func `Makes the expected decision`(situation: Scenario) {
-    #expect(situation.decision == situation.expected)
+  func `Makes the expected decision`(scenario: Scenario) {
+    #expect(scenario.decision == scenario.expected)
   }
 
   /// The explanation shown to users must be consistent with the decision.
   @Test(arguments: scenarios)
-  func `The standing lists the announcer first and rejects no candidate`(situation: Scenario) {
-    guard situation.observedOwners.isEmpty, let eligibility = situation.eligibility else { return }
+  func `The eligibility lists the announcing node first and rejects no candidate`(
+    scenario: Scenario
+  ) {
+    guard scenario.observedOwners.isEmpty, let eligibility = scenario.eligibility else { return }
     #expect(Set(eligibility.order).isDisjoint(with: eligibility.rejections.keys))
     #expect(
-      Set(eligibility.order).union(eligibility.rejections.keys) == Set(situation.cluster.nodes.keys)
+      Set(eligibility.order).union(eligibility.rejections.keys) == Set(scenario.cluster.nodes.keys)
     )
-    switch situation.decision {
-    case .announce: #expect(eligibility.order.first == situation.policy.node)
+    switch scenario.decision {
+    case .announce: #expect(eligibility.order.first == scenario.policy.node)
     case .withhold(.ownedByOtherNode(let leader)), .withhold(.noMatchingAdvertisement(let leader?)),
       .withhold(.sharedIPWithServiceSelector(let leader?)):
       #expect(eligibility.order.first == leader)
@@ -542,18 +545,18 @@ extension ServiceInfo {
   ]
 
   @Test(arguments: rejections)
-  func `Reports why a node may not announce`(rejection: NodeRejection, situation: Scenario) {
-    #expect(situation.eligibility?.rejections["node1"] == rejection)
+  func `Reports why a node may not announce`(rejection: NodeRejection, scenario: Scenario) {
+    #expect(scenario.eligibility?.rejections["node1"] == rejection)
   }
 
   @Test func `Exactly one node decides to announce each address`() {
     for number in 0..<200 as Range<UInt128> {
       let address = IPAddress(family: .ipv4, number: 0xc0a8_0100 + number)
       let announcing = ["node1", "node2", "node3"].filter { node in
-        var situation = Scenario("", .withhold(.noCandidate))
-        situation.policy.node = node
-        situation.service?.addresses = [address].compactMap(\.self)
-        if case .announce = situation.decision { return true }
+        var scenario = Scenario("", .withhold(.noCandidate))
+        scenario.policy.node = node
+        scenario.service?.addresses = [address].compactMap(\.self)
+        if case .announce = scenario.decision { return true }
         return false
       }
       #expect(announcing.count == 1)
@@ -571,15 +574,15 @@ extension ServiceInfo {
         "node1": ["eth0": [.ipv4]], "node2": .eth0,
       ]
       let announcing = ["node1", "node2"].filter { node in
-        var situation = Scenario("", .withhold(.noCandidate))
-        situation.policy.node = node
-        situation.service?.addresses = addresses
-        situation.cluster.members = [node]
-        situation.cluster.extensions = .families
-        situation.cluster.interfaces =
+        var scenario = Scenario("", .withhold(.noCandidate))
+        scenario.policy.node = node
+        scenario.service?.addresses = addresses
+        scenario.cluster.members = [node]
+        scenario.cluster.extensions = .families
+        scenario.cluster.interfaces =
           remember ? interfaces : interfaces.filter { $0.key == node }
-        situation.observedOwners = Set(["node1", "node2"]).subtracting([node])
-        if case .announce = situation.decision { return true }
+        scenario.observedOwners = Set(["node1", "node2"]).subtracting([node])
+        if case .announce = scenario.decision { return true }
         return false
       }
       #expect(remember ? announcing == ["node2"] : announcing.count == 1)

@@ -1,8 +1,9 @@
-import Announcement
 import GoldenFiles
 import Layer2
 import NetworkAddresses
 import Testing
+
+@testable import Announcement
 
 struct MissingInterfacesTests {
   @Test func `Descriptions match the golden file`() throws {

@@ -19,12 +19,12 @@ import Testing
     let pool = ConfiguredPool(
       name: "gold", source: .object, ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
       l2Advertisements: advertisements)
-    let situation = ServiceSnapshot(
+    let snapshot = ServiceSnapshot(
       Self.web, info, endpoints: endpoints, configuration: ValidatedConfiguration(pools: [pool]))
     let cluster = ClusterView(nodes: ["node1": node], members: ["node1"])
-    var memory = ElectionCache()
-    return situation.announcementState(
-      reason: UnannouncedReason(situation, cluster: cluster, cache: &memory))
+    var cache = ElectionCache()
+    return snapshot.announcementState(
+      reason: UnannouncedReason(snapshot, cluster: cluster, cache: &cache))
   }
 
   @Test func `Every handled Service has one state and other Services have none`() {

@@ -1,9 +1,10 @@
-import Announcement
 import KubernetesAPI
 import Layer2
 import MetalLBAPI
 import NetworkAddresses
 import Testing
+
+@testable import Announcement
 
 @Suite struct ServiceL2StatusContentsTests {
   let service = NamespacedName(namespace: "ns", name: "web")

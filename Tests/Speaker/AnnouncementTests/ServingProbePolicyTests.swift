@@ -16,10 +16,10 @@ import Testing
     let pool = ConfiguredPool(
       name: "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
       l2Advertisements: [.everywhere])
-    let situation = ServiceSnapshot(
+    let snapshot = ServiceSnapshot(
       info.key, info, endpoints: UsableEndpoints(exist: true, nodes: ["node1", "node2"]),
       configuration: ValidatedConfiguration(pools: [pool]))
-    return try #require(ServingProbePolicy.Target(situation, owner: "node1"))
+    return try #require(ServingProbePolicy.Target(snapshot, owner: "node1"))
   }
 
   /// A node that probes one Service of `node1` on a virtual clock.
@@ -73,7 +73,7 @@ import Testing
   ]
 
   @Test(arguments: rows)
-  func `The verdict depends on the absence and on the results`(row: Row) throws {
+  func `The outcome depends on the absence and on the results`(row: Row) throws {
     var prober = Prober()
     prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
     prober.run(1, syn: .success, health: .success)

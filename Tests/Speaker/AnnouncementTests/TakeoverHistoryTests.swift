@@ -26,10 +26,10 @@ import Testing
   }
 
   private func record(
-    _ memory: inout TakeoverHistory, _ change: Layer2Ownership.Change,
+    _ history: inout TakeoverHistory, _ change: Layer2Ownership.Change,
     departure: Takeover.Departure? = nil, isDrained: Bool = false
   ) -> Takeover? {
-    memory.record(
+    history.record(
       change, of: Self.web, now: (start + .seconds(10), wallClockTime),
       departure: { _ in departure },
       isDrained: { _ in isDrained })
@@ -37,56 +37,56 @@ import Testing
 
   @Test func `The cause of a move follows from the previous owner's state`() throws {
     let led = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
-    var memory = TakeoverHistory(startTime: wallClockTime)
+    var history = TakeoverHistory(startTime: wallClockTime)
     let death = try #require(
-      record(&memory, change(led), departure: .init(lastSeen: start + .milliseconds(9_260))))
+      record(&history, change(led), departure: .init(lastSeen: start + .milliseconds(9_260))))
     #expect(death.cause == .death)
     #expect(death.previousOwner == "worker-1")
     #expect(death.outage == .milliseconds(740))
     let gracefulLeave = record(
-      &memory, change(led), departure: .init(isGraceful: true, lastSeen: start + .seconds(10)))
+      &history, change(led), departure: .init(isGraceful: true, lastSeen: start + .seconds(10)))
     #expect(gracefulLeave?.cause == .handover)
-    #expect(record(&memory, change(led), departure: .init())?.outage == nil)
-    #expect(record(&memory, change(led), isDrained: true)?.cause == .drain)
-    let change = record(&memory, change(led))
+    #expect(record(&history, change(led), departure: .init())?.outage == nil)
+    #expect(record(&history, change(led), isDrained: true)?.cause == .drain)
+    let change = record(&history, change(led))
     #expect(change?.cause == .configuration)
     #expect(change?.outage == .zero)
-    #expect(memory.moves.count == 5)
-    #expect(memory[Self.web]?.cause == .configuration)
+    #expect(history.moves.count == 5)
+    #expect(history[Self.web]?.cause == .configuration)
   }
 
   @Test func `A first announcement is not a move, and a withdrawal clears the current move`() {
-    var memory = TakeoverHistory(startTime: wallClockTime)
-    #expect(record(&memory, change(.withheld(.noUsableEndpoint))) == nil)
-    #expect(memory.moves.isEmpty)
+    var history = TakeoverHistory(startTime: wallClockTime)
+    #expect(record(&history, change(.withheld(.noUsableEndpoint))) == nil)
+    #expect(history.moves.isEmpty)
     let led = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
-    _ = record(&memory, change(led))
-    #expect(record(&memory, change(nil, led)) == nil)
-    #expect(memory[Self.web] == nil)
-    #expect(memory.moves.count == 1)
+    _ = record(&history, change(led))
+    #expect(record(&history, change(nil, led)) == nil)
+    #expect(history[Self.web] == nil)
+    #expect(history.moves.count == 1)
   }
 
   @Test func `The previous owner at startup is recorded only once`() {
-    var memory = TakeoverHistory(startTime: wallClockTime)
-    #expect(record(&memory, change(nil)) == nil)
-    let move = memory.recordInitialOwner(of: Self.web, addresses: [address], previous: "worker-2")
+    var history = TakeoverHistory(startTime: wallClockTime)
+    #expect(record(&history, change(nil)) == nil)
+    let move = history.recordInitialOwner(of: Self.web, addresses: [address], previous: "worker-2")
     #expect(move?.cause == .start)
     #expect(move?.time == wallClockTime)
     #expect(
-      memory.recordInitialOwner(of: Self.web, addresses: [address], previous: "worker-3") == nil)
-    #expect(memory[Self.web]?.previousOwner == "worker-2")
+      history.recordInitialOwner(of: Self.web, addresses: [address], previous: "worker-3") == nil)
+    #expect(history[Self.web]?.previousOwner == "worker-2")
   }
 
   @Test func `The history drops the oldest moves but keeps each Service's current move`() {
     let led = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
-    var memory = TakeoverHistory(startTime: wallClockTime)
+    var history = TakeoverHistory(startTime: wallClockTime)
     for number in 0..<200 {
       let service = NamespacedName(namespace: "shop", name: "web-\(number)")
-      _ = memory.record(
+      _ = history.record(
         change(led), of: service, now: (start, wallClockTime), departure: { _ in nil },
         isDrained: { _ in false })
     }
-    #expect(memory.moves.count == TakeoverHistory.capacity)
-    #expect(memory[NamespacedName(namespace: "shop", name: "web-0")] != nil)
+    #expect(history.moves.count == TakeoverHistory.capacity)
+    #expect(history[NamespacedName(namespace: "shop", name: "web-0")] != nil)
   }
 }

@@ -1,6 +1,6 @@
-import GoldenFiles
 import Announcement
 import ClusterConfiguration
+import GoldenFiles
 import KubernetesAPI
 import NetworkAddresses
 import Testing
@@ -9,7 +9,7 @@ import Testing
 /// which the Service is announced.
 struct ReasonCase: CustomTestStringConvertible {
   var testDescription: String
-  /// What the description must contain, or nil if there is no obstacle.
+  /// What the description must contain, or nil if the Service is announced.
   var expected: String?
   var service = ServiceInfo.web
   var endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
@@ -90,10 +90,10 @@ struct ReasonCase: CustomTestStringConvertible {
       name: "gold", source: .object,
       ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) }, l2Advertisements: row.layer2,
       bgpAdvertisements: row.bgp)
-    let situation = ServiceSnapshot(
+    let snapshot = ServiceSnapshot(
       row.service.key, row.service, endpoints: row.endpoints,
       configuration: ValidatedConfiguration(pools: [pool]))
-    var memory = ElectionCache()
-    return UnannouncedReason(situation, cluster: row.cluster, cache: &memory)
+    var cache = ElectionCache()
+    return UnannouncedReason(snapshot, cluster: row.cluster, cache: &cache)
   }
 }

@@ -624,3 +624,10 @@ import Testing
     #expect(try respondsTo("fd98::1000", responder))
   }
 }
+
+extension Layer2Responder {
+  /// The addresses that this node replies for as their owner, in no particular order.
+  fileprivate var addresses: some Collection<IPAddress> {
+    entries.lazy.filter(\.value.isOwned).map(\.key)
+  }
+}

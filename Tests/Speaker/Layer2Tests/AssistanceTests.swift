@@ -1,6 +1,7 @@
-import Layer2
 import NetworkAddresses
 import Testing
+
+@testable import Layer2
 
 /// Replies on behalf of a node whose speaker is temporarily down.
 @Suite struct AssistanceTests {

@@ -44,42 +44,4 @@ import Testing
     #expect(NameSelection.named([]).union(.all) == .all)
     #expect(NameSelection.named([]).union(some) == some)
   }
-
-  private static let usable = LinkProperties(
-    index: 2, name: "eth0", macAddress: mac(1), isUp: true, hasCarrier: true,
-    hasMaster: false, hasAddressResolution: true, canBroadcast: true, linkLocalAddress: nil)
-
-  struct Rule: CustomTestStringConvertible {
-    var testDescription: String
-    var reason: UnusableInterface
-    var change: @Sendable (inout LinkProperties) -> Void
-  }
-
-  @Test(arguments: [
-    Rule(testDescription: "down", reason: .isDown) { $0.isUp = false },
-    Rule(testDescription: "bridge port", reason: .hasMaster) { $0.hasMaster = true },
-    Rule(testDescription: "NOARP", reason: .hasNoAddressResolution) {
-      $0.hasAddressResolution = false
-    },
-    Rule(testDescription: "no MAC", reason: .hasNoHardwareAddress) { $0.macAddress = nil },
-    Rule(testDescription: "zero MAC", reason: .hasNoHardwareAddress) { $0.macAddress = .zero },
-    Rule(testDescription: "no family", reason: .answersNoFamily) { $0.canBroadcast = false },
-  ])
-  func `An unusable interface reports the reason`(rule: Rule) {
-    var properties = Self.usable
-    rule.change(&properties)
-    #expect(throws: rule.reason) { try properties.responderInterface() }
-  }
-
-  @Test func `ARP needs broadcast and neighbor discovery needs a link-local address`() throws {
-    var properties = Self.usable
-    #expect(try properties.responderInterface().supports(.ipv4))
-    #expect(try !properties.responderInterface().supports(.ipv6))
-    properties.linkLocalAddress = try ipv6("fe80::1")
-    #expect(try properties.responderInterface().supports(.ipv6))
-    properties.canBroadcast = false
-    #expect(try !properties.responderInterface().supports(.ipv4))
-    properties.hasCarrier = false
-    #expect(try !properties.responderInterface().hasCarrier)
-  }
 }

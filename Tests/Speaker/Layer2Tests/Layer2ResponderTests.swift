@@ -1,7 +1,8 @@
-import Layer2
 import NetworkAddresses
 import SeededRandomness
 import Testing
+
+@testable import Layer2
 
 @Suite struct Layer2ResponderTests {
   private let start = ContinuousClock.now
@@ -178,7 +179,7 @@ import Testing
     }
   }
 
-  @Test func `The reply goes to the sender hardware address`() throws {
+  @Test func `The reply goes to the sender's MAC address`() throws {
     let frame = Self.request(from: mac(0xaa), sender: mac(0x64))
     let bytes = reply(try responder(["10.98.0.150"]), frame).bytes
     #expect(Array(bytes.prefix(6)) == mac(0x64).bytes)

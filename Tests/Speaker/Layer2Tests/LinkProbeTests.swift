@@ -44,7 +44,8 @@ import Testing
   private func reply(to frame: [UInt8], _ flags: TCPSegment.Flags) throws -> [UInt8] {
     let syn = try #require(segment(in: frame))
     var reply = TCPSegment(
-      from: syn.destination, syn.destinationPort, to: syn.source, syn.sourcePort, sequence: 99,
+      source: syn.destination, destination: syn.source, sourcePort: syn.destinationPort,
+      destinationPort: syn.sourcePort, sequence: 99,
       flags: flags)
     reply.acknowledgement = syn.sequence &+ 1
     var bytes: [UInt8] = []
@@ -52,7 +53,7 @@ import Testing
     return bytes
   }
 
-  @Test func `An inquiry at a given node sends the SYN without resolving the address`() throws {
+  @Test func `A link probe at a given node sends the SYN without resolving the address`() throws {
     var generator = SeededGenerator(seed: 7)
     var direct = LinkProbe(
       [target], ports: [80], on: linkProbe().links, node: NodeMACAddresses(["eth0": owner]),
@@ -67,7 +68,7 @@ import Testing
     #expect(direct.connections.map(\.outcome) == [.refused(after: .zero)])
   }
 
-  @Test func `An inquiry sends three requests and times out after half a second`() {
+  @Test func `A link probe sends three requests and times out after half a second`() {
     var linkProbe = linkProbe()
     var sent: [Duration] = []
     var now = start
@@ -82,7 +83,8 @@ import Testing
     #expect(linkProbe.connections == [])
   }
 
-  @Test func `A sparing inquiry tries the known host first and stops at the first reply`() {
+  @Test
+  func `A link probe for a known owner tries the known host first and stops at the first reply`() {
     var generator = SeededGenerator(seed: 7)
     let link = LinkProbe.Link(
       interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC))
@@ -158,7 +160,8 @@ import Testing
       let source = try #require(IPAddress(from))
       let destination = try #require(IPAddress(to))
       let segment = TCPSegment(
-        from: source, 61_000, to: destination, 80, sequence: 0xdead_beef, flags: .syn)
+        source: source, destination: destination, sourcePort: 61_000, destinationPort: 80,
+        sequence: 0xdead_beef, flags: .syn)
       var frame: [UInt8] = []
       segment.encodeFrame(from: localMAC, to: owner, into: &frame)
       #expect(frame.count >= 60)
@@ -171,7 +174,7 @@ import Testing
     }
   }
 
-  @Test func `Random frames do not crash an inquiry`() {
+  @Test func `Random frames do not crash a link probe`() {
     var generator = SeededGenerator(seed: 1)
     var linkProbe = linkProbe()
     for _ in 0..<20_000 {

@@ -1,6 +1,7 @@
-import Layer2
 import NetworkAddresses
 import Testing
+
+@testable import Layer2
 
 @Suite struct NeighborDiscoveryTests {
   private func packet(_ frame: WireRecording.Frame) -> [UInt8] {

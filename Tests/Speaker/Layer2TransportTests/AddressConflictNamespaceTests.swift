@@ -175,7 +175,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `The announcer survives a flood and still replies to other hosts`() async throws {
+  @Test func `The daemon survives a flood and still replies to other hosts`() async throws {
     var limit = ReplyRateLimit()
     // This is far below the rate that even a heavily loaded machine achieves.
     (limit.repliesPerSecond, limit.burst) = (100, 1_000)
@@ -217,7 +217,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `The announcer survives interfaces being removed while it sends`() async throws {
+  @Test func `The daemon survives interfaces being removed while it sends`() async throws {
     try await Layer2Link.with { link in
       for number in 0..<20 as Range<UInt32> {
         link.daemon.announce(

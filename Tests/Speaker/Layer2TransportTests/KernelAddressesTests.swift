@@ -1,8 +1,9 @@
-import Layer2Transport
 import LinuxNetwork
 import NamespaceTesting
 import NetworkAddresses
 import Testing
+
+@testable import Layer2Transport
 
 @Suite struct KernelAddressesTests {
   private static let target = IPv4Address(rawValue: 0xcb00_7107)
@@ -57,5 +58,13 @@ import Testing
         "sh", "-c", "arping -c 1 -w 1 -I c0 203.0.113.7 || true")
       #expect(found.contains("Received 1 response(s)") == isExposed)
     }
+  }
+}
+
+extension KernelAddresses {
+  fileprivate init(interfaceNames: [IPv4Address: String], arpIgnore: [String: Int]) {
+    self.init()
+    self.interfaceNames = interfaceNames
+    self.arpIgnore = arpIgnore
   }
 }

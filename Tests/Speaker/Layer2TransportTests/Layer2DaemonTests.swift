@@ -315,7 +315,7 @@ struct Layer2DaemonNamespaceTests {
     }
   }
 
-  @Test func `A stopped announcer returns and no longer replies`() async throws {
+  @Test func `A stopped daemon returns and no longer replies`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       _ = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")

@@ -7,7 +7,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// A node with a running announcer, and a client, joined by a link.
+/// A node with a running daemon, and a client, joined by a link.
 struct Layer2Link {
   let node: TestNamespace
   let client: TestNamespace
@@ -17,7 +17,7 @@ struct Layer2Link {
   static let nodeMAC = "02:00:00:00:00:0d"
   static let clientMAC = "02:00:00:00:00:64"
 
-  /// Runs `body` once the announcer reports the node's `eth0` as usable for both families.
+  /// Runs `body` once the daemon reports the node's `eth0` as usable for both families.
   static func with(
     rounds: Int = 5, configure: (inout Layer2Daemon.Configuration) -> Void = { _ in },
     _ body: (Layer2Link) async throws -> Void
@@ -59,7 +59,7 @@ struct Layer2Link {
     for await statuses in daemon.interfaceChanges {
       if isReached(statuses.first { $0.name == name }?.responderInterface) { return }
     }
-    Issue.record("the announcer ended")
+    Issue.record("the daemon ended")
   }
 
   /// Waits for the next address report.

@@ -6,10 +6,10 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Two speakers on a link: one announces an address, and the other runs an inquiry for it.
+/// Two speakers on a link: one announces an address, and the other runs a link probe for it.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct LinkProbeNamespaceTests {
-  /// Runs `body` with an announcer on the client's side.
+  /// Runs `body` with a daemon on the client's side.
   private func withProber(
     _ link: Layer2Link, _ body: (Layer2Daemon) async throws -> Void
   ) async throws {
@@ -33,7 +33,7 @@ struct LinkProbeNamespaceTests {
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `An inquiry finds the owner of an address and a closed port`(text: String) async throws {
+  func `A link probe finds the owner of an address and a closed port`(text: String) async throws {
     try await Layer2Link.with { link in
       let address = try address(text)
       let node = try #require(MACAddress(Layer2Link.nodeMAC))
@@ -63,7 +63,7 @@ struct LinkProbeNamespaceTests {
     }
   }
 
-  @Test func `An inquiry without a matching interface returns an empty result`() async throws {
+  @Test func `A link probe without a matching interface returns an empty result`() async throws {
     try await Layer2Link.with { link in
       let probeResult = await link.daemon.probeLinks(
         LinkProbeRequest(

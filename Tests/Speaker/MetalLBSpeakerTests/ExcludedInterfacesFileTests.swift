@@ -42,7 +42,7 @@ import Testing
 
   @Test func `The error names the invalid file`() {
     let directory = FileManager.default.temporaryDirectory.path
-    let error = #expect(throws: ExcludedInterfacesFile.InvalidFileError.self) {
+    let error = #expect(throws: InvalidFileError.self) {
       try ExcludedInterfacesFile(path: directory)
     }
     #expect(error?.description.hasPrefix("\(directory): ") == true)

@@ -1,9 +1,9 @@
 import Layer2
-import Layer2Transport
 import NetworkAddresses
 import Synchronization
 import Timekeeping
 
+@testable import Layer2Transport
 @testable import MetalLBSpeaker
 
 /// A fake backend that records what should be announced instead of sending packets.

@@ -1,5 +1,5 @@
-import ConfigurationWatch
 import Announcement
+import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient

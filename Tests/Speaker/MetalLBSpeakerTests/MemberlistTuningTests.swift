@@ -55,7 +55,7 @@ struct MemberlistTuningTests {
   ])
   func `The error names the bad field`(part: String, replacement: String, field: String) throws {
     let text = Self.complete.replacingOccurrences(of: part, with: replacement)
-    let error = #expect(throws: MemberlistTuning.InvalidFileError.self) {
+    let error = #expect(throws: InvalidFileError.self) {
       try MemberlistTuning.parameters(json: text, base: .lan)
     }
     #expect("\(try #require(error))".contains(field))
@@ -92,7 +92,7 @@ struct MemberlistTuningTests {
     try Data("[]".utf8).write(to: URL(filePath: path))
     defer { try? FileManager.default.removeItem(atPath: path) }
     let error = try #require(
-      #expect(throws: MemberlistTuning.InvalidFileError.self) {
+      #expect(throws: InvalidFileError.self) {
         try MemberlistTuning.parameters(options { $0.tuningPath = path })
       })
     #expect("\(error)".hasPrefix(path))

@@ -1,12 +1,12 @@
-import Synchronization
-import ManualTime
 import Announcement
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
 import Logging
+import ManualTime
 import MetalLBAPI
 import PrometheusMetrics
+import Synchronization
 import Testing
 import Timekeeping
 

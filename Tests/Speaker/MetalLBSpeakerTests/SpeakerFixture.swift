@@ -19,7 +19,7 @@ struct SpeakerFixture {
   var loadBalancerClass: String { "test.metallb.io/\(namespace)" }
   var service: NamespacedName { NamespacedName(namespace: namespace, name: "web") }
 
-  /// Runs `body` in a scene with `count` Nodes, all ready, with ready speakers.
+  /// Runs `body` in a fixture with `count` Nodes, all ready, with ready speakers.
   static func with(
     nodes count: Int = 2, advertisement: L2Advertisement.Spec? = L2Advertisement.Spec(),
     isExclusive: Bool = false,
@@ -67,8 +67,8 @@ struct SpeakerFixture {
   /// Creates a Service with one endpoint.
   ///
   /// - Parameters:
-  ///   - address: The Service's address, or nil to use the scene's address.
-  ///   - loadBalancerClass: The Service's class, or nil to use the scene's class.
+  ///   - address: The Service's address, or nil to use the fixture's address.
+  ///   - loadBalancerClass: The Service's class, or nil to use the fixture's class.
   func createService(
     _ name: String = "web", at address: IPAddress? = nil, loadBalancerClass: String? = nil
   ) async throws {

@@ -2,13 +2,13 @@ import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
 import Layer2
-import Layer2Transport
 import MetalLBAPI
 import NetworkAddresses
 import PrometheusMetrics
 import Synchronization
 import Testing
 
+@testable import Layer2Transport
 @testable import MetalLBSpeaker
 
 /// Tests the queries that users send to a speaker through annotations on its `ConfigurationState`.

@@ -74,7 +74,7 @@ package struct GracefulRestartHelper: Sendable {
     let election = electHelper(for: service, snapshot.endpoints, cluster)
     guard election.leader == policy.node,
       case .announce(let own) = policy.decide(
-        snapshot, cluster: views.present, owners: nil, cachedElection: election),
+        snapshot, cluster: views.present, cachedElection: election),
       own.settings != .routedOnly
     else { return .uninvolved }
     let usable = interfaces.usable(for: own.addresses, on: own.settings.interfaces)

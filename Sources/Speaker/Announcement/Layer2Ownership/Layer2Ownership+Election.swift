@@ -8,17 +8,18 @@ extension Layer2Ownership {
     now: ContinuousClock.Instant
   ) -> Outcome {
     let addresses = snapshot.info?.addresses ?? []
-    let hidden = splitBrain.partitionedCandidates(for: addresses, in: cluster, now: now)
+    let partitioned = splitBrain.partitionedCandidates(for: addresses, in: cluster, now: now)
     var cached: ElectionCache.Result?
     // The cached election does not include nodes that are seen only on the link.
-    if hidden.isEmpty, let service = try? snapshot.eligibility.get() {
+    if partitioned.isEmpty, let service = try? snapshot.eligibility.get() {
       cached = electionCache.result(
         for: service, snapshot.endpoints, cluster, policy,
         electsLeader: !owners.recordsOwners(snapshot.key))
     }
     let outcome = Outcome.applying(
       policy.decide(
-        snapshot, cluster: cluster, observedOwners: hidden, owners: owners, cachedElection: cached),
+        snapshot, cluster: cluster, observedOwners: partitioned, owners: owners,
+        cachedElection: cached),
       pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces)
     if let announcement = outcome.announcement,
       let successor = splitBrain.successor(for: announcement.addresses, in: cluster, now: now)
@@ -28,16 +29,14 @@ extension Layer2Ownership {
     switch outcome {
     case .withheld(.ownedByOtherNode(let leader)):
       duplicateDetector.markAnnounced(addresses)
-      guard hidden.contains(leader),
-        case .announce(let own) = policy.decide(
-          snapshot, cluster: cluster, owners: owners, cachedElection: nil)
+      guard partitioned.contains(leader),
+        case .announce(let own) = policy.decide(snapshot, cluster: cluster, owners: owners)
       else { return outcome }
       return .yielded(own, to: leader)
     case .announced(var announcement) where !announcement.otherOwners.isEmpty:
       duplicateDetector.markAnnounced(announcement.otherOwners.keys)
-      guard !hidden.isDisjoint(with: announcement.otherOwners.values),
-        case .announce(let own) = policy.decide(
-          snapshot, cluster: cluster, owners: owners, cachedElection: nil)
+      guard !partitioned.isDisjoint(with: announcement.otherOwners.values),
+        case .announce(let own) = policy.decide(snapshot, cluster: cluster, owners: owners)
       else { return outcome }
       announcement.watchedAddresses = own.addresses.filter { announcement.otherOwners[$0] != nil }
       return .announced(announcement)

@@ -33,10 +33,7 @@ extension Layer2Ownership {
     let announced = outcomes.compactMapValues(\.announcement).keys.map { ($0, addresses(of: $0)) }
     outcomes = [:]
     activeAddresses = [:]
-    let commands = table.removeAll().compactMap { change -> Command? in
-      guard case .withdraw(let address) = change else { return nil }
-      return .withdraw(address)
-    }
+    let commands = table.removeAll().map(Command.withdraw)
     return (commands + restartHelper.withdrawAll(), Dictionary(uniqueKeysWithValues: announced))
   }
 }

@@ -3,7 +3,7 @@ import Layer2
 package import NetworkAddresses
 
 /// Tracks the layer 2 announcements of one node for all Services, across successive decisions of ``Layer2Policy`` and
-/// reports from the link.
+/// events from the link.
 ///
 /// ```
 ///                        ┌────────────── withheld ◀───────────────┐
@@ -21,12 +21,12 @@ package import NetworkAddresses
 /// |---|---|---|
 /// | Election | ``ElectionCache`` | `Layer2Ownership+Election.swift` |
 /// | Balancing | ``AddressOwners`` | `Layer2Ownership+Balancing.swift` |
-/// | Split brains | ``SplitBrainResolver`` | `Layer2Ownership+Reports.swift` |
-/// | Conflicts with other hosts | ``DuplicateAddressDetector`` | `Layer2Ownership+Reports.swift` |
+/// | Split brains | ``SplitBrainResolver`` | `Layer2Ownership+AddressEvents.swift` |
+/// | Conflicts with other hosts | ``DuplicateAddressDetector`` | `Layer2Ownership+AddressEvents.swift` |
 /// | Answering for a restarting speaker | ``GracefulRestartHelper`` | `GracefulRestartHelper.swift` |
 /// | Shutdown | the pending handovers | `Layer2Ownership+Shutdown.swift` |
 ///
-/// This type performs no I/O. It takes cluster state, reports and the time as input, and returns link commands and
+/// This type performs no I/O. It takes cluster state, events and the time as input, and returns link commands and
 /// user-facing events. A speaker has one instance, and the simulator has one per node.
 package struct Layer2Ownership: Sendable {
   /// The maximum time for which this node keeps answering after another node has become the leader.
@@ -172,7 +172,7 @@ package struct Layer2Ownership: Sendable {
       case .interfacesMissing: hasNextOwner = false
       }
       // Only the responder sees the order of frames, so it decides whether the next owner has already announced the
-      // address. A report may be delayed and refer to an earlier move.
+      // address. An event may be delayed and refer to an earlier move.
       return wasResponding && hasNextOwner
         ? .handOver(address, within: Self.handoverTimeout) : .withdraw(address)
     }

@@ -14,7 +14,7 @@ import Timekeeping
 /// Announces the addresses of Services to routers over BGP.
 ///
 /// ```
-/// BGPPeer ─▶ updatePeers ──────▶ BGPBackend.setPeers ──┬─▶ BGPDaemon ─▶ BGPEngine ─▶ OPEN, UPDATE
+/// BGPPeer ─▶ updatePeers ──────▶ BGPBackend.setPeers ──┬─▶ BGPDaemon ─▶ BGPStateMachine ─▶ OPEN, UPDATE
 /// Service ─▶ reconcile(_:in:) ─▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
 ///
 /// BGPBackend.reports ─┬─▶ BGPEventRecorder ─▶ events

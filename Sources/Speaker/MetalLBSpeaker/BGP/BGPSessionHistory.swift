@@ -4,7 +4,7 @@ import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 
-/// The facts about each peer's session that cannot be derived from its current status.
+/// The information about each peer's session that cannot be derived from its current status.
 struct BGPSessionHistory {
   private typealias Instant = ContinuousClock.Instant
 

@@ -1,4 +1,3 @@
-import ErrorText
 import FoundationEssentials
 import KubernetesAPI
 import KubernetesYAML
@@ -8,14 +7,6 @@ import KubernetesYAML
 /// The key `announcedInterfacesToExclude` holds a list of regular expressions. The defaults are in the ConfigMap, so no
 /// interface is excluded if the file is missing.
 struct ExcludedInterfacesFile: Hashable {
-  /// The error thrown when the file cannot be read or parsed.
-  struct InvalidFileError: Error, CustomStringConvertible {
-    var path: String
-    var reason: String
-
-    var description: String { "\(path): \(reason)" }
-  }
-
   private static let key = "announcedInterfacesToExclude"
 
   /// The regular expressions, not compiled yet.
@@ -25,14 +16,8 @@ struct ExcludedInterfacesFile: Hashable {
 
   init(path: String) throws(InvalidFileError) {
     guard FileManager.default.fileExists(atPath: path) else { return }
-    do {
-      let file = try Self(yaml: String(contentsOf: URL(filePath: path), encoding: .utf8))
-      (patterns, warning) = (file.patterns, file.warning)
-    } catch let invalid as InvalidFileError {
-      throw InvalidFileError(path: path, reason: invalid.reason)
-    } catch {
-      throw InvalidFileError(path: path, reason: error.plainText)
-    }
+    let file = try parseFile(at: path) { try Self(yaml: $0) }
+    (patterns, warning) = (file.patterns, file.warning)
   }
 
   init(yaml text: String) throws {
@@ -42,7 +27,7 @@ struct ExcludedInterfacesFile: Hashable {
       return
     }
     guard let members = document.objectValue else {
-      throw InvalidFileError(path: "", reason: "expected a mapping with the key \(Self.key)")
+      throw InvalidFileError(reason: "expected a mapping with the key \(Self.key)")
     }
     guard let list = members[Self.key] else {
       warning = "the key \(Self.key) is missing"
@@ -51,11 +36,11 @@ struct ExcludedInterfacesFile: Hashable {
     // An empty list in YAML is often written as a missing value.
     if list.isNull { return }
     guard let items = list.arrayValue else {
-      throw InvalidFileError(path: "", reason: "\(Self.key) must be a list")
+      throw InvalidFileError(reason: "\(Self.key) must be a list")
     }
     patterns = try items.map { item in
       guard let pattern = item.stringValue else {
-        throw InvalidFileError(path: "", reason: "\(Self.key) must contain only strings")
+        throw InvalidFileError(reason: "\(Self.key) must contain only strings")
       }
       return pattern
     }

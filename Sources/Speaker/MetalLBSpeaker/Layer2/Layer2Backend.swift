@@ -35,7 +35,7 @@ protocol Layer2Backend: Sendable {
   func sentFrames(for addresses: [IPAddress]) -> SentFrameCount
   /// Returns the frames recorded around the last move of the addresses to this node.
   func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame]
-  /// Announces until it is cancelled or stopped.
+  /// Announces until it is canceled or stopped.
   func run() async throws
   /// Makes ``run()`` return.
   func stop()

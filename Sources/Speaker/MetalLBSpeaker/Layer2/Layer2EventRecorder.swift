@@ -60,16 +60,16 @@ struct Layer2EventRecorder: Sendable {
       }
       let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
       if !lost.isEmpty {
-        let missingInterfaces = announcement.missingInterfaces.flatMap { missingInterfaces in
-          missingInterfaces.addresses.contains { lost.contains($0) } ? missingInterfaces : nil
+        let cause = announcement.missingInterfaces.flatMap {
+          $0.addresses.contains(where: lost.contains) ? $0 : nil
         }
         base.logWithdrawal(
           key, lost,
-          reason: missingInterfaces?.descriptor.code
-            ?? AnnouncementEventRecorder.addressChangedReason)
+          reason: cause?.descriptor.code ?? AnnouncementEventRecorder.addressChangedReason)
       }
       guard change.previousAddresses != change.addresses, !change.addresses.isEmpty else { return }
-      base.recordAnnounced(key, change.addresses, pool: announcement.pool, service)
+      base.logAnnounced(key, change.addresses, pool: announcement.pool)
+      base.recordNodeAssigned(on: service)
     case .interfacesMissing(let missingInterfaces):
       base.logWithdrawal(key, change.previousAddresses, reason: missingInterfaces.descriptor.code)
       record(missingInterfaces, on: service)

@@ -111,7 +111,7 @@ struct ProbeBacklog {
     }
   }
 
-  /// Removes and returns the next probe of a kind. Call ``foldAndComplement(_:)`` once its result has been recorded.
+  /// Removes and returns the next probe of a kind. Call ``finish(_:)`` once its result has been recorded.
   mutating func next(_ kind: ServingProbePolicy.Probe.Kind) -> ServingProbePolicy.Probe? {
     let isReady = { [inFlight] (probe: ServingProbePolicy.Probe) in
       probe.kind == kind && !inFlight.contains(probe)

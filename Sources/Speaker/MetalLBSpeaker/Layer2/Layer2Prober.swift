@@ -46,7 +46,7 @@ final class Layer2Prober: Reconciler {
   private static let kernelPollInterval = Duration.seconds(60)
 
   let queue: WorkQueue<Key>
-  /// One worker for each key other than `dueProbes`, which does not block, so that no check waits for another.
+  /// One worker for each key other than `due`, which does not block, so that no check waits for another.
   let concurrency = ReconcileConcurrency(workers: healthCheckWorkers + 5)
   let backend: any Layer2Backend
   let informers: SpeakerInformers
@@ -92,9 +92,9 @@ final class Layer2Prober: Reconciler {
   ///
   /// - Parameter owner: The owner of the Service if this node is next in the election order, and nil otherwise.
   func monitor(_ snapshot: ServiceSnapshot, owner: String?, in cluster: ClusterView) {
-    var subject: OwnerProbeSchedule.ProbeTarget?
+    var ownerTarget: OwnerProbeSchedule.ProbeTarget?
     if let owner, let service = try? snapshot.eligibility.get() {
-      subject = OwnerProbeSchedule.ProbeTarget(
+      ownerTarget = OwnerProbeSchedule.ProbeTarget(
         owner: owner, addresses: service.addresses, interfaces: service.layer2Interfaces)
     }
     // Without graceful restart, a node never keeps its addresses while its speaker is down.
@@ -102,10 +102,10 @@ final class Layer2Prober: Reconciler {
     let target = isNeeded ? owner.flatMap { ServingProbePolicy.Target(snapshot, owner: $0) } : nil
     let now = time.now
     let probes = state.withLock { state in
-      state.ownerProbes.setTarget(for: snapshot.key, to: subject, now: now)
+      state.ownerProbes.setTarget(for: snapshot.key, to: ownerTarget, now: now)
       return state.servingProbes.setTarget(target, of: snapshot.key)
     }
-    if subject != nil { queue.add(.owners) }
+    if ownerTarget != nil { queue.add(.owners) }
     enqueue(probes, isUrgent: false)
   }
 
@@ -124,9 +124,9 @@ final class Layer2Prober: Reconciler {
   /// Probes one batch of owners, and counts the addresses that get no reply.
   private func probeOwners() async -> ReconcileResult {
     let due = state.withLock { $0.ownerProbes.dueProbes(limit: Self.ownerBatchSize, now: time.now) }
-    if let interfaces = due.first?.subject.interfaces {
+    if let interfaces = due.first?.target.interfaces {
       var request = LinkProbeRequest(
-        addresses: due.flatMap { $0.subject.addresses }, ports: [], interfaces: interfaces)
+        addresses: due.flatMap { $0.target.addresses }, ports: [], interfaces: interfaces)
       request.stopsAtFirstReply = true
       request.hosts = due.reduce(into: [:]) { $0.merge($1.hosts) { first, _ in first } }
       let result = await backend.probeLinks(request)
@@ -134,14 +134,14 @@ final class Layer2Prober: Reconciler {
         first, _ in first
       }
       let now = time.now
-      for (service, subject, _) in due {
+      for (service, ownerTarget, _) in due {
         guard !result.interfaces.isEmpty else {
           state.withLock { $0.ownerProbes.postpone(service, now: now) }
           continue
         }
-        let replies = hosts.filter { subject.addresses.contains($0.key) }
+        let replies = hosts.filter { ownerTarget.addresses.contains($0.key) }
         state.withLock {
-          $0.ownerProbes.recordReplies(replies, for: service, target: subject, now: now)
+          $0.ownerProbes.recordReplies(replies, for: service, target: ownerTarget, now: now)
         }
         .forEach(events.recordUnansweredProbe)
       }

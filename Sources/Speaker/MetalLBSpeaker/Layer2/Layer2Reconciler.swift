@@ -15,7 +15,7 @@ import Timekeeping
 /// ```
 ///  Service ─▶ Layer2Reconciler ─▶ Layer2Ownership ─▶ commands ─▶ Layer2Backend ─▶ Layer2Responder ─▶ ARP reply
 ///               │ │ │   ▲                                             │
-///               │ │ │   └─────────── interfaces, address reports ─────┘
+///               │ │ │   └─────────── interfaces, address events ──────┘
 ///               │ │ └─▶ NodeStatusWriter ────▶ ServiceL2Status
 ///               │ └───▶ Layer2EventRecorder ─▶ logs, events, metrics
 ///               └─────▶ Layer2Prober ────────▶ probes of other nodes
@@ -112,8 +112,8 @@ final class Layer2Reconciler: Advertiser {
   var watches: [Watch<Key>] {
     [
       .handling(statusCache.informer, waitsForSync: false) { self.handleStatusChange($0) },
-      Watch { _ in
-        self.gossip.onPossibleSplitBrain { self.schedule(.reannounce, after: Self.reannounceDelay) }
+      .handling(gossip.possibleSplitBrains) {
+        self.schedule(.reannounce, after: Self.reannounceDelay)
       },
     ]
   }

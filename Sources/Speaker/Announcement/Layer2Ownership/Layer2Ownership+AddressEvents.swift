@@ -2,7 +2,7 @@ package import KubernetesAPI
 package import Layer2
 package import NetworkAddresses
 
-/// Handles address reports from the link.
+/// Handles address events from the link.
 ///
 /// | Other host with the address | Condition | Action of this node |
 /// |---|---|---|
@@ -12,7 +12,7 @@ package import NetworkAddresses
 /// | a member that gossip cannot reach | its kernel responds on the link | yields, and probes that node every second |
 /// | any other node | for longer than a brief overlap | defends the address and reports the conflict |
 extension Layer2Ownership {
-  /// The actions to take in response to a report.
+  /// The actions to take in response to an event.
   package struct Reaction: Sendable {
     package var commands: [Command] = []
     /// Services to reconcile now.
@@ -36,7 +36,7 @@ extension Layer2Ownership {
     case splitBrain(AddressClaim, node: String)
   }
 
-  /// Handles a report about an address.
+  /// Handles an event about an address.
   package mutating func handle(
     _ addressEvent: AddressEvent, now: ContinuousClock.Instant
   ) -> Reaction {

@@ -2,7 +2,7 @@ package import KubernetesAPI
 package import NetworkAddresses
 
 extension AddressOwners {
-  /// An address that moves to another node although its present owner could keep it.
+  /// An address that moves to another node although its current owner could keep it.
   package struct Move: Sendable, Hashable {
     /// The Services that have the address.
     package var services: [NamespacedName]

@@ -3,22 +3,24 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// Runs link inquiries alongside announcing.
+/// Runs link probes alongside announcing.
 extension Layer2EventLoop {
-  /// The base of the poller tokens for inquiries, above all tokens of interface sockets.
+  /// The base of the poller tokens for link probes, above all tokens of interface sockets.
   static let linkProbeTokenBase: UInt64 = 1 << 40
 
-  /// Starts, continues or finishes an inquiry. Returns when this method must be called next.
+  /// Starts, continues or finishes a link probe. Returns when this method must be called next.
   func advanceLinkProbe(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
     let now = ContinuousClock.now
     if activeLinkProbe == nil { startNextLinkProbe(now: now) }
     guard let running = activeLinkProbe else { return nil }
-    sendLinkProbeFrames(running.takeFrames(now: now), &buffers)
+    for frame in running.probe.takeFrames(now: now) {
+      send(frame.bytes, on: frame.interface, frame.family, &buffers.outgoing)
+    }
     guard running.probe.isFinished else { return running.probe.nextDeadline }
     for socket in running.sockets.values { poller.remove(socket.socket.descriptor) }
     running.finish(makeResult(of: running.probe))
     activeLinkProbe = nil
-    // Another inquiry may be queued.
+    // Another link probe may be queued.
     return now
   }
 
@@ -39,9 +41,7 @@ extension Layer2EventLoop {
     if !request.ports.isEmpty {
       for link in links {
         for family in Set(request.addresses.map(\.family)) where link.source(family) != nil {
-          let token = SocketKey(interface: link.interface.index, family: family).token
-          running.listen(
-            link.interface.index, family, token: Self.linkProbeTokenBase | token, poller)
+          running.listen(on: link.interface, family, poller)
         }
       }
     }
@@ -62,33 +62,16 @@ extension Layer2EventLoop {
     return link
   }
 
-  private func sendLinkProbeFrames(_ frames: [LinkProbe.Frame], _ buffers: inout FrameBuffers) {
-    for frame in frames {
-      guard let box = sockets[SocketKey(interface: frame.interface, family: frame.family)] else {
-        continue
-      }
-      buffers.outgoing.removeAll()
-      buffers.outgoing.bytes += frame.bytes
-      buffers.outgoing.endFrame()
-      _ = send(buffers.outgoing, on: box)
-    }
-  }
-
-  /// Passes received frames to the current inquiry.
+  /// Passes received frames to the current link probe.
   func forwardToLinkProbe(
     _ received: borrowing ReceivedFrames, on interface: Int32, _ buffers: inout OutgoingFrames
   ) {
     guard let running = activeLinkProbe else { return }
     let now = ContinuousClock.now
     for index in 0..<received.count {
-      for frame in running.receive(received.frame(at: index), receivedOn: interface, now: now) {
-        guard let box = sockets[SocketKey(interface: frame.interface, family: frame.family)] else {
-          continue
-        }
-        buffers.removeAll()
-        buffers.bytes += frame.bytes
-        buffers.endFrame()
-        _ = send(buffers, on: box)
+      for frame in running.probe.receive(received.frame(at: index), receivedOn: interface, now: now)
+      {
+        send(frame.bytes, on: frame.interface, frame.family, &buffers)
       }
     }
   }
@@ -102,7 +85,8 @@ extension Layer2EventLoop {
       // The interface went down, so the port check times out.
       return
     }
-    forwardToLinkProbe(buffers.received, on: socket.interface, &buffers.outgoing)
+    let key = SocketKey(token: token - Self.linkProbeTokenBase)
+    forwardToLinkProbe(buffers.received, on: key.interface, &buffers.outgoing)
   }
 
   private func makeResult(of probe: LinkProbe) -> LinkProbeResult {

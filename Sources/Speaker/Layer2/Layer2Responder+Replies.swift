@@ -77,7 +77,7 @@ extension Layer2Responder {
       return .ignored(.otherDestination)
     }
     // The ICMPv6 type follows the 40-byte IPv6 header.
-    guard payload.byte(at: 40) != NeighborDiscovery.advertisement else {
+    guard payload.byte(at: 40) != NeighborDiscovery.Kind.advertisement.rawValue else {
       return handleAdvertisement(payload, header, on: interface, now: now)
     }
     let solicitation: NeighborSolicitation

@@ -1,0 +1,47 @@
+import Layer2
+import LinuxNetwork
+import NetworkAddresses
+import Testing
+
+@testable import Layer2Transport
+
+@Suite struct InterfaceUsabilityTests {
+  private static let usable = NetworkInterface(
+    index: 2, name: "eth0", macAddress: MACAddress(number: 0x0200_0000_0001),
+    flags: [.up, .running, .broadcast])
+
+  struct Rule: CustomTestStringConvertible {
+    var testDescription: String
+    var reason: UnusableInterface
+    var change: @Sendable (inout NetworkInterface) -> Void
+  }
+
+  @Test(arguments: [
+    Rule(testDescription: "down", reason: .isDown) { $0.flags.remove(.up) },
+    Rule(testDescription: "bridge port", reason: .hasMaster) { $0.master = 3 },
+    Rule(testDescription: "NOARP", reason: .hasNoAddressResolution) { $0.flags.insert(.noARP) },
+    Rule(testDescription: "no MAC", reason: .hasNoHardwareAddress) { $0.macAddress = nil },
+    Rule(testDescription: "zero MAC", reason: .hasNoHardwareAddress) { $0.macAddress = .zero },
+    Rule(testDescription: "no family", reason: .answersNoFamily) { $0.flags.remove(.broadcast) },
+  ])
+  func `An unusable interface reports the reason`(rule: Rule) {
+    var interface = Self.usable
+    rule.change(&interface)
+    #expect(InterfaceStatus.Usability.of(interface) == .unusable(rule.reason))
+  }
+
+  @Test func `ARP needs broadcast and neighbor discovery needs a link-local address`() throws {
+    var interface = Self.usable
+    func responderInterface() -> ResponderInterface? {
+      InterfaceStatus(index: 2, name: "eth0", usability: .of(interface)).responderInterface
+    }
+    #expect(responderInterface()?.families == [.ipv4])
+    let linkLocalAddress = try #require(IPAddress("fe80::1"))
+    interface.addresses = [InterfaceAddress(address: linkLocalAddress, prefixLength: 64)]
+    #expect(responderInterface()?.families == [.ipv4, .ipv6])
+    interface.flags.remove(.broadcast)
+    #expect(responderInterface()?.families == [.ipv6])
+    interface.flags.remove(.running)
+    #expect(responderInterface()?.hasCarrier == false)
+  }
+}
