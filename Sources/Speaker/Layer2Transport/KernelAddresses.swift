@@ -9,9 +9,9 @@ package import NetworkAddresses
 /// only for addresses of the interface that receives the request.
 package struct KernelAddresses: Sendable, Hashable {
   /// The interface that has each address.
-  var interfaceNames: [IPv4Address: String] = [:]
+  private var interfaceNames: [IPv4Address: String] = [:]
   /// The effective `arp_ignore` of each link: the larger of its own and that of `all` (ip-sysctl of the kernel).
-  var arpIgnore: [String: Int] = [:]
+  private var arpIgnore: [String: Int] = [:]
   /// The networks of each interface, by its name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
   /// The node's own addresses, without loopback and link-local addresses and without those of service proxies.
@@ -34,6 +34,11 @@ package struct KernelAddresses: Sendable, Hashable {
   }
 
   package init() {}
+
+  package init(interfaceNames: [IPv4Address: String], arpIgnore: [String: Int]) {
+    self.interfaceNames = interfaceNames
+    self.arpIgnore = arpIgnore
+  }
 
   /// Reads the settings of the calling thread's network namespace. A link whose settings cannot be read is assumed
   /// safe.

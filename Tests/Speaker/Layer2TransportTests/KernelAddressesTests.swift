@@ -60,11 +60,3 @@ import Testing
     }
   }
 }
-
-extension KernelAddresses {
-  fileprivate init(interfaceNames: [IPv4Address: String], arpIgnore: [String: Int]) {
-    self.init()
-    self.interfaceNames = interfaceNames
-    self.arpIgnore = arpIgnore
-  }
-}
