@@ -134,7 +134,7 @@ final class OperatorLoad: Sendable {
     let begin = ContinuousClock.now
     for try await change in changes {
       if case .added(let object) = change,
-        object[path: ["metadata", "name"]] == .string(ComponentName.speaker)
+        object.identity.key.name == ComponentName.speaker
       {
         return ContinuousClock.now - begin
       }

@@ -70,8 +70,8 @@ struct LatencyMeasurement: Sendable {
               description: "\(implementation): \(name) was not assigned an address")
           }
           guard case .modified(let object) = event,
-            object[path: ["metadata", "name"]]?.stringValue == name,
-            object[path: ["status", "loadBalancer", "ingress"]] != nil
+            object.identity.key.name == name,
+            try object.value()[path: ["status", "loadBalancer", "ingress"]] != nil
           else { continue }
           break
         }

@@ -3,8 +3,8 @@ import KubernetesClient
 
 /// Uses a watch to count the objects of a kind that are written from now on. Polling would slow down the server.
 struct WriteWatcher {
-  private let watch: (_ version: String?) async throws -> EncodedWatchEvents.Iterator
-  private var events: EncodedWatchEvents.Iterator
+  private let watch: (_ version: String?) async throws -> WatchStream.Iterator
+  private var events: WatchStream.Iterator
   /// The resource version of the last event.
   private var version: String?
   private var names: Set<String> = []
@@ -15,7 +15,7 @@ struct WriteWatcher {
     version = try await client.send(list)[path: ["metadata", "resourceVersion"]]?.stringValue
     watch = { version in
       try await client.watch(kind, namespace: namespace, options: .init(resourceVersion: version))
-        .encoded.makeAsyncIterator()
+        .makeAsyncIterator()
     }
     events = try await watch(version)
   }

@@ -77,7 +77,7 @@ import Testing
           for try await change in changes {
             switch change {
             case .added(let lease), .modified(let lease):
-              let holder = lease[path: ["spec", "holderIdentity"]]?.stringValue ?? ""
+              let holder = try lease.value()[path: ["spec", "holderIdentity"]]?.stringValue ?? ""
               if holders.isEmpty {
                 released = .now
                 try one.terminate()

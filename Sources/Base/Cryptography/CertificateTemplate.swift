@@ -88,16 +88,11 @@ package struct CertificateTemplate: Sendable {
         // This distinguishes CAs that have the same name.
         (NID_subject_key_identifier, "hash"),
       ]
-    case .server:
+    case .server, .client:
       [
         (NID_basic_constraints, "critical,CA:FALSE"),
-        (NID_key_usage, "critical,digitalSignature"), (NID_ext_key_usage, "serverAuth"),
-        (NID_authority_key_identifier, "keyid"),
-      ]
-    case .client:
-      [
-        (NID_basic_constraints, "critical,CA:FALSE"),
-        (NID_key_usage, "critical,digitalSignature"), (NID_ext_key_usage, "clientAuth"),
+        (NID_key_usage, "critical,digitalSignature"),
+        (NID_ext_key_usage, role == .server ? "serverAuth" : "clientAuth"),
         (NID_authority_key_identifier, "keyid"),
       ]
     }

@@ -25,19 +25,10 @@ package struct ReceivedFrames: ~Copyable {
     return slots.span.bytes.extracting(start..<start + length)
   }
 
-  mutating func clear() {
-    count = 0
-  }
-
   mutating func fill(from socket: Int32) throws(LinuxError) {
     count = 0
-    let received = slots.withUnsafeMutableBufferPointer { slots in
-      lengths.withUnsafeMutableBufferPointer { lengths in
-        cln_receive_frames(
-          socket, slots.baseAddress, UInt32(Self.maximumFrameLength), lengths.baseAddress,
-          UInt32(Self.capacity))
-      }
-    }
+    let received = cln_receive_frames(
+      socket, &slots, UInt32(Self.maximumFrameLength), &lengths, UInt32(Self.capacity))
     count = Int(try LinuxError.check(received, "receive frames"))
   }
 }
@@ -64,12 +55,10 @@ package struct OutgoingFrames: ~Copyable {
   func write(to socket: Int32) throws(LinuxError) -> Int {
     var sent = 0
     while sent < endOffsets.count {
-      let result = bytes.withUnsafeBufferPointer { bytes in
-        endOffsets.withUnsafeBufferPointer { ends in
-          cln_send_frames(
-            socket, bytes.baseAddress, sent == 0 ? 0 : ends[sent - 1],
-            ends.baseAddress.map { $0 + sent }, UInt32(ends.count - sent))
-        }
+      let result = endOffsets.withUnsafeBufferPointer { ends in
+        cln_send_frames(
+          socket, bytes, sent == 0 ? 0 : ends[sent - 1],
+          ends.baseAddress.map { $0 + sent }, UInt32(ends.count - sent))
       }
       do {
         sent += Int(try LinuxError.check(result, "send frames"))

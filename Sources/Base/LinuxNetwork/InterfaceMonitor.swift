@@ -68,9 +68,7 @@ package struct InterfaceMonitor: ~Copyable {
     sequence &+= 1
     let bytes = request.encode(sequence: sequence)
     _ = try LinuxError.check(
-      bytes.withUnsafeBytes {
-        cln_route_send(socket.rawValue, $0.baseAddress, UInt32($0.count))
-      }, "send route request")
+      cln_route_send(socket.rawValue, bytes, UInt32(bytes.count)), "send route request")
     var isConsistent = true
     while true {
       let messages: [RouteMessage]
@@ -102,9 +100,7 @@ package struct InterfaceMonitor: ~Copyable {
 
   /// Returns the messages in the next datagram, or nil if none is pending.
   private mutating func receive() throws(LinuxError) -> [RouteMessage]? {
-    let length = buffer.withUnsafeMutableBytes {
-      cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
-    }
+    let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
     do throws(LinuxError) {
       let count = Int(try LinuxError.check(length, "read route socket"))
       // A truncated datagram counts as lost.

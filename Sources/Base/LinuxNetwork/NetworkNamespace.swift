@@ -13,14 +13,9 @@ package struct NetworkNamespace: Hashable, Sendable {
     self.path = path
   }
 
-  /// The namespace that `ip netns add NAME` made.
+  /// The namespace that `ip netns add NAME` creates.
   package static func named(_ name: String) -> NetworkNamespace {
     NetworkNamespace(path: "/run/netns/\(name)")
-  }
-
-  /// The namespace that an open descriptor refers to. The descriptor must stay open until the namespace is entered.
-  package static func descriptor(_ descriptor: Int32) -> NetworkNamespace {
-    NetworkNamespace(path: "/proc/self/fd/\(descriptor)")
   }
 
   /// Moves the calling thread into the namespace permanently.

@@ -8,26 +8,18 @@ package struct NetworkNeighbor: Hashable, Sendable {
   /// The index of the interface through which the neighbor is reached.
   package var interfaceIndex: Int32
 
-  package init(address: IPAddress, macAddress: MACAddress, interfaceIndex: Int32) {
-    self.address = address
-    self.macAddress = macAddress
-    self.interfaceIndex = interfaceIndex
-  }
-
   /// Returns the neighbors in the calling thread's network namespace. Entries may be missing if many change during the
   /// call.
   package static func all() throws(LinuxError) -> [NetworkNeighbor] {
     let socket = try OwnedDescriptor(cln_route_socket(0), "open route socket")
     let request = RouteRequest.neighbors.encode(sequence: 1)
     _ = try LinuxError.check(
-      request.withUnsafeBytes { cln_route_send(socket.rawValue, $0.baseAddress, UInt32($0.count)) },
+      cln_route_send(socket.rawValue, request, UInt32(request.count)),
       "send route request")
     var neighbors: [NetworkNeighbor] = []
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
     while true {
-      let length = buffer.withUnsafeMutableBytes {
-        cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
-      }
+      let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
       // The kernel writes a dump while it is read, so there is nothing to wait for.
       let count = min(Int(try LinuxError.check(length, "read neighbor table")), buffer.count)
       for message in RouteMessage.decode(buffer.span.bytes.extracting(0..<count)) {

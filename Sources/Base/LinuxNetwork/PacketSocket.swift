@@ -15,10 +15,9 @@ package struct PacketSocket: ~Copyable, Sendable {
     interface: Int32, filter: PacketFilter, receiveBufferSize: Int32 = 1 << 22
   ) throws(LinuxError) {
     socket = try OwnedDescriptor(
-      filter.instructions.withUnsafeBufferPointer {
-        cln_packet_socket(
-          interface, filter.etherType, $0.baseAddress, UInt16($0.count), receiveBufferSize)
-      }, "open packet socket")
+      cln_packet_socket(
+        interface, filter.etherType, filter.instructions, UInt16(filter.instructions.count),
+        receiveBufferSize), "open packet socket")
   }
 
   /// Readable when frames are waiting.
@@ -30,7 +29,6 @@ package struct PacketSocket: ~Copyable, Sendable {
       try batch.fill(from: socket.rawValue)
     } catch {
       guard error.isWouldBlock else { throw error }
-      batch.clear()
     }
   }
 

@@ -48,13 +48,8 @@ package struct ReceivedDatagrams: ~Copyable {
   /// Reads as many pending datagrams as fit. The batch is empty if none are pending.
   mutating func fill(from socket: Int32) throws(LinuxError) {
     count = 0
-    let received = slots.withUnsafeMutableBufferPointer { slots in
-      datagrams.withUnsafeMutableBufferPointer { datagrams in
-        cln_receive_datagrams(
-          socket, slots.baseAddress, UInt32(Self.maximumDatagramLength), datagrams.baseAddress,
-          UInt32(Self.capacity))
-      }
-    }
+    let received = cln_receive_datagrams(
+      socket, &slots, UInt32(Self.maximumDatagramLength), &datagrams, UInt32(Self.capacity))
     do throws(LinuxError) {
       count = Int(try LinuxError.check(received, "receive datagrams"))
     } catch {

@@ -21,12 +21,10 @@ package struct RouteLookup: Hashable, Sendable {
     let socket = try OwnedDescriptor(cln_route_socket(0), "open route socket")
     let request = Self.request(to: destination, from: source, device: device)
     _ = try LinuxError.check(
-      request.withUnsafeBytes { cln_route_send(socket.rawValue, $0.baseAddress, UInt32($0.count)) },
+      cln_route_send(socket.rawValue, request, UInt32(request.count)),
       "send route request")
     var buffer = [UInt8](repeating: 0, count: 1 << 13)
-    let length = buffer.withUnsafeMutableBytes {
-      cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
-    }
+    let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
     let count = min(Int(try LinuxError.check(length, "read route")), buffer.count)
     self = try Self(decoding: buffer.span.bytes.extracting(0..<count))
   }

@@ -9,7 +9,7 @@ package struct RouteMessage: Hashable, Sendable {
   /// The sequence number of the request that this message responds to, or 0 in notifications.
   package var sequence: UInt32
   /// The kernel changed something while it wrote this dump, which is therefore inconsistent (NLM_F_DUMP_INTR).
-  package var isDumpInterrupted: Bool
+  package var isDumpInterrupted = false
   package var body: Body
 
   package enum Body: Hashable, Sendable {
@@ -25,12 +25,6 @@ package struct RouteMessage: Hashable, Sendable {
     /// The response to a request: an errno, or 0 for an acknowledgment.
     case acknowledgment(code: Int32)
     case other(type: UInt16)
-  }
-
-  package init(sequence: UInt32 = 0, isDumpInterrupted: Bool = false, body: Body) {
-    self.sequence = sequence
-    self.isDumpInterrupted = isDumpInterrupted
-    self.body = body
   }
 
   /// Reads the messages of one datagram. A message with an invalid length ends the list.

@@ -49,15 +49,11 @@ package final class RouterDiscoveryDaemon: Sendable {
     signal.wake()
   }
 
-  /// Runs discovery until the calling task is canceled or ``stop()`` is called. Call this method only once.
+  /// Runs discovery until the calling task is canceled. Call this method only once.
   package func run() async throws {
     defer { continuation.finish() }
     try await NetworkThread.run(name: "link-routers", in: namespace, signal: signal) { [self] in
       try RouterDiscoveryEventLoop(self).run()
     }
-  }
-
-  package func stop() {
-    signal.stop()
   }
 }

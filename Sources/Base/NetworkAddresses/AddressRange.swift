@@ -21,7 +21,7 @@ package struct AddressRange: Sendable, Hashable {
     self = range
   }
 
-  /// Parses one entry of a pool's `addresses`: `parseAddress/length` (host bits are cleared), `first-last` (spaces around
+  /// Parses one entry of a pool's `addresses`: `address/length` (host bits are cleared), `first-last` (spaces around
   /// either address are allowed), or a single address. IPv4-mapped addresses and mixed families are rejected.
   package init(notation text: String) throws(AddressParsingError) {
     if text.contains("/") {

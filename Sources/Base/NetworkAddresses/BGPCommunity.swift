@@ -1,5 +1,5 @@
-/// A BGP community, as configured.
-package enum BGPCommunity: Sendable, Hashable {
+/// A BGP community, as configured. Standard communities sort before large communities, and then by their numbers.
+package enum BGPCommunity: Sendable, Hashable, Comparable {
   /// RFC 1997.
   case standard(UInt16, UInt16)
   /// RFC 8092: global administrator and two local parts.
@@ -40,18 +40,6 @@ extension BGPCommunity {
       let number = Number(text)
     else { throw .invalidSection(String(text)) }
     return number
-  }
-}
-
-/// Standard communities first, by value; then large ones by their three numbers.
-extension BGPCommunity: Comparable {
-  package static func < (left: Self, right: Self) -> Bool {
-    switch (left, right) {
-    case (.standard(let a, let b), .standard(let c, let d)): (a, b) < (c, d)
-    case (.large(let a, let b, let c), .large(let d, let e, let f)): (a, b, c) < (d, e, f)
-    case (.standard, .large): true
-    case (.large, .standard): false
-    }
   }
 }
 

@@ -64,12 +64,12 @@ extension BGPExtendedCommunity {
     }
   }
 
-  /// - Throws: ``ParsingError`` if `parseNumber` does not fit in 16 bits.
+  /// - Throws: ``ParsingError`` if `number` does not fit in 16 bits.
   private init(
-    _ kind: Kind, _ administrator: Administrator, _ value: UInt32, short parseNumber: UInt32
+    _ kind: Kind, _ administrator: Administrator, _ value: UInt32, short number: UInt32
   ) throws(ParsingError) {
-    guard parseNumber <= UInt16.max else { throw ParsingError() }
-    self.init(kind, administrator, UInt64(value) << 16 | UInt64(parseNumber))
+    guard number <= UInt16.max else { throw ParsingError() }
+    self.init(kind, administrator, UInt64(value) << 16 | UInt64(number))
   }
 
   private init(_ kind: Kind, _ administrator: Administrator, _ value: UInt64) {

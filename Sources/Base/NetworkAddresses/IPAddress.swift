@@ -2,7 +2,7 @@
 ///
 /// `::ffff:10.0.0.5` and `10.0.0.5` are different values: an IPv4-mapped address stays IPv6 until a caller asks for
 /// ``unmapped``, so that nothing changes family by accident.
-package enum IPAddress: Sendable, Hashable {
+package enum IPAddress: Sendable, Hashable, Comparable {
   case v4(IPv4Address)
   case v6(IPv6Address)
 
@@ -89,13 +89,6 @@ package enum IPAddress: Sendable, Hashable {
     }
   }
 
-  package var isMulticast: Bool {
-    switch self {
-    case .v4(let address): address.isMulticast
-    case .v6(let address): address.isMulticast
-    }
-  }
-
   /// `0.0.0.0` or `::`
   package var isUnspecified: Bool { number == 0 }
 
@@ -103,17 +96,6 @@ package enum IPAddress: Sendable, Hashable {
   package func advanced(by distance: UInt128) -> IPAddress? {
     let (sum, overflow) = number.addingReportingOverflow(distance)
     return overflow ? nil : IPAddress(family: family, number: sum)
-  }
-}
-
-extension IPAddress: Comparable {
-  package static func < (left: Self, right: Self) -> Bool {
-    switch (left, right) {
-    case (.v4(let left), .v4(let right)): left < right
-    case (.v6(let left), .v6(let right)): left < right
-    case (.v4, .v6): true
-    case (.v6, .v4): false
-    }
   }
 }
 

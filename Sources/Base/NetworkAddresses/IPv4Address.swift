@@ -73,13 +73,7 @@ func parseHexadecimal(_ text: ArraySlice<UInt8>, digits: ClosedRange<Int>) -> UI
   guard digits.contains(text.count) else { return nil }
   var value: UInt16 = 0
   for digit in text {
-    let nibble: UInt8
-    switch digit {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): nibble = digit - UInt8(ascii: "0")
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): nibble = digit - UInt8(ascii: "a") + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): nibble = digit - UInt8(ascii: "A") + 10
-    default: return nil
-    }
+    guard let nibble = Character(Unicode.Scalar(digit)).hexDigitValue else { return nil }
     value = value << 4 | UInt16(nibble)
   }
   return value

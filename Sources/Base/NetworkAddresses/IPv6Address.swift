@@ -62,11 +62,6 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
     rawValue = bytes.reduce(0) { $0 << 8 | UInt128($1) }
   }
 
-  /// `::ffff:a.b.c.d` (RFC 4291 §2.5.5.2).
-  package init(mapping address: IPv4Address) {
-    rawValue = 0xffff << 32 | UInt128(address.rawValue)
-  }
-
   /// The sixteen octets in network order.
   package var bytes: [UInt8] {
     (0..<16).map { UInt8(truncatingIfNeeded: rawValue >> (120 - 8 * $0)) }

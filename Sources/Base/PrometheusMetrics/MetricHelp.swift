@@ -1,10 +1,7 @@
 /// The HELP text of every metric family that MetalLB exports. Families that also exist upstream use upstream's text.
 package enum MetricHelp {
-  package static let texts = process.merging(allocator) { first, _ in first }
-    .merging(layer2) { first, _ in first }.merging(gossip) { first, _ in first }
-    .merging(bgp) { first, _ in first }.merging(bfd) { first, _ in first }
-
-  private static let process = [
+  package static let texts = [
+    // All processes
     "metallb_floating_ip_calls_total": "Number of calls to floating IP hooks, by result.",
     "metallb_k8s_client_updates_total":
       "Number of k8s object updates that have been processed.",
@@ -19,18 +16,16 @@ package enum MetricHelp {
     "metallb_operator_leader_bool": "1 if this operator replica is the leader, 0 otherwise.",
     "metallb_operator_reconciles_total":
       "Number of operator reconciliations, by target and result.",
-  ]
 
-  private static let allocator = [
+    // Address allocation
     "metallb_allocator_addresses_total": "Number of usable IP addresses, per pool",
     "metallb_allocator_ipv4_addresses_total": "Number of usable IPv4 addresses, per pool",
     "metallb_allocator_ipv6_addresses_total": "Number of usable IPv6 addresses, per pool",
     "metallb_allocator_addresses_in_use_total": "Number of IP addresses in use, per pool",
     "metallb_allocator_ipv4_addresses_in_use_total": "Number of IPv4 addresses in use, per pool",
     "metallb_allocator_ipv6_addresses_in_use_total": "Number of IPv6 addresses in use, per pool",
-  ]
 
-  private static let layer2 = [
+    // Layer 2
     "metallb_speaker_announced":
       "Services announced from this node. This is desired state, it does not guarantee that the routing protocols have converged.",
     "metallb_layer2_requests_received": "Number of layer2 requests received for owned IPs",
@@ -56,9 +51,8 @@ package enum MetricHelp {
       "Number of open TCP connections from external clients to load balancer IPs that pass through this node",
     "metallb_speaker_services":
       "Number of LoadBalancer Services in the cluster as observed by this speaker, by state",
-  ]
 
-  private static let gossip = [
+    // Gossip
     "metallb_memberlist_members": "Number of alive or suspect speakers, including this speaker",
     "metallb_memberlist_health_score":
       "Memberlist health score of this speaker. 0 is healthy; higher values indicate recent missed probe deadlines.",
@@ -79,9 +73,8 @@ package enum MetricHelp {
     "metallb_memberlist_join_failures_total":
       "Number of failed attempts to join the gossip cluster",
     "metallb_memberlist_ignored_total": "Number of gossip messages that were ignored, by reason",
-  ]
 
-  private static let bgp = [
+    // BGP
     "metallb_bgp_session_up": "BGP session state (1 is up, 0 is down)",
     "metallb_bgp_announced_prefixes_total":
       "Number of prefixes currently being advertised on the BGP session",
@@ -97,9 +90,8 @@ package enum MetricHelp {
     "metallb_bgp_route_refresh_sent": "Number of BGP route refresh messages sent",
     "metallb_bgp_total_sent": "Number of total BGP messages sent",
     "metallb_bgp_total_received": "Number of total BGP messages received",
-  ]
 
-  private static let bfd = [
+    // BFD
     "metallb_bfd_packets_dropped_total":
       "Number of received BFD packets that were discarded, by reason",
     "metallb_bfd_session_up": "BFD session state (1 is up, 0 is down)",

@@ -23,7 +23,7 @@ package final class Latch: Sendable {
     for continuation in waiters.values { continuation.resume() }
   }
 
-  /// Returns once the gate is open; throws `CancellationError`.
+  /// Returns once the latch is open; throws `CancellationError`.
   package func wait() async throws {
     let id = state.withLock { state in
       state.nextID += 1

@@ -74,7 +74,6 @@ package struct ConfigurationInformers: Sendable {
     }
     namespaces = Informer(client: client, startsAfter: isNeeded, time: time, logger: logger) {
       $0.metadata.annotations = [:]
-      $0.status = nil
     }
     secrets =
       options.watchesSecrets

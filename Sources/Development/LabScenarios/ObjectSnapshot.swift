@@ -36,7 +36,7 @@ struct ObjectSnapshot: Sendable, Hashable {
   ) async throws -> ObjectSnapshot {
     var snapshot = ObjectSnapshot()
     for kind in try await kinds(client) {
-      let list: JSONList
+      let list: ResourceList<JSONValue>
       do {
         list = try await client.list(kind, options: ListOptions(representation: .metadata))
       } catch let error as KubernetesError where error.isNotFound {

@@ -68,12 +68,8 @@ struct EventCorrelator {
     return .create(makeEvent(content, now: now, wallTime: wallTime))
   }
 
-  /// Returns a replacement for an event that the server has deleted.
-  mutating func recreate(_ content: EventContent, now: Instant, wallTime: Timestamp) -> Event {
-    makeEvent(content, now: now, wallTime: wallTime)
-  }
-
-  private mutating func makeEvent(_ content: EventContent, now: Instant, wallTime: Timestamp)
+  /// Returns a new event and starts counting its repetitions. Also replaces an event that the server has deleted.
+  mutating func makeEvent(_ content: EventContent, now: Instant, wallTime: Timestamp)
     -> Event
   {
     let name = nextName(content, wallTime: wallTime)

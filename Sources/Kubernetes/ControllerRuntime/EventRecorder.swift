@@ -179,7 +179,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
         return
       } catch let error as KubernetesError {
         if case .count(let content, _, _, _, _) = decision, error.isNotFound {
-          decision = .create(correlator.recreate(content, now: time.now, wallTime: time.wallClock))
+          decision = .create(correlator.makeEvent(content, now: time.now, wallTime: time.wallClock))
           continue
         }
         failures += 1

@@ -24,7 +24,6 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   private let client: APIClient
   private let selection: Reflector<R>.Selection
   private let policy: ListPolicy
-  private let resyncPeriod: Duration?
   private let isOptional: Bool
   private let startLatch: Latch?
   private let transform: (@Sendable (inout R) -> Void)?
@@ -50,25 +49,23 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// Creates an informer.
   ///
   /// - Parameters:
-  ///   - kind: The resource to read, if it differs from the type's resource, as with `PartialObject`.
+  ///   - kind: The resource to read, if it differs from the type's resource.
   ///   - namespace: The namespace to watch, or `nil` for all namespaces.
   ///   - indexes: Secondary indexes for the store.
-  ///   - resyncPeriod: The interval at which every object is redelivered to the handlers.
   ///   - isOptional: Whether the kind may be unknown (404) or forbidden (403). If so, the store is treated as synced
   ///     and empty while the informer retries with backoff. A required kind stays unsynced instead. Either case is
   ///     logged once, as a warning unless an optional kind is unknown.
-  ///   - startsAfter: A gate that must open before anything is read. Until then, ``waitForSync()`` returns immediately.
+  ///   - startsAfter: A latch that must open before anything is read. Until then, ``waitForSync()`` returns immediately.
   ///   - transform: Removes unused fields before an object is stored.
   package init(
     client: APIClient, _ type: R.Type = R.self, kind: ResourceKind = R.resource,
     namespace: String? = nil, labelSelector: String? = nil, fieldSelector: String? = nil,
-    indexes: [StoreIndex<R>] = [], resyncPeriod: Duration? = nil, isOptional: Bool = false,
+    indexes: [StoreIndex<R>] = [], isOptional: Bool = false,
     startsAfter: Latch? = nil, listPolicy: ListPolicy = ListPolicy(),
     time: TimeSource = .system, logger: Logger, transform: (@Sendable (inout R) -> Void)? = nil
   ) {
     self.client = client
     self.kind = kind
-    self.resyncPeriod = resyncPeriod
     self.isOptional = isOptional
     startLatch = startsAfter
     policy = listPolicy
@@ -155,14 +152,6 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
           try await reflector.run()
         }
         group.addTask { try await changed.wait() }
-        if let resyncPeriod {
-          group.addTask {
-            while true {
-              try await self.time.sleep(for: resyncPeriod)
-              await reflector.resync()
-            }
-          }
-        }
         try await group.next()
         group.cancelAll()
       }
@@ -202,14 +191,3 @@ package protocol AnyInformer: ServiceLifecycle.Service {
 }
 
 extension Informer: AnyInformer {}
-
-/// The metadata of an object of any kind. The server sends no other fields.
-package struct PartialObject: KubernetesResource {
-  package static let resource = ResourceKind(
-    group: "meta.k8s.io", version: "v1", kind: "PartialObjectMetadata",
-    plural: "partialobjectmetadata")
-
-  package var metadata: ObjectMeta
-
-  package init(metadata: ObjectMeta) { self.metadata = metadata }
-}

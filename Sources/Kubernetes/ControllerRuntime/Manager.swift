@@ -21,7 +21,7 @@ package final class Manager: Service {
   private let serialLock: AsyncLock?
   private let onReconcile: @Sendable (_ name: String, _ succeeded: Bool) -> Void
   private let services = Mutex<[any Service]>([])
-  /// One gate per reconciler, which opens when the caches of its watches have synced.
+  /// One latch per reconciler, which opens when the caches of its watches have synced.
   private let syncLatches = Mutex<[Latch]>([])
 
   /// Creates a manager without services or reconcilers.
@@ -119,7 +119,7 @@ package final class Manager: Service {
     add(SingletonAdapter(base: reconciler), name: name)
   }
 
-  /// The gates that every reconciler waits for.
+  /// The latches that every reconciler waits for.
   private var sharedSyncLatches: [Latch] { serialLock == nil ? [] : syncLatches.withLock { $0 } }
 
   /// Runs everything that was added until graceful shutdown or cancellation. Call this only once.
@@ -166,7 +166,7 @@ private struct LeaderServices: Service {
 private final class AsyncLock: Sendable {
   private let last = Mutex<Latch?>(nil)
 
-  /// Waits for all earlier holders. Open the returned gate to unlock.
+  /// Waits for all earlier holders. Open the returned latch to unlock.
   func lock() async throws -> Latch {
     let lockLatch = Latch()
     try await last.withLock { exchange(&$0, with: lockLatch) }?.wait()

@@ -71,7 +71,7 @@ actor Reflector<R: KubernetesResource> {
   /// The number of requests that were reset while the server was reachable, since the last watch was opened.
   private var resetCount = 0
   private var generator = SystemRandomNumberGenerator()
-  private let representation = R.self == PartialObject.self ? .metadata : Representation(of: R.self)
+  private let representation = Representation(of: R.self)
 
   init(
     client: APIClient, selection: Selection, policy: ListPolicy, ownWrites: Informer<R>.OwnWrites?,
@@ -113,13 +113,6 @@ actor Reflector<R: KubernetesResource> {
         assertionFailure("the step has no next operation")
         return
       }
-    }
-  }
-
-  /// Calls the handlers with every object again.
-  func resync() {
-    for (key, object) in store.snapshot {
-      notify(.changed(Change(key: key, old: object, new: object)))
     }
   }
 
@@ -230,7 +223,7 @@ actor Reflector<R: KubernetesResource> {
       let executor: any TaskExecutor =
         ownWrites == nil ? globalConcurrentExecutor : EventLoopTaskExecutor.shared
       let (operation, rest) = try await withTaskExecutorPreference(executor) {
-        var events = stream.encoded.makeAsyncIterator()
+        var events = stream.makeAsyncIterator()
         return (try await readList(&events), events)
       }
       if let operation { return operation }
@@ -244,7 +237,7 @@ actor Reflector<R: KubernetesResource> {
   }
 
   /// Reads the existing objects at the start of a watch, if it has any.
-  private func readList(_ events: inout EncodedWatchEvents.Iterator) async throws -> Action? {
+  private func readList(_ events: inout WatchStream.Iterator) async throws -> Action? {
     while machine.isStreamingList {
       guard let event = try await events.next(isolation: self) else { return try handleWatchEnd() }
       if let operation = perform(step(.received(read(event)))) { return operation }
@@ -252,7 +245,7 @@ actor Reflector<R: KubernetesResource> {
     return nil
   }
 
-  private func readChanges(_ events: EncodedWatchEvents.Iterator) async throws -> Action? {
+  private func readChanges(_ events: WatchStream.Iterator) async throws -> Action? {
     var (events, idleSince) = (events, time.now)
     while let event = try await events.next(isolation: self) {
       let hasWaited = time.now - idleSince > .milliseconds(1)
@@ -270,7 +263,7 @@ actor Reflector<R: KubernetesResource> {
     return perform(step(.watchEnded))
   }
 
-  private func read(_ event: EncodedWatchEvent) -> DecodedWatchEvent<R> {
+  private func read(_ event: WatchEvent) -> DecodedWatchEvent<R> {
     switch event {
     case .added(let object), .modified(let object):
       guard let ownWrites, !machine.isStreamingList else { return decode(object) }

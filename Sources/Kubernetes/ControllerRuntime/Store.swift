@@ -31,10 +31,6 @@ package final class Store<R: KubernetesResource>: Sendable {
   package var keys: [NamespacedName] { Array(snapshot.keys) }
   package var count: Int { contents.withLock { $0.objects.count } }
 
-  package func values(namespace: String) -> [R] {
-    snapshot.values.filter { $0.metadata.namespace == namespace }
-  }
-
   /// Returns the objects for which the named index produced `key`. An undeclared index matches nothing.
   package func values(index: String, key: String) -> [R] {
     contents.withLock { contents in
@@ -58,12 +54,6 @@ package struct Change<R: KubernetesResource>: Sendable, Hashable {
   package var old: R?
   /// The current object, or `nil` if the object was deleted.
   package var new: R?
-
-  package init(key: NamespacedName, old: R?, new: R?) {
-    self.key = key
-    self.old = old
-    self.new = new
-  }
 
   /// Whether the spec changed. This is `false` for updates that do not change `generation`, such as status writes, and
   /// always `true` for kinds without a generation.

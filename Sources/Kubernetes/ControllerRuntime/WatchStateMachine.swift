@@ -8,7 +8,7 @@ internal import Timekeeping
 /// ```
 ///            ┌────────────── listed ──────────────┐
 ///  start ─▶ listing ◀─┐                           ▼
-///            │        │ 410            ┌──▶ watching ──┐ ended, failed, silent
+///            │        │ 410            ┌──▶ watching ──┐ ended, failed, timed out
 ///    failed  ▼        │                │               ▼
 ///         waitingToList          waitingToWatch ◀── (version kept)
 /// ```
@@ -53,7 +53,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   /// unless an open watch continues.
   enum Action: Sendable, Equatable {
     case list
-    /// Open a watch, and report `watchTimedOut` if it is still open after `silence`.
+    /// Open a watch, and report `watchTimedOut` if it is still open after `timeout`.
     case watch(WatchOptions, timeout: Duration)
     case wait(Duration)
     case renewCredentials
@@ -133,8 +133,8 @@ struct WatchStateMachine<R: KubernetesResource> {
     case (.listing, .failed(let error)): return handleFailure(error, version: nil, &generator)
 
     case (.streaming, .watchOpened): return []
-    case (.streaming, .received(let delivery)):
-      return handleInitialEvent(delivery, now: now, &generator)
+    case (.streaming, .received(let watchEvent)):
+      return handleInitialEvent(watchEvent, now: now, &generator)
     case (.streaming, .failed(let error)): return handleStreamingListFailure(error, &generator)
     case (.streaming, .watchEnded), (.streaming, .watchTimedOut):
       let error = KubernetesError(
@@ -146,8 +146,8 @@ struct WatchStateMachine<R: KubernetesResource> {
       unauthorizedCount = 0
       state = .watching(watching)
       return []
-    case (.watching(let watching), .received(let delivery)):
-      return handleEvent(delivery, watching, &generator)
+    case (.watching(let watching), .received(let watchEvent)):
+      return handleEvent(watchEvent, watching, &generator)
     case (.watching(let watching), .failed(let error)):
       return handleFailure(error, version: watching.version, &generator)
     case (.watching(let watching), .watchEnded):
@@ -193,9 +193,9 @@ struct WatchStateMachine<R: KubernetesResource> {
   }
 
   private mutating func handleInitialEvent(
-    _ delivery: DecodedWatchEvent<R>, now: Instant, _ generator: inout some RandomNumberGenerator
+    _ watchEvent: DecodedWatchEvent<R>, now: Instant, _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
-    switch delivery {
+    switch watchEvent {
     case .upsert(let object, let version):
       collected.objects[object.namespacedName] = object
       collected.version = version
@@ -241,14 +241,14 @@ struct WatchStateMachine<R: KubernetesResource> {
   }
 
   private mutating func handleEvent(
-    _ delivery: DecodedWatchEvent<R>, _ watching: WatchState,
+    _ watchEvent: DecodedWatchEvent<R>, _ watching: WatchState,
     _ generator: inout some RandomNumberGenerator
   ) -> [Action] {
     var watching = watching
     watching.hasReceivedEvent = true
     failureCount = 0
     let action: Action?
-    switch delivery {
+    switch watchEvent {
     case .upsert(let object, let version):
       watching.version = version
       action = .upsert(object)

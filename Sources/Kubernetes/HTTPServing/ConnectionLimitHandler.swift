@@ -36,7 +36,7 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
     return Int(clamping: limit.rlim_cur)
   }
 
-  /// Installs the gate as the first handler of a listening socket, and an error handler after the accept handler.
+  /// Installs this handler as the first handler of a listening socket, and an error handler after the accept handler.
   package static func install(
     on channel: any Channel, _ limits: ConnectionLimits, logger: Logger
   ) async {
@@ -61,9 +61,9 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
     let client = channel.remoteAddress?.clientIP ?? ""
     let (id, evictedID) = table.add(from: client)
     channels[id] = channel
-    let bound = NIOLoopBound((gate: self, context: context), eventLoop: context.eventLoop)
+    let bound = NIOLoopBound((handler: self, context: context), eventLoop: context.eventLoop)
     channel.closeFuture.hop(to: context.eventLoop).whenComplete { _ in
-      bound.value.gate.removeConnection(id, from: client, bound.value.context)
+      bound.value.handler.removeConnection(id, from: client, bound.value.context)
     }
     if let evictedID, let old = channels[evictedID] {
       if !isFull {

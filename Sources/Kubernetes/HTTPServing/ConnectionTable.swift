@@ -15,8 +15,8 @@ struct ConnectionTable: Sendable {
 
   init(_ limits: ConnectionLimits) { self.limits = limits }
 
-  /// Adds a connection. Returns its number and, if a connection was evicted, the number of the connection to close.
-  mutating func add(from client: Client) -> (number: UInt64, surplus: UInt64?) {
+  /// Adds a connection. Returns its ID and, if a connection was evicted, the ID of the connection to close.
+  mutating func add(from client: Client) -> (id: UInt64, evictedID: UInt64?) {
     lastConnectionID += 1
     connections[client, default: []].append(lastConnectionID)
     count += 1
@@ -61,9 +61,9 @@ package struct ConnectionLimits: Sendable, Hashable {
   }
 
   /// Returns these limits scaled to a file descriptor limit, leaving most descriptors for other work.
-  func scaled(toDescriptorLimit: Int) -> ConnectionLimits {
+  func scaled(toDescriptorLimit descriptorLimit: Int) -> ConnectionLimits {
     var limits = self
-    limits.total = max(4, min(total, toDescriptorLimit / 4))
+    limits.total = max(4, min(total, descriptorLimit / 4))
     limits.perClient = max(2, min(perClient, limits.total / 2))
     return limits
   }

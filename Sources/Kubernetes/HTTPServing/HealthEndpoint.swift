@@ -29,17 +29,10 @@ package struct HealthEndpoint: Service {
 
   /// Serves until shutdown. Throws if it cannot listen at startup.
   package func run() async throws {
-    try await ServerSupervisor(name: "health", logger: logger).run { didListen in
-      let server = RequestServer(
-        address: address, connections: .limited(limits), limits: limits, logger: logger
-      ) { port in
-        didListen()
-        await onListening(port)
-      } respond: { request, _ in
-        respond(to: request)
-      }
-      try await server.run()
-    }
+    let server = RequestServer(
+      address: address, connections: .limited(limits), limits: limits, logger: logger,
+      onListening: onListening, respond: { request, _ in respond(to: request) })
+    try await server.runSupervised(name: "health")
   }
 
   private func respond(to request: Request) -> Response {

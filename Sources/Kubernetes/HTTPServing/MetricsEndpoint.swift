@@ -73,21 +73,14 @@ package struct MetricsEndpoint: Service {
     let connections: HTTPServerBuilder =
       switch security {
       case .plain: .limited(limits)
-      case .tls(let source, let settings):
+      case .tls(let source, let options):
         .limited(
-          limits, try tlsConfiguration(source: source, options: settings, logger: logger))
+          limits, try tlsConfiguration(source: source, options: options, logger: logger))
       }
-    try await ServerSupervisor(name: "metrics", logger: logger).run { didListen in
-      let server = RequestServer(
-        address: address, connections: connections, limits: limits, logger: logger
-      ) { port in
-        didListen()
-        await onListening(port)
-      } respond: { request, _ in
-        await respond(to: request)
-      }
-      try await server.run()
-    }
+    let server = RequestServer(
+      address: address, connections: connections, limits: limits, logger: logger,
+      onListening: onListening, respond: { request, _ in await respond(to: request) })
+    try await server.runSupervised(name: "metrics")
   }
 
   private func respond(to request: Request) async -> Response {

@@ -14,7 +14,7 @@ package struct RequestServer: ServiceLifecycle.Service {
   private let connections: HTTPServerBuilder
   private let limits: ConnectionLimits
   private let logger: Logger
-  private let onListening: @Sendable (Int) async -> Void
+  private var onListening: @Sendable (Int) async -> Void
   private let respond: Responder
 
   /// Creates a server.
@@ -55,6 +55,24 @@ package struct RequestServer: ServiceLifecycle.Service {
       await onListening(channel.localAddress?.port ?? 0)
     }
     try await address.mappingBindErrors { try await server.run() }
+  }
+
+  /// Serves until graceful shutdown or cancellation, and restarts the server whenever its listening socket fails.
+  ///
+  /// - Parameters:
+  ///   - name: The name used in log messages.
+  ///   - serve: Runs the server once.
+  package func runSupervised(
+    name: String, _ serve: (RequestServer) async throws -> Void = { try await $0.run() }
+  ) async throws {
+    try await ServerSupervisor(name: name, logger: logger).run { didListen in
+      var server = self
+      server.onListening = { port in
+        didListen()
+        await onListening(port)
+      }
+      try await serve(server)
+    }
   }
 }
 

@@ -1,28 +1,28 @@
 import ErrorText
-package import Logging
+import Logging
 import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
 /// Runs a server and restarts it if its listening socket fails. Errors that occur before the server first listens, such
 /// as a port being in use, are thrown instead.
-package struct ServerSupervisor: Sendable {
+struct ServerSupervisor: Sendable {
   private static let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(30))
 
   private let name: String
   private let logger: Logger
 
   /// - Parameter name: The name used in log messages.
-  package init(name: String, logger: Logger) {
+  init(name: String, logger: Logger) {
     self.name = name
     self.logger = logger
   }
 
   /// Runs until graceful shutdown or cancellation.
   ///
-  /// - Parameter serve: Runs the server until it stops, and calls `listens` once it is listening.
-  package func run(
-    _ serve: (_ listens: @escaping @Sendable () -> Void) async throws -> Void
+  /// - Parameter serve: Runs the server until it stops, and calls `didListen` once it is listening.
+  func run(
+    _ serve: (_ didListen: @escaping @Sendable () -> Void) async throws -> Void
   ) async throws {
     var generator = SystemRandomNumberGenerator()
     var hasListened = false

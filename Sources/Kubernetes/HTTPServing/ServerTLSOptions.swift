@@ -1,6 +1,6 @@
 package import NIOSSL
 
-/// The values of the TLS flags `--tls-min-version`, `--tls-cipher-supportedCipherSuites` and `--tls-curve-preferences`.
+/// The values of the TLS flags `--tls-min-version`, `--tls-cipher-suites` and `--tls-curve-preferences`.
 package struct ServerTLSOptions: Sendable, Hashable {
   package var minimumVersion: TLSVersion = .tlsv13
   /// The TLS 1.2 cipher suites, or empty for the defaults.

@@ -114,7 +114,6 @@ package struct TokenReview: KubernetesResource {
   package struct Status: Codable, Sendable, Hashable {
     package var authenticated: Bool?
     package var user: UserInfo?
-    package var error: String?
   }
 
   package struct UserInfo: Codable, Sendable, Hashable {
@@ -155,8 +154,6 @@ package struct SubjectAccessReview: KubernetesResource {
 
   package struct Status: Codable, Sendable, Hashable {
     package var allowed: Bool
-    package var denied: Bool?
-    package var reason: String?
   }
 
   /// Creates a review of whether `user` may use `verb` (such as `get`) on `path` (such as `/metrics`).

@@ -24,12 +24,10 @@ package struct AdmissionRequest: Sendable, Hashable {
   package var object: JSONValue?
   /// Absent on creation.
   package var oldObject: JSONValue?
-  /// Whether the object will not be stored.
-  package var isDryRun: Bool
 
   package init(
     uid: String, operation: Operation, apiVersion: String, kind: String, name: String,
-    namespace: String, object: JSONValue? = nil, oldObject: JSONValue? = nil, isDryRun: Bool = false
+    namespace: String, object: JSONValue? = nil, oldObject: JSONValue? = nil
   ) {
     self.uid = uid
     self.operation = operation
@@ -39,7 +37,6 @@ package struct AdmissionRequest: Sendable, Hashable {
     self.namespace = namespace
     self.object = object
     self.oldObject = oldObject
-    self.isDryRun = isDryRun
   }
 
   /// Parses the body of a webhook request.
@@ -63,7 +60,7 @@ package struct AdmissionRequest: Sendable, Hashable {
       apiVersion: group.isEmpty ? version : "\(group)/\(version)",
       kind: name, name: request["name"]?.stringValue ?? "",
       namespace: request["namespace"]?.stringValue ?? "", object: try object("object"),
-      oldObject: try object("oldObject"), isDryRun: request["dryRun"]?.boolValue ?? false)
+      oldObject: try object("oldObject"))
     let needed: [(String, JSONValue?)] =
       switch operation {
       case .create: [("object", self.object)]
@@ -91,15 +88,10 @@ package struct AdmissionResponse: Sendable, Hashable {
   /// The reason for denying the request, or `nil` if it is allowed.
   package var rejection: Rejection?
   /// Warnings for the user, which are shown even if the request is denied. The API server truncates long warnings.
-  package var warnings: [String]
+  package var warnings: [String] = []
 
   /// The length, in characters, beyond which an API server may truncate a warning.
   static let maximumWarningLength = 256
-
-  package init(rejection: Rejection? = nil, warnings: [String] = []) {
-    self.rejection = rejection
-    self.warnings = warnings
-  }
 
   package static func allowed(warnings: [String] = []) -> AdmissionResponse {
     AdmissionResponse(warnings: warnings)

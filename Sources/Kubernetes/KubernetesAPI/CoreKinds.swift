@@ -5,12 +5,6 @@ package struct Namespace: KubernetesResource {
     version: "v1", kind: "Namespace", plural: "namespaces", isNamespaced: false)
 
   package var metadata: ObjectMeta
-  package var status: Status?
-
-  package struct Status: Codable, Sendable, Hashable {
-    /// `Active` or `Terminating`.
-    package var phase: String?
-  }
 
   package init(metadata: ObjectMeta) { self.metadata = metadata }
 }
@@ -130,16 +124,9 @@ package struct NodeCondition: Codable, Sendable, Hashable {
   package var lastHeartbeatTime: Timestamp?
   package var lastTransitionTime: Timestamp?
 
-  package init(
-    type: String, status: ConditionStatus, reason: String? = nil, message: String? = nil,
-    lastHeartbeatTime: Timestamp? = nil, lastTransitionTime: Timestamp? = nil
-  ) {
+  package init(type: String, status: ConditionStatus) {
     self.type = type
     self.status = status
-    self.reason = reason
-    self.message = message
-    self.lastHeartbeatTime = lastHeartbeatTime
-    self.lastTransitionTime = lastTransitionTime
   }
 }
 

@@ -67,16 +67,6 @@ extension JSONByteEncoder: SingleValueEncodingContainer {
   func encode(_ value: String) { JSONValue.string(value).write(to: &bytes) }
   func encode(_ value: Double) { JSONValue.double(value).write(to: &bytes) }
   func encode(_ value: Float) { encode(Double(value)) }
-  func encode(_ value: Int) throws { try encodeInteger(value) }
-  func encode(_ value: Int8) throws { try encodeInteger(value) }
-  func encode(_ value: Int16) throws { try encodeInteger(value) }
-  func encode(_ value: Int32) throws { try encodeInteger(value) }
-  func encode(_ value: Int64) throws { try encodeInteger(value) }
-  func encode(_ value: UInt) throws { try encodeInteger(value) }
-  func encode(_ value: UInt8) throws { try encodeInteger(value) }
-  func encode(_ value: UInt16) throws { try encodeInteger(value) }
-  func encode(_ value: UInt32) throws { try encodeInteger(value) }
-  func encode(_ value: UInt64) throws { try encodeInteger(value) }
 
   func encode<Value: Encodable>(_ value: Value) throws {
     let (outer, start) = (closingBracket, bytes.count)
@@ -95,7 +85,8 @@ extension JSONByteEncoder: SingleValueEncodingContainer {
     if let closingBracket { bytes.append(closingBracket) }
   }
 
-  private func encodeInteger(_ value: some FixedWidthInteger) throws {
+  /// Implements the requirements for all integer types.
+  func encode(_ value: some FixedWidthInteger & Encodable) throws {
     guard let integer = Int64(exactly: value) else {
       throw EncodingError.invalidValue(
         value,

@@ -236,15 +236,15 @@ struct JSONParser: ~Escapable {
   /// Skips printable ASCII up to a quote or a backslash.
   private mutating func skipPlainCharacters() {
     var end = offset
-    // Scan eight bytes at a time. `marks` has the top bit set in the first special byte; a borrow affects only later
-    // bytes.
+    // Scan eight bytes at a time. `special` has the top bit set in the first byte that is not plain; a borrow
+    // affects only later bytes.
     let ones: UInt64 = 0x0101_0101_0101_0101
     while end + 8 <= bytes.count {
       let word = bytes.bytes.unsafeLoadUnaligned(fromByteOffset: end, as: UInt64.self).littleEndian
       let (quotes, backslashes) = (word ^ (0x22 * ones), word ^ (0x5C * ones))
       let isControl = word &- 0x20 * ones
-      let marks = (word | isControl | (quotes &- ones) | (backslashes &- ones)) & (0x80 * ones)
-      guard marks == 0 else { return offset = end + marks.trailingZeroBitCount / 8 }
+      let special = (word | isControl | (quotes &- ones) | (backslashes &- ones)) & (0x80 * ones)
+      guard special == 0 else { return offset = end + special.trailingZeroBitCount / 8 }
       end += 8
     }
     while end < bytes.count {

@@ -117,7 +117,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
   func decode(_ type: Float.Type) throws -> Float { Float(try decode(Double.self)) }
 
-  private func decodeInteger<Value: FixedWidthInteger>(_ type: Value.Type) throws -> Value {
+  /// Implements the requirements for all integer types.
+  func decode<Value: FixedWidthInteger & Decodable>(_ type: Value.Type) throws -> Value {
     guard let wide = text.value.integerValue else { throw typeMismatch(type, "an integer") }
     guard let narrow = Value(exactly: wide) else {
       throw DecodingError.dataCorrupted(
@@ -125,17 +126,6 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
     }
     return narrow
   }
-
-  func decode(_ type: Int.Type) throws -> Int { try decodeInteger(type) }
-  func decode(_ type: Int8.Type) throws -> Int8 { try decodeInteger(type) }
-  func decode(_ type: Int16.Type) throws -> Int16 { try decodeInteger(type) }
-  func decode(_ type: Int32.Type) throws -> Int32 { try decodeInteger(type) }
-  func decode(_ type: Int64.Type) throws -> Int64 { try decodeInteger(type) }
-  func decode(_ type: UInt.Type) throws -> UInt { try decodeInteger(type) }
-  func decode(_ type: UInt8.Type) throws -> UInt8 { try decodeInteger(type) }
-  func decode(_ type: UInt16.Type) throws -> UInt16 { try decodeInteger(type) }
-  func decode(_ type: UInt32.Type) throws -> UInt32 { try decodeInteger(type) }
-  func decode(_ type: UInt64.Type) throws -> UInt64 { try decodeInteger(type) }
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     // Fast paths for collections that every object has. The standard library decodes them several times more slowly.

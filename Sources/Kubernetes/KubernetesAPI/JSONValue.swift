@@ -24,8 +24,6 @@ package struct JSONObject: Sendable {
 
   package init() { members = [:] }
 
-  init(members: Members) { self.members = members }
-
   /// Creates an object from key-value pairs. If a key is repeated, the last value wins.
   package init(_ members: some Sequence<(String, JSONValue)>) {
     self.members = Members(members, uniquingKeysWith: { _, last in last })
@@ -81,7 +79,7 @@ extension JSONObject: Sequence {
 
 extension JSONObject: ExpressibleByDictionaryLiteral {
   package init(dictionaryLiteral elements: (String, JSONValue)...) {
-    members = Members(elements, uniquingKeysWith: { _, last in last })
+    self.init(elements)
   }
 }
 
@@ -128,7 +126,7 @@ extension JSONValue: ExpressibleByNilLiteral, ExpressibleByBooleanLiteral,
   package init(stringLiteral value: String) { self = .string(value) }
   package init(arrayLiteral elements: JSONValue...) { self = .array(elements) }
   package init(dictionaryLiteral elements: (String, JSONValue)...) {
-    self = .object(JSONObject(members: .init(elements, uniquingKeysWith: { _, last in last })))
+    self = .object(JSONObject(elements))
   }
 }
 
@@ -204,8 +202,6 @@ extension JSONValue {
   }
 
   package static func strings(_ values: [String: String]) -> JSONValue {
-    var object = JSONObject()
-    for (key, value) in values.sorted(by: { $0.key < $1.key }) { object[key] = .string(value) }
-    return .object(object)
+    .object(JSONObject(values.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) }))
   }
 }

@@ -16,10 +16,8 @@ extension JSONValue {
       bytes.append(UInt8(ascii: "]"))
     case .object(let object):
       bytes.append(UInt8(ascii: "{"))
-      var first = true
-      for (key, value) in object {
-        if !first { bytes.append(UInt8(ascii: ",")) }
-        first = false
+      for (index, (key, value)) in object.enumerated() {
+        if index > 0 { bytes.append(UInt8(ascii: ",")) }
         Self.write(key, to: &bytes)
         bytes.append(UInt8(ascii: ":"))
         value.write(to: &bytes)
@@ -63,10 +61,8 @@ extension JSONValue {
       bytes.append(UInt8(ascii: "]"))
     case .object(let object) where !object.isEmpty:
       bytes.append(UInt8(ascii: "{"))
-      var first = true
-      for (key, value) in object {
-        if !first { bytes.append(UInt8(ascii: ",")) }
-        first = false
+      for (index, (key, value)) in object.enumerated() {
+        if index > 0 { bytes.append(UInt8(ascii: ",")) }
         newline(level + 1)
         Self.write(key, to: &bytes)
         bytes.append(contentsOf: ": ".utf8)
@@ -117,16 +113,11 @@ extension JSONValue {
     case 0x0C: bytes.append(contentsOf: "\\f".utf8)
     case 0x0D: bytes.append(contentsOf: "\\r".utf8)
     case 0..<0x20:
-      bytes.append(contentsOf: "\\u00".utf8)
-      bytes.append(hexDigit(byte >> 4))
-      bytes.append(hexDigit(byte & 0x0F))
+      let padding = byte < 0x10 ? "000" : "00"
+      bytes.append(contentsOf: "\\u\(padding)\(String(byte, radix: 16))".utf8)
     default:
       bytes.append(UInt8(ascii: "\\"))
       bytes.append(byte)
     }
-  }
-
-  private static func hexDigit(_ value: UInt8) -> UInt8 {
-    value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
   }
 }

@@ -84,33 +84,4 @@ package struct ListMeta: Codable, Sendable, Hashable {
   /// The token for the next page. It is absent or empty on the last page.
   package var `continue`: String?
   package var remainingItemCount: Int64?
-
-  package init(
-    resourceVersion: String? = nil, continue: String? = nil, remainingItemCount: Int64? = nil
-  ) {
-    self.resourceVersion = resourceVersion
-    self.continue = `continue`
-    self.remainingItemCount = remainingItemCount
-  }
-}
-
-/// The response to a list request.
-package struct ResourceList<Item: KubernetesResource>: Sendable {
-  package var metadata: ListMeta
-  package var items: [Item]
-
-  package init(metadata: ListMeta = ListMeta(), items: [Item] = []) {
-    self.metadata = metadata
-    self.items = items
-  }
-}
-
-extension ResourceList: Decodable {
-  enum CodingKeys: String, CodingKey { case metadata, items }
-
-  package init(from decoder: any Decoder) throws {
-    let container = try decoder.container(keyedBy: CodingKeys.self)
-    metadata = try container.decodeIfPresent(ListMeta.self, forKey: .metadata) ?? ListMeta()
-    items = try container.decodeIfPresent([Item].self, forKey: .items) ?? []
-  }
 }

@@ -71,12 +71,10 @@ extension Condition: ProtobufDecodable {
 }
 
 extension APIStatus: ProtobufDecodable {
-  static var empty: Self { Self(status: nil) }
+  static var empty: Self { Self() }
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: metadata = try field.decode() as ListMeta
-    case 2: status = omitting("", try field.string())
     case 3: message = omitting("", try field.string())
     case 4: reason = omitting("", try field.string())
     case 5: details = try field.decode() as Details
@@ -91,12 +89,8 @@ extension APIStatus.Details: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: name = omitting("", try field.string())
-    case 2: group = omitting("", try field.string())
-    case 3: kind = omitting("", try field.string())
     case 4: causes.append(try field.decode())
     case 5: retryAfterSeconds = omitting(0, try field.int32())
-    case 6: uid = omitting("", try field.string())
     default: break
     }
   }

@@ -55,7 +55,7 @@ package struct Quantity: Sendable, Hashable, Comparable {
     return (.powerOfTen(power), .decimalExponent)
   }
 
-  /// Returns `digits` × 10^`powerOfTen` × `scale` in nanos, rounded up, or `nil` on overflow.
+  /// Returns `digits` × 10^`tens` × `scale` in nanos, rounded up, or `nil` on overflow.
   private static func nanos(_ digits: Int128, tens: Int, _ scale: Scale) -> Int128? {
     var value = digits
     var power = tens + 9

@@ -1,15 +1,7 @@
 package import KubernetesAPI
 
-/// The response to a list request, with untyped items.
-package struct JSONList: Sendable {
-  package var metadata: ListMeta
-  package var items: [JSONValue]
-
-  package init(metadata: ListMeta = ListMeta(), items: [JSONValue] = []) {
-    self.metadata = metadata
-    self.items = items
-  }
-}
+/// The response to a list request.
+package typealias ResourceList<Item> = (metadata: ListMeta, items: [Item])
 
 /// Untyped JSON requests for objects of any kind. Methods that take a whole object read its name and namespace from its
 /// metadata. Namespaced kinds require a namespace, except when listing.
@@ -25,10 +17,8 @@ extension APIClient {
   /// first page expires during the list (410), it restarts once from the beginning.
   package func list(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions()
-  ) async throws -> JSONList {
-    let (metadata, items) = try await list(
-      kind, namespace: namespace, options: options, as: { try $0.value() })
-    return JSONList(metadata: metadata, items: items)
+  ) async throws -> ResourceList<JSONValue> {
+    try await list(kind, namespace: namespace, options: options, as: { try $0.value() })
   }
 
   /// Lists all objects of a kind and converts each one as it arrives, so that the encoded list is never entirely in
@@ -36,8 +26,8 @@ extension APIClient {
   package func list<Item>(
     _ kind: ResourceKind, namespace: String?, options: ListOptions,
     as convert: (EncodedObject) throws -> Item
-  ) async throws -> (metadata: ListMeta, items: [Item]) {
-    func read(_ options: ListOptions) async throws -> (ListMeta, [Item]) {
+  ) async throws -> ResourceList<Item> {
+    func read(_ options: ListOptions) async throws -> ResourceList<Item> {
       var items: [Item] = []
       let metadata = try await forEach(kind, namespace: namespace, options: options) {
         items.append(try convert($0))
@@ -46,7 +36,7 @@ extension APIClient {
     }
     do {
       return try await read(options)
-    } catch let error as KubernetesError where error.isGone && options.resourceVersion == nil {
+    } catch let error as KubernetesError where error.isGone {
       var unpaginated = options
       unpaginated.limit = 0
       return try await read(unpaginated)
@@ -81,9 +71,7 @@ extension APIClient {
       ? items.count : metadata.remainingItemCount.map { Int($0) + items.count }
   }
 
-  private func fetchPage(_ request: APIRequest) async throws -> (
-    metadata: ListMeta, items: [EncodedObject]
-  ) {
+  private func fetchPage(_ request: APIRequest) async throws -> ResourceList<EncodedObject> {
     try await perform(request) { try $0.page() }
   }
 
@@ -128,12 +116,12 @@ extension APIClient {
   /// `force`, changing a field that another manager owns fails with 409.
   package func apply(
     _ object: JSONValue, _ kind: ResourceKind, fieldManager: String, force: Bool = false,
-    subresource: String? = nil, dryRun: Bool = false
+    subresource: String? = nil
   ) async throws -> JSONValue {
     try await patch(
       kind, object.objectName, namespace: object[path: ["metadata", "namespace"]]?.stringValue,
       .apply(object, force: force), subresource: subresource,
-      options: WriteOptions(fieldManager: fieldManager, dryRun: dryRun))
+      options: WriteOptions(fieldManager: fieldManager))
   }
 
   /// Requests deletion of an object. The object may remain until its finalizers are removed and its grace period ends.
@@ -143,18 +131,6 @@ extension APIClient {
   ) async throws {
     let path = try kind.objectPath(namespace: namespace, name: name)
     try await send(APIRequest(.delete, path, json: options.json))
-  }
-
-  /// Deletes every object that `selection` matches; its paging fields are not used.
-  package func deleteCollection(
-    _ kind: ResourceKind, namespace: String? = nil, selection: ListOptions = ListOptions(),
-    options: DeleteOptions = DeleteOptions()
-  ) async throws {
-    var request = APIRequest(
-      .delete, try kind.collectionPath(namespace: namespace), json: options.json)
-    request.addQuery("labelSelector", selection.labelSelector)
-    request.addQuery("fieldSelector", selection.fieldSelector)
-    try await send(request)
   }
 }
 
@@ -168,13 +144,7 @@ extension APIRequest {
     request.addQuery("labelSelector", options.labelSelector)
     request.addQuery("fieldSelector", options.fieldSelector)
     if options.limit > 0 { request.addQuery("limit", String(options.limit)) }
-    if let token {
-      // The token encodes the resource version, and the server rejects requests that specify both.
-      request.addQuery("continue", token)
-    } else {
-      request.addQuery("resourceVersion", options.resourceVersion)
-      request.addQuery("resourceVersionMatch", options.resourceVersionMatch)
-    }
+    request.addQuery("continue", token)
     return request
   }
 

@@ -25,10 +25,9 @@ extension APIClient {
   ) async throws -> ResourceList<R> {
     var options = options
     if options.representation != .metadata { options.representation = Representation(of: R.self) }
-    let list = try await list(R.resource, namespace: namespace, options: options) { item in
+    return try await list(R.resource, namespace: namespace, options: options) { item in
       try mappingDecodingErrors { try item.decode(R.self) }
     }
-    return ResourceList(metadata: list.metadata, items: list.items)
   }
 
   package func create<R: KubernetesResource>(
@@ -102,14 +101,6 @@ extension APIClient {
     options.uid = options.uid ?? object.metadata.uid
     try await delete(
       R.resource, object.metadata.name, namespace: object.metadata.namespace, options: options)
-  }
-
-  package func deleteCollection<R: KubernetesResource>(
-    _ type: R.Type, namespace: String? = nil, selection: ListOptions = ListOptions(),
-    options: DeleteOptions = DeleteOptions()
-  ) async throws {
-    try await deleteCollection(
-      R.resource, namespace: namespace, selection: selection, options: options)
   }
 
   private func encode<R: KubernetesResource>(_ object: R) throws -> [UInt8] {

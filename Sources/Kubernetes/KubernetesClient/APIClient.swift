@@ -102,10 +102,16 @@ package struct APIClient: Sendable {
     _ request: APIRequest, isIdempotent: Bool?
   ) async throws -> APIResponse {
     let isIdempotent = isIdempotent ?? request.method.isIdempotent
-    let response = try await transport.time.withAlarm(after: requestTimeout) {
+    return try await withRequestTimeout(request) {
       try await sendWithRetries(request, isIdempotent: isIdempotent, until: $0)
     }
-    guard let response else {
+  }
+
+  /// Runs `body` with an alarm that fires after ``requestTimeout``, and throws a `timeout` error if the alarm aborts it.
+  func withRequestTimeout<Value>(
+    _ request: APIRequest, _ body: (Alarm) async throws -> Value
+  ) async throws -> Value {
+    guard let response = try await transport.time.withAlarm(after: requestTimeout, body) else {
       throw KubernetesError(
         .timeout, request: request.summary, detail: "no response within \(requestTimeout)")
     }

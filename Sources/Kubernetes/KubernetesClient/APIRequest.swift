@@ -28,7 +28,7 @@ package struct APIRequest: Sendable, Hashable {
   package var method: Method
   /// The absolute path, with percent-encoded components.
   package var path: String
-  package var query: [QueryItem]
+  package var query: [QueryItem] = []
   package var contentType: String?
   package var accept: String
   package var body: [UInt8]?
@@ -36,12 +36,11 @@ package struct APIRequest: Sendable, Hashable {
   package var acceptsGzip = false
 
   package init(
-    _ method: Method, _ path: String, query: [QueryItem] = [], contentType: String? = nil,
+    _ method: Method, _ path: String, contentType: String? = nil,
     accept: String = "application/json", body: [UInt8]? = nil
   ) {
     self.method = method
     self.path = path
-    self.query = query
     self.contentType = contentType
     self.accept = accept
     self.body = body
@@ -49,10 +48,10 @@ package struct APIRequest: Sendable, Hashable {
 
   /// Creates a request with a JSON body.
   package init(
-    _ method: Method, _ path: String, query: [QueryItem] = [], json: JSONValue,
+    _ method: Method, _ path: String, json: JSONValue,
     contentType: String = "application/json"
   ) {
-    self.init(method, path, query: query, contentType: contentType, body: json.jsonBytes)
+    self.init(method, path, contentType: contentType, body: json.jsonBytes)
   }
 
   /// Adds `name=value` unless `value` is `nil`.

@@ -90,25 +90,12 @@ extension ClientConfigurationError: CustomStringConvertible {
 
 /// A credential plugin: an executable that prints a `client.authentication.k8s.io/v1` `ExecCredential`.
 package struct ExecPlugin: Sendable, Hashable {
-  package var apiVersion: String
+  package var apiVersion = "client.authentication.k8s.io/v1"
   package var command: String
-  package var arguments: [String]
+  package var arguments: [String] = []
   /// Additional environment variables for the plugin.
-  package var environment: [String: String]
+  package var environment: [String: String] = [:]
   package var installHint: String?
   /// Whether the server URL and CA are passed to the plugin in `KUBERNETES_EXEC_INFO`.
-  package var providesClusterInfo: Bool
-
-  package init(
-    apiVersion: String = "client.authentication.k8s.io/v1", command: String,
-    arguments: [String] = [], environment: [String: String] = [:], installHint: String? = nil,
-    providesClusterInfo: Bool = false
-  ) {
-    self.apiVersion = apiVersion
-    self.command = command
-    self.arguments = arguments
-    self.environment = environment
-    self.installHint = installHint
-    self.providesClusterInfo = providesClusterInfo
-  }
+  package var providesClusterInfo = false
 }

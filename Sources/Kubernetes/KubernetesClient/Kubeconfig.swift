@@ -19,7 +19,7 @@ struct Kubeconfig: Decodable, Sendable {
     var name: String
     var value: Value?
     /// The directory of the file that defines the entry. Relative paths are resolved against it.
-    var folder = ""
+    var directory = ""
 
     init(from decoder: any Decoder) throws {
       let container = try decoder.container(keyedBy: EntryKeys.self)
@@ -104,8 +104,8 @@ struct Kubeconfig: Decodable, Sendable {
       throw .malformed(path: path, reason: reason)
     }
     let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
-    for index in (clusters ?? []).indices { clusters?[index].folder = directory }
-    for index in (users ?? []).indices { users?[index].folder = directory }
+    for index in (clusters ?? []).indices { clusters?[index].directory = directory }
+    for index in (users ?? []).indices { users?[index].directory = directory }
   }
 
   /// Merges another file as kubectl does: the first definition of each entry wins.
@@ -180,7 +180,7 @@ extension Kubeconfig {
       tls: .init(
         certificateAuthority: try Self.source(
           data: cluster.certificateAuthorityData, file: cluster.certificateAuthority,
-          directory: named.folder, field: "certificate-authority-data"),
+          directory: named.directory, field: "certificate-authority-data"),
         insecureSkipVerify: cluster.insecureSkipTLSVerify ?? false,
         serverName: cluster.tlsServerName.flatMap { $0.isEmpty ? nil : $0 }),
       credentials: try credentials(user: context.user ?? ""))
@@ -203,16 +203,16 @@ extension Kubeconfig {
       throw .unsupported(
         field: "auth-provider", fix: "use an exec plugin instead")
     }
-    if let exec = user.exec { return .exec(try Self.plugin(exec, directory: named.folder)) }
+    if let exec = user.exec { return .exec(try Self.plugin(exec, directory: named.directory)) }
     if let file = user.tokenFile, !file.isEmpty {
-      return .tokenFile(Self.absolutePath(file, directory: named.folder))
+      return .tokenFile(Self.absolutePath(file, directory: named.directory))
     }
     if let token = user.token, !token.isEmpty { return .token(SecretBytes(token)) }
     let certificate = try Self.source(
-      data: user.clientCertificateData, file: user.clientCertificate, directory: named.folder,
+      data: user.clientCertificateData, file: user.clientCertificate, directory: named.directory,
       field: "client-certificate-data")
     let key = try Self.source(
-      data: user.clientKeyData, file: user.clientKey, directory: named.folder,
+      data: user.clientKeyData, file: user.clientKey, directory: named.directory,
       field: "client-key-data"
     )
     switch (certificate, key) {

@@ -88,9 +88,7 @@ package struct KubernetesError: Error, Sendable {
     let others = ["denied the request", "denied request", "exceeded quota", "is being terminated"]
     return isForbidden && !others.contains { message.contains($0) }
   }
-  package var isUnauthorized: Bool { failure == .unauthorized }
   package var isGone: Bool { failure == .gone }
-  package var isInvalid: Bool { failure == .invalid }
   package var isTimeout: Bool { failure == .timeout }
 
   /// Whether the same request may succeed if it is retried later.

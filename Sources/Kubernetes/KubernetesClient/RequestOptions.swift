@@ -34,24 +34,17 @@ package struct ListOptions: Sendable, Hashable {
   package var fieldSelector: String?
   /// The number of objects per page, or 0 to disable pagination. The client follows pages and returns all objects.
   package var limit: Int
-  /// The version to read: `nil` for the most recent state, or `"0"` for the server's cached state.
-  package var resourceVersion: String?
-  /// `NotOlderThan` or `Exact`. Requires `resourceVersion`.
-  package var resourceVersionMatch: String?
   package var representation: Representation
   /// Whether the server may compress pages with gzip, which saves traffic and costs CPU time on both sides.
   package var acceptsGzip = false
 
   package init(
     labelSelector: String? = nil, fieldSelector: String? = nil, limit: Int = 500,
-    resourceVersion: String? = nil, resourceVersionMatch: String? = nil,
     representation: Representation = .json
   ) {
     self.labelSelector = labelSelector
     self.fieldSelector = fieldSelector
     self.limit = limit
-    self.resourceVersion = resourceVersion
-    self.resourceVersionMatch = resourceVersionMatch
     self.representation = representation
   }
 }
@@ -88,19 +81,13 @@ package struct DeleteOptions: Sendable, Hashable {
   package var gracePeriodSeconds: Int?
   /// A UID precondition. A mismatch fails with 409.
   package var uid: String?
-  /// A resource version precondition. A mismatch fails with 409.
-  package var resourceVersion: String?
-  package var dryRun: Bool
 
   package init(
-    propagation: Propagation? = nil, gracePeriodSeconds: Int? = nil, uid: String? = nil,
-    resourceVersion: String? = nil, dryRun: Bool = false
+    propagation: Propagation? = nil, gracePeriodSeconds: Int? = nil, uid: String? = nil
   ) {
     self.propagation = propagation
     self.gracePeriodSeconds = gracePeriodSeconds
     self.uid = uid
-    self.resourceVersion = resourceVersion
-    self.dryRun = dryRun
   }
 
   var json: JSONValue {
@@ -108,8 +95,6 @@ package struct DeleteOptions: Sendable, Hashable {
     object["propagationPolicy"] = propagation.map { .string($0.rawValue) }
     object["gracePeriodSeconds"] = gracePeriodSeconds.map { .integer(Int64($0)) }
     object[path: ["preconditions", "uid"]] = uid.map { .string($0) }
-    object[path: ["preconditions", "resourceVersion"]] = resourceVersion.map { .string($0) }
-    if dryRun { object["dryRun"] = ["All"] }
     return object
   }
 }
@@ -136,8 +121,8 @@ package enum Patch: Sendable, Hashable {
 
   var body: JSONValue {
     switch self {
-    case .json(let value), .merge(let value), .strategicMerge(let value): value
-    case .apply(let value, _): value
+    case .json(let value), .merge(let value), .strategicMerge(let value), .apply(let value, _):
+      value
     }
   }
 

@@ -263,7 +263,8 @@ struct ServerAddress: Hashable {
   }
 
   func url(host: String) -> String {
-    let name = host.contains(":") ? "[\(host)]" : host
-    return "\(scheme)://\(port.map { "\(name):\($0)" } ?? name)\(path)"
+    var address = self
+    address.host = host
+    return "\(scheme)://\(address.authority)\(path)"
   }
 }

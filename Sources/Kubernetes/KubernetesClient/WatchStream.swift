@@ -5,19 +5,6 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import Timekeeping
 
-/// One event of a watch.
-package enum WatchEvent: Sendable, Hashable {
-  case added(JSONValue)
-  case modified(JSONValue)
-  /// The last state of the object.
-  case deleted(JSONValue)
-  /// A marker that the watch has delivered everything up to this version. `initialEventsEnd` indicates that all objects
-  /// that existed when the watch began have been sent.
-  case bookmark(resourceVersion: String, initialEventsEnd: Bool)
-  /// The server is terminating the watch with an error, usually 410.
-  case error(APIStatus)
-}
-
 /// The options of a watch request.
 package struct WatchOptions: Sendable, Hashable {
   package var labelSelector: String?
@@ -44,47 +31,24 @@ package struct WatchOptions: Sendable, Hashable {
   }
 }
 
+/// One event of a watch: `{"type": "ADDED", "object": {…}}`. Its object is not decoded, because callers may not need it.
+package enum WatchEvent: Sendable {
+  case added(EncodedObject)
+  case modified(EncodedObject)
+  /// The last state of the object.
+  case deleted(EncodedObject)
+  /// A marker that the watch has delivered everything up to this version. `initialEventsEnd` indicates that all objects
+  /// that existed when the watch began have been sent.
+  case bookmark(resourceVersion: String, initialEventsEnd: Bool)
+  /// The server is terminating the watch with an error, usually 410.
+  case error(APIStatus)
+}
+
 /// The events of one watch request. The sequence finishes when the server closes the watch, and throws
 /// `KubernetesError` if the connection breaks or an event is malformed. It is unbuffered, so a slow reader applies
 /// backpressure to the server.
 package struct WatchStream: AsyncSequence {
   package typealias Element = WatchEvent
-
-  /// The undecoded events, for callers that may not need all of them.
-  package let encoded: EncodedWatchEvents
-
-  package func makeAsyncIterator() -> Iterator { Iterator(base: encoded.makeAsyncIterator()) }
-
-  package struct Iterator: AsyncIteratorProtocol {
-    var base: EncodedWatchEvents.Iterator
-
-    package mutating func next() async throws -> WatchEvent? { try await base.next()?.decoded() }
-  }
-}
-
-/// One event of a watch whose object is not decoded yet: `{"type": "ADDED", "object": {…}}`.
-package enum EncodedWatchEvent: Sendable {
-  case added(EncodedObject)
-  case modified(EncodedObject)
-  case deleted(EncodedObject)
-  case bookmark(resourceVersion: String, initialEventsEnd: Bool)
-  case error(APIStatus)
-
-  fileprivate func decoded() throws -> WatchEvent {
-    switch self {
-    case .added(let object): .added(try object.value())
-    case .modified(let object): .modified(try object.value())
-    case .deleted(let object): .deleted(try object.value())
-    case .bookmark(let version, let isEnd):
-      .bookmark(resourceVersion: version, initialEventsEnd: isEnd)
-    case .error(let status): .error(status)
-    }
-  }
-}
-
-/// The undecoded events of one watch request, as they arrive; see ``WatchStream``.
-package struct EncodedWatchEvents: AsyncSequence {
-  package typealias Element = EncodedWatchEvent
 
   /// The maximum event size in bytes. etcd rejects objects over 1.5 MB by default, and an object's JSON is at most a
   /// few times larger.
@@ -110,17 +74,17 @@ package struct EncodedWatchEvents: AsyncSequence {
     var base: HTTPClientResponse.Body.AsyncIterator
     var framer: WatchFramer
 
-    package mutating func next() async throws -> EncodedWatchEvent? {
+    package mutating func next() async throws -> WatchEvent? {
       try await next(isolation: #isolation)
     }
 
     package mutating func next(isolation actor: isolated (any Actor)?) async throws
-      -> EncodedWatchEvent?
+      -> WatchEvent?
     {
       while true {
         do {
           if let event = try framer.next() {
-            return try EncodedWatchEvent(parsing: event, isProtobuf: framer.framing != .lines)
+            return try WatchEvent(parsing: event, isProtobuf: framer.framing != .lines)
           }
         } catch {
           throw KubernetesError(
@@ -145,10 +109,10 @@ extension APIClient {
     _ kind: ResourceKind, namespace: String? = nil, options: WatchOptions = WatchOptions()
   ) async throws -> WatchStream {
     let request = APIRequest.watch(kind, namespace: namespace, options: options)
-    let response = try await transport.time.withAlarm(after: requestTimeout) { alarm in
+    return try await withRequestTimeout(request) { alarm in
       let (response, pool) = try await transport.startStreaming(request, until: alarm)
       let code = Int(response.status.code)
-      if 200..<300 ~= code { return (response, pool) }
+      if 200..<300 ~= code { return WatchStream(request: request, response: response, pool: pool) }
       // A body that exceeds the limit cannot be a `Status`.
       let body: ByteBuffer
       do {
@@ -159,12 +123,6 @@ extension APIClient {
       throw Self.error(
         APIResponse(code: code, retryAfter: response.headers.retryAfter, body: body), request)
     }
-    guard let (response, pool) = response else {
-      throw KubernetesError(
-        .timeout, request: request.summary, detail: "no response within \(requestTimeout)")
-    }
-    return WatchStream(
-      encoded: EncodedWatchEvents(request: request, response: response, pool: pool))
   }
 
   /// Makes the next request use fresh credentials. Call this after a watch fails with 401.
@@ -191,7 +149,7 @@ extension APIRequest {
   }
 }
 
-extension EncodedWatchEvent {
+extension WatchEvent {
   fileprivate init(parsing bytes: [UInt8], isProtobuf: Bool) throws {
     let (type, object) = try EncodedObject.event(parsing: bytes, isProtobuf: isProtobuf)
     switch type {

@@ -4,20 +4,20 @@
 /// ("billion laughs") before the reader can count them. Anchors and aliases are therefore counted in the raw text: `a`
 /// aliases of `l` anchors expand to at most `(a / l)^l` values. Matches in comments and strings are also counted, which
 /// matters only if there are many of them.
-package struct YAMLAliasGuard {
+struct YAMLAliasGuard {
   private var anchorCount = 0
   private var aliasCount = 0
 
   private static let maximumExpansion = 1e7
 
-  package init(_ text: String) {
+  init(_ text: String) {
     var previous = UInt8(ascii: " ")
-    var sign: UInt8 = 0
+    var indicator: UInt8 = 0
     for byte in text.utf8 {
-      if sign != 0, Self.isAnchorCharacter(byte) {
-        if sign == UInt8(ascii: "&") { anchorCount += 1 } else { aliasCount += 1 }
+      if indicator != 0, Self.isAnchorCharacter(byte) {
+        if indicator == UInt8(ascii: "&") { anchorCount += 1 } else { aliasCount += 1 }
       }
-      sign =
+      indicator =
         byte == UInt8(ascii: "&") || byte == UInt8(ascii: "*")
         ? Self.canPrecedeValue(previous) ? byte : 0 : 0
       previous = byte
@@ -25,7 +25,7 @@ package struct YAMLAliasGuard {
   }
 
   /// Whether the text can be read safely.
-  package var isWithinLimit: Bool {
+  var isWithinLimit: Bool {
     // Fewer levels with more aliases each may expand further.
     (1...max(1, min(anchorCount, aliasCount))).allSatisfy { levels in
       Self.power(Double(aliasCount) / Double(levels), min(levels, anchorCount))

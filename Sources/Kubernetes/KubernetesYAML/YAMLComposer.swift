@@ -169,7 +169,8 @@ private struct Event {
       let bytes = UnsafeBufferPointer(start: scalar.value, count: scalar.length)
       kind = .scalar(
         YAMLScalar(
-          String(decoding: bytes, as: UTF8.self), isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE,
+          text: String(decoding: bytes, as: UTF8.self),
+          isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE,
           tag: scalar.tag.map { String(cString: $0) }))
       anchor = scalar.anchor.map { String(cString: $0) }
     case YAML_ALIAS_EVENT:

@@ -15,12 +15,6 @@ package struct YAMLScalar: Sendable, Hashable {
   /// The explicit tag, if any, in expanded form: `!!str` is `tag:yaml.org,2002:str`.
   package var tag: String?
 
-  package init(_ text: String, isPlain: Bool = true, tag: String? = nil) {
-    self.text = text
-    self.isPlain = isPlain
-    self.tag = tag
-  }
-
   /// The resolved value. As in sigs.k8s.io/yaml, plain scalars follow the YAML 1.2 core schema plus the YAML 1.1
   /// booleans that Kubernetes manifests use. Base-60 numbers exist only in YAML 1.1 and are treated as strings, because
   /// `1234:1` is a BGP community.

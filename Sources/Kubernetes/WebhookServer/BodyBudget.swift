@@ -7,7 +7,7 @@ final class BodyBudget: Sendable {
 
   init(bytes: Int) { remaining = Mutex(bytes) }
 
-  /// The part of the budget that one body uses. It is returned when the share is released.
+  /// The part of the budget that one body uses. It is returned when the reservation is released.
   final class Reservation: Sendable {
     private let budget: BodyBudget
     private let bytes = Mutex(0)

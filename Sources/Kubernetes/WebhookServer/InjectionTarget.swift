@@ -47,12 +47,9 @@ struct InjectedObject: KubernetesResource {
 
   func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
 
-  /// Returns whether every `caBundle` field contains exactly this bundle.
-  func trusts(_ bundle: String) -> Bool { injecting(bundle) == nil }
-
   /// Returns whether every `caBundle` field includes this CA, possibly among others.
   func trusts(authority: String) -> Bool {
-    bundles(of: value).allSatisfy { bundle in bundle?.contains(authority) ?? false }
+    bundles.allSatisfy { bundle in bundle?.contains(authority) ?? false }
   }
 
   /// Returns the object with `bundle` in every `caBundle` field and `service` as its conversion webhook's Service, or
@@ -60,7 +57,7 @@ struct InjectedObject: KubernetesResource {
   func injecting(_ bundle: String, service: NamespacedName? = nil) -> JSONValue? {
     let encoded = JSONValue.string(encodeBase64(Array(bundle.utf8)))
     let hasOtherService = service.map(hasConversionService(otherThan:)) ?? false
-    guard hasOtherService || bundles(of: value).contains(where: { $0 != bundle }) else {
+    guard hasOtherService || bundles.contains(where: { $0 != bundle }) else {
       return nil
     }
     var changed = value
@@ -95,8 +92,8 @@ struct InjectedObject: KubernetesResource {
 
   private static let conversionClientConfigPath = ["spec", "conversion", "webhook", "clientConfig"]
 
-  /// Returns the decoded content of each `caBundle` field, with `nil` for a missing or invalid field.
-  private func bundles(of value: JSONValue) -> [String?] {
+  /// The decoded content of each `caBundle` field, with `nil` for a missing or invalid field.
+  private var bundles: [String?] {
     var clientConfigs = (value["webhooks"]?.arrayValue ?? []).map { $0["clientConfig"] ?? .null }
     if let conversion = value[path: Self.conversionClientConfigPath] {
       clientConfigs.append(conversion)

@@ -1,14 +1,14 @@
 import ControllerRuntime
-package import HTTPServing
+import HTTPServing
 import HTTPTypes
 import HummingbirdCore
 import HummingbirdHTTP2
 import HummingbirdTLS
 import KubernetesAPI
-package import Logging
+import Logging
 import NIOCore
 import ServiceLifecycle
-package import Timekeeping
+import Timekeeping
 
 /// Serves admission and conversion reviews over HTTPS.
 ///
@@ -21,17 +21,24 @@ package import Timekeeping
 /// A body that is not a review gets an HTTP error, which the API server treats as a failed call. An object that does
 /// not match its schema is denied in the review response. Body sizes are limited both per request and in total. HTTP/2
 /// is opt-in, because a single connection can carry many requests.
-package struct WebhookEndpoint: ServiceLifecycle.Service {
-  private let address: ListenAddress
-  private let certificate: CertificateSource
-  private let limits: ServerTLSOptions
-  private let usesHTTP2: Bool
-  private let handlers: [String: WebhookHandler]
-  private let shutdownDelay: Duration
-  private let time: TimeSource
-  private let logger: Logger
-  private let ready: @Sendable () async throws -> Void
-  private let onListening: @Sendable (Int) async -> Void
+struct WebhookEndpoint: ServiceLifecycle.Service {
+  let address: ListenAddress
+  /// The certificate is loaded for each connection, so renewal needs no restart and closes no connections.
+  let certificate: CertificateSource
+  let tlsOptions: ServerTLSOptions
+  /// Whether clients may negotiate HTTP/2.
+  var usesHTTP2 = false
+  /// The handlers, keyed by URL path.
+  let handlers: [String: WebhookHandler]
+  /// How long to keep serving after a graceful shutdown begins, because API servers take a moment to notice that this
+  /// Pod has left its Service.
+  var shutdownDelay = Duration.zero
+  var time = TimeSource.system
+  let logger: Logger
+  /// Returns when the server may start listening, that is, once the first certificate is available.
+  let ready: @Sendable () async throws -> Void
+  /// Called with the bound port once the socket is open.
+  let onListening: @Sendable (Int) async -> Void
   private let budget = BodyBudget(bytes: 192 << 20)
 
   /// The limits are high because an API server opens one connection per concurrent request and keeps them open for a
@@ -41,59 +48,24 @@ package struct WebhookEndpoint: ServiceLifecycle.Service {
   /// The timeout for reading a request body.
   private static let bodyReadTimeout = Duration.seconds(10)
 
-  /// Creates an endpoint.
-  ///
-  /// - Parameters:
-  ///   - certificate: Loaded for each connection, so renewal needs no restart and closes no connections.
-  ///   - usesHTTP2: Whether clients may negotiate HTTP/2.
-  ///   - handlers: The handlers, keyed by URL path.
-  ///   - shutdownDelay: How long to keep serving after a graceful shutdown begins, because API servers take a moment to notice
-  ///     that this Pod has left its Service.
-  ///   - ready: Returns when the server may start listening, that is, once the first certificate is available.
-  ///   - onListening: Called with the bound port once the socket is open.
-  package init(
-    address: ListenAddress, certificate: CertificateSource, limits: ServerTLSOptions,
-    usesHTTP2: Bool = false, handlers: [String: WebhookHandler], shutdownDelay: Duration = .zero,
-    time: TimeSource = .system,
-    logger: Logger, ready: @escaping @Sendable () async throws -> Void = {},
-    onListening: @escaping @Sendable (Int) async -> Void = { _ in }
-  ) {
-    self.address = address
-    self.certificate = certificate
-    self.limits = limits
-    self.usesHTTP2 = usesHTTP2
-    self.handlers = handlers
-    self.shutdownDelay = shutdownDelay
-    self.time = time
-    self.logger = logger
-    self.ready = ready
-    self.onListening = onListening
-  }
-
   /// Serves until cancellation or graceful shutdown, which completes pending requests. Throws if it cannot listen at
   /// startup.
-  package func run() async throws {
+  func run() async throws {
     do {
       try await cancelWhenGracefulShutdown { try await ready() }
     } catch is CancellationError {
       return
     }
-    let connections = try makeServerBuilder()
-    try await ServerSupervisor(name: "webhooks", logger: logger).run { didListen in
-      let server = RequestServer(
-        address: address, connections: connections, limits: Self.limits, logger: logger
-      ) { port in
-        didListen()
-        await onListening(port)
-      } respond: { request, _ in
-        await respond(to: request)
-      }
-      try await serve(ServiceGroup(running: [server], logger: logger))
+    let server = RequestServer(
+      address: address, connections: try makeServerBuilder(), limits: Self.limits, logger: logger,
+      onListening: onListening, respond: { request, _ in await respond(to: request) })
+    try await server.runSupervised(name: "webhooks") {
+      try await serve(ServiceGroup(running: [$0], logger: logger))
     }
   }
 
   private func makeServerBuilder() throws -> HTTPServerBuilder {
-    let tls = try tlsConfiguration(source: certificate, options: limits, logger: logger)
+    let tls = try tlsConfiguration(source: certificate, options: tlsOptions, logger: logger)
     let http1 = HTTP1Channel.Configuration(idleTimeout: TimeAmount(Self.limits.idleTimeout))
     return HTTPServerBuilder { [usesHTTP2] responder in
       guard usesHTTP2 else {

@@ -92,7 +92,7 @@ package struct WebhookService: ServiceLifecycle.Service {
     _ source: CertificateSource, ready: @escaping @Sendable () async throws -> Void
   ) -> WebhookEndpoint {
     WebhookEndpoint(
-      address: options.address, certificate: source, limits: options.tlsOptions,
+      address: options.address, certificate: source, tlsOptions: options.tlsOptions,
       usesHTTP2: options.usesHTTP2, handlers: handlers, shutdownDelay: options.shutdownDelay,
       time: time,
       logger: logger, ready: ready

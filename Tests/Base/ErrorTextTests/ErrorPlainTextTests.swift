@@ -37,7 +37,7 @@ import Testing
       _ = try String(contentsOf: URL(filePath: "/nonexistent/a.yaml"), encoding: .utf8)
     },
     ErrorCase(
-      testDescription: "a file in a missing folder",
+      testDescription: "a file in a missing directory",
       text: "no such file or directory"
     ) {
       try Data().write(to: URL(filePath: "/nonexistent/b.yaml"), options: .atomic)
@@ -54,7 +54,7 @@ import Testing
         throw error
       }
     },
-    ErrorCase(testDescription: "nobody listens", text: "127.0.0.1: connection refused") {
+    ErrorCase(testDescription: "no listener", text: "127.0.0.1: connection refused") {
       _ = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .connect(host: "127.0.0.1", port: 1).get()
     },
@@ -62,7 +62,7 @@ import Testing
       throw CancellationError()
     },
     ErrorCase(testDescription: "a case", text: "no such pool") { throw Rejection.noSuchPool },
-    ErrorCase(testDescription: "a case with facts", text: "pool is full: gold: 3") {
+    ErrorCase(testDescription: "a case with associated values", text: "pool is full: gold: 3") {
       throw Rejection.poolIsFull(name: "gold", size: 3)
     },
     ErrorCase(testDescription: "a case with a cause", text: "wrapped: no such pool") {

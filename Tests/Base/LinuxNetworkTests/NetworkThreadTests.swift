@@ -70,7 +70,8 @@ struct NetworkThreadTests {
 
   @Test func `A missing namespace is named in the error`() async throws {
     let error = await #expect(throws: LinuxError.self) {
-      try await NetworkThread.run(name: "x", in: .named("mlb-no-such")) {}
+      try await NetworkThread.run(name: "x", in: .named("mlb-no-such")) {
+      }
     }
     #expect(error?.isNotFound == true)
     #expect(
@@ -95,7 +96,8 @@ struct NetworkThreadNamespaceTests {
         FileHandle(forReadingAtPath: namespaces[0].networkNamespace.path))
       #expect(
         try await NetworkThread.run(
-          name: "fd", in: .descriptor(file.fileDescriptor), current) == entered)
+          name: "fd", in: NetworkNamespace(path: "/proc/self/fd/\(file.fileDescriptor)"), current)
+          == entered)
       try file.close()
     }
   }

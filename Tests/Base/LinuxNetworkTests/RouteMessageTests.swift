@@ -1,7 +1,8 @@
-import LinuxNetwork
 import NetworkAddresses
 import SeededRandomness
 import Testing
+
+@testable import LinuxNetwork
 
 @Suite struct RouteMessageTests {
   private func replay(through lastStep: String) throws -> InterfaceTable {

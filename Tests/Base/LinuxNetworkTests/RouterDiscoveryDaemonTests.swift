@@ -1,10 +1,11 @@
-import LinuxNetwork
 import NamespaceTesting
 import NetworkAddresses
 import Testing
 
+@testable import LinuxNetwork
+
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
-struct LinkRouterDiscoveryNamespaceTests {
+struct RouterDiscoveryDaemonNamespaceTests {
   /// Runs a discovery in each namespace.
   private func withDiscoveries(
     _ namespaces: [TestNamespace], interface: String,
@@ -16,7 +17,7 @@ struct LinkRouterDiscoveryNamespaceTests {
     try await withThrowingTaskGroup(of: Void.self) { group in
       for discovery in discoveries { group.addTask { try await discovery.run() } }
       try await body(discoveries)
-      for discovery in discoveries { discovery.stop() }
+      for discovery in discoveries { discovery.signal.stop() }
       try await group.waitForAll()
     }
   }

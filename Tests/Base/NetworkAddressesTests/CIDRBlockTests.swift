@@ -40,7 +40,7 @@ import Testing
       ("2001:db8::/129", .malformedPrefixLength("129", .ipv6)),
       (
         "::ffff:10.0.0.0/120",
-        .mappedAddress(.v6(IPv6Address(mapping: IPv4Address(rawValue: 0x0a00_0000))))
+        .mappedAddress(.v6(IPv6Address(rawValue: 0xffff_0a00_0000)))
       ),
     ] as [(String, AddressParsingError)])
   func `An invalid block is rejected with the cause`(text: String, expected: AddressParsingError) {

@@ -88,7 +88,7 @@ struct Literal: CustomTestStringConvertible {
     #expect(plain.unmapped == plain)
     #expect(!plain.isIPv4Mapped)
     #expect(
-      IPv6Address(mapping: IPv4Address(rawValue: 0x0a00_0005)).description == "::ffff:10.0.0.5")
+      IPv6Address(rawValue: 0xffff_0a00_0005).description == "::ffff:10.0.0.5")
   }
 
   @Test func `Sorts IPv4 before IPv6 and by number`() {
@@ -156,6 +156,15 @@ struct Literal: CustomTestStringConvertible {
       }
       _ = AddressRange(text)
       _ = MACAddress(text)
+    }
+  }
+}
+
+extension IPAddress {
+  fileprivate var isMulticast: Bool {
+    switch self {
+    case .v4(let address): address.isMulticast
+    case .v6(let address): address.isMulticast
     }
   }
 }

@@ -3,24 +3,24 @@ import Testing
 import Timekeeping
 
 @Suite struct LatchTests {
-  @Test func `Waiting ends when the gate opens`() async throws {
-    let gate = Latch()
-    #expect(!gate.isOpen)
-    async let first: Void = gate.wait()
-    async let second: Void = gate.wait()
-    gate.open()
+  @Test func `Waiting ends when the latch opens`() async throws {
+    let latch = Latch()
+    #expect(!latch.isOpen)
+    async let first: Void = latch.wait()
+    async let second: Void = latch.wait()
+    latch.open()
     try await first
     try await second
-    try await gate.wait()
-    #expect(gate.isOpen)
+    try await latch.wait()
+    #expect(latch.isOpen)
   }
 
   @Test func `A canceled task stops waiting`() async {
-    let gate = Latch()
+    let latch = Latch()
     await withTaskGroup(of: Bool.self) { group in
       group.addTask {
         do {
-          try await gate.wait()
+          try await latch.wait()
           return false
         } catch {
           return error is CancellationError

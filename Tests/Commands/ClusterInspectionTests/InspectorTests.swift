@@ -224,7 +224,7 @@ import Testing
     for try await event in events {
       let object: JSONValue
       switch event {
-      case .added(let new), .modified(let new): object = new
+      case .added(let new), .modified(let new): object = try new.value()
       case .deleted, .bookmark, .error: continue
       }
       let annotations = object[path: ["metadata", "annotations"]]

@@ -80,9 +80,7 @@ import WebhookTesting
       KubernetesAPI.Service.resource, namespace: harness.cluster.namespace,
       options: WatchOptions(resourceVersion: version))
     for try await change in changes {
-      if case .added(let object) = change,
-        object[path: ["metadata", "name"]]?.stringValue == "late"
-      {
+      if case .added(let object) = change, object.identity.key.name == "late" {
         break
       }
       guard case .modified(let object) = change else { continue }

@@ -76,7 +76,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `different keys are reconciled concurrently, but the same key is not`() async throws {
     let running = Mutex<[String: Int]>([:])
-    let gate = Latch()
+    let latch = Latch()
     let (starts, started) = AsyncStream.makeStream(of: String.self)
     let controller = Controller<String>(
       name: "test", queue: WorkQueue(), concurrency: .init(workers: 4), logger: noOpLogger
@@ -84,7 +84,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       running.withLock { $0[key, default: 0] += 1 }
       #expect(running.withLock { $0[key] } == 1)
       started.yield(key)
-      try await gate.wait()
+      try await latch.wait()
       running.withLock { $0[key, default: 0] -= 1 }
       return .done
     }
@@ -94,37 +94,37 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       controller.queue.add("b")
       #expect(Set([await starts.next(), await starts.next()]) == ["a", "b"])
       controller.queue.add("a")
-      gate.open()
+      latch.open()
       #expect(await starts.next() == "a")
       while !controller.queue.isIdle { await Task.yield() }
     }
   }
 
   @Test func `no key is reconciled before the controller is ready`() async throws {
-    let gate = Latch()
+    let latch = Latch()
     let (runs, run) = AsyncStream.makeStream(of: Bool.self)
     let controller = Controller<String>(
-      name: "test", queue: WorkQueue(), logger: noOpLogger, ready: { try await gate.wait() }
+      name: "test", queue: WorkQueue(), logger: noOpLogger, ready: { try await latch.wait() }
     ) { _ in
-      run.yield(gate.isOpen)
+      run.yield(latch.isOpen)
       return .done
     }
     try await running(controller) {
       controller.queue.add("a")
-      gate.open()
+      latch.open()
       var runs = runs.makeAsyncIterator()
       #expect(await runs.next() == true)
     }
   }
 
   @Test func `graceful shutdown lets in-flight reconciles finish`() async throws {
-    let gate = Latch()
+    let latch = Latch()
     let (starts, started) = AsyncStream.makeStream(of: Void.self)
     let finished = Mutex<[String]>([])
     let controller = Controller<String>(name: "test", queue: WorkQueue(), logger: noOpLogger) {
       key in
       started.yield()
-      try await gate.wait()
+      try await latch.wait()
       finished.withLock { $0.append(key) }
       return .done
     }
@@ -137,7 +137,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       await starts.next()
       await group.triggerGracefulShutdown()
       while !controller.queue.isShutDown { await Task.yield() }
-      gate.open()
+      latch.open()
       try await tasks.waitForAll()
     }
     #expect(finished.withLock { $0 } == ["a"])

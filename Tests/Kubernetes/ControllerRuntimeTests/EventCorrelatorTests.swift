@@ -7,7 +7,7 @@ import Testing
   private let start = ContinuousClock.now
   private let wallClockTime = Timestamp(seconds: 1_800_000_000)
 
-  private func eventDetails(
+  private func makeContent(
     _ message: String = "hello", object: String = "svc", namespace: String? = "ns",
     version: String? = nil, type: EventType = .normal, reason: String = "Greeted"
   ) -> EventContent {
@@ -22,9 +22,9 @@ import Testing
   }
 
   @Test func `a new event has all its fields set`() {
-    var aggregation = EventCorrelator(component: "metallb-controller", host: "node1")
+    var correlator = EventCorrelator(component: "metallb-controller", host: "node1")
     let event = created(
-      aggregation.decide(eventDetails(type: .warning), now: start, wallTime: wallClockTime))
+      correlator.decide(makeContent(type: .warning), now: start, wallTime: wallClockTime))
     #expect(event?.metadata.namespace == "ns")
     #expect(event?.metadata.name.hasPrefix("svc.") == true)
     #expect(event?.involvedObject.name == "svc")
@@ -40,23 +40,23 @@ import Testing
   }
 
   @Test func `a repeated event increments the count, and a different event is created`() {
-    var aggregation = EventCorrelator(component: "c", host: nil)
+    var correlator = EventCorrelator(component: "c", host: nil)
     let name =
-      created(aggregation.decide(eventDetails(), now: start, wallTime: wallClockTime))?.metadata
+      created(correlator.decide(makeContent(), now: start, wallTime: wallClockTime))?.metadata
       .name ?? ""
     let later = wallClockTime.advanced(by: .seconds(3))
     #expect(
-      aggregation.decide(eventDetails(version: "8"), now: start, wallTime: later)
-        == .count(eventDetails(), namespace: "ns", name: name, count: 2, last: later))
+      correlator.decide(makeContent(version: "8"), now: start, wallTime: later)
+        == .count(makeContent(), namespace: "ns", name: name, count: 2, last: later))
     #expect(
-      aggregation.decide(eventDetails(version: "9"), now: start, wallTime: later)
-        == .count(eventDetails(), namespace: "ns", name: name, count: 3, last: later))
+      correlator.decide(makeContent(version: "9"), now: start, wallTime: later)
+        == .count(makeContent(), namespace: "ns", name: name, count: 3, last: later))
     var names: Set<String> = [name]
     for other in [
-      eventDetails("other"), eventDetails(object: "svc2"), eventDetails(type: .warning),
-      eventDetails(reason: "Left"),
+      makeContent("other"), makeContent(object: "svc2"), makeContent(type: .warning),
+      makeContent(reason: "Left"),
     ] {
-      let event = created(aggregation.decide(other, now: start, wallTime: wallClockTime))
+      let event = created(correlator.decide(other, now: start, wallTime: wallClockTime))
       #expect(event?.count == 1)
       names.insert(event?.metadata.name ?? "")
     }
@@ -64,47 +64,47 @@ import Testing
   }
 
   @Test func `a repeat after ten minutes creates a new event`() {
-    var aggregation = EventCorrelator(component: "c", host: nil)
-    _ = aggregation.decide(eventDetails(), now: start, wallTime: wallClockTime)
+    var correlator = EventCorrelator(component: "c", host: nil)
+    _ = correlator.decide(makeContent(), now: start, wallTime: wallClockTime)
     let late = start.advanced(by: .seconds(600))
-    #expect(created(aggregation.decide(eventDetails(), now: late, wallTime: wallClockTime)) != nil)
+    #expect(created(correlator.decide(makeContent(), now: late, wallTime: wallClockTime)) != nil)
   }
 
   @Test func `each object has its own rate limit`() {
-    var aggregation = EventCorrelator(component: "c", host: nil)
+    var correlator = EventCorrelator(component: "c", host: nil)
     for index in 0..<25 {
       #expect(
-        aggregation.decide(eventDetails("\(index)"), now: start, wallTime: wallClockTime) != .drop)
+        correlator.decide(makeContent("\(index)"), now: start, wallTime: wallClockTime) != .drop)
     }
     #expect(
-      aggregation.decide(eventDetails("one more"), now: start, wallTime: wallClockTime) == .drop)
-    #expect(aggregation.decide(eventDetails("0"), now: start, wallTime: wallClockTime) == .drop)
+      correlator.decide(makeContent("one more"), now: start, wallTime: wallClockTime) == .drop)
+    #expect(correlator.decide(makeContent("0"), now: start, wallTime: wallClockTime) == .drop)
     #expect(
-      aggregation.decide(eventDetails(object: "b"), now: start, wallTime: wallClockTime) != .drop)
+      correlator.decide(makeContent(object: "b"), now: start, wallTime: wallClockTime) != .drop)
     let later = start.advanced(by: .seconds(300))
     #expect(
-      aggregation.decide(eventDetails("one more"), now: later, wallTime: wallClockTime) != .drop)
+      correlator.decide(makeContent("one more"), now: later, wallTime: wallClockTime) != .drop)
     #expect(
-      aggregation.decide(eventDetails("and more"), now: later, wallTime: wallClockTime) == .drop)
+      correlator.decide(makeContent("and more"), now: later, wallTime: wallClockTime) == .drop)
   }
 
   @Test func `memory is bounded`() {
-    var aggregation = EventCorrelator(component: "c", host: nil)
+    var correlator = EventCorrelator(component: "c", host: nil)
     for index in 0..<(EventCorrelator.capacity * 2 + 10) {
-      _ = aggregation.decide(eventDetails(object: "o\(index)"), now: start, wallTime: wallClockTime)
+      _ = correlator.decide(makeContent(object: "o\(index)"), now: start, wallTime: wallClockTime)
     }
-    let mirror = Mirror(reflecting: aggregation)
+    let mirror = Mirror(reflecting: correlator)
     for child in mirror.children where child.label == "known" || child.label == "budgets" {
       #expect(Mirror(reflecting: child.value).children.count <= EventCorrelator.capacity)
     }
   }
 
   @Test func `cluster-scoped events go to the default namespace, and long names are truncated`() {
-    var aggregation = EventCorrelator(component: "c", host: nil)
+    var correlator = EventCorrelator(component: "c", host: nil)
     let name = String(repeating: "x", count: 253)
     let event = created(
-      aggregation.decide(
-        eventDetails(object: name, namespace: nil), now: start, wallTime: wallClockTime))
+      correlator.decide(
+        makeContent(object: name, namespace: nil), now: start, wallTime: wallClockTime))
     #expect(event?.metadata.namespace == "default")
     #expect(event?.metadata.name.count == 253)
   }

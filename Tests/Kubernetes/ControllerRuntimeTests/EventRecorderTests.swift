@@ -118,7 +118,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   private func firstEvent(_ cluster: TestCluster, except: String) async throws -> String {
     let events = try await cluster.client.watch(Event.resource, namespace: cluster.namespace)
     for try await case .added(let object) in events {
-      let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
+      let name = object.identity.key.name
       if name.hasPrefix("svc."), name != except { return name }
     }
     return ""

@@ -164,7 +164,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `any kind can be watched as metadata only`() async throws {
+  @Test func `the watched kind can differ from the kind of the Swift type`() async throws {
     try await withTestCluster { cluster in
       _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
       let informer = Informer<PartialObject>(
@@ -203,8 +203,8 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         client: APIClient(configuration: server.configuration), kind: ConfigMap.resource,
         isOptional: isOptional, logger: logger)
       try await running(informer) { _ in
-        for await said in levels {
-          #expect(said == level)
+        for await logged in levels {
+          #expect(logged == level)
           break
         }
       }
@@ -348,25 +348,6 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a resync redelivers every object`() async throws {
-    try await withTestCluster { cluster in
-      let clock = ManualClock()
-      _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
-      let informer = Informer<ConfigMap>(
-        client: cluster.client, namespace: cluster.namespace, labelSelector: "app",
-        resyncPeriod: .seconds(60), time: TimeSource(clock: clock), logger: noOpLogger)
-      try await running(informer) { changes in
-        var changes = changes.makeAsyncIterator()
-        #expect(await changes.next()?.old == nil)
-        // The other sleeper is the watch's silence timer.
-        await clock.waitForSleepers(2)
-        clock.advance(by: .seconds(60))
-        let again = await changes.next()
-        #expect(again?.old != nil && again?.old == again?.new)
-      }
-    }
-  }
-
   @Test(.faultInjection) func `the store relists after its resource version expires`() async throws
   {
     try await withTestCluster { cluster in
@@ -392,4 +373,11 @@ extension Change {
   fileprivate var text: String {
     "\(old == nil ? "+" : new == nil ? "-" : "~")\(key.name)"
   }
+}
+
+/// The metadata of an object of any kind.
+private struct PartialObject: KubernetesResource {
+  static let resource = ResourceKind(version: "v1", kind: "Object", plural: "objects")
+
+  var metadata: ObjectMeta
 }

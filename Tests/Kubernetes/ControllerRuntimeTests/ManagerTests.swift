@@ -80,7 +80,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// A watch that queues a key immediately, and that has synced once the gate opens.
+  /// A watch that queues a key immediately, and that has synced once the latch opens.
   private func watch(_ key: String, syncedBy latch: Latch, _ log: Log) -> Watch<String> {
     Watch(
       waitForSync: {
@@ -125,24 +125,24 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   {
     let (log, release) = (Log(), Latch())
     let manager = Manager(isSerial: true, logger: noOpLogger)
-    let (queues, gates): ([WorkQueue<String>], _) = (
+    let (queues, latches): ([WorkQueue<String>], _) = (
       [manager.makeQueue(), manager.makeQueue()], [Latch(), Latch()]
     )
     for (index, key) in ["a", "b"].enumerated() {
       manager.add(
         KeyedReconciler(
-          queue: queues[index], watches: [watch(key, syncedBy: gates[index], Log())],
-          onReady: { #expect(gates.allSatisfy { $0.isOpen }) },
+          queue: queues[index], watches: [watch(key, syncedBy: latches[index], Log())],
+          onReady: { #expect(latches.allSatisfy { $0.isOpen }) },
           body: { _ in
             log.append("begin")
             try await release.wait()
             log.append("end")
           }), name: key)
     }
-    gates[0].open()
+    latches[0].open()
     try await running(manager) {
       for _ in 0..<1000 { await Task.yield() }
-      gates[1].open()
+      latches[1].open()
       // Both workers have taken their keys.
       while queues.contains(where: { $0.count > 0 }) { await Task.yield() }
       release.open()

@@ -86,7 +86,7 @@ import Testing
     #expect(store[key("a")]?.data == ["value": "1"])
     #expect(store[key("b")] == nil)
     #expect(store.count == 2)
-    #expect(store.values(namespace: "ns").map(\.metadata.name) == ["a"])
+    #expect(store.values.filter { $0.metadata.namespace == "ns" }.map(\.metadata.name) == ["a"])
     #expect(store.values(index: "value", key: "1").count == 2)
     #expect(Set(store.keys.map(\.namespace)) == ["ns", "other"])
   }

@@ -1,10 +1,10 @@
-import KubernetesAPI
 import KubernetesClient
 import SeededRandomness
 import Testing
 import Timekeeping
 
 @testable import ControllerRuntime
+@testable import KubernetesAPI
 
 /// A state machine with a simulated clock, a seeded generator and a backoff without jitter.
 private struct Script {

@@ -8,22 +8,22 @@ import Testing
   @Test func `A client that exceeds its limit loses its oldest connections`() {
     var table = ConnectionTable(limits)
     let other = table.add(from: "b")
-    #expect(other.surplus == nil)
-    let surplus = (0..<5).compactMap { _ in table.add(from: "a").surplus }
-    #expect(surplus == [2, 3])
+    #expect(other.evictedID == nil)
+    let evicted = (0..<5).compactMap { _ in table.add(from: "a").evictedID }
+    #expect(evicted == [2, 3])
     #expect(table.count == 4)
   }
 
   @Test func `At the total limit, the client with the most connections loses one`() {
     var table = ConnectionTable(limits)
     for client in ["a", "a", "b", "b", "b", "c"] {
-      let surplus = table.add(from: client).surplus
-      #expect(surplus == nil)
+      let evicted = table.add(from: client).evictedID
+      #expect(evicted == nil)
     }
-    let surplus = table.add(from: "d").surplus
-    #expect(surplus == 3)
+    let evicted = table.add(from: "d").evictedID
+    #expect(evicted == 3)
     // In a tie, the client with the oldest connection loses it.
-    let next = table.add(from: "e").surplus
+    let next = table.add(from: "e").evictedID
     #expect(next == 1)
     // When an evicted connection closes later, it is not subtracted a second time.
     table.remove(3, from: "b")

@@ -1,6 +1,7 @@
-import HTTPServing
 import Logging
 import Testing
+
+@testable import HTTPServing
 
 @Suite(.timeLimit(.minutes(3))) struct ServerSupervisorTests {
   private struct ServerError: Error, Equatable {

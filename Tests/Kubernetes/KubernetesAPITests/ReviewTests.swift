@@ -18,8 +18,7 @@ struct ReviewTests {
         == AdmissionRequest(
           uid: "u-1", operation: .update, apiVersion: "metallb.io/v1beta1", kind: "IPAddressPool",
           name: "gold", namespace: "metallb-system",
-          object: ["spec": ["addresses": ["10.0.0.0/24"]]], oldObject: ["spec": .object([:])],
-          isDryRun: true))
+          object: ["spec": ["addresses": ["10.0.0.0/24"]]], oldObject: ["spec": .object([:])]))
   }
 
   struct InvalidField: CustomTestStringConvertible {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import KubernetesClient
 
-@Suite struct KubernetesClientTests {
+@Suite struct APIClientTests {
   private func configMap(_ name: String, _ cluster: TestCluster, data: [String: String] = [:])
     -> ConfigMap
   {
@@ -87,7 +87,7 @@ import Testing
       let invalid = await #expect(throws: KubernetesError.self) {
         try await client.create(configMap("Not A Name", cluster))
       }
-      #expect(invalid?.isInvalid == true)
+      #expect(invalid?.failure == .invalid)
       #expect(invalid?.status?.details?.causes?.first?.field == "metadata.name")
 
       var stale = try await client.get(ConfigMap.self, "a", namespace: cluster.namespace)
@@ -128,7 +128,7 @@ import Testing
 
       try await client.deleteCollection(
         ConfigMap.self, namespace: cluster.namespace,
-        selection: ListOptions(labelSelector: "half=even"))
+        labelSelector: "half=even")
       let rest = try await client.list(
         ConfigMap.self, namespace: cluster.namespace,
         options: ListOptions(labelSelector: "half"))
@@ -183,9 +183,9 @@ import Testing
       var seen: [String] = []
       for try await event in events {
         switch event {
-        case .added(let object): seen.append("added \(object.name)")
-        case .modified(let object): seen.append("modified \(object.name)")
-        case .deleted(let object): seen.append("deleted \(object.name)")
+        case .added(let object): seen.append("added \(object.identity.key.name)")
+        case .modified(let object): seen.append("modified \(object.identity.key.name)")
+        case .deleted(let object): seen.append("deleted \(object.identity.key.name)")
         case .bookmark: continue
         case .error(let status): Issue.record("\(status)")
         }

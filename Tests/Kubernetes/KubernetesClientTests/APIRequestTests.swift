@@ -1,6 +1,6 @@
-import KubernetesAPI
 import Testing
 
+@testable import KubernetesAPI
 @testable import KubernetesClient
 
 @Suite struct APIRequestTests {
@@ -10,18 +10,16 @@ import Testing
 
   @Test func `a list request includes its selectors`() {
     let options = ListOptions(
-      labelSelector: "a=b,c in (d)", fieldSelector: "metadata.name=x", limit: 10,
-      resourceVersion: "0")
+      labelSelector: "a=b,c in (d)", fieldSelector: "metadata.name=x", limit: 10)
     let request = APIRequest.list(pods, namespace: "ns", options: options, token: nil)
     #expect(
       request.target == "/api/v1/namespaces/ns/pods?labelSelector=a%3Db%2Cc%20in%20%28d%29"
-        + "&fieldSelector=metadata.name%3Dx&limit=10&resourceVersion=0")
+        + "&fieldSelector=metadata.name%3Dx&limit=10")
     #expect(request.summary == "GET /api/v1/namespaces/ns/pods")
   }
 
-  @Test func `a request for a later page omits the resource version`() {
-    let options = ListOptions(resourceVersion: "5", resourceVersionMatch: "Exact")
-    let request = APIRequest.list(pods, namespace: nil, options: options, token: "a+b/c=")
+  @Test func `a request for a later page includes the continue token`() {
+    let request = APIRequest.list(pods, namespace: nil, options: ListOptions(), token: "a+b/c=")
     #expect(request.target == "/api/v1/pods?limit=500&continue=a%2Bb%2Fc%3D")
   }
 
@@ -52,13 +50,11 @@ import Testing
 
   @Test func `delete options are encoded as the request body`() {
     let options = DeleteOptions(
-      propagation: .foreground, gracePeriodSeconds: 0, uid: "u", resourceVersion: "5",
-      dryRun: true)
+      propagation: .foreground, gracePeriodSeconds: 0, uid: "u")
     #expect(
       options.json == [
         "kind": "DeleteOptions", "apiVersion": "v1", "propagationPolicy": "Foreground",
-        "gracePeriodSeconds": 0, "preconditions": ["uid": "u", "resourceVersion": "5"],
-        "dryRun": ["All"],
+        "gracePeriodSeconds": 0, "preconditions": ["uid": "u"],
       ])
     #expect(DeleteOptions().json == ["kind": "DeleteOptions", "apiVersion": "v1"])
   }

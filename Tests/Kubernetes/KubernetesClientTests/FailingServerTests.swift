@@ -158,7 +158,7 @@ import Timekeeping
     } _: { server in
       let client = client(server, credentials: .tokenFile(path))
       let error = try await failure { try await client.get(kind, "a", namespace: "ns") }
-      #expect(error.isUnauthorized)
+      #expect(error.failure == .unauthorized)
       #expect(server.requests.count == 2)
       try directory.write("token", "new\n")
       _ = try await client.get(kind, "a", namespace: "ns")
@@ -337,9 +337,12 @@ import Timekeeping
       }
       try await response.end()
     } _: { server in
-      let event = WatchEvent.added(["metadata": ["name": "ä"]])
-      let events = try await watch(client(server))
-      #expect(events == [event, event, event])
+      let object: JSONValue = ["metadata": ["name": "ä"]]
+      let added = try await watch(client(server)).map { event -> JSONValue in
+        guard case .added(let object) = event else { return .null }
+        return try object.value()
+      }
+      #expect(added == [object, object, object])
     }
   }
 

@@ -153,7 +153,7 @@ import Testing
       let options = WatchOptions(representation: .protobuf)
       let created = try await client.create(Self.service("a", cluster))
       var events = try await client.watch(Service.resource, namespace: namespace, options: options)
-        .encoded.makeAsyncIterator()
+        .makeAsyncIterator()
       guard case .added(let added)? = try await events.next(), case .protobuf = added else {
         throw UnexpectedChangeError()
       }
@@ -179,7 +179,7 @@ import Testing
       let options = WatchOptions(
         resourceVersion: "\(Int64.max)", sendsInitialEvents: true, representation: .protobuf)
       do {
-        var events = try await cluster.client.watch(Service.resource, options: options).encoded
+        var events = try await cluster.client.watch(Service.resource, options: options)
           .makeAsyncIterator()
         guard case .error(let status)? = try await events.next() else {
           throw UnexpectedChangeError()
@@ -204,8 +204,8 @@ import Testing
   private struct UnexpectedChangeError: Error {}
 }
 
-extension EncodedWatchEvents.Iterator {
-  fileprivate mutating func nextChange() async throws -> EncodedWatchEvent? {
+extension WatchStream.Iterator {
+  fileprivate mutating func nextChange() async throws -> WatchEvent? {
     while let event = try await next() {
       guard case .bookmark = event else { return event }
     }

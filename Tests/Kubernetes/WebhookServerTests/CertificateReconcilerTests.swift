@@ -110,7 +110,7 @@ import Timekeeping
     let endpoints = reconcilers.map { reconciler in
       WebhookEndpoint(
         address: .loopback(port: 0), certificate: reconciler.servedCertificate.source,
-        limits: ServerTLSOptions(),
+        tlsOptions: ServerTLSOptions(),
         handlers: [
           "/validate": .admission {
             $0.name.hasPrefix("bad") ? .denied("no \($0.name)") : .allowed()
@@ -134,7 +134,7 @@ import Timekeeping
     }
   }
 
-  /// A gate that opens when a reconciler reports that it is ready.
+  /// A latch that opens when a reconciler reports that it is ready.
   final class ReadyLatch: Sendable {
     let latch = Latch()
     let failures = Mutex<[String]>([])

@@ -67,7 +67,7 @@ func withWebhooks(
 ) async throws {
   let (ports, continuation) = AsyncStream<Int>.makeStream()
   let endpoint = WebhookEndpoint(
-    address: .loopback(port: 0), certificate: served.source, limits: ServerTLSOptions(),
+    address: .loopback(port: 0), certificate: served.source, tlsOptions: ServerTLSOptions(),
     usesHTTP2: usesHTTP2, handlers: handlers, shutdownDelay: linger, logger: noOpLogger,
     ready: { try await served.waitUntilAvailable() },
     onListening: { continuation.yield($0) })

@@ -39,7 +39,8 @@ import Timekeeping
         group.cancelAll()
       }
       #expect(
-        informers.endpointSlices.store.values(namespace: fixture.namespace).map(\.metadata.name)
+        informers.endpointSlices.store.values.filter { $0.metadata.namespace == fixture.namespace }
+          .map(\.metadata.name)
           == [
             "web-1"
           ])

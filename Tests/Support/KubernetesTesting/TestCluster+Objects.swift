@@ -128,7 +128,8 @@ extension APIClient {
             fieldSelector: selector, resourceVersion: list.metadata.resourceVersion))
         watching: for try await event in events {
           switch event {
-          case .added(let object), .modified(let object):
+          case .added(let encoded), .modified(let encoded):
+            let object = try encoded.value()
             if try condition(object) { return object }
           case .deleted: if try condition(nil) { return nil }
           case .bookmark: continue

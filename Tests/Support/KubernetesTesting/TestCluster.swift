@@ -108,7 +108,7 @@ extension TestCluster {
     // There is no kubelet to confirm that the Pods have terminated.
     if kind == .local {
       try await client.deleteCollection(
-        Pod.self, namespace: namespace, options: DeleteOptions(gracePeriodSeconds: 0))
+        Pod.self, namespace: namespace, gracePeriodSeconds: 0)
     }
     // A namespace is emptied asynchronously, and the next test's controller would skip the addresses of these Services.
     try await client.deleteCollection(Service.self, namespace: namespace)

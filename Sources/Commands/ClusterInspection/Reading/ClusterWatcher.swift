@@ -69,7 +69,7 @@ package struct ClusterWatcher: Sendable {
     while true {
       do {
         let options = WatchOptions(timeoutSeconds: 300, representation: .metadata)
-        for try await _ in try await client.watch(kind, options: options).encoded { signal() }
+        for try await _ in try await client.watch(kind, options: options) { signal() }
       } catch let error as KubernetesError where !error.isTransient && !error.isGone {
         return
       } catch is KubernetesError {

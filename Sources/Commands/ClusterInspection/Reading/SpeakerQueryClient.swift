@@ -173,8 +173,9 @@ struct SpeakerQueryClient: Sendable {
         resourceVersion: speaker.metadata.resourceVersion))
     for try await event in events {
       guard case .modified(let object) = event,
-        let text = object[path: ["metadata", "annotations", SpeakerResponse.annotation]]?
-          .stringValue,
+        let text = try object.value()[path: ["metadata", "annotations", SpeakerResponse.annotation]
+        ]?
+        .stringValue,
         let response = SpeakerResponse(annotation: text), response.id == query.id
       else { continue }
       return response

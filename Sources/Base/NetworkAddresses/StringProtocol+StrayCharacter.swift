@@ -1,0 +1,29 @@
+extension StringProtocol {
+  /// A suffix for an invalid-address error that describes the first invalid character that is easy to overlook, or an
+  /// empty string if there is none. For example, `: "–" (U+2013) is not allowed in an address: use - instead`.
+  ///
+  /// Word processors and web pages often replace hyphens with dashes and spaces with non-breaking spaces.
+  package var strayCharacterHint: String {
+    guard let character = first(where: { !$0.isASCII || $0.isNewline || $0 == "\t" }) else {
+      return ""
+    }
+    let codes = character.unicodeScalars.map { scalar in
+      let digits = String(scalar.value, radix: 16, uppercase: true)
+      return "U+" + String(repeating: "0", count: Swift.max(0, 4 - digits.count)) + digits
+    }.joined(separator: " ")
+    let isVisible = !character.isWhitespace && !character.isNewline
+    let name = isVisible ? "\"\(character)\" (\(codes))" : codes
+    return ": \(name) is not allowed in an address: \(suggestedFix(for: character))"
+  }
+}
+
+/// Returns a suggested fix, based on the character that was most likely intended.
+private func suggestedFix(for character: Character) -> String {
+  if character.unicodeScalars.first?.properties.generalCategory == .dashPunctuation
+    || character == "\u{2212}"
+  {
+    return "use - instead"
+  }
+  if let digit = character.wholeNumberValue, digit < 10 { return "use \(digit) instead" }
+  return "remove it"
+}
