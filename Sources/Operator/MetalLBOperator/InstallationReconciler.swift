@@ -122,7 +122,7 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   func waitUntilReady() {
-    metrics.recordLeadership()
+    metrics.recordLeadership(true)
     // A missing MetalLB resource causes no event.
     trigger.schedule()
   }

@@ -71,7 +71,10 @@ package final class Operator: ServiceLifecycle.Service {
       ])
     publish(tls: clusterInfo.tls)
     try await Manager.runRejoiningElection {
-      makeManager(clusterInfo, elector: options.usesLeaderElection ? makeElector(clusterInfo) : nil)
+      // Each election starts as a candidate, including the one that follows the loss of the Lease.
+      metrics.recordLeadership(false)
+      return makeManager(
+        clusterInfo, elector: options.usesLeaderElection ? makeElector(clusterInfo) : nil)
     }
   }
 

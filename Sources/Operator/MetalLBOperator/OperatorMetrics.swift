@@ -12,8 +12,8 @@ struct OperatorMetrics: Sendable {
     isLeader.record(0)
   }
 
-  /// Records that this process has become the leader.
-  func recordLeadership() { isLeader.record(1) }
+  /// Records whether this process is the leader.
+  func recordLeadership(_ isLeading: Bool) { isLeader.record(isLeading ? 1 : 0) }
 
   /// Counts a reconcile by its reconciler's name and its result.
   func recordReconcile(of name: String, succeeded: Bool) {

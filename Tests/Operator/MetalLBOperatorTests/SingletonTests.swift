@@ -138,4 +138,21 @@ import Testing
       }
     }
   }
+
+  @Test func `The leader metric is reset when the Lease is lost`() async throws {
+    try await withOperatorFixture { fixture in
+      try await fixture.withOperator(isElected: true) {
+        try await fixture.createMetalLB()
+        try await fixture.eventuallyCondition("Progressing", "True")
+        #expect(fixture.metrics.render().contains("metallb_operator_leader_bool 1"))
+        _ = try await fixture.client.patch(
+          Lease.self, OperatorOptions.leaseName, namespace: fixture.namespace,
+          .merge(["spec": ["holderIdentity": "two", "leaseDurationSeconds": 3600]]))
+        while !fixture.metrics.render().contains("metallb_operator_leader_bool 0") {
+          try Task.checkCancellation()
+          await Task.yield()
+        }
+      }
+    }
+  }
 }
