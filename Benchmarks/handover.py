@@ -164,23 +164,46 @@ def crash(installation):
         yield f"{installation.name(address)}: a node dies", text, failed <= shares[address]
 
 
+@contextlib.contextmanager
+def remote_network():
+    """Creates the network namespace `remote` behind the client, which becomes its router.
+
+    The ICMP errors must come from beyond the ECMP router. If that router sends them, the downloads complete even without handover.
+    """
+    run("""sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
+        ip netns add remote
+        ip link add name remote up type veth peer name eth0 netns remote
+        ip address add 192.0.2.1/32 dev remote
+        ip address add fe80::1/64 dev remote nodad
+        ip -n remote link set lo up
+        ip -n remote link set eth0 up
+        ip -n remote route add default via 192.0.2.1 dev eth0 onlink
+        ip -n remote -6 route add default via fe80::1 dev eth0""")
+    try:
+        yield
+    finally:
+        run("""ip link delete remote
+            ip netns delete remote
+            sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0""")
+
+
 def mtu(installation, downloads=12):
+    def download(address, source):
+        run(f"ip -n remote address add {source} dev eth0 {'nodad' if source.version == 6 else ''}")
+        host = f"[{address}]" if source.version == 6 else address
+        command = f"ip netns exec remote curl -gsf --noproxy * --max-time 5 --interface {source} -o /dev/null http://{host}/large"
+        return subprocess.run(command.split()).returncode == 0
+
     for address in installation.local_policy:
         family = lab.family(address)
         network = ipaddress.ip_network(REMOTE_NETWORKS[family])
-        on("router", f"ip route replace {network} via {lab.lan_address('client', family)} mtu lock 1400")
-        for node in NODES:
-            on(node, f"ip route replace {network} via {lab.lan_address('router', family)}")
-
-        def download(source):
-            run(f"ip address add {source} dev lo {'nodad' if family == 'IPv6' else ''}")
-            host = f"[{address}]" if family == "IPv6" else address
-            command = f"curl -gsf --noproxy * --max-time 5 --interface {source} -o /dev/null http://{host}/large"
-            return subprocess.run(command.split()).returncode == 0
-
         # Each download has a new source address, because a Pod caches the path MTU of each client.
-        with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            complete = sum(pool.map(download, [network[next(client_numbers)] for _ in range(downloads)]))
+        sources = [network[next(client_numbers)] for _ in range(downloads)]
+        for host in "router", *NODES:
+            on(host, f"ip route replace {network} via {lab.lan_address('client', family)}")
+        with remote_network(), concurrent.futures.ThreadPoolExecutor(4) as pool:
+            run(f"ip route add {network} dev remote mtu lock 1400")
+            complete = sum(pool.map(download, itertools.repeat(address), sources))
         name = f"{installation.name(address)}: downloads over a path with MTU 1400"
         yield name, f"{complete} of {downloads} complete", complete == downloads
 

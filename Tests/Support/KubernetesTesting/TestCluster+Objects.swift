@@ -45,7 +45,7 @@ extension TestCluster {
     plural: "customresourcedefinitions", isNamespaced: false)
 
   /// Watches an object until `condition` holds, and returns the object at that time, or nil if the condition holds
-  /// while the object does not exist. Throws `ConditionTimeoutError` after `withTimeout`.
+  /// while the object does not exist. Throws `ConditionTimeoutError` after `timeout`.
   @discardableResult
   package func eventually<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil, _ description: String = "",
