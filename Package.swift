@@ -69,7 +69,7 @@ func tests(
 }
 
 /// The targets of one module group, in `Sources/<name>/<Target>` and `Tests/<name>/<Target>Tests`.
-func wing(_ name: String, _ targets: [Target]) -> [Target] {
+func group(_ name: String, _ targets: [Target]) -> [Target] {
   for target in targets {
     target.path = "\(target.isTest ? "Tests" : "Sources")/\(name)/\(target.name)"
   }
@@ -88,8 +88,8 @@ func part(of targets: [Target]) -> [Target] {
   return targets.filter { kept.contains($0.name) }
 }
 
-let wings: [[Target]] = [
-  wing(
+let groups: [[Target]] = [
+  group(
     "Base",
     [
       pure("NetworkAddresses"),
@@ -116,7 +116,7 @@ let wings: [[Target]] = [
         ],
         resources: [.copy("Fixtures")]),
     ]),
-  wing(
+  group(
     "Kubernetes",
     [
       pure("KubernetesAPI", ["Timekeeping", orderedCollections]),
@@ -183,7 +183,7 @@ let wings: [[Target]] = [
           "Cryptography",
         ]),
     ]),
-  wing(
+  group(
     "Configuration",
     [
       pure("MetalLBAPI", ["CEmbeddedFiles", "KubernetesAPI"]),
@@ -214,7 +214,7 @@ let wings: [[Target]] = [
           "SeededRandomness", "GoldenFiles",
         ], exclude: ["Golden"]),
     ]),
-  wing(
+  group(
     "Controller",
     [
       pure("IPAllocation", ["NetworkAddresses", algorithms]),
@@ -250,7 +250,7 @@ let wings: [[Target]] = [
           serviceLifecycle,
         ]),
     ]),
-  wing(
+  group(
     "Speaker",
     [
       pure("Layer2", ["NetworkAddresses", "Timekeeping", algorithms]),
@@ -374,7 +374,7 @@ let wings: [[Target]] = [
         ]),
       tests("SpeakerSimulation", ["Membership", "NetworkAddresses"]),
     ]),
-  wing(
+  group(
     "Operator",
     [
       pure(
@@ -408,7 +408,7 @@ let wings: [[Target]] = [
           "GoldenFiles", logging, serviceLifecycle, subprocess,
         ], exclude: ["Golden", "Scenarios.md"]),
     ]),
-  wing(
+  group(
     "Commands",
     [
       shell(
@@ -453,7 +453,7 @@ let wings: [[Target]] = [
           "ManualTime", "Timekeeping", "OperatorRendering", "GoldenFiles",
         ], exclude: ["Golden"]),
     ]),
-  wing(
+  group(
     "Development",
     [
       shell(
@@ -566,7 +566,7 @@ let wings: [[Target]] = [
   ],
 ]
 
-let targets = part(of: wings.flatMap { $0 })
+let targets = part(of: groups.flatMap { $0 })
 
 // SwiftPM's test discovery reads the index of the test targets. `hack/build-debug` saves time by indexing nothing else.
 if let store = Context.environment["METALLB_TEST_INDEX"] {

@@ -140,7 +140,7 @@ import Testing
   /// The source files that open connections in processes covered by network policies, each with its purpose. Add new
   /// ones here and to `Destination`.
   private static let clients = [
-    "Controller/MetalLBController/FloatingIPs/FloatingIPEndpoint.swift": "a floatingIPHook",
+    "Controller/MetalLBController/FloatingIPs/HTTPFloatingIPClient.swift": "a floatingIPHook",
     "Kubernetes/KubernetesClient/Transport.swift": "the API server by its Service",
   ]
 

@@ -97,18 +97,18 @@ import Testing
     "webhook-server daemonsets.apps": .source(
       "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "DaemonSet.self"),
     "controller services": .source(
-      "Controller/MetalLBController/Informers.swift", "services = Informer("),
+      "Controller/MetalLBController/ControllerInformers.swift", "services = Informer("),
     "controller services/status": .source(
       "Controller/MetalLBController/ServiceReconciler.swift", "status"),
     "controller namespaces": .source(
       "Configuration/ConfigurationWatch/ConfigurationInformers.swift", "namespaces"),
     "controller nodes": .upstream,
     "controller endpointslices.discovery.k8s.io": .source(
-      "Controller/MetalLBController/Informers.swift", "Informer<EndpointSlice>"),
+      "Controller/MetalLBController/ControllerInformers.swift", "Informer<EndpointSlice>"),
     "controller servicecidrs.networking.k8s.io": .source(
-      "Controller/MetalLBController/Informers.swift", "Informer<ServiceCIDR>"),
+      "Controller/MetalLBController/ControllerInformers.swift", "Informer<ServiceCIDR>"),
     "controller servicel2statuses.metallb.io": .source(
-      "Controller/MetalLBController/Informers.swift", "Informer<ServiceL2Status>"),
+      "Controller/MetalLBController/ControllerInformers.swift", "Informer<ServiceL2Status>"),
     "controller pods": .upstream,
     "controller servicebgpstatuses.metallb.io": .upstream,
     "controller servicebgpstatuses/status.metallb.io": .upstream,
@@ -123,7 +123,7 @@ import Testing
     "controller leases.coordination.k8s.io": .source(
       "Controller/MetalLBController/MetalLBControllerService.swift", "LeaderElector("),
     "controller configurationstates.metallb.io": .source(
-      "Controller/MetalLBController/Informers.swift", "states = Informer("),
+      "Controller/MetalLBController/ControllerInformers.swift", "states = Informer("),
     "controller configurationstates/status.metallb.io": .source(
       "Configuration/ConfigurationWatch/ConfigurationStateWriter.swift", "status"),
     "controller ipaddresspools/status.metallb.io": .source(
@@ -187,8 +187,8 @@ import Testing
     ] {
       for account in ["webhook-server", "manager-account"] {
         users["\(account) \(plural).metallb.io"] = .source(
-          "Configuration/ClusterConfiguration/ConfiguringKind.swift",
-          "ConfiguringKind(\\.\(scope))")
+          "Configuration/ClusterConfiguration/ConfigurationKind.swift",
+          "ConfigurationKind(\\.\(scope))")
       }
       users["controller \(plural).metallb.io"] = .upstream
       users["speaker \(plural).metallb.io"] = .upstream
@@ -197,7 +197,7 @@ import Testing
       }
     }
     for (resource, text) in [
-      ("addresspools.metallb.io", "ConfiguringKind(\\.addressPools)"),
+      ("addresspools.metallb.io", "ConfigurationKind(\\.addressPools)"),
       ("metallbs.metallb.io", "MetalLB.self"),
       ("configmaps", "ConfigMap.self"), ("nodes", "Node.self"),
     ] {
