@@ -1,11 +1,11 @@
 import BGP
 import ClusterConfiguration
 import FRRTesting
-import MetalLBAPI
 import NetworkAddresses
 import Testing
 
 @testable import FRR
+@testable import MetalLBAPI
 
 /// A feature that users can configure, whose expected output is in `Golden/NAME.conf`.
 struct Feature: Sendable, CustomTestStringConvertible {
