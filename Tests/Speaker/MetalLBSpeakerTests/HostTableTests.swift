@@ -1,3 +1,4 @@
+import FoundationEssentials
 import HostRules
 import KubernetesAPI
 import LinuxNetwork
@@ -183,11 +184,11 @@ struct HostTableTests {
             assert link.recv(9) == b"x\\n"
         print(len(links))
         """
-      let file = "/tmp/\(client.name)-open"
+      let file = FileManager.default.temporaryDirectory.appending(path: "\(client.name)-open").path
       async let count = client.run(
         "python3", "-c", script, addresses.joined(separator: ","), file)
       try await TestProcess.waitUntil("the connections are open") {
-        try await TestProcess.run("ls", "/tmp").contains("\(client.name)-open")
+        FileManager.default.fileExists(atPath: file)
       }
       for _ in 0..<10 { try await write(unknown, to: node) }
       #expect(try await count == "100\n")

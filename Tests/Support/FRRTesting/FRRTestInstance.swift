@@ -32,7 +32,8 @@ package struct FRRTestInstance: Sendable {
     in namespace: TestNamespace, listens: Bool = false,
     _ body: (FRRTestInstance) async throws -> Result
   ) async throws -> Result {
-    let directory = URL(filePath: "/tmp/\(namespace.name)")
+    // Test processes in different PID namespaces can choose the same name, but each has its own temporary directory.
+    let directory = FileManager.default.temporaryDirectory.appending(path: namespace.name)
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     // vtysh prints a warning if this file is missing.
     try Data().write(to: directory.appending(path: "vtysh.conf"))
