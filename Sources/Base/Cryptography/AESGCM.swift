@@ -1,6 +1,6 @@
 import CLibCrypto
 
-/// AES in Galois/counter mode (NIST SP 800-38D), with nonces of 12 bytes and tags of 16.
+/// AES in Galois/counter mode (NIST SP 800-38D), with 12-byte nonces and 16-byte tags.
 package enum AESGCM {
   package static let nonceLength = 12
   package static let tagLength = 16
@@ -37,7 +37,7 @@ package enum AESGCM {
 
   /// Returns the plaintext, or `nil` if the key, nonce, header or message differs from what was sealed.
   ///
-  /// - Parameter sealed: ciphertext and tag.
+  /// - Parameter sealed: The ciphertext followed by the tag.
   package static func open(
     _ sealed: ArraySlice<UInt8>, key: [UInt8], nonce: [UInt8], authenticating header: [UInt8]
   ) -> [UInt8]? {
@@ -48,7 +48,7 @@ package enum AESGCM {
     else { return nil }
     return withContext(key: key, nonce: nonce, header: header, isEncrypting: false) { context in
       var isAuthentic = false
-      // At least one byte, so that there is an address to write to.
+      // Reserve at least one byte, so that the buffer has a base address even if the plaintext is empty.
       let plaintext = [UInt8](unsafeUninitializedCapacity: ciphertext.count + 1) { buffer, count in
         var written: Int32 = 0
         guard let start = buffer.baseAddress,

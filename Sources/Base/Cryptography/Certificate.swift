@@ -4,11 +4,11 @@ import CLibCrypto
 package struct Certificate: Sendable {
   package let der: [UInt8]
   package let subject: CertificateSubject
-  /// The period of validity in seconds since 1970; the end is excluded.
+  /// The validity period in seconds since the Unix epoch. The end is exclusive.
   package let validity: Range<Int64>
-  /// The DNS names of subjectAltName (RFC 5280 §4.2.1.6).
+  /// The DNS names in the subjectAltName extension (RFC 5280 §4.2.1.6).
   package let dnsNames: Set<String>
-  /// Whether it may sign other certificates (RFC 5280 §4.2.1.9).
+  /// Whether the certificate may sign other certificates (RFC 5280 §4.2.1.9).
   package let isCA: Bool
   /// The DER-encoded SubjectPublicKeyInfo, in the same form as ``PrivateKey/publicKey``.
   package let publicKey: [UInt8]
@@ -35,7 +35,7 @@ package struct Certificate: Sendable {
     return certificates
   }
 
-  /// - Parameter certificate: an `X509` that the caller owns.
+  /// - Parameter certificate: A pointer to an `X509`. The caller keeps ownership.
   init?(_ certificate: OpaquePointer) {
     guard let der = derEncoded({ i2d_X509(certificate, $0) }),
       let begin = Self.unixSeconds(X509_get0_notBefore(certificate)),
@@ -46,7 +46,7 @@ package struct Certificate: Sendable {
     self.publicKey = publicKey
     validity = begin..<max(begin, end)
     subject = CertificateSubject(X509_get_subject_name(certificate))
-    // Negative for certificates without the extension.
+    // The flag is not set if the certificate has no basicConstraints extension.
     isCA = X509_get_extension_flags(certificate) & UInt32(EXFLAG_CA) != 0
     dnsNames = Self.dnsNames(certificate)
   }
@@ -115,14 +115,14 @@ extension Certificate {
   }
 }
 
-/// The text of an ASN.1 string, for any of the string types.
+/// Decodes the contents of an ASN.1 string as UTF-8, regardless of its string type.
 private func decodeASN1String(_ string: UnsafePointer<ASN1_STRING>) -> String {
   let bytes = UnsafeBufferPointer(
     start: ASN1_STRING_get0_data(string), count: Int(ASN1_STRING_length(string)))
   return String(decoding: bytes, as: UTF8.self)
 }
 
-/// The subject names that Kubernetes uses, which identify either a user and its groups or a server.
+/// The subject attributes that Kubernetes uses. They identify either a server, or a user and the user's groups.
 package struct CertificateSubject: Sendable, Hashable {
   package var commonName: String
   package var organizations: [String]

@@ -15,7 +15,7 @@ package struct CertificateTemplate: Sendable {
   package var dnsNames: [String] = []
   /// The IP addresses, each 4 or 16 bytes long.
   package var ipAddresses: [[UInt8]] = []
-  /// The period of validity in seconds since 1970.
+  /// The validity period in seconds since the Unix epoch.
   package var validity: Range<Int64>
 
   package init(
@@ -47,7 +47,7 @@ package struct CertificateTemplate: Sendable {
     let certificate = X509_new()
     defer { X509_free(certificate) }
     let isComplete =
-      X509_set_version(certificate, 2) == 1  // counts from 0: version 3
+      X509_set_version(certificate, 2) == 1  // Zero-based, so this is X.509 v3.
       && setSerialNumber(of: certificate)
       && ASN1_TIME_set(X509_getm_notBefore(certificate), Int(validity.lowerBound)) != nil
       && ASN1_TIME_set(X509_getm_notAfter(certificate), Int(validity.upperBound)) != nil
@@ -78,7 +78,7 @@ package struct CertificateTemplate: Sendable {
       && signer.withPointer { X509_sign(certificate, $0, EVP_sha256()) } > 0
   }
 
-  /// RFC 5280 §4.2.1, in OpenSSL's configuration language.
+  /// The X.509 extensions for the role (RFC 5280 §4.2.1), written in OpenSSL's configuration syntax.
   private var extensions: [(kind: Int32, value: String)] {
     switch role {
     case .authority:

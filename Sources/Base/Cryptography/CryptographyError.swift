@@ -12,7 +12,7 @@ package struct CryptographyError: Error, Hashable, CustomStringConvertible {
   }
 }
 
-/// The DER that one of OpenSSL's `i2d` functions writes; `nil` when it fails.
+/// Returns the DER output of one of OpenSSL's `i2d` functions, or `nil` if the function fails.
 func derEncoded(
   _ write: (UnsafeMutablePointer<UnsafeMutablePointer<UInt8>?>?) -> Int32
 ) -> [UInt8]? {
@@ -24,7 +24,7 @@ func derEncoded(
   }
 }
 
-/// The text that one of OpenSSL's `PEM_write_bio` functions writes; `nil` when it fails.
+/// Returns the output of one of OpenSSL's `PEM_write_bio` functions, or `nil` if the function fails.
 func pemEncoded(_ write: (OpaquePointer) -> Int32) -> String? {
   guard let memory = BIO_new(BIO_s_mem()) else { return nil }
   defer { BIO_free(memory) }

@@ -3,7 +3,7 @@ import Synchronization
 
 /// A private key for signing. It is safe to use from multiple threads.
 package final class PrivateKey: Sendable {
-  /// An `EVP_PKEY`.
+  /// A pointer to the underlying `EVP_PKEY`.
   private let key: Mutex<OpaquePointer>
 
   private init(owning pointer: sending OpaquePointer) { key = Mutex(pointer) }
@@ -14,7 +14,7 @@ package final class PrivateKey: Sendable {
     key.withLock { body($0) }
   }
 
-  /// A new key on the curve P-256.
+  /// Generates an ECDSA P-256 key.
   package static func generateP256() throws(CryptographyError) -> PrivateKey {
     guard let key = libcrypto_generate_p256() else {
       throw CryptographyError("cannot generate a private key")
@@ -22,7 +22,7 @@ package final class PrivateKey: Sendable {
     return PrivateKey(owning: key)
   }
 
-  /// A new RSA key of 2048 bits. Takes a tenth of a second.
+  /// Generates a 2048-bit RSA key, which takes about 100 ms.
   package static func generateRSA() throws(CryptographyError) -> PrivateKey {
     guard let key = libcrypto_generate_rsa(2048) else {
       throw CryptographyError("cannot generate a private key")
@@ -39,7 +39,7 @@ package final class PrivateKey: Sendable {
     self.key = Mutex(key)
   }
 
-  /// PKCS #8: `BEGIN PRIVATE KEY`.
+  /// The key in PKCS #8 format (`BEGIN PRIVATE KEY`).
   package var pem: String {
     pemString { PEM_write_bio_PKCS8PrivateKey($0, $1, nil, nil, 0, nil, nil) }
   }
@@ -49,12 +49,12 @@ package final class PrivateKey: Sendable {
     pemString { PEM_write_bio_PrivateKey_traditional($0, $1, nil, nil, 0, nil, nil) }
   }
 
-  /// SubjectPublicKeyInfo (RFC 5280 §4.1.2.7) in DER.
+  /// The public key as a DER-encoded SubjectPublicKeyInfo (RFC 5280 §4.1.2.7).
   package var publicKey: [UInt8] {
     withPointer { key in derEncoded { i2d_PUBKEY(key, $0) } ?? [] }
   }
 
-  /// SubjectPublicKeyInfo in PEM: `BEGIN PUBLIC KEY`.
+  /// The public key as a PEM-encoded SubjectPublicKeyInfo (`BEGIN PUBLIC KEY`).
   package var publicKeyPEM: String { pemString { PEM_write_bio_PUBKEY($0, $1) } }
 
   private func pemString(_ write: (_ file: OpaquePointer, _ key: OpaquePointer) -> Int32) -> String

@@ -1,6 +1,6 @@
 import CLibCrypto
 
-/// A SHA-256 digest (FIPS 180-4): 32 bytes, ordered as unsigned bytes.
+/// A 32-byte SHA-256 digest (FIPS 180-4). Digests are compared lexicographically as unsigned bytes.
 package struct SHA256Digest: Sendable, Hashable, Comparable {
   // The most significant word comes first.
   private let word0, word1, word2, word3: UInt64

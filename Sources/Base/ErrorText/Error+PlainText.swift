@@ -64,7 +64,8 @@ private func errnoDescription(_ code: Int32) -> String {
 // MARK: The standard library
 
 extension DecodingError {
-  /// Names the field the way Kubernetes does: `spec.ports[0].port: must be an integer, not a string`.
+  /// The description with a Kubernetes-style field path, such as
+  /// `spec.ports[0].port: must be an integer, not a string`.
   fileprivate var fieldDescription: String {
     switch self {
     case .typeMismatch(_, let context), .dataCorrupted(let context):
@@ -102,7 +103,7 @@ extension [any CodingKey] {
 }
 
 extension CocoaError {
-  /// The text without the path, which the caller adds.
+  /// The error description without the file path, which the caller adds.
   fileprivate var fileDescription: String {
     switch code {
     case .fileNoSuchFile, .fileReadNoSuchFile: errnoDescription(ENOENT)
@@ -115,7 +116,7 @@ extension CocoaError {
   }
 }
 
-// MARK: Packages
+// MARK: Dependencies
 
 extension NIOConnectionError {
   /// The distinct reasons why connecting to the host's addresses failed.
@@ -130,7 +131,7 @@ extension NIOConnectionError {
   }
 }
 
-// MARK: Words
+// MARK: Case conversion
 
 extension String {
   /// The string split into lowercase words, so that `noSuchFile` becomes `no such file`. Acronyms such as `TLS` keep

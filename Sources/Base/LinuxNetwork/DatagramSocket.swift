@@ -38,7 +38,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
     self.socket = socket
   }
 
-  /// Readable when datagrams are waiting.
+  /// The file descriptor, which is readable when datagrams are pending.
   package var descriptor: Int32 { socket.rawValue }
 
   /// Reads as many pending datagrams as fit in the batch. The batch is empty if none are pending.
@@ -51,7 +51,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
   }
 }
 
-/// For sockets that another component reads, such as an event loop.
+/// Operations on sockets that are read by another component, such as an event loop.
 extension DatagramSocket {
   /// Opens and binds a UDP socket with the kernel's default options. The caller must close it.
   package static func open(on address: TransportAddress) throws(LinuxError) -> Int32 {

@@ -2,8 +2,8 @@ import CLinuxNetwork
 
 /// A buffer for the frames that one system call receives.
 package struct ReceivedFrames: ~Copyable {
-  /// The longest frame that is not truncated, in bytes. An ARP frame has 60 bytes, and a neighbor solicitation has 86
-  /// plus a few options.
+  /// The maximum frame length in bytes. Longer frames are truncated. An ARP frame has 60 bytes, and a neighbor
+  /// solicitation has 86 plus a few options.
   package static let maximumFrameLength = 512
 
   private static let capacity = CLN_BATCH_LIMIT
@@ -14,7 +14,7 @@ package struct ReceivedFrames: ~Copyable {
 
   package init() {}
 
-  /// Whether every slot is used, so that more frames may be waiting.
+  /// Whether the batch is full, in which case more frames may be pending.
   package var isFull: Bool { count == Self.capacity }
 
   /// Returns the bytes of one frame, truncated to ``maximumFrameLength``.
@@ -36,7 +36,7 @@ package struct ReceivedFrames: ~Copyable {
 /// Frames to send, stored contiguously in one buffer. To add a frame, append its bytes and call ``endFrame()``.
 package struct OutgoingFrames: ~Copyable {
   package var bytes: [UInt8] = []
-  /// The end of each frame.
+  /// The offset in `bytes` at which each frame ends.
   private var endOffsets: [UInt32] = []
 
   package init() {}

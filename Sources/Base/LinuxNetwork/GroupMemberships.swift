@@ -15,7 +15,7 @@ package struct GroupMemberships: ~Copyable {
     }
   }
 
-  /// The socket that takes the next membership. Full sockets stay in `memberships`.
+  /// The socket on which the next group is joined. Full sockets are kept open by `memberships`.
   private var current: Socket?
   private var memberships: [MulticastMembership: Socket] = [:]
 
@@ -29,7 +29,7 @@ package struct GroupMemberships: ~Copyable {
         return
       } catch {
         guard error.isOutOfMemory else { throw error }
-        // The quota of this socket is used up: open another one.
+        // This socket's memory quota is exhausted, so open another socket.
       }
     }
     let socket = try Socket()

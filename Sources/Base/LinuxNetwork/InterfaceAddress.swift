@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// One address of an interface, as RTM_NEWADDR describes it.
+/// An IP address of an interface, as reported in RTM_NEWADDR.
 package struct InterfaceAddress: Hashable, Sendable {
   /// The local address. On a point-to-point link, this is not the peer's address.
   package var address: IPAddress
@@ -13,7 +13,7 @@ package struct InterfaceAddress: Hashable, Sendable {
     self.flags = flags
   }
 
-  /// IFA_F_ values of linux/if_addr.h.
+  /// The `IFA_F_*` flags from linux/if_addr.h.
   package struct Flags: OptionSet, Hashable, Sendable {
     package let rawValue: UInt32
 

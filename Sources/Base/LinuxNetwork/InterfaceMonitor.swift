@@ -11,7 +11,7 @@ package struct InterfaceMonitor: ~Copyable {
   private var table = InterfaceTable()
   private var sequence: UInt32 = 0
 
-  /// Subscribes to notifications. There are no interfaces before the first ``resynchronize()``.
+  /// Subscribes to notifications. The interface list is empty until the first call to ``resynchronize()``.
   package init() throws(LinuxError) {
     socket = try Self.subscribe()
     // The kernel fills at most 32 KiB per dump message; a notification about a link with many virtual functions can
@@ -24,10 +24,10 @@ package struct InterfaceMonitor: ~Copyable {
     return try OwnedDescriptor(cln_route_socket(UInt32(groups)), "open route socket")
   }
 
-  /// Subscribes again, after the socket itself has failed. ``resynchronize()`` then returns the changes.
+  /// Replaces a failed socket. Call ``resynchronize()`` afterward to get the missed changes.
   package mutating func reopen() throws(LinuxError) { socket = try Self.subscribe() }
 
-  /// Readable when notifications are waiting.
+  /// The file descriptor, which is readable when notifications are pending.
   package var descriptor: Int32 { socket.rawValue }
 
   /// The interfaces and their addresses, sorted by index.

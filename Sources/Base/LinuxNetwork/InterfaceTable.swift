@@ -5,7 +5,7 @@ import NetworkAddresses
 /// Call ``beginDump()`` before a dump and ``endDump()`` after it, which removes all interfaces that the dump did not
 /// contain. Notifications in between are applied as usual, so notifications and dumps can share a socket.
 package struct InterfaceTable: Sendable {
-  /// One change of the table.
+  /// A change to the table.
   package enum Change: Hashable, Sendable {
     /// The interface appeared or changed.
     case updated(NetworkInterface)
@@ -14,7 +14,7 @@ package struct InterfaceTable: Sendable {
 
   /// The links without their addresses, which ``interface(_:)`` adds.
   private var links: [Int32: NetworkInterface] = [:]
-  /// Addresses may arrive before their link.
+  /// The addresses, keyed by interface index. They are stored separately because they may arrive before their link.
   private var addresses: [Int32: [AddressKey: InterfaceAddress]] = [:]
   private var unseenLinks: Set<Int32>?
   private var unseenAddresses: [Int32: Set<AddressKey>] = [:]
@@ -42,7 +42,7 @@ package struct InterfaceTable: Sendable {
     return interface
   }
 
-  /// Applies one message; nil when it changes nothing.
+  /// Applies a message and returns the resulting change, or nil if nothing changed.
   package mutating func apply(_ message: RouteMessage.Body) -> Change? {
     switch message {
     case .link(let link):
@@ -69,7 +69,7 @@ package struct InterfaceTable: Sendable {
     }
   }
 
-  /// Starts to record the interfaces that a dump contains.
+  /// Starts tracking which links and addresses appear in a dump.
   package mutating func beginDump() {
     unseenLinks = Set(links.keys)
     unseenAddresses = addresses.mapValues { Set($0.keys) }

@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Delivers all interfaces of a network namespace, with their addresses, after each change.
+/// Publishes the complete list of a network namespace's interfaces and their addresses after each change.
 ///
 /// A dedicated thread reads the kernel's notifications and starts over after an error.
 package final class InterfaceWatcher: Sendable {

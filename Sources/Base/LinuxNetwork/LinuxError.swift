@@ -16,19 +16,19 @@ package struct LinuxError: Error, Hashable, Sendable {
   package var isPermissionDenied: Bool { code == EPERM || code == EACCES }
   /// Whether the operation would block, because there is no data to read or no space to write.
   package var isWouldBlock: Bool { code == EAGAIN }
-  /// The kernel ran out of buffer space, or dropped messages for this socket.
+  /// Whether the kernel ran out of buffer space or dropped messages for this socket.
   package var isNoBufferSpace: Bool { code == ENOBUFS }
-  /// The kernel has no memory left for this, or the socket's quota is used up.
+  /// Whether the kernel is out of memory or the socket's memory quota is exhausted.
   package var isOutOfMemory: Bool { code == ENOMEM || code == ENOBUFS }
-  /// The interface is gone or down.
+  /// Whether the interface is down or no longer exists.
   package var isInterfaceUnavailable: Bool {
     code == ENXIO || code == ENODEV || code == ENETDOWN
   }
-  /// Another socket has the address or name.
+  /// Whether another socket is already bound to the address or name.
   package var isAddressInUse: Bool { code == EADDRINUSE }
   /// Whether the kernel does not support the operation, either at all or in this context.
   package var isUnsupported: Bool { code == EOPNOTSUPP }
-  /// The file or directory does not exist.
+  /// Whether the file, directory or kernel object does not exist.
   package var isNotFound: Bool { code == ENOENT }
 
   /// Returns the result of a CLinuxNetwork function, or throws if the result is a negative errno.

@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// A lock that one process at a time can hold in a network namespace. The kernel releases it when the holder exits or
+/// An inter-process lock that is scoped to a network namespace. The kernel releases it when the holder exits or
 /// crashes.
 package struct NamespaceLock: ~Copyable, Sendable {
   private let socket: OwnedDescriptor

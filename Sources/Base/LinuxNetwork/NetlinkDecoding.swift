@@ -35,7 +35,7 @@ struct NetlinkHeader {
   /// The byte range of the payload.
   var payload: Range<Int>
 
-  /// Reads the headers of a datagram. A message with an invalid length ends the list.
+  /// Decodes the message headers in a datagram, stopping at the first message with an invalid length.
   static func all(in datagram: RawSpan) -> [NetlinkHeader] {
     var headers: [NetlinkHeader] = []
     var offset = 0
@@ -55,8 +55,8 @@ struct NetlinkHeader {
   }
 }
 
-/// The attributes that follow a netlink payload's fixed part: a length (with its own header) and a type of 16 bits
-/// each, then the value, padded to 4 bytes.
+/// The attributes that follow the fixed part of a netlink payload. Each consists of a 16-bit length (which includes the
+/// header), a 16-bit type, and the value padded to 4 bytes.
 struct NetlinkAttributes {
   private var ranges: [(type: UInt16, value: Range<Int>)] = []
 
@@ -72,7 +72,7 @@ struct NetlinkAttributes {
     }
   }
 
-  /// The positions of all values of one type, in their order.
+  /// Returns the byte ranges of all values of one type, in message order.
   func all(_ type: Int) -> [Range<Int>] {
     ranges.filter { Int($0.type) == type }.map(\.value)
   }

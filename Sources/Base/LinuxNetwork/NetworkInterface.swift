@@ -1,21 +1,21 @@
 import Glibc
 package import NetworkAddresses
 
-/// A network interface with its addresses, as route netlink describes it.
+/// A network interface and its addresses, as reported by rtnetlink.
 package struct NetworkInterface: Hashable, Sendable {
-  /// Positive, and unique in its network namespace while the interface exists.
+  /// The interface index, which is positive and unique within the network namespace while the interface exists.
   package var index: Int32
   package var name: String
-  /// Nil when the link has no 48-bit address. All zeros on the loopback.
+  /// The MAC address, or nil if the link has no 48-bit address. It is all zeros for the loopback interface.
   package var macAddress: MACAddress?
   package var flags: Flags
-  /// The bridge, bond or VRF that this interface belongs to.
+  /// The index of the bridge, bond or VRF that this interface belongs to.
   package var master: Int32?
-  /// In bytes, without the link's header.
+  /// The MTU in bytes, excluding the link-layer header.
   package var mtu: Int
   /// The type of a virtual link, such as `veth`, `bridge`, `vlan`, `bond` or `vrf`.
   package var kind: String?
-  /// In ascending order.
+  /// The interface's IP addresses in ascending order.
   package var addresses: [InterfaceAddress]
 
   package init(
@@ -32,7 +32,7 @@ package struct NetworkInterface: Hashable, Sendable {
     self.addresses = addresses
   }
 
-  /// IFF_ values of linux/if.h.
+  /// The `IFF_*` flags from linux/if.h.
   package struct Flags: OptionSet, Hashable, Sendable {
     package let rawValue: UInt32
 
@@ -44,7 +44,7 @@ package struct NetworkInterface: Hashable, Sendable {
     package static let up = Flags(rawValue: 0x1)
     package static let broadcast = Flags(rawValue: 0x2)
     package static let loopback = Flags(rawValue: 0x8)
-    /// Up and with a carrier.
+    /// The interface is up and has a carrier.
     package static let running = Flags(rawValue: 0x40)
     package static let noARP = Flags(rawValue: 0x80)
     package static let multicast = Flags(rawValue: 0x1000)

@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// A network namespace, named by a file that refers to it.
+/// A network namespace, identified by the path of its namespace file.
 ///
 /// The current namespace is a property of a thread, so entering one on Swift's cooperative pool would affect later
 /// tasks. Therefore only ``NetworkThread`` enters namespaces, on dedicated threads. A socket stays in the namespace in

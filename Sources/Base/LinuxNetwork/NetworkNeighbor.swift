@@ -20,7 +20,7 @@ package struct NetworkNeighbor: Hashable, Sendable {
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
     while true {
       let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
-      // The kernel writes a dump while it is read, so there is nothing to wait for.
+      // The kernel generates the dump synchronously during each read, so there is no need to wait for data.
       let count = min(Int(try LinuxError.check(length, "read neighbor table")), buffer.count)
       for message in RouteMessage.decode(buffer.span.bytes.extracting(0..<count)) {
         switch message.body {

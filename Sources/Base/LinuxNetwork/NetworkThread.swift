@@ -53,7 +53,7 @@ package enum NetworkThread {
   }
 }
 
-/// Carries a closure through the C interface for threads.
+/// Boxes a closure so that it can be passed through the C threading API.
 private final class ThreadWork: Sendable {
   private let body: @Sendable () -> Void
 

@@ -11,7 +11,7 @@ package struct OwnedDescriptor: ~Copyable, Sendable {
     rawValue = try LinuxError.check(result, operation())
   }
 
-  /// Releases the descriptor: the caller has to close it.
+  /// Transfers ownership of the descriptor to the caller, which must close it.
   consuming func release() -> Int32 {
     let descriptor = rawValue
     discard self

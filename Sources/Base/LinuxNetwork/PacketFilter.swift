@@ -98,7 +98,7 @@ package struct PacketFilter: Sendable {
   private enum Load {
     case byte(UInt32)
     case halfWord(UInt32)
-    /// Counted from the end of the IPv4 header, whose length is in its first byte.
+    /// The offset is relative to the end of the IPv4 header, whose length is encoded in its first byte.
     case halfWordAfterIPv4Header(UInt32)
 
     var instructions: [sock_filter] {
@@ -142,7 +142,7 @@ package struct PacketFilter: Sendable {
       }
       program.insert(contentsOf: check.load.instructions, at: 0)
     }
-    // The identifier is the lower 12 bits of the tag; a frame without a tag loads 0.
+    // The VLAN ID is the lower 12 bits of the tag. For an untagged frame, the load yields 0.
     program.insert(Self.jump(0, ifEqual: 0, otherwise: program.count - 1), at: 0)
     program.insert(Self.statement(BPF_ALU | BPF_AND | BPF_K, 0xfff), at: 0)
     program.insert(auxiliary(SKF_AD_VLAN_TAG), at: 0)

@@ -20,7 +20,7 @@ package struct PacketSocket: ~Copyable, Sendable {
         receiveBufferSize), "open packet socket")
   }
 
-  /// Readable when frames are waiting.
+  /// The file descriptor, which is readable when frames are pending.
   package var descriptor: Int32 { socket.rawValue }
 
   /// Reads as many pending frames as fit in the batch. The batch is empty if none are pending.

@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// Waits for several descriptors at once: a level-triggered epoll set, used by one thread.
+/// A level-triggered epoll set that waits on multiple descriptors. Use it from a single thread.
 package struct Poller: ~Copyable {
   private let epoll: OwnedDescriptor
 
@@ -8,7 +8,8 @@ package struct Poller: ~Copyable {
     epoll = try OwnedDescriptor(cln_poller_create(), "create poller")
   }
 
-  /// Reports `token` for as long as the descriptor is readable. The caller removes a descriptor before closing it.
+  /// Reports `token` for as long as the descriptor is readable. The caller must remove the descriptor before closing
+  /// it.
   package func add(_ descriptor: Int32, token: UInt64) throws(LinuxError) {
     _ = try LinuxError.check(
       cln_poller_add(epoll.rawValue, descriptor, token), "add to poller")

@@ -3,7 +3,7 @@ package import NetworkAddresses
 
 /// A buffer for the datagrams that one system call receives.
 package struct ReceivedDatagrams: ~Copyable {
-  /// The longest datagram that is not truncated, in bytes.
+  /// The maximum datagram length in bytes. Longer datagrams are truncated.
   private static let maximumDatagramLength = 256
   private static let capacity = CLN_BATCH_LIMIT
 
@@ -11,22 +11,22 @@ package struct ReceivedDatagrams: ~Copyable {
   private var datagrams = [cln_datagram](repeating: cln_datagram(), count: capacity)
   package private(set) var count = 0
 
-  /// Sender, receiving address and interface of a datagram.
+  /// A datagram's source, destination, ingress interface and TTL.
   package struct Metadata: Hashable, Sendable {
     package var source: TransportAddress
     package var destination: IPAddress
-    /// The index of the interface.
+    /// The index of the interface on which the datagram arrived.
     package var interfaceIndex: Int32
-    /// TTL or hop limit; -1 when unknown.
+    /// The TTL or hop limit, or -1 if it is unknown.
     package var timeToLive: Int32
   }
 
   package init() {}
 
-  /// Whether every slot is used, so that more datagrams may be waiting.
+  /// Whether the batch is full, in which case more datagrams may be pending.
   package var isFull: Bool { count == Self.capacity }
 
-  /// Nil when the kernel supplied no addresses.
+  /// Returns a datagram's metadata, or nil if the kernel supplied no addresses.
   package func metadata(at index: Int) -> Metadata? {
     let datagram = datagrams[index]
     guard let source = TransportAddress(datagram.source),

@@ -7,14 +7,14 @@ package struct RouteLookup: Hashable, Sendable {
   package var interfaceIndex: Int32
   /// Whether packets go through a gateway, which means that the destination is not on-link.
   package var hasGateway: Bool
-  /// The destination is this host itself.
+  /// Whether the destination is an address of this host.
   package var isLocal: Bool
 
   /// Queries the kernel in the calling thread's network namespace. The call does not block.
   ///
   /// - Parameters:
-  ///   - source: an address of this host, for policy routing.
-  ///   - device: the index of the VRF or interface that packets have to use.
+  ///   - source: A local source address, which policy routing rules may match.
+  ///   - device: The index of the VRF or interface that packets must use.
   package init(
     to destination: IPAddress, from source: IPAddress? = nil, device: Int32? = nil
   ) throws(LinuxError) {
@@ -29,7 +29,7 @@ package struct RouteLookup: Hashable, Sendable {
     self = try Self(decoding: buffer.span.bytes.extracting(0..<count))
   }
 
-  /// A struct nlmsghdr, a struct rtmsg, and attributes.
+  /// Encodes an RTM_GETROUTE request: a struct nlmsghdr, a struct rtmsg, and the attributes.
   static func request(to destination: IPAddress, from source: IPAddress?, device: Int32?) -> [UInt8]
   {
     var attributes: [UInt8] = []
@@ -49,7 +49,7 @@ package struct RouteLookup: Hashable, Sendable {
     append(UInt32(1), to: &bytes)
     append(UInt32(0), to: &bytes)
     let width = UInt8(destination.family.bitWidth)
-    // Family (AF_INET or AF_INET6), lengths of destination and source; the kernel fills in the rest.
+    // Set the family (AF_INET or AF_INET6) and the destination and source prefix lengths. The other fields are zero.
     bytes += [destination.family == .ipv4 ? 2 : 10, width, source == nil ? 0 : width]
     bytes += Array(repeating: 0, count: 9)
     return bytes + attributes

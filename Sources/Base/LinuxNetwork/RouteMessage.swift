@@ -3,12 +3,12 @@ package import NetworkAddresses
 
 /// A message about links or addresses from a NETLINK_ROUTE socket (rtnetlink(7)).
 ///
-/// Decoding accepts any bytes. IPv4 and IPv6 addresses and links are understood; everything else is
-/// ``Body/other(type:)``.
+/// Decoding never fails, even on malformed input. Links and IPv4 and IPv6 addresses and neighbors are decoded;
+/// everything else becomes ``Body/other(type:)``.
 package struct RouteMessage: Hashable, Sendable {
   /// The sequence number of the request that this message responds to, or 0 in notifications.
   package var sequence: UInt32
-  /// The kernel changed something while it wrote this dump, which is therefore inconsistent (NLM_F_DUMP_INTR).
+  /// Whether the dump is inconsistent because the kernel's state changed during the dump (NLM_F_DUMP_INTR).
   package var isDumpInterrupted = false
   package var body: Body
 
@@ -27,7 +27,7 @@ package struct RouteMessage: Hashable, Sendable {
     case other(type: UInt16)
   }
 
-  /// Reads the messages of one datagram. A message with an invalid length ends the list.
+  /// Decodes the messages in a datagram, stopping at the first message with an invalid length.
   package static func decode(_ datagram: RawSpan) -> [RouteMessage] {
     NetlinkHeader.all(in: datagram).map { header in
       RouteMessage(
@@ -117,7 +117,7 @@ extension RouteMessage.Body {
       let interface = payload.hostUInt32(at: 4)
     else { return nil }
     let attributes = NetlinkAttributes(payload, from: 8)
-    // IFA_ADDRESS is the peer's on a point-to-point link; IFA_LOCAL is ours, if present.
+    // Prefer IFA_LOCAL, because on a point-to-point link IFA_ADDRESS is the peer's address.
     let local = attributes[IFA_LOCAL] ?? attributes[IFA_ADDRESS]
     guard let local, let address = IPAddress(bytes: payload.extracting(local).byteArray),
       address.family == (family == 2 ? .ipv4 : .ipv6), Int(prefixLength) <= address.family.bitWidth
@@ -137,7 +137,7 @@ extension RouteMessage.Body {
   private static func neighbor(_ payload: RawSpan) -> NetworkNeighbor? {
     guard payload.byteCount >= 12, let interface = payload.hostUInt32(at: 4) else { return nil }
     let attributes = NetlinkAttributes(payload, from: 12)
-    // Entries of bridges have no NDA_DST.
+    // Bridge FDB entries have no NDA_DST.
     guard let destination = attributes[NDA_DST], let link = attributes[NDA_LLADDR],
       let address = IPAddress(bytes: payload.extracting(destination).byteArray),
       let macAddress = MACAddress(bytes: payload.extracting(link).byteArray)

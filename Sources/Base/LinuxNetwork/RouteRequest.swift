@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// A request for a dump of one kind (NLM_F_DUMP).
+/// An rtnetlink request to dump all objects of one kind (NLM_F_DUMP).
 package enum RouteRequest: Hashable, Sendable {
   case links
   /// Addresses of both families.
@@ -8,8 +8,8 @@ package enum RouteRequest: Hashable, Sendable {
   /// The neighbor caches of both families.
   case neighbors
 
-  /// The bytes to send: a struct nlmsghdr and a struct rtgenmsg of family AF_UNSPEC, padded to the length that older
-  /// kernels require (struct ifinfomsg, struct ifaddrmsg, struct ndmsg).
+  /// Encodes the request as a struct nlmsghdr and a struct rtgenmsg of family AF_UNSPEC, padded to the length that
+  /// older kernels require (struct ifinfomsg, struct ifaddrmsg, struct ndmsg).
   package func encode(sequence: UInt32) -> [UInt8] {
     let (type, bodySize) =
       switch self {

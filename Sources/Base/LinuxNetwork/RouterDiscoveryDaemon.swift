@@ -7,14 +7,14 @@ import Synchronization
 ///
 /// A dedicated thread tracks the interfaces, which may appear and disappear. Requires NET_RAW.
 package final class RouterDiscoveryDaemon: Sendable {
-  /// The state of the search on one link.
+  /// The state of router discovery on one link.
   package enum LinkState: Hashable, Sendable {
     case noInterface
     /// The interface is down, has no carrier, or has no link-local address yet.
     case down
     /// No router has sent an advertisement yet.
     case searching
-    /// The link-local address of the router, on the interface with that index.
+    /// A router was found. The payload is its link-local address and the interface index.
     case found(IPv6Address, interface: Int32)
     /// The socket could not be opened. This is retried every ten seconds.
     case failed(LinuxError)
@@ -43,7 +43,7 @@ package final class RouterDiscoveryDaemon: Sendable {
     (changes, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
   }
 
-  /// Sets the links on which to search, by the names of their interfaces.
+  /// Sets the names of the interfaces on which to discover routers.
   package func setInterfaces(_ interfaces: Set<String>) {
     state.withLock { $0.interfaces = interfaces }
     signal.wake()

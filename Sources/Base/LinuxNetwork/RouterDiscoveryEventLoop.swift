@@ -1,7 +1,7 @@
 import NetworkAddresses
 import Synchronization
 
-/// The thread of a ``RouterDiscoveryDaemon``.
+/// The event loop that runs on the dedicated thread of a ``RouterDiscoveryDaemon``.
 final class RouterDiscoveryEventLoop {
   private final class Search {
     let interface: NetworkInterface

@@ -1,6 +1,6 @@
 import NetworkAddresses
 
-/// Messages by which routers of a link find each other (RFC 4861 §4.1, §4.2).
+/// An ICMPv6 router solicitation or router advertisement (RFC 4861 §4.1, §4.2).
 enum RouterDiscoveryMessage: UInt8, Hashable, Sendable {
   case solicitation = 133
   case advertisement = 134

@@ -21,7 +21,7 @@ struct RouterDiscoverySocket: ~Copyable {
 
   var descriptor: Int32 { socket.rawValue }
 
-  /// Sends to all nodes or to all routers of the link.
+  /// Sends an advertisement to the all-nodes group, or a solicitation to the all-routers group.
   func send(_ message: RouterDiscoveryMessage) throws(LinuxError) {
     let group: UInt128 = message == .advertisement ? 1 : 2
     var destination = TransportAddress(

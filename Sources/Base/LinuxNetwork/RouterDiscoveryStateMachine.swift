@@ -1,6 +1,7 @@
 import NetworkAddresses
 
-/// Finds the router at the other end of one link, and schedules our advertisements there. ``RouterDiscoveryEventLoop`` drives it.
+/// Selects the router at the other end of a link and schedules this node's router advertisements. It is driven by
+/// ``RouterDiscoveryEventLoop``.
 struct RouterDiscoveryStateMachine: Hashable, Sendable {
   private(set) var router: IPv6Address?
   /// Whether the router is only a guess, because it is the link's only neighbor but has not sent an advertisement.
@@ -12,7 +13,7 @@ struct RouterDiscoveryStateMachine: Hashable, Sendable {
   private var lastAdvertisement: ContinuousClock.Instant?
   private var advertisementCount = 0
 
-  /// A router waits for the first advertisement before it opens a session, so the first ones come quickly.
+  /// The first few advertisements use a short interval, because a router does not open a session until it receives one.
   private static let initialAdvertisementInterval = Duration.seconds(1)
   private static let initialAdvertisementCount = 3
   private static let advertisementInterval = Duration.seconds(10)

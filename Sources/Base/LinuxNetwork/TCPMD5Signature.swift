@@ -8,14 +8,14 @@ package import NetworkAddresses
 /// connects, because the kernel then signs its resets, which makes a peer drop its stale connection after this host
 /// crashes.
 package enum TCPMD5Signature {
-  /// The longest key that the kernel accepts, in bytes.
+  /// The maximum key length that the kernel accepts, in bytes.
   package static let maximumKeyLength = Int(CLN_TCP_KEY_LIMIT)
 
-  /// The peers whose connections a key signs.
+  /// The peers to which a key applies.
   package struct Peers: Hashable, Sendable {
     /// The peers' addresses. If several blocks contain a peer, the most specific block applies.
     package var block: CIDRBlock
-    /// The index of a VRF's device, or 0.
+    /// The interface index of the VRF device, or 0 for no VRF.
     package var vrf: Int32
 
     package init(_ block: CIDRBlock, vrf: Int32 = 0) {

@@ -12,7 +12,7 @@ package final class ThreadSignal: Sendable {
     eventFD = try OwnedDescriptor(cln_event_create(), "create event")
   }
 
-  /// Readable from ``wake()`` until ``clear()``.
+  /// The file descriptor, which is readable after ``wake()`` until ``clear()`` is called.
   package var descriptor: Int32 { eventFD.rawValue }
 
   /// Whether ``stop()`` was called.

@@ -1,7 +1,7 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// An address with a port, as sockets use it.
+/// A socket address: an IP address, a port and a scope ID.
 package struct TransportAddress: Hashable, Sendable {
   // The address is stored as two halves instead of an `IPAddress`. In debug builds, Swift 6.3 misaligns a value with
   // one 128-bit field and two small fields when passing it on the stack.
@@ -9,7 +9,7 @@ package struct TransportAddress: Hashable, Sendable {
   private var low: UInt64
   private var isIPv6: Bool
   package var port: UInt16
-  /// The index of the interface of a link-local address, else 0.
+  /// The interface index for a link-local address, or 0 for any other address.
   package var scopeID: Int32
 
   package init(_ address: IPAddress, port: UInt16, scopeID: Int32 = 0) {
@@ -61,7 +61,7 @@ package struct TransportAddress: Hashable, Sendable {
 }
 
 extension TransportAddress: CustomStringConvertible {
-  /// `192.0.2.1:179`, `[fe80::1%2]:179`
+  /// The address and port, such as `192.0.2.1:179` or `[fe80::1%2]:179`.
   package var description: String {
     switch address {
     case .v4: "\(address):\(port)"

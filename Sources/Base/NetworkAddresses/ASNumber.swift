@@ -1,4 +1,4 @@
-/// The number of an autonomous system: 32 bits (RFC 6793), written as one decimal number (RFC 5396).
+/// A 32-bit autonomous system number (RFC 6793), formatted as a single decimal number (RFC 5396).
 package struct ASNumber: Sendable, Hashable, RawRepresentable {
   package var rawValue: UInt32
 

@@ -1,9 +1,9 @@
-/// The two address families. The description is the spelling of Kubernetes' `ipFamilies`.
+/// An IP address family. Its description matches the values of `ipFamilies` in Kubernetes.
 package enum AddressFamily: Sendable, Hashable, CaseIterable {
   case ipv4
   case ipv6
 
-  /// Bits in an address: 32 or 128.
+  /// The number of bits in an address: 32 or 128.
   package var bitWidth: Int {
     switch self {
     case .ipv4: 32

@@ -3,7 +3,7 @@ package struct AddressRange: Sendable, Hashable {
   package let first: IPAddress
   package let last: IPAddress
 
-  /// Nil when the families differ or the range is reversed.
+  /// Creates a range. Returns nil if the families differ or `first` is greater than `last`.
   package init?(_ first: IPAddress, _ last: IPAddress) {
     guard first.family == last.family, first <= last else { return nil }
     self.first = first
@@ -15,7 +15,7 @@ package struct AddressRange: Sendable, Hashable {
     last = block.last
   }
 
-  /// Like ``init(notation:)``, but nil instead of an error.
+  /// Like ``init(notation:)``, but returns nil instead of throwing.
   package init?(_ text: some StringProtocol) {
     guard let range = try? AddressRange(notation: String(text)) else { return nil }
     self = range
@@ -71,7 +71,7 @@ package struct AddressRange: Sendable, Hashable {
     let end = last.number
     var start = first.number
     while true {
-      // The largest block that is aligned at `start` and does not pass the end.
+      // Find the largest block that is aligned at `start` and does not extend past the end of the range.
       let aligned = min(start.trailingZeroBitCount, family.bitWidth)
       let span = end - start
       let fitting = span == .max ? 128 : 127 - (span + 1).leadingZeroBitCount

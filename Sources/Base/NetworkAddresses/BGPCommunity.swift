@@ -1,8 +1,9 @@
-/// A BGP community, as configured. Standard communities sort before large communities, and then by their numbers.
+/// A standard or large BGP community. Standard communities sort before large communities, and each kind sorts
+/// numerically.
 package enum BGPCommunity: Sendable, Hashable, Comparable {
-  /// RFC 1997.
+  /// A standard community (RFC 1997).
   case standard(UInt16, UInt16)
-  /// RFC 8092: global administrator and two local parts.
+  /// A large community (RFC 8092), which consists of a global administrator and two local data parts.
   case large(UInt32, UInt32, UInt32)
 }
 
@@ -13,11 +14,11 @@ extension BGPCommunity {
     case invalidFormat
     /// A section is not a number, or is out of range.
     case invalidSection(String)
-    /// Four sections that do not begin with `large`.
+    /// The string has four sections, but the first is not `large`.
     case missingLargePrefix
   }
 
-  /// Reads `64512:7` or `large:64512:1:2`.
+  /// Parses a community such as `64512:7` or `large:64512:1:2`.
   package init(_ text: String) throws(ParsingError) {
     let sections = text.split(separator: ":", omittingEmptySubsequences: false)
     switch sections.count {
@@ -32,7 +33,7 @@ extension BGPCommunity {
     }
   }
 
-  /// Reads a decimal number without a sign.
+  /// Parses an unsigned decimal number.
   static func parseNumber<Number: FixedWidthInteger>(
     _ text: Substring
   ) throws(ParsingError) -> Number {

@@ -1,13 +1,13 @@
 /// A BGP extended community (RFC 4360). Transitive route targets and route origins can be parsed from text.
 package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
-  /// The eight octets of the attribute, the type first.
+  /// The community's eight octets, with the type in the most significant byte.
   package let rawValue: UInt64
 
   package init(rawValue: UInt64) {
     self.rawValue = rawValue
   }
 
-  /// RFC 4360 §4 and §5.
+  /// The sub-type of the community (RFC 4360 §4 and §5).
   private enum Kind: UInt8, CaseIterable {
     case routeTarget = 0x02
     case siteOfOrigin = 0x03
@@ -24,7 +24,7 @@ package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
   private enum Administrator: UInt8 {
     case asNumber = 0x00
     case ipv4Address = 0x01
-    /// RFC 5668.
+    /// A four-octet AS number (RFC 5668).
     case fourOctetASNumber = 0x02
   }
 }

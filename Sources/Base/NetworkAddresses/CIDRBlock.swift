@@ -2,7 +2,7 @@
 package struct CIDRBlock: Sendable, Hashable {
   /// The lowest address of the block.
   package let address: IPAddress
-  /// 0…32 or 0…128.
+  /// The prefix length: 0 to 32 for IPv4, or 0 to 128 for IPv6.
   package let prefixLength: Int
 
   /// Creates the block that contains an address by clearing the host bits. Returns nil if the prefix length is out of
@@ -17,13 +17,13 @@ package struct CIDRBlock: Sendable, Hashable {
     self.prefixLength = prefixLength
   }
 
-  /// The block of one address: `/32` or `/128`.
+  /// Creates a `/32` or `/128` block that contains a single address.
   package init(_ address: IPAddress) {
     self.address = address
     prefixLength = address.family.bitWidth
   }
 
-  /// Reads `address/length`, masking host bits off. Nil where ``init(notation:)`` throws.
+  /// Parses `address/length` and clears the host bits. Returns nil for any input that ``init(notation:)`` rejects.
   package init?(_ text: some StringProtocol) {
     guard let block = try? CIDRBlock(notation: String(text)) else { return nil }
     self = block

@@ -1,4 +1,4 @@
-/// An address of either family. IPv4 sorts before IPv6, then by number.
+/// An IPv4 or IPv6 address. IPv4 addresses sort before IPv6 addresses, and each family sorts numerically.
 ///
 /// `::ffff:10.0.0.5` and `10.0.0.5` are different values: an IPv4-mapped address stays IPv6 until a caller asks for
 /// ``unmapped``, so that nothing changes family by accident.
@@ -6,7 +6,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
   case v4(IPv4Address)
   case v6(IPv6Address)
 
-  /// Reads an address literal: no zone, no prefix length, no surrounding space.
+  /// Parses an address literal. Returns nil if it has a zone, a prefix length or surrounding whitespace.
   package init?(_ text: some StringProtocol) {
     let bytes = Array(text.utf8)[...]
     if let address = IPv4Address(utf8: bytes) {
@@ -18,7 +18,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     }
   }
 
-  /// Takes four or sixteen octets in network order.
+  /// Creates an address from 4 or 16 octets in network byte order.
   package init?(bytes: some Collection<UInt8>) {
     if let address = IPv4Address(bytes: bytes) {
       self = .v4(address)
@@ -29,7 +29,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     }
   }
 
-  /// The address of a family with this number, or nil when the number does not fit.
+  /// Creates an address from its integer value. Returns nil if the value is too large for the family.
   package init?(family: AddressFamily, number: UInt128) {
     switch family {
     case .ipv4:
@@ -47,7 +47,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     }
   }
 
-  /// The address as a number in network order; below 2³² for IPv4.
+  /// The address as an integer whose most significant byte is the first octet. IPv4 values are below 2³².
   package var number: UInt128 {
     switch self {
     case .v4(let address): UInt128(address.rawValue)
@@ -55,7 +55,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     }
   }
 
-  /// The octets in network order: 4 or 16.
+  /// The 4 or 16 octets in network byte order.
   package var bytes: [UInt8] {
     switch self {
     case .v4(let address): address.bytes
@@ -63,7 +63,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     }
   }
 
-  /// The IPv4 address inside an IPv4-mapped IPv6 address; any other address unchanged.
+  /// The embedded IPv4 address if this is an IPv4-mapped IPv6 address, or otherwise the address itself.
   package var unmapped: IPAddress {
     guard case .v6(let address) = self, let mapped = address.mappedIPv4 else { return self }
     return .v4(mapped)
@@ -89,7 +89,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     }
   }
 
-  /// `0.0.0.0` or `::`
+  /// Whether the address is `0.0.0.0` or `::`.
   package var isUnspecified: Bool { number == 0 }
 
   /// Returns the address `distance` positions later, or nil if that is past the end of the address space.
@@ -100,7 +100,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
 }
 
 extension IPAddress: LosslessStringConvertible {
-  /// Dotted decimal, or RFC 5952.
+  /// The address in dotted decimal for IPv4, or in the canonical RFC 5952 form for IPv6.
   package var description: String {
     switch self {
     case .v4(let address): address.description

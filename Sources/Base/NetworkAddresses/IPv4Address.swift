@@ -6,7 +6,7 @@ package struct IPv4Address: Sendable, Hashable, RawRepresentable {
     self.rawValue = rawValue
   }
 
-  /// Reads dotted decimal: exactly four octets, no leading zeros, no spaces.
+  /// Parses dotted decimal notation with exactly four octets and no leading zeros or spaces.
   package init?(_ text: some StringProtocol) {
     self.init(utf8: Array(text.utf8)[...])
   }
@@ -23,7 +23,7 @@ package struct IPv4Address: Sendable, Hashable, RawRepresentable {
     rawValue = value
   }
 
-  /// Takes four octets in network order.
+  /// Creates an address from four octets in network byte order.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 4 else { return nil }
     rawValue = bytes.reduce(0) { $0 << 8 | UInt32($1) }
@@ -37,11 +37,11 @@ package struct IPv4Address: Sendable, Hashable, RawRepresentable {
   /// `0.0.0.0`
   package static let unspecified = IPv4Address(rawValue: 0)
 
-  /// RFC 1122 §3.2.1.3: `127.0.0.0/8`
+  /// Whether the address is in `127.0.0.0/8` (RFC 1122 §3.2.1.3).
   package var isLoopback: Bool { rawValue >> 24 == 127 }
-  /// RFC 3927: `169.254.0.0/16`
+  /// Whether the address is in `169.254.0.0/16` (RFC 3927).
   package var isLinkLocal: Bool { rawValue >> 16 == 0xa9fe }
-  /// RFC 5771: `224.0.0.0/4`
+  /// Whether the address is in `224.0.0.0/4` (RFC 5771).
   package var isMulticast: Bool { rawValue >> 28 == 0xe }
 }
 
@@ -56,7 +56,7 @@ extension IPv4Address: LosslessStringConvertible {
   }
 }
 
-/// A decimal number without sign or leading zeros, or nil when it is empty, malformed or too big.
+/// Parses an unsigned decimal number without leading zeros. Returns nil if it is empty, malformed or too large.
 func parseDecimal(_ digits: ArraySlice<UInt8>, maximum limit: Int) -> Int? {
   guard !digits.isEmpty, digits.count <= 3, digits.count == 1 || digits.first != UInt8(ascii: "0")
   else { return nil }

@@ -56,7 +56,7 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
     rawValue = groups.reduce(0) { $0 << 16 | UInt128($1) }
   }
 
-  /// Takes sixteen octets in network order.
+  /// Creates an address from 16 octets in network byte order.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 16 else { return nil }
     rawValue = bytes.reduce(0) { $0 << 8 | UInt128($1) }
@@ -67,7 +67,7 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
     (0..<16).map { UInt8(truncatingIfNeeded: rawValue >> (120 - 8 * $0)) }
   }
 
-  /// The IPv4 address inside `::ffff:0:0/96`, or nil (RFC 4291 §2.5.5.2).
+  /// The embedded IPv4 address, or nil if this address is not in `::ffff:0:0/96` (RFC 4291 §2.5.5.2).
   package var mappedIPv4: IPv4Address? {
     rawValue >> 32 == 0xffff ? IPv4Address(rawValue: UInt32(truncatingIfNeeded: rawValue)) : nil
   }
@@ -76,9 +76,9 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
   package static let unspecified = IPv6Address(rawValue: 0)
 
   package var isLoopback: Bool { rawValue == 1 }
-  /// RFC 4291 §2.5.6: `fe80::/10`
+  /// Whether the address is in `fe80::/10` (RFC 4291 §2.5.6).
   package var isLinkLocal: Bool { rawValue >> 118 == 0xfe80 >> 6 }
-  /// RFC 4291 §2.7: `ff00::/8`
+  /// Whether the address is in `ff00::/8` (RFC 4291 §2.7).
   package var isMulticast: Bool { rawValue >> 120 == 0xff }
 }
 

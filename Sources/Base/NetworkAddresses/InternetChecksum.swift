@@ -1,6 +1,7 @@
 /// The checksum of IP, ICMPv6, TCP and UDP: the one's complement of the sum of all 16-bit words (RFC 1071).
 ///
-/// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is its value.
+/// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is the value to
+/// store in that field.
 package enum InternetChecksum {
   package static func of(_ bytes: RawSpan) -> UInt16 { foldAndComplement(sum(bytes)) }
 

@@ -13,13 +13,13 @@ package struct MACAddress: Sendable, Hashable {
     self.number = number
   }
 
-  /// Takes six octets in transmission order.
+  /// Creates an address from six octets in transmission order.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == 6 else { return nil }
     number = bytes.reduce(0) { $0 << 8 | UInt64($1) }
   }
 
-  /// Reads `aa:bb:cc:dd:ee:ff`, either case.
+  /// Parses the notation `aa:bb:cc:dd:ee:ff` in uppercase or lowercase.
   package init?(_ text: some StringProtocol) {
     let parts = Array(text.utf8).split(
       separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)

@@ -1,4 +1,4 @@
-/// An IPv6 multicast group on one interface, as `ipv6_mreq` (RFC 3493 §5.2).
+/// Membership in an IPv6 multicast group on one interface, equivalent to `ipv6_mreq` (RFC 3493 §5.2).
 package struct MulticastMembership: Hashable, Sendable {
   package var group: IPv6Address
   /// The interface index.

@@ -1,4 +1,4 @@
-/// The interfaces on which an address is announced, or the peers that get a route.
+/// A selection by name of the interfaces on which an address is announced, or of the peers that receive a route.
 package enum NameSelection: Hashable, Sendable {
   case all
   case named(Set<String>)

@@ -3,11 +3,11 @@ import Synchronization
 
 /// Holds every series of the process and renders them as Prometheus text.
 ///
-/// The registry is the `MetricsFactory` that is passed to the I/O shells. Names and labels appear as given, without
-/// added suffixes, except that invalid characters in names become `_`. Counters, meters and non-aggregating recorders
-/// are single values. Aggregating recorders and timers are histograms, and timers are exported in seconds. Requesting
-/// the same series twice returns the same handler, and destroying a handler immediately removes its series from the
-/// output.
+/// The registry is the `MetricsFactory` that is passed to every component that records metrics. Names and labels appear
+/// as given, without added suffixes, except that invalid characters in names become `_`. Counters, meters and
+/// non-aggregating recorders are single values. Aggregating recorders and timers are histograms, and timers are
+/// exported in seconds. Requesting the same series twice returns the same handler, and destroying a handler immediately
+/// removes its series from the output.
 package final class PrometheusRegistry: Sendable {
   enum Kind: String {
     case counter

@@ -13,7 +13,7 @@ protocol RenderableSeries: AnyObject, Sendable {
   func render(name: String, labels: LabelSet, into output: inout String)
 }
 
-/// One number: a counter or a gauge.
+/// A series with a single value: a counter or a gauge.
 final class ScalarSeries: RenderableSeries {
   let key: SeriesKey
   /// The bit pattern of a `Double`, which is what Prometheus stores.

@@ -37,7 +37,7 @@ extension LabelSet: Comparable {
 }
 
 extension LabelSet: CustomStringConvertible {
-  /// `{name="value",…}`, or nothing without labels.
+  /// The labels as `{name="value",…}`, or an empty string if there are none.
   var description: String {
     guard !labels.isEmpty else { return "" }
     let pairs = labels.map { "\($0.name)=\"\(escaped($0.value, quotes: true))\"" }
@@ -45,7 +45,7 @@ extension LabelSet: CustomStringConvertible {
   }
 }
 
-/// Escapes backslash and line feed, and in label values the double quote.
+/// Escapes backslashes and line feeds. For label values, `quotes` also escapes double quotes.
 func escaped(_ text: String, quotes: Bool) -> String {
   var result = ""
   for scalar in text.unicodeScalars {
@@ -59,7 +59,7 @@ func escaped(_ text: String, quotes: Bool) -> String {
   return result
 }
 
-/// The name with every character that the format forbids replaced by `_`; valid names come back unchanged.
+/// Replaces each invalid character in a metric or label name with `_`. Valid names are returned unchanged.
 func sanitized(_ name: String, allowingColons: Bool) -> String {
   func isAllowed(_ scalar: Unicode.Scalar, isFirst: Bool) -> Bool {
     switch scalar {
@@ -77,7 +77,7 @@ func sanitized(_ name: String, allowingColons: Bool) -> String {
   return result.isEmpty ? "_" : result
 }
 
-/// A sample value: whole numbers without a fraction, and the format's spelling of the special values.
+/// Formats a sample value. Whole numbers have no fractional part, and special values become `NaN`, `+Inf` or `-Inf`.
 func formatSampleValue(_ value: Double) -> String {
   if value.isNaN { return "NaN" }
   if value.isInfinite { return value < 0 ? "-Inf" : "+Inf" }

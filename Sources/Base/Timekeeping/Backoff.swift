@@ -7,7 +7,7 @@ package struct Backoff: Sendable, Hashable {
   package var initial: Duration
   /// The ratio of each delay to the one before. Values below 1 count as 1.
   package var factor: Double
-  /// No delay is longer than this.
+  /// The maximum delay.
   package var cap: Duration
   /// The largest fraction of a delay that jitter can subtract, from 0 to 1.
   package var jitter: Double

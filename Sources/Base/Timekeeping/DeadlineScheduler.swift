@@ -14,7 +14,7 @@ final class DeadlineScheduler: Sendable {
 
   private let state = Mutex(State())
 
-  /// - Returns: the key for ``remove(_:)``.
+  /// Schedules a callback, and returns an ID that can be passed to ``remove(_:)``.
   func add(
     _ deadline: ContinuousClock.Instant, _ expire: @escaping @Sendable () -> Void
   ) -> UInt64 {

@@ -23,7 +23,7 @@ package final class Latch: Sendable {
     for continuation in waiters.values { continuation.resume() }
   }
 
-  /// Returns once the latch is open; throws `CancellationError`.
+  /// Waits until the latch is open. Throws `CancellationError` if the task is canceled first.
   package func wait() async throws {
     let id = state.withLock { state in
       state.nextID += 1

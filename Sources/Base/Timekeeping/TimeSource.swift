@@ -4,16 +4,16 @@
   internal import Darwin
 #endif
 
-/// The clocks that an I/O shell uses: a monotonic clock for deadlines and sleeping, and the wall clock for timestamps
-/// in objects. Tests pass a clock that they advance manually.
+/// The injectable clocks for code that performs I/O: a monotonic clock for deadlines and sleeping, and the wall clock
+/// for timestamps in objects. Tests pass a clock that they advance manually.
 package struct TimeSource: Sendable {
   private let readNow: @Sendable () -> ContinuousClock.Instant
   private let readWallClock: @Sendable () -> Duration
   private let sleepUntil: @Sendable (ContinuousClock.Instant) async throws -> Void
-  /// Nil for the manual clocks of tests.
+  /// The shared scheduler for timeouts, or nil when a test supplies a manual clock.
   private var deadlines: DeadlineScheduler?
 
-  /// - Parameter sinceEpoch: the wall clock, counted from 1970-01-01T00:00:00Z.
+  /// - Parameter sinceEpoch: A closure that returns the wall-clock time since the Unix epoch.
   package init<C: Clock>(
     clock: C, sinceEpoch: @escaping @Sendable () -> Duration = Self.systemTime
   ) where C.Instant == ContinuousClock.Instant {
@@ -30,10 +30,10 @@ package struct TimeSource: Sendable {
   }()
 
   package var now: ContinuousClock.Instant { readNow() }
-  /// The wall clock, counted from 1970-01-01T00:00:00Z.
+  /// The wall-clock time since the Unix epoch.
   package var sinceEpoch: Duration { readWallClock() }
 
-  /// Throws `CancellationError` when the task is canceled.
+  /// Sleeps until the deadline. Throws `CancellationError` if the task is canceled.
   package func sleep(until deadline: ContinuousClock.Instant) async throws {
     try await sleepUntil(deadline)
   }
@@ -74,7 +74,7 @@ package struct TimeSource: Sendable {
     alarm.fire()
   }
 
-  /// The system's wall clock, counted from 1970-01-01T00:00:00Z.
+  /// Returns the system's wall-clock time since the Unix epoch.
   @Sendable package static func systemTime() -> Duration {
     var time = timespec()
     clock_gettime(CLOCK_REALTIME, &time)

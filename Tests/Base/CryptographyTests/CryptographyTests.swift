@@ -58,7 +58,7 @@ import Testing
     for length in 0..<16 { #expect(open(Array(expected.prefix(length)), key, header) == nil) }
   }
 
-  @Test(arguments: [16, 24, 32]) func `Seals the empty message with keys of every length`(
+  @Test(arguments: [16, 24, 32]) func `Seals an empty message with each key length`(
     length: Int
   ) throws {
     let key = [UInt8](repeating: 7, count: length)

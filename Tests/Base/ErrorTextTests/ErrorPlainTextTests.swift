@@ -4,7 +4,7 @@ import NIOCore
 import NIOPosix
 import Testing
 
-/// Real errors, and the descriptions that users see for them.
+/// Triggers real errors and checks the descriptions that users see.
 @Suite(.timeLimit(.minutes(3))) struct ErrorPlainTextTests {
   struct ErrorCase: CustomTestStringConvertible {
     var testDescription: String

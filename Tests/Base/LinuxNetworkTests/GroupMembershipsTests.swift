@@ -16,7 +16,7 @@ struct GroupMembershipsNamespaceTests {
         .filter { $0.hasPrefix("ff0200000000000000000001ff") })
   }
 
-  @Test func `Thousands of groups are joined and left again`() async throws {
+  @Test func `Thousands of multicast groups can be joined and left`() async throws {
     try await TestNamespace.with { namespaces in
       try await namespaces[0].ip("link", "add", "a0", "type", "veth", "peer", "name", "b0")
       try await namespaces[0].ip("link", "set", "a0", "addrgenmode", "none", "up")

@@ -45,7 +45,7 @@ struct InterfaceMonitorNamespaceTests {
     }
   }
 
-  @Test func `Notifications show each step of a change`() async throws {
+  @Test func `Each change to a link is reported`() async throws {
     try await TestNamespace.with { namespaces in
       let namespace = namespaces[0]
       try await namespace.ip("link", "add", "a0", "type", "veth", "peer", "name", "b0")
@@ -74,7 +74,7 @@ struct InterfaceMonitorNamespaceTests {
     }
   }
 
-  @Test func `Everything is read again when the kernel dropped notifications`() async throws {
+  @Test func `The monitor resynchronizes after the kernel drops notifications`() async throws {
     try await TestNamespace.with { namespaces in
       let namespace = namespaces[0]
       try await namespace.ip("link", "add", "a0", "type", "veth", "peer", "name", "b0")

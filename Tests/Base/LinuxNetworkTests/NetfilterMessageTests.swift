@@ -50,7 +50,7 @@ import Testing
     return writer.bytes
   }
 
-  @Test func `Only entries without a reply or NAT are decoded as unanswered`() throws {
+  @Test func `Only entries without a reply or NAT are decoded as unreplied`() throws {
     func read(_ bytes: [UInt8]) -> UnrepliedConnection? {
       guard case .connection(let connection) = NetfilterMessage.decode(bytes.span.bytes).first?.body
       else { return nil }

@@ -116,7 +116,7 @@ struct NetfilterSocketTests {
         renewal.add(elements, to: "hosts")
         try socket.commit(renewal)
       }
-      // The kernel keeps reorganizing the set for a moment.
+      // The listing is briefly inconsistent while the kernel resizes the set.
       try await TestProcess.waitUntil("all elements are listed once") {
         let keys = try await withSocket(namespaces[0]) { try $0.keys(of: "hosts", in: Self.table) }
         return keys.count == 5001 && Set(keys) == Set(elements.map(\.key) + [[192, 0, 2, 1]])
@@ -132,7 +132,7 @@ struct NetfilterSocketTests {
     }
   }
 
-  @Test func `Only unanswered connections are listed, and they can be deleted individually`()
+  @Test func `Only unreplied connections are listed, and they can be deleted individually`()
     async throws
   {
     try await TestNamespace.with(2) { namespaces in

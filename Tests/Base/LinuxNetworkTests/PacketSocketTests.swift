@@ -8,7 +8,7 @@ struct PacketSocketNamespaceTests {
   private static let left = "02:00:00:00:00:01"
   private static let right = "02:00:00:00:00:02"
 
-  /// An ARP request; the last octet of the target address marks it.
+  /// Returns an ARP request that is identified by `mark`, the last octet of its target address.
   private static func request(
     to destination: [UInt8] = [UInt8](repeating: 0xff, count: 6), vlan: UInt16? = nil, mark: UInt8
   ) -> [UInt8] {

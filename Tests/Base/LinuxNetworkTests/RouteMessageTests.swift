@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func `Damaged datagrams never trap`() throws {
+  @Test func `Corrupted datagrams never trap`() throws {
     var generator = SeededGenerator(seed: 1)
     let recorded = try RouteRecording.datagrams()
     for _ in 0..<20_000 {

@@ -1,7 +1,8 @@
 import Foundation
 import Testing
 
-/// The recording in `Fixtures/route-netlink.txt`: the datagrams of each step, in order.
+/// The rtnetlink datagrams recorded in `Fixtures/route-netlink.txt`, in order, each labeled with the step that caused
+/// it.
 enum RouteRecording {
   static func datagrams() throws -> [(step: String, bytes: [UInt8])] {
     let url = try #require(

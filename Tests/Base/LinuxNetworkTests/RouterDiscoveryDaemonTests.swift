@@ -6,7 +6,7 @@ import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterDiscoveryDaemonNamespaceTests {
-  /// Runs a discovery in each namespace.
+  /// Runs a router discovery daemon in each namespace while `body` runs.
   private func withDiscoveries(
     _ namespaces: [TestNamespace], interface: String,
     _ body: ([RouterDiscoveryDaemon]) async throws -> Void

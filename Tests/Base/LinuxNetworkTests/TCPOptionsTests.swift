@@ -6,10 +6,10 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Two linked namespaces with an event loop in each. The near side has `192.0.2.1` and `fd00::1`, and the far side has
+/// Two linked namespaces with an event loop in each. The client has `192.0.2.1` and `fd00::1`, and the server has
 /// `192.0.2.2` and `fd00::2`.
 private struct TCPLink {
-  /// What a test does to a socket before it connects or listens.
+  /// A closure that configures a socket before it connects or listens.
   typealias Preparation = @Sendable (Int32) throws -> Void
 
   let near: TestNamespace
@@ -57,7 +57,7 @@ private struct TCPLink {
     }
   }
 
-  /// Listens on the far side while `body` runs. `body` receives a function for reconfiguring the socket.
+  /// Listens in the server namespace while `body` runs. `body` receives a function for reconfiguring the socket.
   func listening(
     on address: String = "::", _ preparation: @escaping Preparation = { _ in },
     _ body: ((@escaping Preparation) async throws -> Void) async throws -> Void
@@ -105,7 +105,7 @@ struct TCPSignatureNamespaceTests {
     .init(try #require(CIDRBlock(block)))
   }
 
-  /// Returns a preparation that sets the key for a block of addresses.
+  /// Returns a closure that sets a socket's key for a CIDR block.
   private static func key(_ key: String, _ block: String = "192.0.2.2/32") -> TCPLink.Preparation {
     { try TCPMD5Signature.setKey(key, for: try peers(block), on: $0) }
   }
@@ -163,7 +163,7 @@ struct TCPSignatureNamespaceTests {
     }
   }
 
-  @Test func `Errors name the peers and not the key`() async throws {
+  @Test func `Errors include the peers' CIDR block but not the key`() async throws {
     try await TCPLink.with { link in
       let peers = try Self.peers("192.0.2.0/24")
       var vrf = peers
@@ -177,7 +177,7 @@ struct TCPSignatureNamespaceTests {
         }
         #expect(error?.code == EINVAL)
         #expect(error?.operation.contains("192.0.2.0/24") == true)
-        // An oversized key is rejected before the system call, with the limit.
+        // An oversized key is rejected before the system call, and the error includes the limit.
         #expect(error?.operation.contains("80") == (key.utf8.count > 80))
       }
     }
@@ -194,7 +194,7 @@ struct TCPOptionsNamespaceTests {
   func `GTSM accepts only packets within the hop limit`(address: String) async throws {
     try await TCPLink.with { link in
       let secured = Self.options(TCPOptions(ttlSecurityHops: 1, userTimeout: .seconds(30)))
-      // One socket for both families.
+      // The listener is a dual-stack socket.
       try await link.listening(secured) { change in
         try await link.connect(to: address, secured)
         // This connection arrives with a TTL of 64, as if it came from 192 hops away.

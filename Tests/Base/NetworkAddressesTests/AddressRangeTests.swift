@@ -70,13 +70,13 @@ import Testing
     try expectGolden(Self.invalidEntries().map { "\($0.error)\n" }.joined(), "range-errors.txt")
   }
 
-  @Test func `Counts saturate`() throws {
+  @Test func `The address count saturates instead of overflowing`() throws {
     #expect(AddressRange("::/0")?.count == .max)
     #expect(AddressRange("0.0.0.0/0")?.count == 1 << 32)
     #expect(AddressRange("10.0.0.1-10.0.0.1")?.count == 1)
   }
 
-  @Test func `Text round-trips`() throws {
+  @Test func `A range round-trips through its description`() throws {
     let range = try #require(AddressRange("10.0.0.1 - 10.0.0.9"))
     #expect(range.description == "10.0.0.1-10.0.0.9")
     #expect(AddressRange(range.description) == range)

@@ -56,7 +56,7 @@ import Testing
     ("0.0.0.0/0", "::/0", false, false),
     ("::/0", "2001:db8::/32", true, true),
   ])
-  func `Compares blocks`(left: String, right: String, contains: Bool, overlaps: Bool) throws {
+  func `Compares two blocks`(left: String, right: String, contains: Bool, overlaps: Bool) throws {
     let left = try #require(CIDRBlock(left))
     let right = try #require(CIDRBlock(right))
     #expect(left.contains(right) == contains)
@@ -73,7 +73,7 @@ import Testing
     #expect(try !block.contains(#require(IPAddress("::10.0.1.0"))))
   }
 
-  @Test func `Sorts by start, larger first`() {
+  @Test func `Sorts by first address, with larger blocks first`() {
     let blocks = ["10.0.0.0/16", "::/0", "10.0.0.0/8", "9.0.0.0/8"].compactMap { CIDRBlock($0) }
     #expect(
       blocks.sorted().map(\.description) == ["9.0.0.0/8", "10.0.0.0/8", "10.0.0.0/16", "::/0"])

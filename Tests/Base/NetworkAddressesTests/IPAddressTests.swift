@@ -54,7 +54,7 @@ struct Literal: CustomTestStringConvertible {
 
 @Suite struct IPAddressTests {
   @Test(arguments: Literal.valid)
-  func `Reads and writes literals`(literal: Literal) throws {
+  func `Parses and formats address literals`(literal: Literal) throws {
     let address = try #require(IPAddress(literal.text))
     #expect(address.bytes == literal.bytes)
     #expect(address.description == literal.canonical)
@@ -91,7 +91,7 @@ struct Literal: CustomTestStringConvertible {
       IPv6Address(rawValue: 0xffff_0a00_0005).description == "::ffff:10.0.0.5")
   }
 
-  @Test func `Sorts IPv4 before IPv6 and by number`() {
+  @Test func `Sorts IPv4 before IPv6, and numerically within a family`() {
     let texts = ["::2", "10.0.0.10", "9.0.0.1", "::1", "10.0.0.9"]
     let sorted = texts.compactMap { IPAddress($0) }.sorted().map(\.description)
     #expect(sorted == ["9.0.0.1", "10.0.0.9", "10.0.0.10", "::1", "::2"])

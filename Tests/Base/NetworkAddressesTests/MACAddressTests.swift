@@ -2,7 +2,7 @@ import NetworkAddresses
 import Testing
 
 @Suite struct MACAddressTests {
-  @Test func `Reads and writes colon notation`() throws {
+  @Test func `Parses and formats colon notation`() throws {
     let address = try #require(MACAddress("02:00:5E:10:00:0f"))
     #expect(address.bytes == [0x02, 0x00, 0x5e, 0x10, 0x00, 0x0f])
     #expect(address.description == "02:00:5e:10:00:0f")

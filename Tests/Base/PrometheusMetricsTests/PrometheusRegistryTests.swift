@@ -5,7 +5,7 @@ import Testing
 @Suite struct PrometheusRegistryTests {
   let registry = PrometheusRegistry()
 
-  @Test func `Renders counters and gauges by name and labels`() {
+  @Test func `Renders counters and gauges sorted by name and labels`() {
     registry.describe("metallb_speaker_announced", help: "Services being announced.")
     let gauge = { (ip: String) in
       Gauge(
@@ -42,7 +42,7 @@ import Testing
         """)
   }
 
-  @Test func `Renders histograms with cumulative buckets, timers in seconds`() {
+  @Test func `Renders timers as cumulative histograms in seconds`() {
     registry.describe("latency_seconds", help: "Time.", buckets: [1, 0.1, 0.1])
     let timer = Timer(label: "latency_seconds", dimensions: [("verb", "get")], factory: registry)
     timer.recordMilliseconds(50)
@@ -70,7 +70,7 @@ import Testing
     #expect(registry.render() == "# TYPE announced gauge\nannounced{ip=\"b\"} 1\n")
     series[1].destroy()
     #expect(registry.render().isEmpty)
-    // A late record through a destroyed handle does not bring the series back.
+    // Recording through a destroyed handle does not recreate the series.
     series[1].record(1)
     #expect(registry.render().isEmpty)
 

@@ -29,8 +29,8 @@ import Testing
     try reader.checkServer()
   }
 
-  /// Only forbidden kinds can be fixed by granting a role.
-  @Test func `Forbidden, unanswered and absent kinds are distinguished`() async throws {
+  /// The distinction matters because granting a role helps only with forbidden kinds.
+  @Test func `Forbidden, failed and unserved kinds are distinguished`() async throws {
     func status(_ message: String) throws -> APIStatus {
       try JSONValue.object(["kind": "Status", "message": .string(message)]).decode(APIStatus.self)
     }

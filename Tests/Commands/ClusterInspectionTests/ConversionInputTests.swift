@@ -101,7 +101,7 @@ struct ConversionInputTests {
     #expect(error?.description.hasPrefix("AddressPool a: spec.addresses: ") == true)
   }
 
-  /// `kubectl get configmaps -o yaml`, and the API's own list.
+  /// `kubectl get configmaps -o yaml` prints a `List`, whereas the API server returns a `ConfigMapList`.
   @Test(arguments: ["List", "ConfigMapList"])
   func `A dump of all ConfigMaps is converted`(kind: String) throws {
     let type = kind == "List" ? "apiVersion: v1, kind: ConfigMap, " : ""
@@ -236,7 +236,7 @@ struct ConversionInputTests {
   }
 
   /// Converts a live cluster, applies the result, and removes the ConfigMap.
-  @Test func `After a conversion no Service changes its address`() async throws {
+  @Test func `A conversion does not change any Service's address`() async throws {
     try await withTestCluster { cluster in
       try await cluster.installCRDs(
         yaml: CustomResourceDefinitions.yaml.map(\.text).joined(separator: "---\n"))
@@ -269,7 +269,8 @@ struct ConversionInputTests {
       for object in conversion.l2Advertisements { _ = try await client.create(object) }
       for object in conversion.communities { _ = try await client.create(object) }
       let both = try await ClusterState(reading: client, namespace: cluster.namespace)
-      // Peer entries have no name to match objects by, and a second BGPPeer would open a second session.
+      // Legacy peer entries have no name, so they must be matched by content. A second BGPPeer would open a second
+      // session.
       let again = try await ConversionInput(reading: client, namespace: cluster.namespace)
         .convert(options)
       #expect(again.conversion.peers == [])

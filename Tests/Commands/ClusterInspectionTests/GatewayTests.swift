@@ -17,7 +17,7 @@ import Testing
       .checks(of: shop.service, in: shop.cluster, CommandBuilder())
   }
 
-  @Test func `An external IP that the pool ignores is reported with the setting`() {
+  @Test func `An ignored external IP is reported with the pool setting that enables it`() {
     let shop = ShopCluster { $0.service.spec?.externalIPs = ["192.0.2.9"] }
     let explanation = shop.explain()
     #expect(explanation.result == .unclear && explanation.cause?.reason == .externalIPNotAnnounced)
@@ -49,7 +49,7 @@ import Testing
     #expect(shop.explain().cause?.reason == .controllerUnresponsive)
   }
 
-  @Test func `A second IP family needs the annotation, and an address outside all pools is named`()
+  @Test func `Gateway addresses in a second IP family or outside all pools are reported`()
   {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/28", "2001:db8::/124"])]
@@ -61,7 +61,7 @@ import Testing
     #expect(checks(shop, requesting: "198.51.100.1").map(\.reason) == [.gatewayAddressMissing])
   }
 
-  @Test func `A Service that kept its address without any pool is reported as failing`() {
+  @Test func `A Service that keeps its address after all pools are deleted is reported`() {
     let shop = ShopCluster {
       $0.pools = []
       $0.service.metadata.annotations["metallb.io/ip-allocated-from-pool"] = "gold"

@@ -6,7 +6,7 @@ import Testing
 
 /// Tests of the `handover` line of `metallb explain`.
 @Suite struct HandoverCheckTests {
-  /// Returns the check for the coverage that each speaker reports, keyed by node name.
+  /// Returns the handover check, given the coverage that each node's speaker reports.
   private func check(
     _ reports: [String: SpeakerResponse.Coverage], state: FeatureState? = .enabled,
     _ change: (inout ShopCluster) -> Void = { _ in }
@@ -40,7 +40,7 @@ import Testing
   }
 
   @Test(arguments: [16, 17])
-  func `A chain of more than 16 nodes leads to advice on maxNextHops`(length: Int) throws {
+  func `maxNextHops is suggested for a chain of more than 16 nodes`(length: Int) throws {
     let check = try check(["worker-2": .covered(chain: (1...length).map { "worker-\($0)" })])
     #expect(check.reason == (length > 16 ? .longHandoverChain : nil))
     #expect(check.advice.text(.plain).contains("maxNextHops") == (length > 16))

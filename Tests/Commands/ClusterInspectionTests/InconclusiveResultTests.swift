@@ -120,7 +120,7 @@ import Testing
     #expect(explanation.checks.contains { $0.reason == scenario.cause })
   }
 
-  @Test func `A Service that another proxy forwards is working`() {
+  @Test func `A Service handled by another proxy is reported as working`() {
     let cluster = ShopCluster {
       $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
     }

@@ -33,7 +33,7 @@ import Testing
     }
   }
 
-  @Test func `A Gateway is followed to its Service, and a missing address is reported`()
+  @Test func `A Gateway is resolved to its Service, and a missing address is reported`()
     async throws
   {
     try await withFixture { fixture in
@@ -100,7 +100,7 @@ import Testing
     }
   }
 
-  /// A ready Node with a ready speaker.
+  /// Creates a ready Node with a ready speaker Pod.
   private func addNode(_ name: String, _ cluster: TestCluster) async throws {
     var node = try await cluster.client.create(Node(metadata: ObjectMeta(name: name)))
     node.status = Node.Status()
@@ -119,7 +119,7 @@ import Testing
     _ = try await cluster.client.updateStatus(pod)
   }
 
-  /// A controller and speakers that are ready.
+  /// Creates a ready controller Deployment and a ready speaker DaemonSet.
   private func addWorkloads(_ cluster: TestCluster, _ nodes: Int) async throws {
     func workloadFields(_ component: String) -> (ObjectMeta, LabelSelector, PodTemplateSpec) {
       let labels = ["app": "metallb", "component": component]
@@ -165,7 +165,7 @@ import Testing
     _ = try await client.create(
       L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace)))
     var spec = Service.Spec(type: "LoadBalancer")
-    // A UDP port, so that this machine does not try to connect to it.
+    // Use a UDP port, so that the inspector does not try to connect to the Service.
     spec.ports = [Service.Port(protocol: "UDP", port: 53)]
     spec.selector = ["app": "web"]
     var service = try await client.create(
@@ -345,7 +345,7 @@ import Testing
     }
   }
 
-  @Test func `A node that should announce but does not is queried for the reason`() async throws {
+  @Test func `An elected node that is not announcing is queried for the reason`() async throws {
     try await withFixture { fixture in
       for status in try await fixture.cluster.client.list(
         ServiceL2Status.self, namespace: fixture.cluster.namespace
@@ -418,7 +418,7 @@ import Testing
     }
   }
 
-  @Test func `A missing speaker is a failure that shows why its Pod was rejected`() async throws {
+  @Test func `A missing speaker is reported with the reason its Pod was rejected`() async throws {
     try await withFixture { fixture in
       let (client, namespace) = (fixture.cluster.client, fixture.cluster.namespace)
       var daemonSet = try await client.get(DaemonSet.self, "speaker", namespace: namespace)
@@ -460,7 +460,7 @@ import Testing
     }
   }
 
-  @Test func `Without probes nothing is written`() async throws {
+  @Test func `Nothing is written to the API when probes are disabled`() async throws {
     try await withFixture { fixture in
       let kind = ConfigurationState.resource
       let before = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
@@ -667,7 +667,7 @@ import Testing
   }
 
   @Test(.needsExclusiveCluster)
-  func `Without status kinds the owner is computed from the election`() async throws {
+  func `Without status CRDs, the owner is computed from the election`() async throws {
     try await withFixture(isOld: true) { fixture in
       let explanation = try await fixture.inspector().explain(fixture.web)
       let owner = explanation.service.checks.first { $0.name == "owner" }
@@ -681,7 +681,7 @@ import Testing
     }
   }
 
-  @Test func `A Service in another namespace is suggested`() async throws {
+  @Test func `A Service with the same name in another namespace is suggested`() async throws {
     try await withFixture { fixture in
       await #expect {
         try await fixture.inspector().explain(NamespacedName(namespace: "default", name: "web"))
@@ -714,7 +714,7 @@ import Testing
       ).items
       for status in statuses { try await fixture.cluster.client.delete(status) }
       var broken = try await inspector.status()
-      // The Service may be new.
+      // A newly created Service is not reported until its grace period has passed.
       while broken.result == .works { broken = try await inspector.status() }
       #expect(broken.result == .broken)
       let problem = broken.problems.first { $0.reason == .noOwner }

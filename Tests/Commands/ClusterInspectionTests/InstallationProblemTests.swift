@@ -5,7 +5,7 @@ import KubernetesAPI
 import MetalLBAPI
 import Testing
 
-/// Tests that `metallb status` reports problems that leave the existing Services announced.
+/// Tests that `metallb status` reports installation problems even while the existing Services remain announced.
 @Suite struct InstallationProblemTests {
   struct Scenario: CustomTestStringConvertible, Sendable {
     var testDescription: String
@@ -170,7 +170,7 @@ import Testing
     #expect(check?.advice.fixes == ["kubectl -n kube-system delete pod kube-proxy-worker-2"])
   }
 
-  @Test func `A second writer of a Service's status is a failure even without the operator`() {
+  @Test func `An overwritten Service status is reported even without the operator`() {
     var state = ConfigurationState(metadata: ObjectMeta(name: "controller"), status: .init())
     state.status?.extensions = .init()
     state.status?.extensions?.contestedServices = [.init(service: "shop/web", manager: "other")]
@@ -181,7 +181,7 @@ import Testing
     #expect(shop.explain().cause?.reason == .statusOverwritten)
   }
 
-  @Test func `The cause of an unannounced Service and a label for another proxy are named`() {
+  @Test func `Both the reason for a missing announcement and a proxy label are reported`() {
     let shop = ShopCluster {
       $0.owners = []
       $0.service.spec?.externalTrafficPolicy = "Local"
@@ -209,7 +209,7 @@ import Testing
       "\(text)")
   }
 
-  @Test func `The explanation of a node lists deliberate restrictions and succeeds`() throws {
+  @Test func `Deliberate restrictions on a node are listed but are not failures`() throws {
     let shop = ShopCluster {
       $0.l2Advertisements = [
         ShopCluster.advertisement("gold") {

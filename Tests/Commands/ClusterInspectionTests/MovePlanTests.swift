@@ -35,7 +35,7 @@ import Testing
     #expect(drain("worker-1", ShopCluster()).rows.isEmpty)
   }
 
-  @Test func `The last node that may announce an address keeps it`() {
+  @Test func `Draining the only eligible node is disruptive`() {
     let plan = drain(
       "worker-2", ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] })
     #expect(plan.rows.first?.nextNodes == [])
@@ -71,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func `With one next hop, another node takes over the route`() {
+  @Test func `With maxNextHops set to 1, another node takes over the route`() {
     let shop = ShopCluster {
       $0.configureBGP()
       $0.bgpAdvertisements[0].spec = .init()
@@ -88,7 +88,7 @@ import Testing
     "kind: BGPAdvertisement, spec: {nodeSelectors: [{matchLabels: {a: b}}]}",
     "kind: BGPAdvertisement, spec: {serviceSelectors: [{matchLabels: {a: b}}]}", nil,
   ])
-  func `A change of selectors or peers that ends an announcement is disruptive`(
+  func `A selector or peer change that stops an announcement is disruptive`(
     object: String?
   ) throws {
     let shop = ShopCluster { $0.configureBGP() }
@@ -102,7 +102,7 @@ import Testing
     #expect(report.plan.changes.map(\.kind) == [.notAnnounced])
   }
 
-  @Test func `Addresses with remembered owners move to the node with the fewest addresses`() {
+  @Test func `With Balanced ownership and drainOn, an address moves when its node is cordoned`() {
     let plan = drain(
       "worker-2", ShopCluster { $0.l2Advertisements = [Self.balanced(["Cordoned"])] })
     #expect(plan.rows.first?.movesOnCordon == true)
@@ -126,7 +126,7 @@ import Testing
     #expect(!ours.contains("upstream"), "\(ours)")
   }
 
-  @Test func `Without remembered owners there is nothing to rebalance`() {
+  @Test func `Without Balanced ownership, there is nothing to rebalance`() {
     let shop = ShopCluster()
     let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.cluster)
     #expect(

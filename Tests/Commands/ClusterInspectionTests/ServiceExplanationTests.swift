@@ -125,7 +125,7 @@ import Testing
   @Test(
     arguments: [("192.0.2.128/25", .skipped), ("192.0.2.0/25", .failed)]
       as [(String, CheckState)])
-  func `A probe from outside the source ranges is inconclusive`(range: String, state: CheckState) {
+  func `A probe from outside the source ranges is skipped`(range: String, state: CheckState) {
     let cluster = ShopCluster {
       $0.service.spec?.loadBalancerSourceRanges = [range]
       $0.nodes[2].status?.addresses = [NodeAddress(type: "InternalIP", address: "192.0.2.3")]
@@ -254,7 +254,7 @@ import Testing
     #expect(moved?.message.mentions("3d", "worker-1", "0.74 s") == true)
   }
 
-  @Test func `Without probes the result is looksHealthy, and unclear if they could not run`() throws
+  @Test func `The result is looksHealthy without probes and unclear if they cannot run`() throws
   {
     #expect(ShopCluster().explain().result == .looksHealthy)
     #expect(ShopCluster().explain(ProbeReport(queryFailure: .upstream)).result == .unclear)
@@ -398,7 +398,7 @@ import Testing
     #expect(ShopCluster().explain().json["peers"] == [])
   }
 
-  @Test func `The speaker's own error is preferred as the reason why a session is down`() {
+  @Test func `The error from a speaker query takes precedence over the status object`() {
     var session = SpeakerResponse.Session(peer: "router-a", state: .active)
     session.error = .init(code: 2, subcode: 2, message: "Bad Peer AS")
     let sessionResponse = response { $0.peers = [session] }

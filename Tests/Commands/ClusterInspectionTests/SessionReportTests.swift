@@ -72,7 +72,7 @@ import Testing
     try expectGolden(report.text(isWide: true), "peers-wide.txt")
   }
 
-  @Test func `Routes that did not fit into a response are counted`() throws {
+  @Test func `A truncated route list shows how many routes exist`() throws {
     var response = response(.established)
     response.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
     let report = SessionReport(cluster(), responses: ["worker-1": response])
@@ -154,7 +154,7 @@ import Testing
     }
   }
 
-  @Test func `A password that takes effect with the next session is shown`() {
+  @Test func `A pending password change is shown for an established session`() {
     var response = response(.established)
     response.peers?[0].pendingSettings = ["password"]
     let session = SessionReport(cluster(), responses: ["worker-1": response]).sessions.first

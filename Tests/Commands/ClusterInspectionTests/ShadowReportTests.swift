@@ -70,7 +70,7 @@ import Testing
     return try ShadowReport([shop.service], endpoints: [:], in: shop.cluster, preview: preview)
   }
 
-  @Test func `A lost flag is reported with its effect and with the resource that keeps it`() throws
+  @Test func `A lost flag is reported with its effect and a resource that preserves it`() throws
   {
     let flags = ["--ignore-exclude-lb"]
     let shop = try upstream { shop in
@@ -115,7 +115,7 @@ import Testing
   }
 
   @Test func `If no node is eligible, the reason is a sentence in text and a key in JSON`() throws {
-    // Its addresses come from two pools.
+    // No node is eligible, because the Service's addresses come from two pools.
     let report = report(
       try upstream {
         $0.service = ShopCluster.service("web", ["192.0.2.8", "198.51.100.1"])

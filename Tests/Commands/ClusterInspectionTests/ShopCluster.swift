@@ -20,7 +20,7 @@ struct ShopCluster {
   var conflicts: [ServiceL2Status.Conflict] = []
   var previousOwner: ServiceL2Status.PreviousOwner?
   var sessions: [BGPSessionState] = []
-  /// The status objects of nodes that announce to routers; nil without the kind, as before MetalLB 0.15.
+  /// The ServiceBGPStatus objects, or nil if the kind is not installed, as before MetalLB 0.15.
   var bgpStatuses: [ServiceBGPStatus]?
   var states: [ConfigurationState] = []
   var metalLB: MetalLB?
@@ -37,7 +37,7 @@ struct ShopCluster {
   var ownerNodePods: [Pod]?
   var policies: [NetworkPolicy]?
   var otherServices: [Service]?
-  /// The data of the ConfigMap of retained addresses.
+  /// The data in the retained-addresses ConfigMap.
   var retained: [String: String] = [:]
   var service = service("web", ["192.0.2.8"])
   var image = "localhost/metallb:v1.4.0"
@@ -163,9 +163,9 @@ struct ShopCluster {
     ]
   }
 
-  /// The session of a node with `router-a`.
+  /// Returns the state of a node's session with `router-a`.
   ///
-  /// - Parameter seconds: the age of the state.
+  /// - Parameter seconds: How long the session has been in this state.
   static func session(
     _ state: BGPSessionState.BGPStatus, on node: String, error: String? = nil, seconds: Int = 240
   ) -> BGPSessionState {

@@ -38,7 +38,7 @@ import Testing
       report.explanation(ofNode: "worker-2", .plain, CommandBuilder()).text, "explain-node.txt")
   }
 
-  @Test func `A node without a network is ineligible in both status and explain`() throws {
+  @Test func `A NetworkUnavailable node is ineligible in both status and explain`() throws {
     var cluster = ShopCluster()
     cluster.nodes[0].status?.conditions?.append(
       NodeCondition(type: "NetworkUnavailable", status: "True"))
@@ -76,7 +76,7 @@ import Testing
       report.text(.services, name: nil, namespace: nil, isWide: true), "status-services-wide.txt")
   }
 
-  /// The same cluster with other workloads.
+  /// Returns the report for the default cluster with the given workloads.
   private func report(
     deployments: [String] = [], daemonSets: [DaemonSet]? = [],
     _ change: (inout ClusterSnapshot) -> Void = { _ in }
@@ -142,7 +142,7 @@ import Testing
         == "kubectl -n metallb-system edit daemonset speaker")
   }
 
-  @Test func `An empty namespace is reported as not installed, and another one is suggested`() {
+  @Test func `A missing installation is reported, and another namespace is suggested`() {
     let empty = { (cluster: inout ClusterSnapshot) in cluster.sources = ConfigurationSources() }
     let absent = report(empty)
     #expect(absent.result == .broken)
@@ -168,7 +168,7 @@ import Testing
     #expect(report.result == .unclear)
   }
 
-  @Test func `Services are unknown if no readable object names their announcing nodes`() {
+  @Test func `A Service's state is unknown if its announcing nodes cannot be read`() {
     var cluster = ShopCluster().cluster
     cluster.unreadableKinds = [IPAddressPool.resource, ServiceL2Status.resource]
     cluster.sources = ConfigurationSources()
@@ -221,7 +221,7 @@ import Testing
         "shop/second", "192.0.2.9", "gold", "02:00:5e:10:00:01", "8m") == true)
   }
 
-  @Test func `Tables fit a terminal, and pipes get whole lines`() {
+  @Test func `Tables are wrapped for terminals but not for pipes`() {
     let terminal = TerminalStyle(isTerminal: true, hasColor: false, width: 80)
     var table = TextTable(header: ["NODE", "LAST ERROR"])
     let words = String(repeating: "word ", count: 30)
@@ -399,7 +399,7 @@ import Testing
     #expect(text.contains("worker-1  ready    0          \(cell)\n"), "\(text)")
   }
 
-  @Test func `A full pool is reported once for all pending Services, and lists its users`() throws {
+  @Test func `A full pool is reported once, with the Services that use its addresses`() throws {
     let cluster = ShopCluster { $0.pools = [ShopCluster.pool("gold", ["192.0.2.8/32"])] }
     let report = report(
       cluster,

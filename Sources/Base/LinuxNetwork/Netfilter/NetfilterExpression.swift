@@ -6,17 +6,17 @@ package import NetworkAddresses
 /// Expressions exchange values through 64 bytes of registers, from which each expression reads as many bytes as it
 /// needs.
 package enum NetfilterExpression: Hashable, Sendable {
-  /// Copies a property of the packet to an offset in the registers, a multiple of 4.
+  /// Loads a packet property into the registers. The offset must be a multiple of 4.
   case load(Property, at: Int = 0)
   /// Matches if the registers begin with these bytes. If `isEqual` is false, the match is inverted.
   case compare([UInt8], isEqual: Bool = true)
   /// Matches if the first byte of the registers is in a range. If `isContained` is false, the match is inverted.
   case range(ClosedRange<UInt8>, isContained: Bool = true)
-  /// Keeps the bits of the mask in the first register.
+  /// Applies a bitwise AND with the mask to the first register.
   case mask([UInt8])
   /// Matches if a set contains the key at the start of the registers. If `isContained` is false, the match is inverted.
   case lookup(set: String, isContained: Bool = true)
-  /// Continues in the chain that a verdict map has for the key at the start of the registers (`vmap`).
+  /// Looks up the key at the start of the registers in a verdict map and applies the verdict (`vmap`).
   case dispatch(map: String)
   case verdict(Verdict)
   /// Sets the IPv4 TTL or the IPv6 hop limit.
@@ -32,21 +32,21 @@ package enum NetfilterExpression: Hashable, Sendable {
   case reject(Rejection)
 
   package enum Property: Hashable, Sendable {
-    /// 2 for IPv4, 10 for IPv6; one byte.
+    /// The address family as one byte: 2 for IPv4 or 10 for IPv6.
     case networkProtocol
     /// The IP protocol number, such as TCP or UDP; one byte.
     case transportProtocol
     /// The index of the interface on which the packet arrived: 4 bytes in host order.
     case inputInterface
-    /// The destination of the Ethernet frame; 6 bytes.
+    /// The 6-byte destination MAC address of the Ethernet frame.
     case destinationMACAddress
     /// Bytes of the IPv4 or IPv6 header.
     case networkHeader(offset: UInt32, length: UInt32)
     /// Bytes of the transport header.
     case transportHeader(offset: UInt32, length: UInt32)
-    /// The state in connection tracking: 4 bytes in host order.
+    /// The conntrack state: 4 bytes in host order.
     case connectionState
-    /// The kind of the route to the destination (RTN_LOCAL…): 4 bytes in host order.
+    /// The route type of the destination address, such as RTN_LOCAL: 4 bytes in host order.
     case destinationAddressType
   }
 
@@ -244,7 +244,8 @@ extension NetfilterWriter {
     }
   }
 
-  /// The number of the register at an offset: one of four registers of 16 bytes (1 to 4), or one of sixteen of 4 bytes.
+  /// Returns the register number for a byte offset: one of the four 16-byte registers (1 to 4) if the offset is aligned
+  /// to 16 bytes, or otherwise one of the sixteen 4-byte registers.
   private static func register(_ offset: Int) -> UInt32 {
     let offset = UInt32(truncatingIfNeeded: offset)
     return offset % 16 == 0 ? NFT_REG_1.rawValue + offset / 16 : NFT_REG32_00.rawValue + offset / 4

@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// A message from a NETLINK_NETFILTER socket. Decoding accepts any bytes.
+/// A message from a NETLINK_NETFILTER socket. Decoding never fails, even on malformed input.
 struct NetfilterMessage: Hashable, Sendable {
   /// The sequence number of the request that this message responds to.
   var sequence: UInt32
@@ -16,7 +16,7 @@ struct NetfilterMessage: Hashable, Sendable {
     /// A rule. The value is nil if the rule does not drop packets.
     case rule(DroppingChain?)
     case chain(DroppingChain?)
-    /// The keys of elements of a set.
+    /// The keys of a set's elements.
     case elements([[UInt8]])
     case connection(UnrepliedConnection)
     case translatedConnection(TranslatedConnection)
@@ -25,7 +25,7 @@ struct NetfilterMessage: Hashable, Sendable {
     case other(type: UInt16)
   }
 
-  /// Reads the messages of one datagram. A message with an invalid length ends the list.
+  /// Decodes the messages in a datagram, stopping at the first message with an invalid length.
   static func decode(_ datagram: RawSpan) -> [NetfilterMessage] {
     NetlinkHeader.all(in: datagram).map {
       NetfilterMessage(
@@ -47,7 +47,7 @@ extension NetfilterMessage.Body {
       let code = Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0)
       self = .acknowledgment(code: 0 &- code)
     case Self.type(NFT_MSG_NEWGEN):
-      // A struct nfgenmsg of 4 bytes comes before the attributes.
+      // A 4-byte struct nfgenmsg precedes the attributes.
       let number = payload.attribute(NFTA_GEN_ID, from: 4)
         .flatMap { payload.extracting($0).hostUInt32(at: 0) }
       self = number.map { .generation(UInt32(bigEndian: $0)) } ?? .other(type: type)

@@ -6,7 +6,7 @@ package struct NetfilterSet: Hashable, Sendable {
     case transportProtocol
     case port
 
-    /// In bytes.
+    /// The field's length in bytes, without padding.
     var length: UInt32 {
       switch self {
       case .ipv4Address: 4
@@ -67,15 +67,15 @@ package struct NetfilterElement: Hashable, Sendable {
   }
 }
 
-/// A list of rules.
+/// An nftables chain: a named list of rules.
 package struct NetfilterChain: Hashable, Sendable {
   /// The hook through which the kernel passes packets to a base chain. Other chains are reached only by jumps.
   package struct Hook: Hashable, Sendable {
     package enum Kind: String, Hashable, Sendable { case filter, nat }
 
-    /// enum nf_inet_hooks
+    /// The point in the packet path at which the chain runs (`enum nf_inet_hooks`).
     package enum Point: UInt32, Hashable, Sendable {
-      /// Packets that arrive, before they are routed.
+      /// Incoming packets, before the routing decision.
       case prerouting = 0
       /// Packets that are routed to another host or to a Pod.
       case forward = 2

@@ -2,14 +2,14 @@ import CLinuxNetwork
 
 /// A batch of commands for one nftables table. The kernel applies them atomically.
 package struct NetfilterTransaction: Sendable {
-  /// The maximum number of elements per message. The list has a 16-bit length, and an element takes up to 84 bytes
-  /// if its chain name has at most 23.
+  /// The maximum number of elements per message. The list has a 16-bit length, and an element takes up to 84 bytes if
+  /// its chain name is at most 23 bytes long.
   private static let maximumElementsPerMessage = 700
 
   private let table: String
   private let family: NetfilterFamily
   private var writer = NetfilterWriter()
-  /// The purpose of each message, by its sequence number.
+  /// A description of each message for error reporting, indexed by sequence number.
   private(set) var operations = ["begin"]
 
   package init(table: String, family: NetfilterFamily = .inet) {

@@ -3,7 +3,7 @@ import CLinuxNetwork
 /// Writes a sequence of nfnetlink messages. Numbers in attributes are big-endian, unlike those in headers and in other
 /// netlink families.
 struct NetfilterWriter: Sendable {
-  /// NFPROTO_INET: tables for IPv4 and IPv6.
+  /// NFPROTO_INET, the family of tables that handle both IPv4 and IPv6.
   static let inet: UInt8 = 1
 
   private(set) var bytes: [UInt8] = []

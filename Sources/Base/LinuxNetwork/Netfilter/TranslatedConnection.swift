@@ -3,7 +3,7 @@ package import NetworkAddresses
 
 /// The conntrack entry of an open TCP connection with destination NAT.
 package struct TranslatedConnection: Hashable, Sendable {
-  /// Destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
+  /// The status bits that an entry must have: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
   static let requiredStatus: UInt32 = 1 << 5 | 1 << 1
   /// The states in which data can still flow: SYN_RECV, ESTABLISHED, FIN_WAIT and CLOSE_WAIT (`enum tcp_conntrack`).
   private static let openStates: ClosedRange<UInt8> = 2...5

@@ -2,27 +2,27 @@ import CLinuxNetwork
 
 /// A conntrack entry that has seen packets only from the client and has no destination NAT.
 ///
-/// The kernel makes the NAT decision on the first packet. If a client started sending too early and keeps using the
-/// same port, its packets are not translated until it pauses for at least 30 s.
+/// The kernel makes the NAT decision on the first packet. If a client started sending before the NAT rule existed and
+/// keeps using the same port, its packets are not translated until it pauses for at least 30 s.
 package struct UnrepliedConnection: Hashable, Sendable {
   /// The status bits that exclude an entry: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
   static let excludedStatus: UInt32 = 1 << 5 | 1 << 1
   /// TCP_CONNTRACK_SYN_SENT
   private static let synSent: UInt8 = 1
 
-  /// 2 for IPv4, 10 for IPv6.
+  /// The address family: 2 for IPv4 or 10 for IPv6.
   let family: UInt8
-  /// The value of CTA_TUPLE_ORIG, with which the kernel finds the entry.
+  /// The value of CTA_TUPLE_ORIG, which the kernel uses to look up the entry.
   let tuple: [UInt8]
   /// The entry's ID, which distinguishes it from a later connection with the same tuple.
   let identifier: [UInt8]
   let zone: [UInt8]?
 
-  /// In network byte order.
+  /// The destination address in network byte order.
   package let destination: [UInt8]
   /// The IP protocol number.
   package let transportProtocol: UInt8
-  /// Nil for protocols without ports.
+  /// The destination port, or nil if the protocol has no ports.
   package let destinationPort: UInt16?
   /// Whether this is an ICMP echo request (RFC 792, RFC 4443).
   package let isEchoRequest: Bool

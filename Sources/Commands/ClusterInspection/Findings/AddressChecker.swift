@@ -5,19 +5,19 @@ import MetalLBAPI
 package import NetworkAddresses
 import ServiceAssignment
 
-/// Explains why a Service has its address, or why it has none, by replaying the controller's decision on a copy of the
-/// controller's state.
+/// Explains why a Service has its address, or why it has none, by running the controller's assignment logic on a
+/// reconstruction of the controller's state.
 package struct AddressChecker: Sendable {
   private let cluster: ClusterSnapshot
   private let service: Service
   private let decision: ServiceDecision
   /// The Service's address request, or nil if it cannot be parsed.
   private let request: ServiceRequest?
-  /// The evaluation of the request by each pool, in the order in which pools are tried.
+  /// The result of evaluating the request against each pool, in the order that the controller tries them.
   private let evaluations: [PoolEvaluation]
-  /// A pool with `autoAssign: false` that would serve the pending Service on request.
+  /// A pool with `autoAssign: false` that would assign an address if the pending Service requested that pool.
   private let manualPool: String?
-  /// The status split into entries of our pools and entries that others wrote.
+  /// The Service's status, split into addresses from MetalLB's pools and entries written by other controllers.
   let view: ServiceStatusView
 
   /// - Parameter otherServices: The other Services. If nil, all addresses are treated as free.
@@ -61,8 +61,7 @@ package struct AddressChecker: Sendable {
   /// Whether the decision depends on the other Services: they may hold the requested address, or fill the pool.
   package var needsOtherServices: Bool {
     guard service.spec?.type == .loadBalancer, addresses.isEmpty else { return false }
-    // The other Services are needed to distinguish the stored addresses of existing Services from those of deleted
-    // Services.
+    // The other Services are needed to determine which retained addresses belong to deleted Services.
     if !cluster.assessment.retained.isEmpty { return true }
     guard case .assigned(let assignment) = decision.outcome else { return manualPool != nil }
     if request?.requestedAddresses.isEmpty == false { return true }
@@ -101,7 +100,7 @@ package struct AddressChecker: Sendable {
         "no valid pool contains \(list); the Service keeps its assignment as long as any pool is invalid"
       )
     }
-    // The address may be one that the Service is about to lose or to change.
+    // The Service may be about to lose this address or get a different address.
     if case .failed(let failure) = decision.outcome {
       return Check(
         .address, .warning, FindingReason(failure.details.reason),
@@ -142,7 +141,7 @@ package struct AddressChecker: Sendable {
     return evaluations.prefix { $0.pool != pool }.compactMap(\.rejectionDetail)
   }
 
-  /// Each pool with the reason why it rejects the Service, or with `offers`.
+  /// The outcome for each pool: the reason why it rejects the Service, or `offers` if it has an address available.
   var poolOutcomes: [(name: String, outcome: String)] {
     evaluations.map { ($0.pool, $0.rejection?.details.reason ?? "offers") }
   }
@@ -203,7 +202,7 @@ package struct AddressChecker: Sendable {
     return start.map { cluster.now.duration(since: $0) }
   }
 
-  /// One line for each pool, with the reason why it offers no address.
+  /// Returns a failed check that lists the reason why each pool has no address for the Service.
   private func noMatchingPoolCheck(_ commands: CommandBuilder, _ headline: String) -> Check {
     let full = evaluations.first { $0.rejection?.details.remedy == .addAddresses }
     var advice: [Advice] = []
@@ -253,7 +252,7 @@ package struct AddressChecker: Sendable {
 }
 
 extension CommandBuilder {
-  /// The steps that make an address available in a full pool.
+  /// Returns advice on how to make an address available in a full pool.
   ///
   /// - Parameter edit: The command that edits the pool.
   func fullPoolAdvice(_ pool: String, edit: String) -> [Advice] {
@@ -274,7 +273,7 @@ extension CommandBuilder {
     ])
   }
 
-  /// An example of a pool. The user replaces the addresses.
+  /// Returns advice to create a pool, with example addresses for the user to replace.
   func poolExample(in namespace: String) -> Advice {
     let command = apply([
       "apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool",
@@ -286,7 +285,7 @@ extension CommandBuilder {
       command: command)
   }
 
-  /// An example of a BGP peer. The user replaces the address and the AS numbers.
+  /// Returns advice to create a BGPPeer, with an example address and AS numbers for the user to replace.
   func peerExample(in namespace: String) -> Advice {
     let command = apply([
       "apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer",

@@ -5,11 +5,11 @@ import NetworkAddresses
 
 /// The nodes that should announce a Service to BGP peers according to the speakers' rules.
 struct BGPAnnouncers {
-  /// The names of the BGPPeers to which each node announces. Nodes without any are left out.
+  /// The names of the BGPPeers to which each node announces. Nodes that announce to no peer are omitted.
   private(set) var peers: [String: Set<String>] = [:]
-  /// The reasons why other nodes with a speaker announce nothing.
+  /// The reason why each of the other speakers does not announce the Service, keyed by node name.
   private(set) var withholdReasons: [String: BGPWithholdReason] = [:]
-  /// The announced prefixes of each BGPPeer, by its name.
+  /// The announced prefixes, keyed by BGPPeer name.
   private var prefixes: [String: Set<String>] = [:]
 
   /// - Parameters:
@@ -44,7 +44,8 @@ struct BGPAnnouncers {
   }
 
   private mutating func record(_ announcement: BGPAnnouncement, to peer: ConfiguredPeer) {
-    // Whether such an aggregate is announced depends on the node's interfaces, which are visible only to its speaker.
+    // An aggregate that contains node addresses may or may not be announced, depending on the node's interfaces, which
+    // only its speaker can see.
     let isUndetermined = announcement.suppressedAggregates.contains {
       $0.reason == .containsNodeAddresses
     }
@@ -68,7 +69,7 @@ struct BGPAnnouncers {
     report.sessions.filter { peers[$0.node]?.contains($0.peer) == true }
   }
 
-  /// The nodes that announce to a peer with which no node is known to have an established session.
+  /// Returns the announcing nodes of every peer that has no session known to be established.
   func nodesWithoutSession(in cluster: ClusterSnapshot) -> [String] {
     let sessions = sessions(in: SessionReport(cluster))
     let reached = Set(sessions.filter(\.isEstablished).map(\.peer))

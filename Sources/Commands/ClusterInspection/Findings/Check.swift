@@ -29,7 +29,7 @@ package struct Check: Sendable, Hashable {
   /// The name of the BGPPeer that the check applies to.
   package var peer: String?
   package var state: CheckState
-  /// Nil if nothing is wrong.
+  /// The machine-readable reason for the finding, or nil if nothing is wrong.
   package var reason: FindingReason?
   package var message: String
   /// Additional lines shown below the message, for example one per pool.
@@ -89,7 +89,7 @@ extension Check: ReportRow {
   ]
 }
 
-/// The reasons in JSON output. New ones may be added; existing ones are never renamed.
+/// The machine-readable reason for a finding, as shown in JSON output. Values may be added, but are never renamed.
 package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   // The class of a Service
   case notLoadBalancer = "NotLoadBalancer"
@@ -180,7 +180,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case degraded = "Degraded"
   case nodesWithoutSpeaker = "NodesWithoutSpeaker"
   case objectRejected = "ObjectRefused"
-  /// Valid, but most likely a mistake.
+  /// The configuration is valid, but is most likely a mistake.
   case likelyMistake = "LikelyMistake"
   /// The API server rejects changes to objects because their webhook does not respond.
   case webhookUnavailable = "WebhookUnserved"

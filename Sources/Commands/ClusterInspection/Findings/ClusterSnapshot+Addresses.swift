@@ -2,7 +2,7 @@ import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 
-/// Relates addresses to the cluster's own networks.
+/// Compares addresses with the cluster's node and Pod networks.
 extension ClusterSnapshot {
   /// The blocks that RFC 5737 and RFC 3849 reserve for documentation.
   private static let documentationBlocks = [
@@ -28,7 +28,8 @@ extension ClusterSnapshot {
   /// before they reach the network.
   func isInsideCluster(_ address: IPAddress) -> Bool {
     let podNetworks = (nodes ?? []).flatMap { $0.spec?.podCIDRs ?? [] }.compactMap { CIDRBlock($0) }
-    // Some network plugins ignore `podCIDRs`. The documented tools Pod runs in MetalLB's namespace.
+    // Some network plugins ignore `podCIDRs`. Also check the Pods in MetalLB's namespace, where the documentation
+    // suggests running this tool.
     let podAddresses = (pods ?? []).compactMap(\.status?.podIP).compactMap { IPAddress($0) }
     return (nodeAddresses + podAddresses).contains(address)
       || podNetworks.contains { $0.contains(address) }
@@ -44,7 +45,8 @@ extension IPAddress {
 }
 
 extension ClusterSnapshot {
-  /// Returns whether the Service has another class, and a pool of its addresses lists that class in `announceForClasses`.
+  /// Returns whether the Service has a different load balancer class that its address pool lists in
+  /// `announceForClasses`.
   func announcesOtherClass(_ service: Service) -> Bool {
     service.spec?.loadBalancerClass != loadBalancerClass
       && configuration.announces(otherClass: service)

@@ -5,8 +5,8 @@ import NetworkAddresses
 
 /// Checks that the Service of a Gateway has the addresses in the Gateway's `spec.addresses`.
 ///
-/// The implementation is recognized by where it wrote an address into the Service, so unknown implementations that use
-/// the same fields get the same advice.
+/// The advice depends on which Service field the Gateway implementation wrote the address to, not on the
+/// implementation's name. It therefore also applies to unknown implementations that use the same fields.
 struct GatewayChecker {
   /// `gateway.networking.k8s.io/v1 Gateway`.
   static let resource = ResourceKind(
@@ -24,7 +24,8 @@ struct GatewayChecker {
     }
   }
 
-  /// The ways in which implementations label the Service of a Gateway. A nil namespace means all namespaces.
+  /// The label selectors that find a Gateway's Service in the known implementations. A nil namespace means all
+  /// namespaces.
   var serviceSelectors: [(namespace: String?, labels: String)] {
     let envoy = "gateway.envoyproxy.io/owning-gateway"
     return [
@@ -102,7 +103,7 @@ struct GatewayChecker {
 }
 
 extension CommandBuilder {
-  /// The step that makes a pool treat `externalIPs` as a request.
+  /// Returns advice to configure a pool so that it treats `externalIPs` as an address request.
   func allowExternalIPs(in pool: ConfiguredPool) -> Advice {
     .nextStep(
       "set spec.extensions.externalIPs to Request in pool \(pool.name); this applies to Services without an address",

@@ -10,7 +10,7 @@ package struct Layer2Owners: Sendable, Hashable {
     case status
     /// The last event that named a node.
     case event
-    /// Computed by the election's rules, because neither a status nor an event names a node.
+    /// The owner is computed from the election rules, because neither a status nor an event names a node.
     case election
   }
 
@@ -22,7 +22,7 @@ package struct Layer2Owners: Sendable, Hashable {
   package var evidence: Evidence
   /// The announcing nodes. The longest-standing owner comes first, except during a takeover.
   package var nodes: [Owner]
-  /// The interfaces, if the status names them.
+  /// The announcing interfaces, if the status objects list them.
   package var interfaces: [String] = []
   /// Addresses that another host on the link uses, or used within the last ten minutes.
   package var conflicts: [ServiceL2Status.Conflict] = []
@@ -103,7 +103,7 @@ extension ClusterSnapshot {
     var info = ServiceInfo(service)
     // Unreadable endpoints do not mean that there are none.
     if endpoints == nil { info.hasLocalTrafficPolicy = false }
-    // The class has been checked before.
+    // Pass the Service's class so that it always matches, because the class is checked separately.
     return ServiceSnapshot(
       info.key, info, endpoints: endpoints ?? .none, configuration: configuration,
       loadBalancerClass: info.loadBalancerClass)

@@ -19,7 +19,7 @@ package struct MoveHistory: Sendable {
   package private(set) var entries: [Entry] = []
   /// The node failures in chronological order, limited to the events that the API server still retains.
   package private(set) var failures: [NodeFailure] = []
-  /// The speaker whose history starts latest. Moves before that time may be missing.
+  /// The speaker with the shortest history, and the time at which that history starts. Earlier moves may be missing.
   package private(set) var latestStart: (node: String, since: Timestamp)?
   /// The frames captured around the last move.
   package private(set) var capture: PacketCapture?
@@ -86,13 +86,13 @@ extension MoveHistory.Entry: ReportRow {
   }
 }
 
-/// Frames in a format that Wireshark reads.
+/// Captured frames that can be exported for Wireshark.
 package struct PacketCapture: Sendable, Hashable {
   package var node: String
   package var frames: [SpeakerResponse.Frame]
 
-  /// The contents of a `.pcapng` file (draft-ietf-opsawg-pcapng): one section, one block for each interface and each frame,
-  /// times in microseconds.
+  /// The contents of a `.pcapng` file (draft-ietf-opsawg-pcapng): a single section with one block per interface and per
+  /// frame. Timestamps are in microseconds.
   package var pcapngData: [UInt8] {
     var interfaces: [String] = []
     for frame in frames where !interfaces.contains(frame.interface) {

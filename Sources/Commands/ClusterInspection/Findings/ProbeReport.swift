@@ -32,7 +32,7 @@ package struct ProbeReport: Sendable, Hashable {
       case nil: return nil
       case .busy: self = .busy
       case .notServed: self = .notServed
-      // A failure that was introduced in a later version.
+      // This version does not recognize the failure, which a newer speaker reported.
       case .some(nil): self = .timedOut
       }
     }

@@ -2,7 +2,7 @@ import KubernetesAPI
 
 /// An error or warning about an installation.
 package struct Problem: Sendable, Hashable {
-  /// `failed` or `warning`.
+  /// The severity: `failed` or `warning`.
   package var state: CheckState
   package var reason: FindingReason
   /// The affected object, for example `service shop/web`, `IPAddressPool gold` or `node worker-1`.

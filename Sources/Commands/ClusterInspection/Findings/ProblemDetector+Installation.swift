@@ -41,7 +41,7 @@ extension ProblemDetector {
       command: commands.kubectl("describe metallb \(MetalLB.singletonName)", in: namespace))
   }
 
-  /// Reports the operator's own diagnosis.
+  /// Reports the `Degraded` and `Stalled` conditions that the operator set on the MetalLB resource.
   func conditionProblems() -> [Problem] {
     var messages: Set<String> = []
     let isRejectedByFRR = !ConfigurationState.frrRejections(in: cluster.states.items).isEmpty
@@ -64,7 +64,7 @@ extension ProblemDetector {
       + nodesWithoutSpeaker()
   }
 
-  /// Without the operator, the conditions of the MetalLB resource keep their last values.
+  /// Reports a MetalLB resource that has no operator. Its conditions are stale in that case.
   private func missingOperator() -> [Problem] {
     guard cluster.metalLB != nil, let components = cluster.components, components.isComplete,
       components["operator"] == nil
@@ -206,7 +206,7 @@ extension ProblemDetector {
   }
 
   private func inspect(_ component: InstalledComponents.Component) -> Advice {
-    // OpenShift rejects the operator of the Kubernetes manifest, so the operator cannot report this itself.
+    // OpenShift rejects the operator Pod from the plain Kubernetes manifest, so the operator cannot report this itself.
     if rejection(of: component)?.contains("security context constraint") == true {
       return .nextStep(
         "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
@@ -218,7 +218,8 @@ extension ProblemDetector {
         "describe \(component.kind.lowercased()) \(component.objectName)", in: namespace))
   }
 
-  /// The operator reverts edits of the DaemonSet, so they have to be made elsewhere.
+  /// Returns a command that edits the speakers' settings. If a MetalLB resource exists, the command edits that
+  /// resource, because the operator reverts changes to the DaemonSet.
   private func editSpeakersCommand(daemonSet: String) -> String {
     commands.kubectl(
       cluster.metalLB == nil

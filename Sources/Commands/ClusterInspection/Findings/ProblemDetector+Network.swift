@@ -83,7 +83,7 @@ extension ProblemDetector {
     }
   }
 
-  /// How long a speaker that has become ready may still be unknown to the other speakers.
+  /// How long a newly ready speaker may take to join the gossip cluster.
   private static let joinGracePeriod = Duration.seconds(10)
 
   /// Reports pairs of ready speakers that cannot reach each other. The node that appears in the most pairs is reported
@@ -137,7 +137,7 @@ extension ProblemDetector {
     return problems
   }
 
-  /// The reasons of `PlatformSupported` that mean that another controller handles the same Services.
+  /// The `PlatformSupported` reasons which indicate that another controller handles the same Services.
   private static let competingControllerReasons: [MetalLBReason?] = [
     .serviceLBPresent, .otherMetalLBPresent, .statusOverwritten,
   ]

@@ -1,8 +1,8 @@
 import KubernetesAPI
 
-/// The webhooks that API servers call before they accept a change.
+/// Finds problems with the admission and conversion webhooks.
 extension ProblemDetector {
-  /// Webhooks without a ready server.
+  /// Reports webhooks that have no ready endpoints.
   func webhookProblems() -> [Problem] {
     // Components that are missing entirely are reported as a separate problem.
     let isPartial = cluster.components?.missing.isEmpty == false

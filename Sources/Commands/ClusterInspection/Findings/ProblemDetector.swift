@@ -180,7 +180,7 @@ struct ProblemDetector {
     return ": \(message)"
   }
 
-  /// Services that are pending for the same reason share a line.
+  /// Reports pending Services. Services that are pending for the same reason are combined into one problem.
   private func pendingServiceProblems(in inventory: ServiceInventory) -> [Problem] {
     guard cluster.canResolveNamespaces else { return [] }
     let groups = Dictionary(grouping: inventory.pendingServices) {

@@ -68,7 +68,7 @@ extension ServiceChecker {
   }
 
   private func notAdvertisedCheck(for pool: ConfiguredPool, headline: String) -> Check {
-    // An object that would select the pool, but is invalid.
+    // Look for an advertisement that would select the pool if it were valid.
     let rejected = cluster.assessment.problems.first { problem in
       ["L2Advertisement", "BGPAdvertisement"].contains(problem.object.reference.kind)
         && cluster.sources.selects(pool.name, problem.object.reference)
@@ -156,7 +156,7 @@ extension ConfigurationSources {
     var kind: String
     var object: String
     var pools: [String]
-    /// Whether the advertisement sets nothing but its pools, so that it suits any other pool.
+    /// Whether the advertisement sets no field other than its pools, so that any other pool can safely be added to it.
     var isUnrestricted: Bool
     var name: String { "\(kind) \(object)" }
   }

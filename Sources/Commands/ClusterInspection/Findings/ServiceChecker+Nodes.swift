@@ -118,14 +118,14 @@ extension ServiceChecker {
     }
   }
 
-  /// Lets every node receive the Service's traffic.
+  /// A fix that sets `externalTrafficPolicy` to `Cluster`, so that every node can receive the Service's traffic.
   var clusterPolicyFix: Advice {
     .fix(
       commands.patch(service: service.name, ["spec": ["externalTrafficPolicy": "Cluster"]]),
       caveat: "with the policy Cluster, Pods do not see the source addresses of clients")
   }
 
-  /// Removes the label, or makes the speakers ignore it.
+  /// Returns advice to remove the exclusion label from the nodes, or to make the speakers ignore it.
   private func exclusionAdvice(_ nodes: [String], repairs: Bool) -> [Advice] {
     let unlabel = commands.kubectl(
       "label nodes \(nodes.joined(separator: " ")) \(NodeInfo.exclusionLabel)-")
@@ -248,7 +248,7 @@ extension ServiceChecker {
 }
 
 extension ServiceChecker {
-  /// A note that owners are not remembered although the advertisement asks for it, and why.
+  /// A note that explains why Balanced ownership is inactive although the advertisement enables it, or an empty string.
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(
       of: service.service, service.usableEndpoints)

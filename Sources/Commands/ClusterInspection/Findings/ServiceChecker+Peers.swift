@@ -4,7 +4,7 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// Checks for Services that are announced only to BGP peers. One line per peer replaces the layer 2 checks.
+/// Checks how a Service is announced to BGP peers, with one check per peer.
 extension ServiceChecker {
   mutating func bgpChecks(for pool: ConfiguredPool) -> [Check] {
     let labels = service.service.metadata.labels
@@ -129,7 +129,7 @@ extension ServiceChecker {
     else {
       return Check(.peer, .unknown, .sessionUnknown, unknownSessionReason)
     }
-    // The error that a speaker reported is the most precise one.
+    // Prefer an error that a speaker reported directly, because it is the most precise.
     let worst = sessions.first { $0.reported?.error != nil } ?? sessions.first
     return Check(
       .peer, .failed, .sessionDown,

@@ -54,7 +54,7 @@ extension ServiceChecker {
     }
   }
 
-  /// UDP flows that a node does not forward to the Service's Pods.
+  /// Reports UDP flows that a node does not forward to the Service's Pods.
   func flowChecks() -> [Check] {
     probeReport.responses.sorted { $0.key < $1.key }.compactMap { node, response in
       guard let flows = response.untranslated, let first = flows.first else { return nil }
@@ -135,7 +135,8 @@ extension ServiceChecker {
   private func neighborCheck(
     _ address: IPAddress, _ probingNodes: [String: SpeakerResponse], _ owners: Layer2Owners
   ) -> Check {
-    // Without gossip, speakers do not have each other's MAC addresses.
+    // Without gossip, a probing speaker cannot map a MAC address to a node, so use the addresses that the owner
+    // reported.
     let own = (state(of: owners)?.links ?? []).map(\.hardwareAddress)
     let results = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
       (response.answer ?? []).filter { $0.address == address.description }.map { neighbor in
@@ -213,7 +214,7 @@ extension ServiceChecker {
     return connectionCheck(allowed, owners)
   }
 
-  /// The API server accepts ranges with surrounding spaces.
+  /// The Service's `loadBalancerSourceRanges`, without the surrounding spaces that the API server allows.
   var sourceRanges: [String] {
     (service.service.spec?.loadBalancerSourceRanges ?? []).map { $0.filter { $0 != " " } }
   }
@@ -271,7 +272,7 @@ extension ServiceChecker {
       headline: "connections to port \(port) are refused")
   }
 
-  /// Returns a step that bypasses the load balancer address to test whether the Pods are listening.
+  /// Returns advice that bypasses the load balancer address to test whether the Pods are listening.
   func testPodsAdvice(port: Int) -> Advice {
     .nextStep(
       "test whether the Pods listen on \(target(of: port).text)",
@@ -279,7 +280,7 @@ extension ServiceChecker {
         "port-forward service/\(service.name.name) :\(port)", in: namespace))
   }
 
-  /// Returns a step for the NetworkPolicies that select the Service's Pods, if there are any.
+  /// Advice to check the NetworkPolicies that select the Service's Pods. Empty if there are none.
   var policyAdvice: [Advice] {
     guard let policies = service.filteringPolicies, !policies.isEmpty else { return [] }
     return [

@@ -3,7 +3,7 @@ import MetalLBAPI
 
 /// Checks the proxy that forwards the Service's traffic from the announcing nodes to the Pods.
 extension ServiceChecker {
-  /// The components that forward Service traffic on a node, by the name of their container.
+  /// The display names of the known Service proxies, keyed by container name.
   private static let proxyNamesByContainer = [
     "kube-proxy": "kube-proxy", "cilium-agent": "Cilium", "calico-node": "Calico",
     "antrea-agent": "Antrea", "kube-router": "kube-router", "ovnkube-controller": "OVN",
@@ -96,7 +96,7 @@ extension ClusterSnapshot {
         }
         let restart = commands.kubectl(
           "delete pod \(ready.metadata.name)", in: ready.metadata.namespace)
-        // Deleting the mirror of a static Pod does not restart its containers.
+        // Deleting the mirror Pod of a static Pod does not restart its containers.
         let isRecreated = ready.metadata.ownerReferences.contains { $0.kind == "DaemonSet" }
         return problem(
           failure.summary,
@@ -114,8 +114,8 @@ extension ClusterSnapshot {
 }
 
 extension CommandBuilder {
-  /// The step that enables strict ARP and restarts the proxies. It is not a fix, because it depends on how the
-  /// distribution writes and manages the ConfigMap.
+  /// Advice to enable strict ARP and restart kube-proxy. It is not labeled as a fix, because its success depends on how
+  /// the distribution writes and manages the ConfigMap.
   var enableStrictARPAdvice: Advice {
     .nextStep(
       "set ipvs.strictARP to true and restart kube-proxy",

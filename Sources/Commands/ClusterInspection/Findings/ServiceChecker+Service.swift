@@ -5,7 +5,7 @@ import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
 
-/// The checks of the Service itself and its Pods.
+/// Checks the Service itself and its Pods.
 extension ServiceChecker {
   func classCheck() -> Check {
     let type = service.service.spec?.type ?? .clusterIP
@@ -16,7 +16,7 @@ extension ServiceChecker {
     }
     let own = service.service.spec?.loadBalancerClass ?? ""
     guard let served = cluster.loadBalancerClass else {
-      // If a controller existed, one of these kinds would name its class.
+      // If a controller were deployed, its class would appear in a Deployment or in the MetalLB resource.
       guard !cluster.canRead(Deployment.resource, MetalLB.resource) else {
         return Check(
           .serviceClass, .ok, own.isEmpty ? "not set" : "\(own); no MetalLB controller is deployed")

@@ -24,7 +24,7 @@ extension ServiceChecker {
     let annotations = Self.topologyAnnotations.filter {
       service.service.metadata.annotations[$0] != nil
     }
-    // The annotations take precedence over the field, so all of them have to be removed.
+    // The annotations take precedence over `trafficDistribution`, so the patch must remove both.
     var (causes, patch) = (annotations.map { "annotation \($0)" }, JSONObject())
     if !annotations.isEmpty {
       patch["metadata"] = [
@@ -57,7 +57,8 @@ extension ServiceChecker {
 }
 
 extension [EndpointSlice.Endpoint] {
-  /// The endpoints that kube-proxy uses on a node: those with a hint for it, if every endpoint has such hints.
+  /// Returns the addresses of the endpoints that kube-proxy uses on a node. It prefers endpoints with a hint for the
+  /// node or its zone, provided that every endpoint has hints of that kind.
   fileprivate func preferred(on node: String, _ zone: String?) -> [String] {
     let places: [(EndpointSlice.Endpoint) -> [String]] = [
       { ($0.hints?.forNodes ?? []).map(\.name) }, { ($0.hints?.forZones ?? []).map(\.name) },

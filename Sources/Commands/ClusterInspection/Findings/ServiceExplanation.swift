@@ -2,7 +2,8 @@ import ClusterConfiguration
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// Why a Service works, or why not. The checks, shown here with their labels in the output, follow the chain from its class to its clients:
+/// The diagnosis of a Service. The checks, shown here with their output labels, follow the path from the Service's
+/// class to its clients:
 ///
 /// ```
 /// class ─▶ address ─▶ endpoints ─▶ advertised ─┬▶ nodes ─▶ owner ─▶ interface ─▶ data plane ─▶ ARP/NDP ─▶ connection ─┬▶ from here
@@ -16,9 +17,9 @@ package struct ServiceExplanation: Sendable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
   package var checks: [Check] = []
-  /// Each pool with the reason why it rejects the Service or with `offers`, in the order in which the controller tries them.
+  /// The outcome for each pool, in the order that the controller tries them: the reason for rejection, or `offers`.
   package var pools: [(name: String, outcome: String)]
-  /// Each node with its eligibility in one word.
+  /// The outcome for each node: `candidate`, or a code for the reason why the node is not eligible.
   package var nodes: [(name: String, outcome: String)] = []
   /// The BGP sessions of the nodes that announce the Service.
   package var peers: [SessionReport.Session] = []
@@ -26,7 +27,7 @@ package struct ServiceExplanation: Sendable {
   package var isConverging = false
   package var result = InspectionResult.unclear
 
-  /// - Parameter address: The controller's decision, or nil if it has not been replayed yet.
+  /// - Parameter address: An existing address checker for the Service, or nil to create one.
   package init(
     _ service: ServiceObjects, in cluster: ClusterSnapshot, _ address: AddressChecker? = nil,
     probeReport: ProbeReport = .none, commands: CommandBuilder = CommandBuilder()
@@ -84,7 +85,7 @@ package struct ServiceExplanation: Sendable {
   }
 }
 
-/// The steps of one ``ServiceExplanation``.
+/// Runs the checks that make up a ``ServiceExplanation``.
 struct ServiceChecker {
   let service: ServiceObjects
   let cluster: ClusterSnapshot

@@ -14,7 +14,7 @@ package struct ServiceInventory: Sendable {
     case waiting
     case withoutEndpoints = "without endpoints"
     case notAnnounced = "not announced"
-    /// The objects that name the announcing nodes cannot be read.
+    /// The objects that identify the announcing nodes cannot be read.
     case unknown
   }
 
@@ -122,7 +122,7 @@ package struct ServiceInventory: Sendable {
     }
   }
 
-  /// Removes conclusions that depend on objects which this user may not read.
+  /// Changes a Service's state from not announced to unknown if it depends on objects that the user cannot read.
   ///
   /// - Parameter isPartial: Whether the Services of only one namespace could be read.
   package mutating func markUnknownStates(in cluster: ClusterSnapshot, isPartial: Bool) {
@@ -142,7 +142,7 @@ package struct ServiceInventory: Sendable {
 
   package func count(_ state: State) -> Int { rows.count { $0.state == state } }
 
-  /// The counters of a pool. Nil for a pool that does not exist.
+  /// Returns a pool's address counters, or nil if the pool does not exist.
   package func counters(ofPool name: String) -> PoolCounters? {
     convergence.allocator.counters(ofPool: name)
   }
@@ -203,7 +203,7 @@ extension ServiceInventory.Row: ReportRow {
   }
 }
 
-/// The announcements in all status objects, read once.
+/// The announcements from all status objects, indexed by Service.
 private struct AnnouncementIndex {
   struct Announcement {
     var nodes: Set<String> = []

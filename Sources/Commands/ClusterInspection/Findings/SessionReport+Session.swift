@@ -26,7 +26,7 @@ extension SessionReport {
 }
 
 extension SessionReport.Session: ReportRow {
-  /// To add a field, see `SessionDetail`.
+  /// All fields of a session. To add a field, see `SessionDetail`.
   static let fields = basicFields + detailFields + errorFields
 
   private static let basicFields: [ReportField<Self>] = [
@@ -69,7 +69,7 @@ extension SessionReport.Session: ReportRow {
 
   private var localAS: UInt32 { settings.localASN ?? settings.myASN }
 
-  /// Nil if the peer may have any AS number.
+  /// The peer's AS number, or nil if the BGPPeer does not specify a fixed number.
   private var peerAS: UInt32? {
     if case .number(let number) = settings.peerASN { number } else { nil }
   }
@@ -102,7 +102,8 @@ extension SessionReport.Session {
       explainFailure(on: node)
       return
     }
-    // An earlier error no longer matters once the session is established. The speaker reports what is missing now.
+    // An earlier error no longer matters once the session is established. Show only the error that the speaker
+    // currently reports.
     lastError = reported?.error?.message
     if reported?.bfd == .down, let error = reported?.bfdError {
       lastError = "BFD: \(error)"

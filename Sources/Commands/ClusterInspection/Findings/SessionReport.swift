@@ -10,7 +10,7 @@ package struct SessionReport: Sendable {
     case noPeer
     /// The user may not read BGPPeers, so some may exist.
     case unreadable(ResourceKind)
-    /// No peer selects a node with a speaker, or none of the requested ones does.
+    /// No peer selects a node that runs a speaker, or no session matches the filter.
     case notSelected
   }
 
@@ -18,9 +18,9 @@ package struct SessionReport: Sendable {
   package private(set) var sessions: [Session] = []
   /// The reason why there are no sessions, or nil if there are some.
   package private(set) var emptyReason: EmptyReason?
-  /// The peers that select no node with a speaker, although others do.
+  /// The peers that select no node with a speaker. Empty if there are no sessions at all.
   package private(set) var idlePeers: [String] = []
-  /// The nodes that a peer does not select.
+  /// The node and peer pairs in which the peer does not select the node.
   package private(set) var unselectedNodes: [(node: String, peer: String)] = []
   /// The errors of the BGPPeers that are invalid, keyed by name.
   package private(set) var invalidPeers: [String: String] = [:]
@@ -33,7 +33,7 @@ package struct SessionReport: Sendable {
 
   /// - Parameters:
   ///   - responses: The speakers' reports about their sessions, keyed by node name.
-  ///   - queryFailures: The reason for each queried speaker that sent no report, keyed by node name.
+  ///   - queryFailures: The reasons why queried speakers sent no report, keyed by node name.
   package init(
     _ cluster: ClusterSnapshot, responses: [String: SpeakerResponse] = [:],
     queryFailures: [String: ProbeReport.QueryFailure] = [:]
@@ -109,7 +109,7 @@ package struct SessionReport: Sendable {
     if sessions.isEmpty, emptyReason == nil { emptyReason = .notSelected }
   }
 
-  /// The peers whose session with a node is down, by node.
+  /// The peers whose session is down, keyed by node name.
   var downPeersByNode: [String: Set<String>] {
     Dictionary(grouping: sessions.filter(\.isDown), by: \.node)
       .mapValues { Set($0.map(\.peer)) }
@@ -131,7 +131,8 @@ package struct SessionReport: Sendable {
 }
 
 extension BGPSessionState {
-  /// frr-k8s names the peer by its address, with dashes in IPv6 addresses.
+  /// Returns whether this object describes the node's session with the peer. frr-k8s identifies a peer by its address,
+  /// with dashes instead of colons in IPv6 addresses.
   fileprivate func matches(_ peer: ConfiguredPeer, node: String) -> Bool {
     guard status?.node == node, (status?.vrf ?? "") == peer.vrf, let name = status?.peer else {
       return false

@@ -43,7 +43,8 @@ package struct StatusReport: Sendable {
     package var speaker: SpeakerState
     /// The number of addresses that the node announces on layer 2.
     package var addresses: Int
-    /// The number of addresses that the node would announce after rebalancing. Nil if owners are not remembered.
+    /// The number of addresses that the node would announce after rebalancing. Nil if no Service uses Balanced
+    /// ownership.
     package var evenShare: Int?
     /// The number of established sessions. Nil if no state is known.
     package var sessionsUp: Int?
@@ -74,7 +75,7 @@ package struct StatusReport: Sendable {
   /// - Parameters:
   ///   - inventory: The Services, or nil if the user may not read them.
   ///   - responses: The state that each speaker reported, keyed by node name.
-  ///   - queryFailures: The reason for each queried speaker that sent no state, keyed by node name.
+  ///   - queryFailures: The reasons why queried speakers sent no state, keyed by node name.
   ///   - plan: The moves that would give each node an even share, or nil if they are not needed.
   package init(
     _ cluster: ClusterSnapshot, inventory: ServiceInventory?,

@@ -71,7 +71,7 @@ extension Inspector {
     var isIncluded: @Sendable (JSONValue) -> Bool = { _ in true }
   }
 
-  /// MetalLB's own kinds come first.
+  /// Returns the kinds to collect, starting with MetalLB's custom resources.
   private static func gatheredKinds(namespace: String) throws -> [GatheredKind] {
     let own = try CustomResourceDefinitions.yaml.map { definition in
       let value = try JSONValue(yaml: definition.text)["spec"] ?? [:]
@@ -138,7 +138,7 @@ extension Inspector {
 }
 
 extension ResourceKind {
-  /// Returns a list item with the fields that lists omit restored, and with passwords removed.
+  /// Removes passwords from a list item, and restores the `apiVersion` and `kind` that list responses omit.
   fileprivate func sanitizedObject(from item: JSONValue) -> JSONValue {
     var object: JSONObject = ["apiVersion": .string(apiVersion), "kind": .string(kind)]
     for (name, value) in SecretRedactor.redact(item).objectValue ?? [:] { object[name] = value }

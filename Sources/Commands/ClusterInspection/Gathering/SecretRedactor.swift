@@ -5,7 +5,8 @@ import KubernetesAPI
 enum SecretRedactor {
   static let replacement = "(removed)"
 
-  /// Returns the object without passwords, and without the copy of itself that `kubectl apply` leaves in it.
+  /// Returns the object without passwords, and without the last-applied-configuration annotation, in which
+  /// `kubectl apply` stores a copy of the object.
   static func redact(_ object: JSONValue) -> JSONValue {
     var object = object
     let metadata = ["metadata", "annotations"]

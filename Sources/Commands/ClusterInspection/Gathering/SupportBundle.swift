@@ -15,7 +15,7 @@ package struct SupportBundle: Sendable {
 
   /// Adds a file. If the file is too long, only its end is kept.
   ///
-  /// - Parameter maximumSize: The maximum number of the remaining bytes that the file may use, or nil for all of them.
+  /// - Parameter maximumSize: The size limit for this file in bytes, or nil to allow all remaining space.
   mutating func add(_ text: String, path: String, maximumSize: Int? = nil) {
     let limit = min(remainingBytes, maximumSize ?? remainingBytes)
     guard !text.isEmpty else { return }

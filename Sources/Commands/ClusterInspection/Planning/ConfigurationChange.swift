@@ -5,7 +5,7 @@ import KubernetesYAML
 import LegacyConfiguration
 import MetalLBAPI
 
-/// A planned change of the configuration.
+/// A proposed configuration change.
 package enum ConfigurationChange: Sendable, Hashable {
   /// An object to create or to replace.
   case put(JSONValue)
@@ -15,7 +15,7 @@ package enum ConfigurationChange: Sendable, Hashable {
 
 extension ConfigurationChange {
   /// Returns the changes that a manifest makes to the configuration. Objects of other kinds are skipped, because tools
-  /// print entire installations.
+  /// such as Kustomize print entire installations.
   ///
   /// - Throws: `YAMLError`, or ``ConfigurationChangeError/invalidSchema(kind:name:reason:)`` if an object does
   ///   not match the schema of its kind.
@@ -95,7 +95,7 @@ extension ConfigurationSources {
       ConfigurationKind(\.configMaps),
     ]
 
-  /// The single ConfigMap as a list.
+  /// The legacy ConfigMap, wrapped in an array so that it can be handled like the other kinds.
   private var configMaps: [ConfigMap] {
     get { legacy.map { [$0] } ?? [] }
     set { legacy = newValue.last }

@@ -51,12 +51,12 @@ extension ConversionInput {
       conversion: conversion, yaml: try conversion.yamlText(), messages: messages)
   }
 
-  /// The entries that still need an object. An AddressPool that equals an entry is converted only once, and an entry that
-  /// equals an existing BGPPeer needs no other object.
+  /// Returns the legacy entries and AddressPools that still have to be converted. An AddressPool that duplicates a
+  /// ConfigMap entry is converted only once, and an entry that duplicates an existing BGPPeer is skipped.
   private func unconvertedEntries(
     of document: LegacyDocument
   ) throws(ConversionError) -> (LegacyDocument, [AddressPool], notes: [String]) {
-    // Unknown keys are left out here as well.
+    // Re-encode the parsed document, so that unknown keys are also omitted from the validation.
     let readable: ConfigMap?
     do {
       readable = try configMap.map {

@@ -8,9 +8,9 @@ import MetalLBAPI
 /// The input of a conversion: the legacy configuration in a ConfigMap and AddressPools, read from files or from a
 /// cluster.
 package struct ConversionInput: Sendable {
-  /// The namespace of the ConfigMap. Nil if it has none.
+  /// The namespace of the legacy configuration, or nil if the input does not specify one.
   package private(set) var namespace: String?
-  /// The ConfigMap with the document. Its metadata is empty if only the text was given.
+  /// The ConfigMap that contains the legacy configuration. Its metadata is empty if only its data was provided.
   private(set) var configMap: ConfigMap?
   private(set) var addressPools: [AddressPool] = []
   private(set) var bgpPeers: [BGPPeer] = []
@@ -46,8 +46,8 @@ package struct ConversionInput: Sendable {
     configMap = ConfigMap(metadata: ObjectMeta(), data: [LegacyDocument.dataKey: data])
   }
 
-  /// Reads from a live cluster the ConfigMap (unless the operator rendered it), the AddressPools, the existing BGPPeers
-  /// and all Services.
+  /// Reads the ConfigMap (unless the operator rendered it), the AddressPools, the existing BGPPeers and all Services
+  /// from a live cluster.
   package init(reading client: APIClient, namespace: String) async throws {
     addressPools = try await client.listIfServed(AddressPool.self, namespace)
     bgpPeers = try await client.listIfServed(BGPPeer.self, namespace)
@@ -62,7 +62,7 @@ package struct ConversionInput: Sendable {
         try await client.find(ConfigMap.self, name, namespace: namespace).map { [$0] } ?? []
     }
     let named = configMaps.first { $0.metadata.name == LegacyDocument.configMapName }
-    // If the operator rendered the ConfigMap, the AddressPools contain all of it.
+    // If the operator rendered the ConfigMap, the AddressPools already contain its entire configuration.
     configMap = try Self.choose(named.map { [$0] } ?? configMaps, hasAddressPools: true)
     self.namespace = namespace
     try checkContent()
@@ -71,7 +71,8 @@ package struct ConversionInput: Sendable {
 
   /// Returns the one ConfigMap that configures MetalLB, or nil if there is none.
   ///
-  /// - Parameter hasAddressPools: Whether the AddressPools from which the operator rendered a ConfigMap exist.
+  /// - Parameter hasAddressPools: Whether the input includes AddressPools, in which case ConfigMaps that the operator
+  ///   rendered from them are ignored.
   private static func choose(
     _ configMaps: [ConfigMap], hasAddressPools: Bool
   ) throws(ConversionError) -> ConfigMap? {

@@ -4,7 +4,7 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The output of `metallb plan --drain NODE`: the next node of each address, and the connections that the node holds.
+/// The output of `metallb plan --drain NODE`: where each address would move, and how many connections the node holds.
 package struct DrainPlan: Sendable {
   package enum AnnouncementProtocol: String, Sendable, Hashable {
     case layer2, bgp
@@ -15,7 +15,7 @@ package struct DrainPlan: Sendable {
     package var addresses: [IPAddress]
     package var announcementProtocol: AnnouncementProtocol
     /// The nodes that announce the addresses after the drain: the next owner on layer 2, or all remaining nodes with
-    /// BGP. If empty, the drained node is the last one and keeps announcing until it is gone.
+    /// BGP. If empty, no other node is eligible, and the drained node keeps announcing until it shuts down.
     package var nextNodes: [String]
     /// Whether the addresses move when the node is cordoned, instead of when its Pods leave.
     package var movesOnCordon: Bool
@@ -45,7 +45,7 @@ package struct DrainPlan: Sendable {
 
   package var node: String
   package var heldConnections = HeldConnections.notCounted
-  /// Sorted by the Service's name.
+  /// The addresses that the node announces, sorted by Service name.
   package private(set) var rows: [Row] = []
 
   /// - Parameters:
@@ -91,7 +91,8 @@ package struct DrainPlan: Sendable {
           addLayer2Row(eligible.addresses, successor: next?.order.first)
         }
       }
-      // Older installations have no status objects for BGP. Then the rules determine the announcing nodes.
+      // Older installations have no status objects for BGP. In that case, compute the announcing nodes from the
+      // speakers' rules.
       let announcing =
         cluster.bgpStatuses.value == nil
         ? Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, cluster.view).peers.keys)

@@ -32,7 +32,7 @@ struct MigrationPreview: Sendable {
       by: input)
   }
 
-  /// The MetalLB resource that keeps the lost settings, or `nil` if no field would keep any of them.
+  /// A MetalLB resource that preserves the settings that would otherwise be lost, or `nil` if it cannot preserve any.
   var preservingResource: JSONValue? {
     guard takeover.preservingSpec != (input.metalLB.spec ?? MetalLB.Spec()) else { return nil }
     let metadata = ObjectMeta(name: MetalLB.singletonName, namespace: input.environment.namespace)
@@ -74,7 +74,7 @@ struct MigrationPreview: Sendable {
     find(component, in: objects).flatMap { ExistingWorkload(component, $0) }
   }
 
-  /// Returns the workload of a component, with the labels of the manifests or those of the Helm chart.
+  /// Finds a component's workload by the labels that either the manifests or the Helm chart set.
   private static func find(_ component: String, in objects: [JSONValue]) -> JSONValue? {
     objects.first { object in
       let labels = object[path: ["spec", "template", "metadata", "labels"]]
@@ -94,7 +94,7 @@ struct MigrationPreview: Sendable {
     var variables: [String: String] = [:]
     for variable in manager?.env ?? [] { variables[variable.name] = variable.value }
     variables["OPERATOR_NAMESPACE"] = namespace
-    // The preview is for this version's image, whatever its name.
+    // The preview always assumes this version's image, so the actual image name is irrelevant.
     (variables["CONTROLLER_IMAGE"], variables["SPEAKER_IMAGE"]) = ("metallb", "metallb")
     variables["UPSTREAM_IMAGES"] = nil
     return try OperatorEnvironment(variables: variables)

@@ -2,7 +2,7 @@ package import KubernetesAPI
 package import Layer2
 import NetworkAddresses
 
-/// A move of an address from one host to another, as observed on a link.
+/// An address move between two hosts, as observed on a link.
 package struct ObservedMove: Sendable, Hashable {
   package var time: Timestamp
   package var move: AddressMoveDetector.Move

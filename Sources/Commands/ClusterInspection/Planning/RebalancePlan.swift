@@ -4,13 +4,13 @@ package import KubernetesClient
 import MetalLBAPI
 import NetworkAddresses
 
-/// The moves that `metallb rebalance` makes to give all nodes an even share. Only addresses with remembered owners are
+/// The moves that `metallb rebalance` makes to give all nodes an even share. Only addresses with Balanced ownership are
 /// moved, because the owners of other addresses are determined by a hash, as in upstream.
 package struct RebalancePlan: Sendable {
   package private(set) var moves: [AddressOwners.Move] = []
-  /// The number of Services whose owners are remembered.
+  /// The number of Services that use Balanced ownership.
   package private(set) var serviceCount = 0
-  /// The next owner of each address to hand over, keyed by the name of the current owner's status object.
+  /// The next owner of each address that moves, grouped by the name of the current owner's status object.
   private var successors: [String: [IPAddress: String]] = [:]
 
   /// - Parameters:

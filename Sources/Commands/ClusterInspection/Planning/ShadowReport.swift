@@ -9,7 +9,7 @@ package import ServiceAssignment
 
 /// The output of `metallb shadow`: how this version's decisions would differ from those of the running MetalLB.
 package struct ShadowReport: Sendable {
-  /// A Service that another node would announce on layer 2.
+  /// A Service whose layer 2 owner would change.
   package struct Move: Sendable, Hashable {
     package var service: NamespacedName
     package var node: String
@@ -21,7 +21,7 @@ package struct ShadowReport: Sendable {
 
   /// The number of Services that have an address from this MetalLB installation.
   package private(set) var serviceCount = 0
-  /// The number of those Services that exactly one known node announces on layer 2.
+  /// The number of Services with an address that are announced on layer 2 by exactly one node.
   package private(set) var announcedCount = 0
   package private(set) var addressChanges: [AssignmentPlan.Change] = []
   package private(set) var moves: [Move] = []
@@ -31,9 +31,9 @@ package struct ShadowReport: Sendable {
   package private(set) var abandoned: [NamespacedName] = []
   /// The settings of the existing workloads that the operator would not keep.
   private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
-  /// The MetalLB resource that keeps those settings.
+  /// A MetalLB resource that preserves the settings in ``lostSettings`` where possible.
   private(set) var preservingResource: JSONValue?
-  /// The most recent moves of Service addresses that were observed on a link.
+  /// The most recent Service address moves observed on a link.
   private var observedMoves: [(service: NamespacedName, move: ObservedMove)] = []
   private var servicesByAddress: [IPAddress: NamespacedName] = [:]
 

@@ -3,10 +3,11 @@ import KubernetesAPI
 import KubernetesClient
 
 extension ClusterReader {
-  /// Above this number of Services, the EndpointSlices of the whole cluster are listed together.
+  /// The maximum number of Services whose EndpointSlices are requested individually. For more Services, all
+  /// EndpointSlices in the cluster are listed instead.
   private static let maximumIndividualRequests = 50
 
-  /// Returns the nodes that have endpoints, for the Services that are announced only from nodes with local endpoints.
+  /// Returns the endpoint nodes of each Service whose `externalTrafficPolicy` is `Local`.
   func endpoints(
     ofLocal services: [Service]
   ) async throws -> [NamespacedName: UsableEndpoints] {
@@ -14,8 +15,7 @@ extension ClusterReader {
     return try await endpoints(of: local.map(\.namespacedName))
   }
 
-  /// Returns the nodes that have endpoints of the given Services. A Service whose endpoints cannot be read is assumed
-  /// to have endpoints.
+  /// Returns the endpoint nodes of each Service. A Service whose endpoints cannot be read is assumed to have endpoints.
   func endpoints(
     of services: [NamespacedName]
   ) async throws -> [NamespacedName: UsableEndpoints] {

@@ -24,7 +24,7 @@ package enum ReadResult<Value: Sendable>: Sendable {
 }
 
 extension ReadResult where Value: RangeReplaceableCollection {
-  /// Empty if nothing could be read.
+  /// The objects, or an empty collection if they could not be read.
   package var items: Value { value ?? Value() }
 }
 
@@ -67,7 +67,7 @@ package final class ClusterReader: Sendable {
     package var forbidden: Set<String> = []
     /// The kinds whose request failed and the speakers that did not respond, with the reason.
     package var failed: Set<String> = []
-    /// MetalLB's namespace, if the user is not allowed to query the speakers.
+    /// The namespace in which the user is forbidden to query speakers, or nil if no query was forbidden.
     package var queriesForbiddenIn: String?
     /// The namespaces of other installations.
     package var otherInstallations: [String] = []
@@ -92,7 +92,7 @@ package final class ClusterReader: Sendable {
   package var readIssues: ReadIssues { state.withLock(\.readIssues) }
   /// The kinds that could not be read although the command needs them.
   package var unreadableKinds: Set<ResourceKind> { state.withLock(\.unreadableKinds) }
-  /// The kinds for which the server did not respond. Granting a role would not help with these.
+  /// The kinds whose request failed for a reason other than RBAC, so that granting a role would not help.
   package var failedKinds: Set<ResourceKind> { state.withLock(\.failedKinds) }
 
   /// - Throws: The first timeout error if no request has received a response so far, because all further requests would

@@ -11,14 +11,14 @@ import NetworkAddresses
 /// ``ServiceObjects`` adds the objects of one Service.
 package struct ClusterSnapshot: Sendable {
   package var location: MetalLBLocation
-  /// Nil if the workloads cannot be read.
+  /// The installed workloads, or nil if they cannot be read.
   package var components: InstalledComponents?
   package var metalLB: MetalLB?
   package var sources: ConfigurationSources
   package var assessment: ConfigurationAssessment
   /// The kinds that could not be read. Objects of these kinds may exist.
   package var unreadableKinds: Set<ResourceKind> = []
-  /// The kinds for which the API server did not respond. Access to the other missing kinds is forbidden.
+  /// The kinds whose request failed or timed out. The other unreadable kinds were denied by RBAC.
   package var failedKinds: Set<ResourceKind> = []
   /// The nodes, or nil if the user may not read them.
   package var nodes: [Node]?
@@ -102,7 +102,7 @@ package struct ClusterSnapshot: Sendable {
 
   package var configuration: ValidatedConfiguration { assessment.configuration }
 
-  /// The configuration errors that do not result from objects that the user may not read.
+  /// The configuration errors, excluding missing references to objects that may merely be unreadable.
   var configurationProblems: [ConfigurationProblem] {
     assessment.problems.filter { problem in
       !problem.error.isMissingReference || canRead(Community.resource, BFDProfile.resource)
@@ -124,7 +124,7 @@ package struct ClusterSnapshot: Sendable {
     return errors
   }
 
-  /// The step that unblocks gossip.
+  /// Advice to allow gossip traffic between the nodes.
   var allowGossipAdvice: Advice {
     .nextStep(
       "allow TCP and UDP port \(components?.gossipPort ?? "7946") (memberlist) between the nodes")
@@ -138,14 +138,15 @@ package struct ClusterSnapshot: Sendable {
     }
   }
 
-  /// Why an address is in quarantine, and for how long: `quarantined for another 9m because host 02:00:5e:10:00:01 uses it`.
+  /// Describes why and for how long an address is quarantined, for example
+  /// `quarantined for another 9m because host 02:00:5e:10:00:01 uses it`.
   func text(of quarantine: ConfigurationState.Quarantine) -> String {
     "quarantined for another \(quarantine.until.duration(since: now).ageText) because host \(quarantine.hardwareAddress) uses it"
   }
 
   package func canRead(_ kinds: ResourceKind...) -> Bool { unreadableKinds.isDisjoint(with: kinds) }
 
-  /// Copies from the reader which kinds could not be read so far.
+  /// Copies the reader's current sets of unreadable and failed kinds.
   mutating func copyReadFailures(from reader: ClusterReader) {
     (unreadableKinds, failedKinds) = (reader.unreadableKinds, reader.failedKinds)
   }
@@ -167,7 +168,7 @@ package struct ClusterSnapshot: Sendable {
     throw InspectionError(readFailureMessage(unreadable.map(\.plural).formattedList(), unreadable))
   }
 
-  /// Whether it is known which namespaces the pools serve.
+  /// Whether the pools' namespace selectors can be evaluated, because Namespaces are readable or no pool has selectors.
   package var canResolveNamespaces: Bool {
     canRead(Namespace.resource)
       || sources.ipAddressPools.allSatisfy {
@@ -178,7 +179,8 @@ package struct ClusterSnapshot: Sendable {
   /// Whether the pools can be read. Without them, addresses cannot be evaluated.
   package var canReadPools: Bool { canRead(IPAddressPool.resource) }
 
-  /// The class of Services that this MetalLB serves, empty for Services without a class; nil if it is unknown.
+  /// The load balancer class that this installation handles. It is empty if the installation handles Services without a
+  /// class, and nil if it is unknown.
   package var loadBalancerClass: String? {
     components?.loadBalancerClass ?? metalLB.map { $0.spec?.loadBalancerClass ?? "" }
   }
@@ -239,7 +241,7 @@ package struct ClusterSnapshot: Sendable {
 }
 
 extension ClusterReader {
-  /// The states of BGP sessions. frr-k8s may run in a namespace of its own.
+  /// Lists the BGP session states. All namespaces are tried first, because frr-k8s may run in a separate namespace.
   package func sessions(in namespace: String) async throws -> ReadResult<[BGPSessionState]> {
     let all = try await list(BGPSessionState.self, reportsFailure: false)
     return all.isUnreadable ? try await list(BGPSessionState.self, in: namespace) : all
@@ -247,7 +249,7 @@ extension ClusterReader {
 }
 
 extension ConfigurationState {
-  /// The errors of a component that rejects the configuration, one per line of its summary.
+  /// The lines of the error summary if the component rejects the configuration, or otherwise an empty array.
   var errors: [String] {
     guard status?.result == .invalid else { return [] }
     let lines = (status?.errorSummary ?? "").split(separator: "\n").map(String.init)

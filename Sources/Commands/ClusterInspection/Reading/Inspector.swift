@@ -38,7 +38,7 @@ package struct Inspector: Sendable {
     self.time = time
   }
 
-  /// A copy of the inspector that only reads the API and does not wait.
+  /// A copy of the inspector that sends no probes and does not wait for convergence.
   package var passive: Inspector {
     Inspector(
       client: client, commands: commands, sendsProbes: false, waitsForConvergence: false,
@@ -112,10 +112,10 @@ package struct Inspector: Sendable {
   private struct Observation {
     var service: ServiceObjects
     var cluster: ClusterSnapshot
-    /// The controller's decision, replayed once and shared by all later checks.
+    /// The analysis of the address assignment, which is computed once and shared by all later checks.
     var address: AddressChecker
 
-    /// The nodes that packets for the Service go through.
+    /// The nodes on the Service's traffic path: the layer 2 owners and the nodes with endpoints.
     var path: [Set<String>] {
       [
         Set(cluster.owners(of: service).nodes.map(\.name)),
@@ -123,7 +123,7 @@ package struct Inspector: Sendable {
       ]
     }
 
-    /// A terminating Pod may still be an endpoint while it refuses connections.
+    /// Whether any Pod is terminating. Such a Pod may still be listed as an endpoint although it refuses connections.
     var hasTerminatingPods: Bool {
       service.pods?.contains { $0.metadata.deletionTimestamp != nil } ?? false
     }

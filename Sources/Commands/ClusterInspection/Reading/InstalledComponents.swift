@@ -12,9 +12,9 @@ package struct InstalledComponents: Sendable, Hashable {
     package var name: String
     package var ready: Int
     package var desired: Int
-    /// The tag of the image; nil if it has none.
+    /// The image tag, or nil if the image has no tag.
     package var version: String?
-    /// `Deployment` or `DaemonSet`, and its name.
+    /// The workload's kind: `Deployment` or `DaemonSet`.
     package var kind: String
     package var objectName: String
   }
@@ -24,9 +24,9 @@ package struct InstalledComponents: Sendable, Hashable {
   package private(set) var isComplete = true
   /// The required components (`controller` and `speaker`) for which no workload exists.
   package private(set) var missing: [String] = []
-  /// Nil if there are no speakers.
+  /// The MetalLB distribution that the speakers belong to, or nil if there are no speakers.
   package private(set) var distribution: Distribution?
-  /// The class of Services that the controller serves; nil if it is unknown.
+  /// The load balancer class that the controller handles, or nil if it is unknown.
   package private(set) var loadBalancerClass: String?
   /// Whether speakers also announce from nodes that are excluded from external load balancers.
   package private(set) var ignoresExclusionLabel = false
@@ -83,7 +83,7 @@ package struct InstalledComponents: Sendable, Hashable {
     }
   }
 
-  /// Changes the settings to those of an installation of this version.
+  /// Updates the settings to reflect a migration to this version.
   mutating func migrate(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
     distribution = .ours
     self.loadBalancerClass = loadBalancerClass
@@ -118,7 +118,8 @@ extension ClusterReader {
 }
 
 extension ObjectMeta {
-  /// Matches the labels of the manifests and the operator, or those of the chart.
+  /// Returns whether the object belongs to the component, based on the labels set by the manifests, the operator or the
+  /// Helm chart.
   fileprivate func isComponent(_ name: String) -> Bool {
     guard labels["component"] == name || labels["app.kubernetes.io/component"] == name else {
       return false

@@ -2,10 +2,11 @@ import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// The namespace of MetalLB, however it was installed.
+/// The namespace in which MetalLB runs, regardless of the installation method.
 package struct MetalLBLocation: Sendable, Hashable {
   package static let defaultNamespace = "metallb-system"
-  /// The labels of the speakers' DaemonSet: from the manifests and the operator, and from the chart.
+  /// The label selectors for the speaker DaemonSet: the first for the manifests and the operator, and the second for
+  /// the Helm chart.
   static let speakerSelectors = [
     "app=metallb,component=speaker",
     "app.kubernetes.io/name=metallb,app.kubernetes.io/component=speaker",
@@ -14,7 +15,7 @@ package struct MetalLBLocation: Sendable, Hashable {
   package var namespace: String
   /// Other namespaces that contain speakers.
   package var otherNamespaces: [String] = []
-  /// False if neither the user nor any object names the namespace.
+  /// Whether the namespace was specified by the user or found in the cluster, as opposed to being the fallback default.
   package var isKnown = true
 
   package init(namespace: String) { self.namespace = namespace }

@@ -10,7 +10,7 @@ package struct ServiceObjects: Sendable {
   package var endpoints: [EndpointSlice]? = []
   /// The Pods that match the Service's selector, or nil if the user may not read them.
   package var pods: [Pod]? = []
-  /// All Pods in the namespace if the selector matches none. Nil if the user may not read them.
+  /// All Pods in the namespace, which are read only if the selector matches no Pod. Nil if the user may not read them.
   package var namespacePods: [Pod]?
   /// The Service's events in chronological order.
   package var events: [Event] = []
@@ -102,8 +102,8 @@ extension ClusterReader {
     ).value
   }
 
-  /// Lists all Services of type LoadBalancer, without the fields that no decision needs. Older API servers do not
-  /// support this field selector.
+  /// Lists all Services of type LoadBalancer, with unneeded metadata removed. If an older API server rejects the
+  /// `spec.type` field selector, the Services are filtered on the client.
   ///
   /// - Parameter namespace: The namespace, or nil for all namespaces.
   package func loadBalancers(in namespace: String? = nil) async throws -> ReadResult<[Service]> {
@@ -116,7 +116,8 @@ extension ClusterReader {
     }
   }
 
-  /// The load balancer Services of all namespaces, or of one namespace if this user may not read all.
+  /// Lists the LoadBalancer Services in all namespaces, or only in `namespace` if the user cannot list them
+  /// cluster-wide.
   func loadBalancers(
     fallbackNamespace namespace: String
   ) async throws -> (services: ReadResult<[Service]>, isPartial: Bool) {

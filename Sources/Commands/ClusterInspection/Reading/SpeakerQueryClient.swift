@@ -8,7 +8,7 @@ import Timekeeping
 struct SpeakerQueryResults: Sendable {
   /// The responses, keyed by node name.
   var responses: [String: SpeakerResponse] = [:]
-  /// The reason for each speaker that sent no usable response, keyed by node name.
+  /// The reasons why speakers sent no usable response, keyed by node name.
   var queryFailures: [String: ProbeReport.QueryFailure] = [:]
 }
 
@@ -103,7 +103,7 @@ struct SpeakerQueryClient: Sendable {
       return .failed(
         .undelivered("the request timed out after \(Self.timeout.components.seconds) s"))
     }
-    // The speaker needs several similar requests in order to respond, so slow delivery explains the timeout.
+    // The speaker must make several similar API requests to respond, so a slow API server explains the timeout.
     let delay = delivered - start
     guard delay * 4 >= Self.timeout else { return .failed(.timedOut) }
     return .failed(

@@ -3,14 +3,14 @@ package import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// A webhook Service that API servers call before accepting changes to MetalLB's objects, but that has no ready Pod.
+/// A webhook Service for MetalLB's objects that has no ready Pod.
 package struct UnavailableWebhook: Sendable, Hashable {
   package var service: NamespacedName
   /// The kinds for which all changes are rejected, as sorted plural names.
   package var rejectedKinds: [String] = []
   /// The kinds whose older versions can be neither read nor written.
   package var unconvertibleKinds: [String] = []
-  /// The Deployment that should run the Pods; nil if none is found.
+  /// The name of the Deployment that should run the webhook's Pods, or nil if none was found.
   package var deployment: String?
   /// The Deployment's desired number of replicas.
   package var replicas: Int?
@@ -24,7 +24,7 @@ extension ClusterReader {
     group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
     plural: "customresourcedefinitions", isNamespaced: false)
 
-  /// The webhooks for objects of MetalLB and frr-k8s that have no ready server.
+  /// Returns the MetalLB and frr-k8s webhooks that have no ready endpoints.
   func unavailableWebhooks() async throws -> [UnavailableWebhook] {
     var found: [NamespacedName: UnavailableWebhook] = [:]
     let registrations = try await read(Self.registrations, in: nil) {
@@ -84,14 +84,14 @@ extension ClusterReader {
 }
 
 extension JSONValue {
-  /// The Service of a webhook's `clientConfig`; nil if it names a URL.
+  /// The Service in a webhook's `clientConfig`, or nil if it specifies a URL instead.
   fileprivate var service: NamespacedName? {
     guard let name = self[path: ["service", "name"]]?.stringValue else { return nil }
     return NamespacedName(
       namespace: self[path: ["service", "namespace"]]?.stringValue ?? "", name: name)
   }
 
-  /// Whether a webhook's rule names a group of MetalLB or frr-k8s.
+  /// Whether a webhook rule lists a MetalLB or frr-k8s API group.
   fileprivate var matchesMetalLBGroup: Bool {
     (self["apiGroups"]?.arrayValue ?? []).contains { group in
       group.stringValue.map { $0 == metalLBGroup || $0.hasSuffix(".\(metalLBGroup)") } ?? false

@@ -35,7 +35,7 @@ extension AddressRange {
       }
       start = address.advanced(by: 1)
     }
-    // Nil if the last address of the family is in use.
+    // `start` is nil if the last address of the address space was removed.
     guard let start, let range = AddressRange(start, last) else { return rest }
     return rest + [range]
   }

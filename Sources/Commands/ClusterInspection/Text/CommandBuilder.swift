@@ -24,7 +24,7 @@ package struct CommandBuilder: Sendable, Hashable {
       + (kubeconfig.map { ["--kubeconfig", $0.quotedForShell] } ?? [])
   }
 
-  /// `kubectl --context lab -n shop get pods`
+  /// Returns a command such as `kubectl --context lab -n shop get pods`.
   package func kubectl(_ command: String, in namespace: String? = nil) -> String {
     (["kubectl"] + clusterOptions + (namespace.map { ["-n", $0] } ?? []) + [command])
       .joined(separator: " ")
@@ -57,14 +57,14 @@ package struct CommandBuilder: Sendable, Hashable {
   /// The command that installs the operator.
   var install: String { "\(programName) render install | \(kubectl("apply --server-side -f -"))" }
 
-  /// Returns a command of this tool for another installation.
+  /// Returns a `metallb` command that targets the installation in another namespace.
   package func metallb(_ command: String, installation namespace: String) -> String {
     var commands = self
     commands.namespaceOption = ["--metallb-namespace", namespace]
     return commands.metallb(command)
   }
 
-  /// The command that opens an object in an editor. For an entry of the ConfigMap, that is the ConfigMap.
+  /// Returns a command that opens an object in an editor. For an entry in the legacy ConfigMap, it opens the ConfigMap.
   package func edit(_ reference: ObjectReference) -> String {
     kubectl(
       "edit \((reference.kind ?? "").lowercased()) \(reference.name ?? "")",
@@ -84,7 +84,7 @@ package struct CommandBuilder: Sendable, Hashable {
 }
 
 extension String {
-  /// Quoted so that a shell reads it as one word.
+  /// The string, quoted if necessary so that a shell reads it as one word.
   var quotedForShell: String {
     let isPlain = allSatisfy { character in
       character.isASCII

@@ -30,7 +30,7 @@ extension Duration {
     }
   }
 
-  /// A duration with a suitable unit: `0.2 ms`.
+  /// The duration in milliseconds with one decimal place, for example `0.2 ms`.
   package var latencyText: String {
     let microseconds = components.seconds * 1_000_000 + components.attoseconds / 1_000_000_000_000
     let tenths = (microseconds + 50) / 100
@@ -39,7 +39,7 @@ extension Duration {
 }
 
 extension Int {
-  /// `1 node`, `3 nodes`.
+  /// Returns the number followed by the singular or plural noun, for example `1 node` or `3 nodes`.
   package func counted(_ noun: String, _ plural: String? = nil) -> String {
     self == 1 ? "1 \(noun)" : "\(self) \(plural ?? noun + "s")"
   }

@@ -2,7 +2,7 @@ package import KubernetesAPI
 import MetalLBAPI
 
 extension MoveHistory {
-  /// The moves as a table below an explanation.
+  /// Formats the moves as a table to be shown below a Service's explanation.
   package func text(_ style: TerminalStyle = .plain, now: Timestamp) -> String {
     let failures = failures.map { "\($0.time.rfc3339)  \($0.message)\n" }.joined()
     if let queryFailure {
@@ -49,7 +49,7 @@ extension ProbeReport.QueryFailure {
 }
 
 extension Duration {
-  /// The time during which the address had no owner, for example `0.74 s`.
+  /// The duration in seconds with two decimal places, as used for downtime, for example `0.74 s`.
   package var downtimeText: String {
     let hundredths =
       components.seconds * 100 + (components.attoseconds + 5_000_000_000_000_000)
@@ -60,7 +60,8 @@ extension Duration {
 }
 
 extension ServiceL2Status.PreviousOwner {
-  /// The last move of a Service: `3d ago from worker-1 because that node failed (up to 0.74 s of downtime)`.
+  /// Describes a Service's last move, for example
+  /// `3d ago from worker-1 because that node failed (up to 0.74 s of downtime)`.
   func text(now: Timestamp) -> String {
     let reason =
       switch MoveCause(anySpelling: cause) {

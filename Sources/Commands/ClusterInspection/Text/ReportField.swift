@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// A row of a report. Its fields are described once, for tables and for JSON.
+/// A row of a report. A single list of fields defines both its table columns and its JSON members.
 protocol ReportRow {
   /// The fields in column order.
   static var fields: [ReportField<Self>] { get }

@@ -2,7 +2,7 @@ package import KubernetesAPI
 import MetalLBAPI
 
 extension SessionReport {
-  /// If there are more sessions than this, failed ones come first.
+  /// The number of sessions above which the table lists the sessions that are not established first.
   private static let shortListLimit = 20
 
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {

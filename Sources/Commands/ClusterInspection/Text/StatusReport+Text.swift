@@ -3,7 +3,7 @@ package import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// One view of an installation.
+/// A detail view of `metallb status`.
 package enum StatusView: String, Sendable, Hashable, CaseIterable {
   case services, pools, nodes
 }
@@ -14,7 +14,7 @@ extension StatusReport {
   /// The maximum number of lines in the overview.
   private static let lineLimit = 59
 
-  /// The overview, which stays below 60 lines whatever the size of the cluster.
+  /// Formats the overview, which stays below 60 lines regardless of the cluster's size.
   package func text(_ style: TerminalStyle = .plain, commands: CommandBuilder) -> String {
     var text = style.wrapped(headline(style)) + "\n\n"
     if let components = cluster.components?.all, !components.isEmpty {
@@ -76,7 +76,7 @@ extension StatusReport {
     }
   }
 
-  /// All problems and nothing else.
+  /// Formats the complete list of problems, without the overview tables.
   package func allProblemsText(
     _ style: TerminalStyle = .plain, commands: CommandBuilder
   ) -> String {
@@ -140,11 +140,11 @@ extension StatusReport {
       + readIssues.text(commands, style)
   }
 
-  /// The names in a view; nil if they cannot be read.
+  /// Returns the names of the objects in a view, or nil if they cannot be read.
   private func names(in view: StatusView, _ namespace: String?) -> [String]? {
     switch view {
     case .services: inventory == nil ? nil : rows(nil, namespace).map(\.name.name)
-    // An invalid pool is only listed with the problems.
+    // Include invalid pools, which appear only in the list of problems.
     case .pools:
       cluster.canReadPools
         ? pools.map(\.name) + cluster.sources.ipAddressPools.map(\.metadata.name) : nil
@@ -207,7 +207,7 @@ extension StatusReport {
       + (namespace.map { " in namespace \($0). Use -A to list all namespaces" } ?? "") + ".\n"
   }
 
-  /// A line for each address in use, then the free ranges.
+  /// Formats one line for each assigned address, followed by the available ranges.
   private func poolText(_ name: String?, _ style: TerminalStyle) -> String {
     cluster.configuration.pools.filter { name == nil || $0.name == name }.map { pool in
       let rows = (inventory?.rows ?? []).filter { $0.pool == pool.name }

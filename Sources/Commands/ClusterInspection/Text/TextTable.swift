@@ -1,4 +1,4 @@
-/// Rows of text in columns, two spaces apart, as kubectl prints them.
+/// A kubectl-style text table whose columns are separated by two spaces.
 package struct TextTable: Sendable {
   private struct Row {
     var cells: [String]
@@ -44,6 +44,6 @@ package struct TextTable: Sendable {
 }
 
 extension [String] {
-  /// Several values in one cell of a table.
+  /// The values as a comma-separated table cell, or `-` if there are none.
   var cell: String { isEmpty ? "-" : joined(separator: ",") }
 }
