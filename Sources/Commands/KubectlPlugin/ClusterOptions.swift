@@ -71,7 +71,7 @@ package struct ClusterOptions: ParsableArguments {
     let reader = ClusterReader(client: client)
     let location = try await MetalLBLocation(named: nil, reader: reader)
     try reader.checkServer()
-    // An empty namespace would look like a cluster without MetalLB's objects.
+    // Fail instead of guessing, because the wrong namespace would look like an installation without any objects.
     guard location.isKnown || reader.failedKinds.isEmpty else {
       let kinds = reader.failedKinds.map(\.plural).sorted().formattedList()
       throw InspectionError(
@@ -133,7 +133,7 @@ struct InspectionOptions: ParsableArguments {
     }
   }
 
-  /// - Throws: `ExitCode` if there is no cluster to inspect.
+  /// - Throws: `ExitCode` if no cluster connection is configured.
   func makeInspector(_ verb: String) throws -> Inspector {
     do {
       return try cluster.inspector(verb, probes: !noProbe)

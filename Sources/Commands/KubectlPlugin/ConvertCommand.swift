@@ -132,8 +132,10 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
   }
 }
 
-/// - Parameter path: `-` for standard input.
-/// - Throws: `ValidationError` that names the file.
+/// Returns the contents of a text file.
+///
+/// - Parameter path: The file's path, or `-` for standard input.
+/// - Throws: A `ValidationError` that includes the path.
 func readText(_ path: String) throws -> String {
   do {
     guard path == "-" else { return try String(contentsOf: URL(filePath: path), encoding: .utf8) }

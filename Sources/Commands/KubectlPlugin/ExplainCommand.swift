@@ -118,8 +118,8 @@ package struct ExplainCommand: AsyncParsableCommand {
 }
 
 extension InspectionOutput {
-  /// Adds the history of the Services' moves between nodes, and saves the frames captured around the last move of the
-  /// first Service that has a capture.
+  /// Adds each Service's history of moves between nodes. If `path` is set, also saves the first available packet
+  /// capture, which covers that Service's last move.
   fileprivate func adding(
     history isWanted: Bool, save path: String?, of services: [NamespacedName],
     _ style: TerminalStyle, _ inspector: Inspector
@@ -129,7 +129,7 @@ extension InspectionOutput {
     var inspection = self
     var capture: PacketCapture?
     var queryFailure: ProbeReport.QueryFailure?
-    // One object, or one for each Service.
+    // The JSON is a single object, or an array with one object per Service.
     var objects = inspection.json.arrayValue ?? [inspection.json]
     for (index, service) in services.enumerated() {
       let (history, now) = try await inspector.history(of: service)
@@ -163,8 +163,8 @@ extension InspectionOutput {
     )
   }
 
-  /// Several Services may share an address. Their explanations follow each other, and the worst result determines the exit
-  /// status.
+  /// Combines the explanations of Services that share an address. They are printed in sequence, and the worst result
+  /// determines the exit status.
   init(
     _ explanations: [Inspector.Explanation], isWide: Bool, _ style: TerminalStyle,
     _ commands: CommandBuilder

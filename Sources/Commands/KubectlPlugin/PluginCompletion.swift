@@ -11,7 +11,8 @@ import MetalLBAPI
 /// is reported.
 struct PluginCompletion {
   static let programName = "kubectl_complete-metallb"
-  /// ShellCompDirectiveNoFileComp, and ShellCompDirectiveDefault where a file may follow.
+  /// The Cobra directive: `ShellCompDirectiveDefault` if a file name is expected, or else
+  /// `ShellCompDirectiveNoFileComp`.
   private var directive: String { Self.fileOptions.contains(words.last ?? "") ? ":0" : ":4" }
   private static let fileOptions: Set = [
     "-f", "--filename", "--file", "--kubeconfig", "--save", "--values",
@@ -23,7 +24,7 @@ struct PluginCompletion {
     var description = ""
   }
 
-  /// The words before the incomplete one.
+  /// The words that precede the word being completed.
   private let words: [String]
   private let prefix: String
 
@@ -61,7 +62,7 @@ struct PluginCompletion {
     }
   }
 
-  /// The possible values of the option before the incomplete word. Nil if there is no such option.
+  /// The possible values of the preceding option, or nil if the word being completed is not an option value.
   private var optionValueCandidates: [Candidate]? {
     get async {
       switch words.last {
@@ -76,7 +77,7 @@ struct PluginCompletion {
   }
 
   private struct Option {
-    /// Short names come first.
+    /// The option's names, short names first.
     var names: [String]
     var takesValue: Bool
     var description: String
@@ -158,7 +159,7 @@ struct PluginCompletion {
     return nil
   }
 
-  /// The namespace of Services, or nil for the context's namespace.
+  /// The namespace in which to look up Services, or nil to use the namespace of the kubeconfig context.
   private var namespace: String? { value("-n", "--namespace") }
 
   private func names(of kind: ResourceKind, in namespace: String?) async -> [Candidate] {

@@ -26,7 +26,7 @@ extension InspectionOptions {
   /// - Parameters:
   ///   - changes: The changes to follow with `--watch`.
   ///   - preview: A faster inspection that is shown first with `--watch`, because `inspect` may take seconds.
-  /// - Throws: The exit status.
+  /// - Throws: `ExitCode` if the exit status is not 0.
   func present(
     _ activity: String, changes: ClusterWatcher, preview: InspectionStep? = nil,
     _ inspect: @escaping InspectionStep
@@ -83,9 +83,9 @@ extension InspectionOptions {
         let text = try inspection.text(output)
         let hasChanged = text != lastPreview
         lastPreview = text
-        // If the problem persists, the following inspection shows it.
+        // Skip a preview with a transient problem. If the problem persists, the full inspection below shows it.
         if hasChanged, !inspection.isTransient { show(text) }
-        // Measured times differ in every inspection. When writing to a file, they alone do not justify another report.
+        // Timings differ in every inspection, so unless the output is a terminal, report only if the preview changed.
         guard hasChanged || style.isTerminal else { return }
       }
       let text = try await inspect().text(output)

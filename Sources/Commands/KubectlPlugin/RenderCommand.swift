@@ -79,7 +79,7 @@ struct RenderOptions: ParsableArguments {
     guard replicas > 0 else { throw ValidationError("--replicas must be at least 1.") }
   }
 
-  /// The chart's values, if a file is given. Values without an effect are reported on standard error.
+  /// Reads the Helm values file, if one was specified. Values that have no effect are reported on standard error.
   func readValues() throws -> ChartValues? {
     guard let path = values else { return nil }
     let text = try readText(path)
@@ -97,7 +97,7 @@ struct RenderOptions: ParsableArguments {
     return values
   }
 
-  /// Options override the chart's values.
+  /// Returns the installation to render. Command-line options override the Helm values.
   func installation(_ values: ChartValues?) throws -> Installation {
     let options = values?.options ?? .init()
     var installation = Installation(
@@ -127,7 +127,7 @@ struct RenderOptions: ParsableArguments {
     return installation
   }
 
-  /// The MetalLB object from the file, or else from the chart's values, or else one with an empty specification.
+  /// Returns the MetalLB resource from `--file`, falling back to the Helm values and then to an empty resource.
   func metalLB(_ values: ChartValues?, namespace: String) throws -> MetalLB {
     var object = values?.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
     if let path = file {

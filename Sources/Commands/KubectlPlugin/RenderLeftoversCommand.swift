@@ -33,8 +33,8 @@ struct RenderLeftoversCommand: ParsableCommand {
     }
   }
 
-  /// Reads the objects and rejects input that is not a manifest. Such input would appear to have no leftovers or, if it
-  /// describes a release, deleting that object would remove everything that the release installed.
+  /// Reads the objects and rejects input that is not a manifest. Such input would appear to have no leftovers. A Helm
+  /// release object is also rejected, because deleting it would remove everything that the release installed.
   private func readObjects() throws -> [JSONValue] {
     let objects: [JSONValue]
     do {

@@ -44,7 +44,8 @@ package struct ShadowCommand: AsyncParsableCommand {
   package func run() async throws { try await run(externalEvents: nil) { [] } }
 
   /// - Parameters:
-  ///   - externalEvents: A stream that signals moves observed on a link. If it is not nil, the command keeps running.
+  ///   - externalEvents: A stream that signals each address move observed on the network. If it is not nil, the command
+  ///     keeps running.
   ///   - moves: Returns the moves observed so far.
   package func run(
     externalEvents: AsyncStream<Void>?, _ moves: @escaping @Sendable () -> [ObservedMove]

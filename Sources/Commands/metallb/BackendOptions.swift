@@ -14,7 +14,7 @@ struct BackendOptions: ParsableArguments {
   @Flag(name: .customLong("frrk8s-secret-passthrough"))
   var passesSecretsThrough = false
 
-  /// Ignored, as in recent upstream versions.
+  /// The value of `--host`. It is ignored, as in recent upstream versions.
   @Option var host = environment("METALLB_HOST")
 
   var type: SpeakerOptions.BGPType {
@@ -30,7 +30,7 @@ struct BackendOptions: ParsableArguments {
 
   /// The speaker's settings for FRR.
   ///
-  /// - Parameter level: The log level of this process, which FRR's log level follows.
+  /// - Parameter level: The log level of this process, from which FRR's default log level is derived.
   func frrOptions(_ level: LogLevel) throws -> FRROptions {
     var options = FRROptions()
     let (file, reloader) = (environment("FRR_CONFIG_FILE"), environment("FRR_RELOADER_PID_FILE"))

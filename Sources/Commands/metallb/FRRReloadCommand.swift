@@ -7,7 +7,7 @@ import Logging
 import ServiceLifecycle
 import UnixSignals
 
-/// The `reloader` container in FRR mode. It loads each configuration that the speaker writes into FRR, and reports the
+/// The `reloader` container in FRR mode. It reloads FRR whenever the speaker writes a configuration, and reports the
 /// session states to the speaker. Reloads run one at a time, and requests that arrive during a reload are coalesced
 /// into one more reload.
 struct FRRReloadCommand: AsyncParsableCommand {
@@ -34,7 +34,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
       "Executable to run instead of frr-reload.py.", valueName: "path", visibility: .hidden))
   var tool: String?
 
-  /// For tests with a second FRR on the machine.
+  /// An alternative socket directory, for tests that run a second FRR instance on the machine.
   @Option(
     help: .init(
       "Directory that contains FRR's sockets and files.", valueName: "path", visibility: .hidden))
@@ -88,7 +88,8 @@ struct FRRReloadCommand: AsyncParsableCommand {
     }
   }
 
-  /// Polls the session states, because FRR does not notify other processes of changes. A poll takes FRR a millisecond.
+  /// Polls the session states, because FRR does not notify other processes of changes. FRR handles a poll in a
+  /// millisecond.
   private static func report(_ sessions: FRRSessionStateFile, _ logger: Logger) async {
     var sessions = sessions
     var hasLoggedFailure = false

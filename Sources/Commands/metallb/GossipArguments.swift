@@ -50,7 +50,7 @@ struct GossipArguments: ParsableArguments {
     help: "Use the memberlist WAN timing, for high-latency links between nodes.")
   var isWAN = false
 
-  /// Nil when gossip is off.
+  /// The validated gossip options, or nil if gossip is disabled.
   var options: GossipOptions? {
     get throws {
       guard !bindAddress.isEmpty else { return nil }
@@ -70,7 +70,7 @@ struct GossipArguments: ParsableArguments {
         }
         options.profile = profile
       }
-      // Distant nodes may respond slowly.
+      // Kernel probes are disabled with WAN timing, because distant nodes may respond slowly.
       options.usesKernelProbes =
         profile.lowercased() != GossipOptions.Profile.upstream.rawValue && !isWAN
       options.secretDirectory = secretDirectory

@@ -1,15 +1,15 @@
 /// Determines the subcommand when a container starts this binary with only flags. Upstream has one binary per image, so
 /// its manifests specify a command for only some Pods. In this project all images have the same entry point.
 enum ImpliedCommand {
-  /// The environment variables that identify a component. The first match wins. Speakers are given their Node,
-  /// controllers their Deployment or at least their Pod, and operators the namespace to watch.
+  /// The environment variables that identify a component. The first match wins. Manifests pass the Node name to
+  /// speakers, the Deployment or Pod name to controllers, and the namespace to operators.
   private static let commandsByVariable = [
     ("METALLB_NODE_NAME", "speaker"), ("METALLB_DEPLOYMENT", "controller"),
     ("METALLB_POD_NAME", "controller"), ("OPERATOR_NAMESPACE", "operator"),
     ("WATCH_NAMESPACE", "operator"),
   ]
 
-  /// Flags that only one command has, for processes without these variables.
+  /// The flags that are unique to one command. They are used if none of the variables above is set.
   private static let commandsByFlag = [
     "node-name": "speaker", "host": "speaker", "ml-bindaddr": "speaker", "ml-bindport": "speaker",
     "ml-labels": "speaker", "ml-secret-key-path": "speaker", "ml-wan-config": "speaker",

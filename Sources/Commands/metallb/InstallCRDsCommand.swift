@@ -4,7 +4,7 @@ import KubernetesClient
 import KubernetesYAML
 import MetalLBAPI
 
-/// The Job of the Helm chart that installs and updates the CRDs, because Helm itself never updates them.
+/// Installs and updates the CRDs. The Helm chart runs this command in a Job, because Helm never updates CRDs.
 struct InstallCRDsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "install-crds",
@@ -32,7 +32,8 @@ struct InstallCRDsCommand: AsyncParsableCommand {
   /// namespace, had changed a definition.
   private static let fieldManager = "helm"
 
-  /// Helm deletes objects that the last release had and the next one lacks, unless this annotation is `keep`.
+  /// The path of Helm's resource policy annotation. Unless it is set to `keep`, an upgrade deletes objects that are no
+  /// longer part of the release.
   private static let resourcePolicy = ["metadata", "annotations", "helm.sh/resource-policy"]
 
   func run() async throws {

@@ -7,7 +7,7 @@ import Layer2Transport
 import Synchronization
 import Timekeeping
 
-/// The plugin's `shadow` command, extended on Linux with the ability to listen on a link.
+/// The plugin's `shadow` command, extended on Linux with an option to capture ARP traffic on an interface.
 struct ListeningShadowCommand: AsyncParsableCommand {
   static let configuration = ShadowCommand.configuration
   /// Only the most recent moves are stored, because the command may run for weeks.

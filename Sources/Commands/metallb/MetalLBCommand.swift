@@ -45,7 +45,7 @@ struct MetalLBCommand: AsyncParsableCommand {
     "frr-metrics": "frr-metrics", "frr-reloader.sh": "frr-reload",
   ]
 
-  /// Runs the command that the process was started for.
+  /// Runs the command that the binary name and the arguments select.
   fileprivate static func run() async {
     let programName = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
     var arguments = Array(CommandLine.arguments.dropFirst())
@@ -88,7 +88,7 @@ struct MetalLBCommand: AsyncParsableCommand {
     exit(withError: ExitCode.failure)
   }
 
-  /// Go accepts `--name=true` and `--name=false` for boolean flags, and manifests contain them.
+  /// Rewrites a Go-style `--flag=true` as `--flag`, and returns nil for `--flag=false`. Existing manifests use both.
   private static func withoutBooleanValue(_ argument: String) -> String? {
     for flag in booleanFlags
     where argument.hasPrefix("--\(flag)=") || argument.hasPrefix("-\(flag)=") {

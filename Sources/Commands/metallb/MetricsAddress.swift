@@ -26,7 +26,7 @@ enum MetricsAddress: ExpressibleByArgument {
 
   var defaultValueDescription: String { "0" }
 
-  /// Returns an HTTPS endpoint with a certificate that the process generates. It serves clients that the API server
+  /// Returns an HTTPS endpoint with a self-signed certificate. It serves clients that the API server
   /// authorizes to read metrics.
   func endpoint(
     registry: PrometheusRegistry, tlsOptions: ServerTLSOptions, client: APIClient, logger: Logger

@@ -1,11 +1,11 @@
 /// A problem with a Helm value: it is invalid, has no effect, or has only a limited effect.
 package struct ChartProblem: Error, Sendable, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
-    /// No known version of the chart or the pack has such a value.
+    /// No known version of the Helm chart or the vendor pack defines this value.
     case unknown
-    /// The value is known, but has no counterpart here.
+    /// The value is known, but has no equivalent in this implementation.
     case withoutEffect
-    /// The value is incomplete without the chart's own defaults.
+    /// The value depends on one of the chart's defaults, which had to be assumed.
     case assumed
     /// The value is invalid.
     case invalid

@@ -7,8 +7,8 @@ package import MetalLBAPI
 ///
 /// Three layouts are supported, distinguished by their top-level keys:
 /// - Values of the upstream chart, either at the top level or under the `metallb` key of a parent chart.
-/// - The manifest flavor of a vendor's pack, `manifests.metallb`, which has a list of addresses.
-/// - The chart flavor of that pack, `charts.metallb-full`, which has resources by name alongside chart values.
+/// - The manifest flavor of a vendor pack, `manifests.metallb`, which has a list of addresses.
+/// - The chart flavor of that pack, `charts.metallb-full`, which has named resources alongside chart values.
 ///
 /// Each value is either translated, known to have no equivalent, or unknown. ``problems`` lists the last two groups by
 /// path, except for the chart's own defaults. As in Helm, a null value is treated as absent.
@@ -19,11 +19,11 @@ package struct ChartValues: Sendable, Hashable {
   package var options = InstallOptions()
   package var problems: [ChartProblem] = []
 
-  /// The options of the operator's installation, which are not in the MetalLB object.
+  /// The operator installation options, which the MetalLB resource cannot express.
   package struct InstallOptions: Sendable, Hashable {
-    /// The namespace of the pack's installation. Nil leaves it to the caller.
+    /// The installation namespace from the values file, or nil to let the caller choose.
     package var namespace: String?
-    /// Labels for that namespace.
+    /// The labels to set on the installation namespace.
     package var namespaceLabels: [String: String] = [:]
     package var controllerImage: String?
     package var speakerImage: String?

@@ -7,12 +7,12 @@ struct ChartValuesBuilder {
   var options = ChartValues.InstallOptions()
   var objects: [JSONValue] = []
   var problems: [ChartProblem] = []
-  /// Repository and tag by component.
+  /// The image repository and tag of each component.
   var images: [ImageComponent: ImageParts] = [:]
   /// The log levels of the controller and the speaker. The MetalLB resource has a single level for both.
   var logLevels: [String: String] = [:]
   var monitors: Set<String> = []
-  /// Additional labels, by the name of their group under `prometheus`.
+  /// The additional labels of each `prometheus` section, keyed by section name, such as `podMonitor`.
   var prometheusLabels: [String: [String: String]] = [:]
   var isFRREnabled: Bool?
   var isFRRK8sEnabled: Bool?
@@ -53,7 +53,7 @@ struct ChartValuesBuilder {
   struct ImageParts: Hashable {
     var repository: String?
     var tag: String?
-    /// The path of the repository.
+    /// The path of the value that was read last, for problem reports.
     var path = ""
   }
 
@@ -64,7 +64,7 @@ struct ChartValuesBuilder {
   func buildSpec() -> MetalLB.Spec {
     var spec = spec
     spec.bgpBackend = backend
-    // The more verbose of two levels, so that no requested log line is missing.
+    // Use the more verbose of the two levels, so that no requested log line is missing.
     let order = ["all", "debug", "info", "warn", "error", "none"]
     let levels = logLevels.values.compactMap(order.firstIndex)
     if let level = levels.min(), order[level] != "info" { spec.logLevel = order[level] }
@@ -105,7 +105,8 @@ struct ChartValuesBuilder {
     prometheusLabels[kind]?.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
   }
 
-  /// The image in the values; nil for the chart's default, which leaves the choice to the installation.
+  /// Returns the image that the values specify, or nil if they keep the chart's default. The installation then uses its
+  /// own default image.
   private func image(_ component: ImageComponent) -> String? {
     guard let parts = images[component], !hasOnlyUpstreamTag(component) else { return nil }
     let chart = component.chartDefault
@@ -117,7 +118,7 @@ struct ChartValuesBuilder {
     return tag.hasPrefix("sha256:") ? "\(name)@\(tag)" : "\(name):\(tag)"
   }
 
-  /// Whether the values only choose an upstream release of a component that this project replaces.
+  /// Returns whether the values set an image tag but no repository for a component that this project replaces.
   private func hasOnlyUpstreamTag(_ component: ImageComponent) -> Bool {
     guard component.isReplaced, let parts = images[component] else { return false }
     return parts.repository == nil && parts.tag != nil

@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// A value of upstream's chart, and whether it has an effect here.
+/// A value of upstream's chart, and whether it has an effect in this implementation.
 package struct DocumentedValue: Sendable {
   /// The path of the value, such as `speaker.frr.enabled`. It also covers all nested values.
   package var path: String

@@ -1,7 +1,7 @@
 import KubernetesAPI
 
 extension JSONValue {
-  /// Merges values like Helm: objects key by key, everything else as a whole.
+  /// Merges values as Helm does: objects are merged key by key, and all other values are replaced.
   func merging(_ other: JSONValue) -> JSONValue {
     guard !other.isNull else { return self }
     guard var members = objectValue, let changes = other.objectValue else { return other }

@@ -113,7 +113,7 @@ struct HelmRelease {
 
   // MARK: Tools
 
-  /// In Flux, `spec.values` overrides the values of other objects, which are merged in order.
+  /// Reads a Flux HelmRelease. The objects in `spec.valuesFrom` are merged in order, and `spec.values` overrides them.
   private mutating func readFlux(_ spec: JSONValue, _ namespace: String?) throws {
     chart =
       [spec[path: ["chart", "spec", "chart"]], spec[path: ["chartRef", "name"]]]
@@ -258,7 +258,8 @@ struct HelmRelease {
     return value
   }
 
-  /// The text in a ConfigMap or Secret of the same file. Nil if the reference is optional and the object is missing.
+  /// Returns the text of a referenced ConfigMap or Secret in the same file, or nil if the reference is optional and the
+  /// object is missing.
   private mutating func text(
     referencedBy reference: JSONValue, _ location: String
   ) throws(ChartProblem) -> String? {

@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The values of upstream's chart `metallb`.
+/// The translation rules for the values of upstream's `metallb` Helm chart.
 enum UpstreamChart {
   static let rules =
     general + monitoring + alertingRules + controller + speaker + backends + policies
@@ -275,7 +275,7 @@ enum UpstreamChart {
   private static let pullPolicyMessage =
     "the default Kubernetes pull policy for the image tag applies"
 
-  /// The values that controller and speaker have in common.
+  /// Returns the rules for the values that the controller and the speaker have in common.
   private static func component(
     _ name: String, _ component: ChartValuesBuilder.ImageComponent,
     pods: any WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig?> & Sendable

@@ -8,7 +8,7 @@ struct ChartValueRule: Sendable {
 
   enum Effect: Sendable {
     case read(Reader)
-    /// The value has no effect here. A value other than the default is reported with this text.
+    /// The value has no effect. If it differs from the default, it is reported with the associated message.
     case ignored(default: JSONValue, String)
   }
 
@@ -48,7 +48,9 @@ struct ValueWalker {
     branches = Set(rules.flatMap { rule in rule.path.indices.map { Array(rule.path[..<$0]) } })
   }
 
-  /// - Parameter prefix: the path of the tree in the file.
+  /// Applies the matching rule to each value in the tree.
+  ///
+  /// - Parameter prefix: The path of the tree within the file.
   func walk(_ values: JSONValue, prefix: [String], into builder: inout ChartValuesBuilder) {
     visit(values, [], prefix, &builder)
   }

@@ -15,7 +15,7 @@ import KubernetesYAML
 /// An object of any other kind is rejected, because its values would have no effect.
 struct ValuesFile {
   private(set) var values: JSONValue = .null
-  /// MetalLB's own objects in the same file.
+  /// The MetalLB configuration resources in the same file, such as pools.
   private(set) var objects: [JSONValue] = []
   /// The namespace of the release. Nil if the file names none.
   private(set) var namespace: String?
@@ -111,7 +111,7 @@ struct ValuesFile {
     let kind = document["kind"]?.stringValue ?? ""
     let group = (document["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let name = "\(kind) \(document[path: ["metadata", "name"]]?.stringValue ?? "")"
-    // The source of the chart does not matter here.
+    // Skip Flux chart sources, and the ConfigMaps and Secrets that the values were read from.
     guard group != "source.toolkit.fluxcd.io", !release.sources.contains(name) else { return }
     if group == "metallb.io", kind != "MetalLB" {
       objects.append(document)

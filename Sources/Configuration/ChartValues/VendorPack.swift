@@ -2,7 +2,7 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// Reads the values of the vendor's pack, which contains both the chart and the manifests.
+/// Reads the values of a vendor pack, which comes in a chart flavor and a manifest flavor.
 extension ChartValuesBuilder {
   /// Reads a whole file in any of the supported layouts.
   mutating func read(_ document: JSONValue) {
@@ -156,7 +156,7 @@ extension ChartValuesBuilder {
   }
 
   /// The rules for the `pack` key, which sets the namespace of the installation.
-  /// Only the vendor's platform uses the images and charts.
+  /// The images and charts under `content` are ignored, because only the vendor's platform uses them.
   private static let packWalker = ValueWalker([
     .init("content", .read { _, _, _ in }),
     .string("namespace") { $0.options.namespace = $1 },

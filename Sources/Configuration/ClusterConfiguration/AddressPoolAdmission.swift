@@ -12,7 +12,7 @@ import NetworkAddresses
 package struct AddressPoolAdmission: Sendable {
   package struct Decision: Sendable, Hashable {
     package var pool: AddressPool
-    /// `nil` for a valid pool.
+    /// Why the pool was rejected, or `nil` if it was accepted.
     package var error: FieldError?
     /// The ConfigMap entry for the current object, or for its last valid version.
     package var entry: LegacyPool?
@@ -66,7 +66,7 @@ package struct AddressPoolAdmission: Sendable {
       version = Result { () throws(FieldError) in try Version(pool) }
     }
 
-    /// Whether the ConfigMap already has the right entry, apart from conflicts.
+    /// Whether the existing ConfigMap entry needs no change. Conflicts are not considered.
     var isUpToDate: Bool {
       guard let previous else { return false }
       switch version {

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// The identity of a source of configuration across its versions.
+/// Identifies a configuration source across updates.
 struct CandidateKey: Sendable, Hashable {
   enum Kind: Sendable, Hashable {
     case legacyPool, legacyPeer, legacyBFDProfile
@@ -36,7 +36,7 @@ extension Candidate {
   }
 }
 
-/// The last accepted versions of one kind.
+/// The last accepted version of each source of one kind.
 struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
   private(set) var lastValid: [CandidateKey: Version] = [:]
   /// Entries of a ConfigMap that a user deleted or the operator adopted. They are kept until an object replaces them.
@@ -48,8 +48,8 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     var version: Version
   }
 
-  /// Offers each candidate in rank order, followed by the orphaned entries. An invalid candidate falls back to its last
-  /// valid version.
+  /// Passes each candidate to `admit` in rank order, followed by the orphaned entries. An invalid candidate falls back
+  /// to its last valid version.
   ///
   /// - Parameters:
   ///   - affectsPools: Whether excluding a candidate can cause addresses to be missing.

@@ -8,7 +8,7 @@ package import KubernetesAPI
 package struct ConfigurationAdmission: Sendable {
   /// Why the change is denied, as one line with the object, the field and the fix. Nil if the change is allowed.
   package var denial: String?
-  /// The new warnings.
+  /// The warnings that the change introduces.
   package var warnings: [String]
 
   /// - Parameters:

@@ -146,7 +146,7 @@ extension ConfigurationAssembler {
 extension PoolSelection {
   /// Returns the names of the selected pools.
   fileprivate func pools(of pools: [String: AcceptedPool]) -> [String] {
-    // A selection by name alone does not need to search all pools.
+    // If pools are selected only by name, there is no need to scan all pools.
     let candidates = !names.isEmpty && selectors.isEmpty ? names : Array(pools.keys)
     return candidates.filter { name in
       guard let pool = pools[name], pool.isSelectable else { return false }

@@ -110,7 +110,7 @@ extension ConfigurationAssembler {
     var displaced: [String: String] = [:]
     assessment.problems += peers.accept(candidates) { peer, object in
       var peer = peer
-      // Entries have no names, so an equal object may have any name.
+      // Peer entries in the ConfigMap are unnamed, so an equivalent BGPPeer may have any name.
       let duplicateIndex =
         hasEntries && !object.isConfigMap
         ? accepted.firstIndex { $0.source.isConfigMap && peer.difference(from: $0) == nil } : nil

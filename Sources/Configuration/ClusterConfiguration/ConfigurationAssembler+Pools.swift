@@ -4,7 +4,7 @@ import MetalLBAPI
 import NetworkAddresses
 
 extension ConfigurationAssembler {
-  /// Returns the pools by the names of their objects.
+  /// Returns the accepted pools, keyed by object name.
   mutating func acceptPools(
     of sources: ConfigurationSources, _ legacy: LegacySource?,
     communities: [String: BGPCommunity], _ assessment: inout ConfigurationAssessment
@@ -54,7 +54,7 @@ extension ConfigurationAssembler {
   }
 }
 
-/// An accepted pool.
+/// A pool that passed validation and the conflict checks.
 struct AcceptedPool {
   /// The pool's addresses. If several sources are equal, this is the version of the lowest-ranked source.
   var version: PoolVersion

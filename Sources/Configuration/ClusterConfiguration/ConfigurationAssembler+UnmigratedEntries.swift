@@ -3,7 +3,7 @@ import LegacyConfiguration
 import MetalLBAPI
 
 extension ConfigurationAssembler {
-  /// Returns the entries that exist only in the ConfigMap, each with what prevents an object from replacing it.
+  /// Returns the entries that exist only in the ConfigMap, each with the reason why no object replaces it.
   func unmigratedEntries(
     _ legacy: LegacySource, pools: [String: AcceptedPool], peers: [ConfiguredPeer],
     profiles: [String: ConfiguredBFDProfile], communities: AcceptedCommunities,
@@ -80,7 +80,7 @@ extension AcceptedPool {
 }
 
 extension [ConfigurationProblem] {
-  /// The problem of an object with this name and one of these kinds.
+  /// Describes the first problem of an object that has the given name and one of the given kinds.
   fileprivate func problemDescription(kinds: Set<String>, name: String) -> String? {
     first { kinds.contains($0.object.reference.kind ?? "") && $0.object.reference.name == name }
       .map { "\($0.object): \($0.error)" }

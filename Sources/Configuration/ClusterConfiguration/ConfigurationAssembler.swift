@@ -81,7 +81,7 @@ package struct ConfigurationAssembler: Sendable {
     return assessment
   }
 
-  /// Detects that the ConfigMap of a user was deleted, adopted or created again.
+  /// Tracks whether the user-written ConfigMap has been deleted, adopted by the operator, or recreated.
   private mutating func trackConfigMap(_ legacy: LegacySource?) {
     if let legacy, legacy.isUserManaged {
       userConfigMap = legacy.configMap

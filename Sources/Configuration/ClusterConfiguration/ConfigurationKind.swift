@@ -22,15 +22,15 @@ extension AnyConfigurationKind {
 }
 
 extension ConfigurationSources {
-  /// The current kinds, all in MetalLB's own namespace. All code that reads, watches or changes the configuration uses this
-  /// list.
+  /// The non-legacy configuration kinds, whose objects are all in MetalLB's namespace. All code that reads, watches or
+  /// changes the configuration uses this list.
   package static let currentKinds: [any AnyConfigurationKind] = [
     ConfigurationKind(\.ipAddressPools), ConfigurationKind(\.l2Advertisements),
     ConfigurationKind(\.bgpAdvertisements), ConfigurationKind(\.knownPeers),
     ConfigurationKind(\.bfdProfiles), ConfigurationKind(\.communities),
   ]
 
-  /// The value of ``bgpPeers``, or an empty list without permission to read peers.
+  /// The value of ``bgpPeers``, or an empty list if RBAC forbids reading peers.
   package var knownPeers: [BGPPeer] {
     get { bgpPeers ?? [] }
     set { bgpPeers = newValue }

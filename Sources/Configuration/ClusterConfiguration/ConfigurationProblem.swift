@@ -60,7 +60,7 @@ package struct FieldError: Error, Hashable {
     case invalidSecret = "InvalidSecret"
     case invalidBFDProfile = "InvalidBFDProfile"
     case unknownBFDProfile = "UnknownBFDProfile"
-    /// BFD echo for a peer that gets IPv6 routes, which FRR does not support.
+    /// BFD echo mode is enabled for a peer that receives IPv6 routes, which FRR does not support.
     case echoWithIPv6 = "EchoWithIPv6"
     /// Two peers cannot coexist on one node, either in general or with this backend.
     case conflictingPeers = "ConflictingPeers"
@@ -72,7 +72,7 @@ package struct FieldError: Error, Hashable {
     case invalidAdvertisement = "InvalidAdvertisement"
     /// The ConfigMap's document is malformed: for example, it is not YAML, or has an unknown key or a wrong type.
     case invalidDocument = "InvalidDocument"
-    /// The ConfigMap was deleted, with entries that no object replaces.
+    /// The ConfigMap was deleted before objects replaced all of its entries.
     case configMapGone = "ConfigMapGone"
   }
 
@@ -114,7 +114,7 @@ package struct ConfigurationProblem: Sendable, Hashable {
     case lastValidVersion
     /// Nothing, because there is no valid version or that version also conflicts with a higher-ranked source.
     case excluded
-    /// All of the object, except for this pool.
+    /// The object applies to all of its pools except this one.
     case exceptPool(String)
     /// The peer applies everywhere except on nodes where another peer already defines the session.
     case exceptSharedNodes
@@ -168,17 +168,17 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case unknownInterface = "UnknownInterface"
     /// An advertisement selects a node that has none of the interfaces that it names.
     case noInterface = "NoInterface"
-    /// Selectors of an advertisement match no pool.
+    /// An advertisement's pool selectors match no pool.
     case noPoolSelected = "NoPoolSelected"
-    /// Selectors of an advertisement match no node.
+    /// The node selectors of an advertisement or peer match no node.
     case noNodeSelected = "NoNodeSelected"
-    /// Addresses of the pool are assigned but not announced, or only by an entry of the ConfigMap.
+    /// The pool's addresses are assigned, but are either not announced or announced only by a ConfigMap entry.
     case poolNotAdvertised = "PoolNotAdvertised"
-    /// An entry of the ConfigMap, or an AddressPool, repeats an object.
+    /// A ConfigMap entry or an AddressPool duplicates another object.
     case duplicateDefinition = "SaidTwice"
     /// The pool has addresses that clients cannot reach, or a prefix with host bits set.
     case suspiciousAddresses = "DoubtfulAddresses"
-    /// The pool has addresses of nodes, Pods, or Services inside the cluster.
+    /// The pool contains node addresses, Pod addresses or cluster IPs.
     case occupiedAddresses = "OccupiedAddresses"
     /// Another pool names this pool in `spec.extensions.replaces`.
     case poolReplaced = "PoolReplaced"
@@ -190,10 +190,10 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case portTaken = "PortTaken"
     /// Nodes do not answer ARP or NDP for the addresses, and no hook moves the addresses.
     case nothingMovesAddresses = "NothingMovesAddresses"
-    /// The host rules, which make addresses behave like a host, cannot or must not be installed on a node.
+    /// The host rules, which make announced addresses respond like a host, cannot or must not be installed on a node.
     case noHostRules = "NoHostRules"
 
-    /// Whether the warning is typically resolved by the changes that follow.
+    /// Whether the warning is typically resolved by a later change, such as creating a referenced object.
     var dependsOnLaterChanges: Bool {
       switch self {
       case .unknownPool, .unknownPeer, .noPeer, .familyNotCarried, .noPoolSelected, .noNodeSelected,

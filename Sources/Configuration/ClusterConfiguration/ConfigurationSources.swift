@@ -6,7 +6,7 @@ package struct ConfigurationSources: Sendable {
   package var ipAddressPools: [IPAddressPool]
   package var l2Advertisements: [L2Advertisement]
   package var bgpAdvertisements: [BGPAdvertisement]
-  /// The peers, or nil without permission to read them. In that case, no peer name is reported as unknown.
+  /// The peers, or nil if RBAC forbids reading them. In that case, no peer name is reported as unknown.
   package var bgpPeers: [BGPPeer]?
   package var bfdProfiles: [BFDProfile]
   package var communities: [Community]
@@ -15,7 +15,7 @@ package struct ConfigurationSources: Sendable {
   /// The AddressPools, which rank like ConfigMap entries. Only the operator, which renders them into the ConfigMap,
   /// needs them.
   package var addressPools: [AddressPool]
-  /// For pools that select namespaces. Only the controller needs them.
+  /// The Namespaces, for evaluating the namespace selectors of pools. Only the controller needs them.
   package var namespaces: [Namespace]
   /// The Secrets in MetalLB's namespace, by name. Nil for components that do not need passwords, in which case
   /// passwords are neither resolved nor reported as missing.
@@ -65,7 +65,7 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   /// The problems, in rank order.
   package var problems: [ConfigurationProblem]
   package var warnings: [ConfigurationWarning]
-  /// The entries of a user's ConfigMap that no object replaces.
+  /// The entries of a user-written ConfigMap that have not been migrated to objects.
   package var unmigratedEntries: [UnmigratedEntry] = []
   /// The components that each problem affects. A problem without an entry affects all components.
   var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]

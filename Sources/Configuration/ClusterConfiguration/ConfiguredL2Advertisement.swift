@@ -7,18 +7,19 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   package var source: ConfigurationObject
   /// A node must match at least one of these selectors. An empty list selects all nodes.
   package var nodeSelectors: [LabelSelector]
-  /// Names of the host interfaces to announce on, sorted; all of them when empty.
+  /// The sorted names of the host interfaces to announce on. An empty list selects all interfaces.
   package var interfaces: [String]
   /// A Service must match at least one of these selectors. An empty list selects all Services.
   package var serviceSelectors: [LabelSelector]
   package var preferredNodes: [PreferredNodes]
-  /// Whether an address is probed for other hosts on the link before its first announcement.
+  /// Whether duplicate address detection runs before an address is first announced.
   package var detectsDuplicates = true
-  /// The interval between gratuitous announcements. Nil for none.
+  /// The interval between gratuitous announcements, or nil if they are not repeated.
   package var refreshInterval: Duration?
   /// The states in which a node is considered to be draining and hands its addresses over to other nodes.
   package var drainTriggers: Set<DrainTrigger> = []
-  /// Whether addresses are distributed evenly and stay with their nodes, instead of following upstream's order.
+  /// Whether addresses are distributed evenly and stay with their nodes, instead of following upstream's election
+  /// order.
   package var isBalanced = false
   /// Whether ``isBalanced`` comes from the spelling `Balanced`, which older speakers treat as `Upstream`.
   package var needsCamelCaseSupport = false
@@ -31,7 +32,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
 
   /// A weighted preference for the nodes that match a selector.
   package struct PreferredNodes: Sendable, Hashable {
-    /// 1 to 100.
+    /// The weight, from 1 to 100.
     package var weight: Int
     /// An empty selector matches every node.
     package var selector: LabelSelector

@@ -7,33 +7,33 @@ package struct ConfiguredPeer: Sendable, Hashable {
     case number(UInt32)
     /// The peer is in the local AS.
     case `internal`
-    /// Any other AS.
+    /// The peer is in any AS other than the local AS.
     case external
   }
 
   package enum Endpoint: Sendable, Hashable {
     case address(IPAddress)
-    /// Unnumbered: the router at the other end of this link.
+    /// The router at the other end of this link (unnumbered BGP).
     case interface(String)
   }
 
-  /// The name by which advertisements refer to it.
+  /// The name by which advertisements refer to the peer.
   package var name: String
   package var source: ConfigurationObject
   package var myASN: UInt32
   package var peerASN: PeerASN
-  /// Sent to this peer instead of `myASN`.
+  /// The ASN to present to this peer instead of `myASN`.
   package var localASN: UInt32?
   package var endpoint: Endpoint
-  /// Empty for the default VRF.
+  /// The VRF name, or empty for the default VRF.
   package var vrf: String
   package var port: UInt16
   package var sourceAddress: IPAddress?
   package var routerID: IPv4Address?
   package var timers: Timers
-  /// Selectors of nodes, of which one must match; empty for all nodes.
+  /// A node must match at least one of these selectors. An empty list selects all nodes.
   package var nodeSelectors: [LabelSelector]
-  /// The TCP MD5 password; nil without one, and when the Secret is not read.
+  /// The TCP MD5 password. Nil if the peer has none or this component does not read Secrets.
   package var password: BGPPassword?
   /// The Secret, in MetalLB's namespace, that the password comes from.
   package var passwordSecret: String?
@@ -63,12 +63,12 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The restart time that the native backend advertises, or nil if graceful restart is disabled.
   package var restartTime: Duration? { gracefulRestart == false ? nil : Self.gracefulRestartTime }
 
-  /// Timers in whole seconds; nil leaves the choice to the backend.
+  /// The session timers, in whole seconds. A nil timer uses the backend's default.
   package struct Timers: Sendable, Hashable {
-    /// 0, for no hold timer, or 3 s to 65535 s.
+    /// The hold time, from 3 s to 65535 s, or 0 to disable the hold timer.
     package var hold: Duration?
     package var keepalive: Duration?
-    /// 1 s to 65535 s.
+    /// The connect retry time, from 1 s to 65535 s.
     package var connect: Duration?
   }
 
@@ -102,16 +102,16 @@ extension [LabelSelector] {
   }
 }
 
-/// Settings of BFD sessions. Nil leaves the choice to the backend.
+/// BFD session settings. A nil setting uses the backend's default.
 package struct ConfiguredBFDProfile: Sendable, Hashable {
   package var name: String
   package var source: ConfigurationObject
-  /// Milliseconds.
+  /// The minimum receive interval, in milliseconds.
   package var receiveInterval: UInt32?
-  /// Milliseconds.
+  /// The minimum transmit interval, in milliseconds.
   package var transmitInterval: UInt32?
   package var detectMultiplier: UInt32?
-  /// Milliseconds.
+  /// The echo interval, in milliseconds.
   package var echoInterval: UInt32?
   package var echoMode: Bool
   package var passiveMode: Bool

@@ -13,7 +13,7 @@ package struct ConfiguredPool: Sendable, Hashable {
   package var autoAssign: Bool
   /// Whether IPv4 addresses that end in `.0` or `.255` are excluded.
   package var avoidBuggyIPs: Bool
-  /// Which Services the pool is for; nil for a general pool.
+  /// The Services that the pool is restricted to, or nil if it is unrestricted.
   package var serviceAllocation: ServiceAllocation?
   /// The layer 2 advertisements. If empty, the pool is not announced on layer 2.
   package var l2Advertisements: [ConfiguredL2Advertisement]
@@ -28,18 +28,18 @@ package struct ConfiguredPool: Sendable, Hashable {
     /// How long the addresses of a deleted Service are kept for it. Nil if they are released immediately.
     package var retainFor: Duration?
     package var externalIPs = IPAddressPool.ExternalIPsPolicy.ignore
-    /// The load balancer classes of other controllers whose Services the speakers also announce.
+    /// The load balancer classes that other controllers handle, but whose Services the speakers announce.
     package var announceForClasses: Set<String> = []
   }
 
-  /// Which Services a pool is pinned to.
+  /// The Services that a pool is restricted to.
   package struct ServiceAllocation: Sendable, Hashable {
     /// The priority. Lower values are preferred, except that 0 comes last.
     package var priority: Int
     /// The namespaces that the pool serves; nil for all. An empty set serves none: selectors that match no
     /// namespace do not open a pool to every namespace.
     package var namespaces: Set<String>?
-    /// Selectors of which one must match the Service's labels; empty for no restriction.
+    /// A Service must match at least one of these selectors. An empty list selects all Services.
     package var serviceSelectors: [LabelSelector] = []
   }
 

@@ -1,10 +1,10 @@
 package import KubernetesAPI
 
-/// A value of `drainOn`: a state in which a Node should not announce, as long as other nodes can.
+/// A value of `drainOn`: a state in which a Node stops announcing addresses, provided that other nodes can take over.
 package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
-  /// `spec.unschedulable`, as `kubectl cordon` sets it.
+  /// The Node has `spec.unschedulable` set, for example by `kubectl cordon`.
   case cordoned = "Cordoned"
-  /// The taint `node.kubernetes.io/out-of-service`.
+  /// The Node has the taint `node.kubernetes.io/out-of-service`.
   case outOfService = "OutOfService"
   // Node conditions of Kubernetes 1.37 (KEP-5683). Each raw value is the condition's type.
   case maintenancePlanned = "MaintenancePlanned"

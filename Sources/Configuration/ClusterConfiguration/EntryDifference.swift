@@ -6,7 +6,7 @@ import NetworkAddresses
 /// If there is no difference, the two are treated as the same definition and either can be deleted. This type is the
 /// only place where that comparison is made.
 struct EntryDifference: Sendable, Hashable {
-  /// The field of the object: `spec.addresses`.
+  /// The path of the object's field, such as `spec.addresses`.
   var field: String
   /// The entry's value of the field.
   var entry: Value
@@ -45,7 +45,9 @@ struct EntryDifference: Sendable, Hashable {
 private struct EntryComparison {
   private(set) var difference: EntryDifference?
 
-  /// - Parameter value: the value in the entry.
+  /// Records the field as the difference, unless it matches or an earlier field differs.
+  ///
+  /// - Parameter value: The value in the ConfigMap entry.
   mutating func check(
     _ field: String, _ isSame: Bool, _ value: @autoclosure () -> EntryDifference.Value
   ) {
@@ -75,7 +77,7 @@ extension ParsedPool {
     return comparison.difference
   }
 
-  /// The addresses as the fewest ranges, in ascending order.
+  /// The ranges in ascending order, with adjacent ranges merged.
   private var mergedRanges: [AddressRange] {
     var merged: [AddressRange] = []
     for range in ranges.sorted(by: { $0.first < $1.first }) {

@@ -1,7 +1,7 @@
 import LegacyConfiguration
 import NetworkAddresses
 
-/// The announcements of a pool that specifies its own protocol: a ConfigMap entry or an AddressPool.
+/// The advertisements implied by a pool that specifies its own protocol: a ConfigMap entry or an AddressPool.
 struct ImpliedAdvertisements {
   private(set) var l2: [ConfiguredL2Advertisement] = []
   private(set) var bgp: [ConfiguredBGPAdvertisement] = []
@@ -9,8 +9,8 @@ struct ImpliedAdvertisements {
   private(set) var errors: [FieldError] = []
 
   /// - Parameters:
-  ///   - pool: the addresses of `legacy`.
-  ///   - source: the source of the pool.
+  ///   - pool: The parsed form of `legacy`.
+  ///   - source: The ConfigMap entry or AddressPool that defines the pool.
   init(
     _ legacy: LegacyPool, of pool: ParsedPool, source: ConfigurationObject,
     communities: [String: BGPCommunity]

@@ -9,7 +9,7 @@ struct LegacySource {
   var problems: [LegacyProblem]
   /// Whether a user wrote the ConfigMap, rather than the operator.
   var isUserManaged: Bool { !configMap.isRendered }
-  /// The names of the objects for pools and BFD profiles.
+  /// The object names of the pool and BFD profile entries, keyed by entry name.
   let poolNames: [String: String]
   let profileNames: [String: String]
   /// Whether the ConfigMap that the operator rendered was deleted.
@@ -39,7 +39,8 @@ struct LegacySource {
     profileNames = LegacyDocument.objectNames(document.bfdProfiles.map(\.name))
   }
 
-  /// The name by which advertisements refer to the n-th peer, counted from 0; the converter gives the same names.
+  /// Returns the name by which advertisements refer to the peer at a zero-based index. The converter uses the same
+  /// names.
   static func peerName(_ index: Int) -> String { "peer\(index + 1)" }
 
   func object(_ entry: String) -> ConfigurationObject {

@@ -18,7 +18,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   /// A provider that is not in the table.
   case unlisted = "an unrecognized provider"
 
-  /// Whether addresses can be announced there.
+  /// Whether addresses can be announced on a provider's network.
   package enum Support: Sendable, Hashable {
     case supported
     /// Announcements work under the condition that the message describes.
@@ -66,7 +66,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   /// node with neither is considered on premises.
   package init(_ node: Node) {
     let labels = node.metadata.labels.keys
-    // Managed clusters of OVH run on its OpenStack.
+    // Check for OVH first, because its managed clusters run on OpenStack and have OpenStack provider IDs.
     if labels.contains(where: { $0.contains("k8s.ovh") }) {
       self = .ovh
       return

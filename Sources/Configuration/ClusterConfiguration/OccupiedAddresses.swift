@@ -7,7 +7,7 @@ package import NetworkAddresses
 /// Addresses that several Nodes report are ignored, because some clouds report addresses that kube-proxy adds to every
 /// node.
 package struct NodeAddresses: Sendable, Hashable {
-  /// The name of the Node with each address.
+  /// The Node names, keyed by address.
   package private(set) var nodeByAddress: [IPAddress: String] = [:]
 
   package init() {}
@@ -33,7 +33,8 @@ package struct NodeAddresses: Sendable, Hashable {
 /// The cluster's own addresses and networks, which pools should not contain.
 ///
 /// An overlap is only a warning, because some clusters rely on it. Except for the Pod network, these addresses are
-/// assigned only on explicit request. The Pod network is exempt because many CNI plugins ignore the ranges of the Nodes.
+/// assigned only on explicit request. The Pod network is exempt because many CNI plugins ignore the Pod CIDRs of the
+/// Nodes.
 package struct OccupiedAddresses: Sendable, Hashable {
   /// The field selector and namespace of the EndpointSlice that lists the API servers.
   package static let apiServerSlice = (namespace: "default", selector: "metadata.name=kubernetes")

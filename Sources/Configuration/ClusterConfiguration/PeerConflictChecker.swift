@@ -14,7 +14,7 @@ import NetworkAddresses
 /// other peer.
 struct PeerConflictChecker {
   enum Decision {
-    /// The peer has no node left, or the backend does not support it.
+    /// Another peer already defines the session on all selected nodes, or the backend does not support the peer.
     case rejected(FieldError)
     /// The peer is accepted.
     ///

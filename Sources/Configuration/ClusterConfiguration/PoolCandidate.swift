@@ -29,7 +29,7 @@ extension Candidate where Version == PoolVersion {
     }
   }
 
-  /// An entry of the ConfigMap.
+  /// Creates a candidate from a ConfigMap entry.
   init(_ pool: LegacyPool, objectName: String, in configMap: ConfigMap) {
     key = CandidateKey(kind: .legacyPool, name: pool.name)
     object = ConfigurationObject(configMap, pool: pool.name)

@@ -6,7 +6,7 @@ import MetalLBAPI
 /// A replaced pool is ignored, and its name becomes an alias of the new pool. An invalid pool replaces nothing. If two
 /// pools replace each other, or replace the same pool, the newer one wins.
 struct PoolReplacements {
-  /// The name of the replacement, by the name of the replaced pool.
+  /// Maps the name of each replaced pool to the name of its replacement.
   private var aliases: [String: String] = [:]
 
   init(_ pools: [IPAddressPool]) {

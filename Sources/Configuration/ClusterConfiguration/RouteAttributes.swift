@@ -3,21 +3,22 @@
 package struct RouteAttributes: Sendable, Hashable {
   /// The LOCAL_PREF for iBGP sessions, or nil to set none.
   package var localPref: UInt32?
-  /// MULTI_EXIT_DISC; nil sends none.
+  /// The MULTI_EXIT_DISC, or nil to omit the attribute.
   package var med: UInt32?
-  /// Additional copies of the local AS number in the AS_PATH, 0 to 10. For eBGP sessions only.
+  /// The number of times to prepend the local ASN to the AS_PATH, from 0 to 10. Applies only to eBGP sessions.
   package var asPathPrepend = 0
-  /// The source of the link bandwidth community; nil sends none.
+  /// What the link bandwidth community is derived from, or nil to omit the community.
   package var linkBandwidth: LinkBandwidth?
 
   package enum LinkBandwidth: String, Sendable, Hashable, CaseIterable {
-    /// The ready endpoints of the Service on this node. For Services with `externalTrafficPolicy: Local`.
+    /// The number of the Service's ready endpoints on this node. Applies to Services with
+    /// `externalTrafficPolicy: Local`.
     case endpoints = "Endpoints"
   }
 
   package init() {}
 
-  /// The first field with different values, with both values.
+  /// Returns the first field that differs, along with both of its values.
   func difference(from other: Self) -> (field: String, own: String, others: String)? {
     if localPref != other.localPref {
       return ("localPref", "\(localPref ?? 0)", "\(other.localPref ?? 0)")

@@ -1,4 +1,4 @@
-/// An entry of a user's ConfigMap that no object replaces, and that would be lost with the ConfigMap.
+/// An entry in a user-written ConfigMap that has no equivalent object, so deleting the ConfigMap would lose it.
 package struct UnmigratedEntry: Sendable, Hashable {
   /// A description of the entry, such as `pool "gold"` or `peer 192.0.2.1 (AS 64513)`.
   package var entry: String

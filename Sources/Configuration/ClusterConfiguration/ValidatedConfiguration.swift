@@ -17,9 +17,9 @@ package import NetworkAddresses
 ///
 /// Pools do not overlap, names are unique, and every selector, address and interface list is well formed.
 package struct ValidatedConfiguration: Sendable, Hashable {
-  /// Sorted by name.
+  /// The pools, sorted by name.
   package let pools: [ConfiguredPool]
-  /// Sorted by name.
+  /// The peers, sorted by name.
   package let peers: [ConfiguredPeer]
   /// All ranges, sorted by first address, each with the index of its pool.
   private let ranges: [(range: AddressRange, pool: Int)]

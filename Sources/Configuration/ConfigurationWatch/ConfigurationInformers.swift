@@ -12,8 +12,8 @@ package import Timekeeping
 package struct ConfigurationInformers: Sendable {
   /// The additional kinds that only some components read.
   package struct Options: Sendable, Hashable {
-    /// Whether Namespaces are always read. Otherwise they are read only after a pool needs them to select the Services
-    /// of other classes to announce.
+    /// Whether Namespaces are always read. Otherwise they are read only once a pool combines `announceForClasses` with
+    /// namespace selectors.
     package var watchesNamespaces = false
     /// Whether to read the Secrets in MetalLB's namespace, which contain BGP passwords.
     package var watchesSecrets = false
@@ -26,11 +26,11 @@ package struct ConfigurationInformers: Sendable {
     package init() {}
   }
 
-  /// A ConfigMap with lines that users add to FRR's configuration.
+  /// The name of the ConfigMap that holds user-supplied lines for FRR's configuration.
   package static let frrExtrasName = "bgpextras"
 
   package let customResources: CustomResourceInformers
-  /// All ConfigMaps of the namespace, with data only if they may be configuration.
+  /// Watches all ConfigMaps in the namespace, but caches the data only of those that may contain configuration.
   private let configMaps: Informer<ConfigMap>
   private let configMapName: String
   private let namespaces: Informer<Namespace>
@@ -134,7 +134,7 @@ package struct ConfigurationInformers: Sendable {
     }
   }
 
-  /// Lines that users add to FRR's configuration.
+  /// The user-supplied lines to add to FRR's configuration.
   package var frrExtras: String {
     let name = NamespacedName(namespace: namespace, name: Self.frrExtrasName)
     return configMaps.store[name]?.data?["extras"] ?? ""

@@ -54,7 +54,7 @@ extension ConfigurationSources {
       ConfigMap.self, namespace, fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)",
       onOmission: ignored)
     async let metalLBs = client.listIfReadable(MetalLB.self, namespace, onOmission: onOmission)
-    // A ConfigMap that the operator rendered repeats the AddressPools.
+    // A ConfigMap that the operator rendered only duplicates the AddressPools, so it is ignored.
     let configMap = try await configMaps?.legacyConfiguration(named: configMapName)
     let legacy = configMap.flatMap { $0.isRendered ? nil : $0 }
     let metalLB = try await metalLBs?.first { $0.metadata.name == MetalLB.singletonName }
@@ -123,8 +123,8 @@ extension APIClient {
     }
   }
 
-  /// Lists all ConfigMaps in the namespace, because charts use other names. If that is forbidden, lists only the
-  /// ConfigMap with the given name.
+  /// Lists all ConfigMaps in the namespace, because legacy Helm charts name the ConfigMap differently. If that is
+  /// forbidden, lists only the ConfigMap with the given name.
   fileprivate func configMaps(
     configured name: String, _ namespace: String, onOmission: ConfigurationSources.OmissionHandler?
   ) async throws -> [ConfigMap]? {

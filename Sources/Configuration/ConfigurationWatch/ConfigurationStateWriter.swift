@@ -15,7 +15,7 @@ package import Timekeeping
 package final class ConfigurationStateWriter: Sendable {
   /// The component that the object is about.
   package struct Component: Sendable {
-    /// The name of the object: `controller`, `speaker-NODE`.
+    /// The name of the object: `controller` or `speaker-NODE`.
     package var name: String
     package var labels: [String: String]
     /// Upstream's name for the validating reconciler. It is the field manager and the prefix of the condition types.
@@ -38,7 +38,7 @@ package final class ConfigurationStateWriter: Sendable {
     }
   }
 
-  /// The interval of retries while the kind does not exist.
+  /// The retry interval while the CRD is not installed.
   private static let retryInterval = Duration.seconds(60)
 
   /// Sends an event after each ``report(_:)``.
@@ -108,7 +108,7 @@ package final class ConfigurationStateWriter: Sendable {
       if let owner = try await owner() { object.metadata.ownerReferences = [owner] }
       existing = try await client.apply(object, fieldManager: component.reconcilerName, force: true)
     } else if assessment == nil {
-      // The status of the previous process stays until there is a new assessment.
+      // Keep the status that the previous process wrote until there is a new assessment.
       return
     }
     let status = ConfigurationState.Status(

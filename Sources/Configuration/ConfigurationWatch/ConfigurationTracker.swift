@@ -31,11 +31,12 @@ package final class ConfigurationTracker: Sendable {
   private let assessment = Mutex<ConfigurationAssessment?>(nil)
 
   /// - Parameters:
-  ///   - nodes: the labels of all nodes; nil while unknown.
-  ///   - occupied: addresses that pools should not contain, for the component that warns about them.
-  ///   - retained: the stored addresses of pools that set `retainFor`, for the component that allocates addresses.
-  ///     Only the first assessment includes them, because the allocator keeps track of them from then on.
-  ///   - bgpType: the value of `METALLB_BGP_TYPE`; empty for native.
+  ///   - nodes: Returns the labels of all nodes, or nil while they are unknown.
+  ///   - occupied: Returns the addresses that pools should not contain. Only the component that warns about them sets
+  ///     it.
+  ///   - retained: Returns the stored addresses of pools that set `retainFor`, for the component that allocates
+  ///     addresses. Only the first assessment includes them, because the allocator keeps track of them from then on.
+  ///   - bgpType: The value of `METALLB_BGP_TYPE`, or empty for the native backend.
   package convenience init(
     _ informers: ConfigurationInformers, nodes: @escaping @Sendable () -> [[String: String]]?,
     occupied: @escaping @Sendable () -> OccupiedAddresses = { OccupiedAddresses() },
@@ -60,14 +61,14 @@ package final class ConfigurationTracker: Sendable {
     self.sources = sources
   }
 
-  /// Nil before the first ``update(for:)``.
+  /// The latest assessment, or nil before the first ``update(for:)``.
   package var current: ConfigurationAssessment? { assessment.withLock { $0 } }
 
   /// Assembles the current sources.
   ///
   /// - Parameter consumer: The component whose problems are returned, or nil to return all problems.
   package func update(for consumer: ConfigurationConsumer? = nil) -> Update {
-    // Hold the lock for the whole step, so that a later step never uses older sources.
+    // Hold the lock for the whole update, so that a later update never uses older sources.
     state.withLock { state in
       var sources = sources()
       if current == nil { sources.retained = retained() }

@@ -19,7 +19,8 @@ package struct CustomResourceInformers: Sendable {
   package let l2Advertisements: Informer<L2Advertisement>
   private let entries: [Entry]
 
-  /// - Parameter required: kinds that must be readable. Others count as empty when they are missing or forbidden.
+  /// - Parameter required: The kinds that must be readable. Other kinds are treated as empty if they are missing or
+  ///   forbidden.
   package init(
     client: APIClient, namespace: String, required: Set<ResourceKind> = [], time: TimeSource,
     logger: Logger
@@ -58,7 +59,7 @@ package struct CustomResourceInformers: Sendable {
     Watch(waitingFor: informers) { enqueue in onSpecChange { enqueue(()) } }
   }
 
-  /// Calls the handler after changes of specifications only, as the status may change with every Service.
+  /// Calls the handler when a spec or labels change. Status updates are ignored, because any Service can cause one.
   func onSpecChange(_ handler: @escaping @Sendable () -> Void) {
     for entry in entries { entry.onSpecChange(handler) }
   }

@@ -1,10 +1,10 @@
 package import KubernetesAPI
 
 extension ConfigMap {
-  /// The text of the document; nil without the data key.
+  /// The text of the legacy document, or nil if the data key is missing.
   package var legacyText: String? { data?[LegacyDocument.dataKey] }
 
-  /// Whether the operator rendered it, from AddressPools.
+  /// Whether the operator rendered this ConfigMap from AddressPools.
   package var isRendered: Bool { metadata.labels[LegacyDocument.renderedByLabel] != nil }
 
   /// Whether the ConfigMap contains a legacy document in any version of the format.

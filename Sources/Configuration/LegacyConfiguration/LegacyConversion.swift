@@ -150,12 +150,12 @@ extension LegacyDocument {
   /// Maps the names of entries of one kind to their object names.
   package static func objectNames(_ names: [String]) -> [String: String] {
     var result = ObjectNameGenerator("entry")
-    // Duplicate entries, and those without a possible name, have no object.
+    // Skip duplicate entries and entries whose name cannot be converted.
     for name in names { _ = try? result.name(for: name, entry: .document) }
     return result.names
   }
 
-  /// The name of the object for a single entry; nil for a name without a letter.
+  /// Returns the object name for a single entry, or nil if the entry's name contains no letter.
   package static func objectName(_ name: String) -> String? { objectNames([name])[name] }
 }
 

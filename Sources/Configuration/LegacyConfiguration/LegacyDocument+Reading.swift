@@ -1,7 +1,7 @@
 import KubernetesYAML
 import MetalLBAPI
 
-/// The result of reading a document, including the entries that cannot be used.
+/// The result of reading a document: the usable entries and the problems found.
 package struct LegacyParseResult: Sendable, Hashable {
   /// All entries that could be read.
   package var document: LegacyDocument

@@ -78,7 +78,7 @@ extension LegacyPool {
 }
 
 extension LegacyAdvertisement {
-  /// Every key is always present, with `null` for a value that is not set.
+  /// The entry as YAML. Every key is present, with `null` for a value that is not set.
   fileprivate var yaml: JSONValue {
     func number(_ value: (some FixedWidthInteger)?) -> JSONValue {
       value.map { .integer(Int64($0)) } ?? .null

@@ -51,11 +51,11 @@ package struct LegacyPeer: Sendable, Hashable {
   package var peerASN: UInt32
   package var peerAddress: String
   package var sourceAddress: String?
-  /// Nil means 179.
+  /// The peer's TCP port. Defaults to 179.
   package var peerPort: UInt16?
-  /// Nil means 90 s.
+  /// The hold time. Defaults to 90 s.
   package var holdTime: Duration?
-  /// Nil means a third of the hold time.
+  /// The keepalive interval. Defaults to a third of the hold time.
   package var keepaliveTime: Duration?
   package var routerID: String?
   /// A node must match at least one of these selectors. An empty list selects all nodes.

@@ -11,10 +11,10 @@ struct LegacyMapping {
   let path: String
   let line: Int?
   private let members: [String: YAMLNode]
-  /// In the order written.
+  /// The keys, in the order written.
   private let keys: [(name: String, line: Int?)]
   private var readKeys: Set<String> = []
-  /// The collector of unknown keys. Nil if they are errors.
+  /// Collects unknown keys. If nil, an unknown key is an error.
   private let unknownKeys: UnknownKeyCollector?
 
   init(
@@ -55,7 +55,7 @@ struct LegacyMapping {
       message: message)
   }
 
-  /// Throws for the first key that no `read…` call has read, or collects all of them.
+  /// Throws for the first unread key. If there is an `unknownKeys` collector, adds all unread keys to it instead.
   func finish() throws(LegacyProblem) {
     for key in keys where !readKeys.contains(key.name) {
       let suggestion = readKeys.first { Self.normalized($0) == Self.normalized(key.name) }
@@ -109,7 +109,7 @@ struct LegacyMapping {
     return value
   }
 
-  /// A duration in Go's text form.
+  /// Reads a duration in Go's format, such as `1m30s`.
   mutating func readDuration(_ key: String) throws(LegacyProblem) -> Duration? {
     guard let node = read(key) else { return nil }
     guard let value = Duration(goDuration: try string(node, keyPath(key))), value >= .zero else {
@@ -138,7 +138,7 @@ struct LegacyMapping {
     return pairs
   }
 
-  /// The items of a list, for the caller to read.
+  /// Returns the unparsed items of a list.
   mutating func readNodes(_ key: String) throws(LegacyProblem) -> [YAMLNode]? {
     guard let node = read(key) else { return nil }
     guard case .sequence(let items) = node.content else {
@@ -147,7 +147,7 @@ struct LegacyMapping {
     return items
   }
 
-  /// The items of a list, each read as a mapping; an item with unknown keys throws.
+  /// Reads each item of a list as a mapping. Throws if an item has an unknown key.
   mutating func readItems<Item>(
     _ key: String, _ read: (inout LegacyMapping) throws(LegacyProblem) -> Item
   ) throws(LegacyProblem) -> [Item]? {
@@ -189,7 +189,7 @@ struct LegacyMapping {
   }
 }
 
-/// Collects the keys that no version of the format defines while a document is read.
+/// Collects the keys in a document that no version of the format defines.
 final class UnknownKeyCollector {
   var problems: [LegacyProblem] = []
 }

@@ -46,7 +46,7 @@ extension LegacyPool {
       name: name, protocol: announcement, addresses: addresses, autoAssign: autoAssign ?? true,
       avoidBuggyIPs: avoidBuggyIPs ?? false,
       advertisements: entries.isEmpty ? .implicit : .listed(entries))
-    // 0.5 ignored `arp-network`; `addresses` distinguishes it from 0.3 and 0.4.
+    // Only versions 0.3 and 0.4 honored `arp-network`. A pool that uses `addresses` is from 0.5, which ignored it.
     if protocolName == "arp", usesCIDR {
       reservedAddresses = try Self.reservedAddresses(
         of: arpNetwork, around: addresses, in: mapping)

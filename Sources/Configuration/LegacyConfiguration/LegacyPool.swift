@@ -19,7 +19,8 @@ package struct LegacyPool: Sendable, Hashable {
   package var avoidBuggyIPs: Bool
   /// The BGP advertisements. Each address is advertised once per entry.
   package var advertisements: Advertisements
-  /// The network and broadcast address of an `arp-network` (0.3 and 0.4): inside the pool, but never assigned.
+  /// The network and broadcast address of an `arp-network` (versions 0.3 and 0.4). They are never assigned, even if the
+  /// pool contains them.
   package var reservedAddresses: [IPAddress]
 
   package enum Advertisements: Sendable, Hashable {
@@ -27,7 +28,7 @@ package struct LegacyPool: Sendable, Hashable {
     case implicit
     /// One or more entries.
     case listed([LegacyAdvertisement])
-    /// Addresses are assigned but not announced: 0.1 and 0.2 without `advertisements`.
+    /// Addresses are assigned but not announced, as in versions 0.1 and 0.2 if `advertisements` is absent.
     case none
   }
 
@@ -48,13 +49,13 @@ package struct LegacyPool: Sendable, Hashable {
 
 /// One entry of `bgp-advertisements`.
 package struct LegacyAdvertisement: Sendable, Hashable {
-  /// Nil means 32.
+  /// The IPv4 aggregation length. Defaults to 32.
   package var aggregationLength: Int32?
-  /// Nil means 128.
+  /// The IPv6 aggregation length. Defaults to 128.
   package var aggregationLengthV6: Int32?
   /// Nil or 0 means that no LOCAL_PREF is set.
   package var localPref: UInt32?
-  /// Names or `16bit:16bit` literals.
+  /// Community names or `16bit:16bit` literals.
   package var communities: [String]
 
   package init(
@@ -70,7 +71,7 @@ package struct LegacyAdvertisement: Sendable, Hashable {
 
 extension LegacyPool {
   /// The entry for an `AddressPool` object.
-  /// - Throws: An error if the protocol is neither `layer2` nor `bgp`, or `layer2` comes with BGP advertisements.
+  /// - Throws: An error if the protocol is neither `layer2` nor `bgp`, or if a `layer2` pool has BGP advertisements.
   package init(_ pool: AddressPool) throws(LegacyProblem) {
     let entry = LegacyProblem.Entry.pool(pool.metadata.name)
     guard let announcement = AnnouncementProtocol(rawValue: pool.spec.protocol) else {
@@ -98,8 +99,8 @@ extension LegacyPool {
           }))
   }
 
-  /// The addresses without the reserved ones, which are cut out of the ranges that hold them. Unreadable entries stay
-  /// unchanged, so that validation reports them.
+  /// The address ranges with the reserved addresses removed. Malformed entries are left unchanged, so that validation
+  /// reports them.
   package var usableAddresses: [String] { addresses.flatMap(removingReservedAddresses) }
 
   /// Converts the pool to an IPAddressPool.
@@ -122,7 +123,7 @@ extension LegacyPool {
 }
 
 extension AddressRange {
-  /// The rest of the range without one address: up to two ranges.
+  /// Returns what remains of the range after an address is removed, as at most two ranges.
   fileprivate func removing(_ address: IPAddress) -> [AddressRange] {
     guard contains(address) else { return [self] }
     let before = IPAddress(family: family, number: address.number &- 1)

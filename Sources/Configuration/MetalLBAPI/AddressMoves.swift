@@ -17,9 +17,9 @@ package enum MoveCause: String, CamelCaseValue {
 }
 
 extension SpeakerResponse {
-  /// The moves to the speaker's node. The history goes back no further than the start of the speaker.
+  /// The Services that have moved to the speaker's node since the speaker started.
   package struct RecordedMoves: Codable, Sendable, Hashable {
-    /// The time since which moves are recorded.
+    /// The time at which recording started.
     package var since: MicroTime
     /// The moves, in chronological order.
     package var moves: [Move]
@@ -32,15 +32,15 @@ extension SpeakerResponse {
 
   /// One Service that moved to the node.
   package struct Move: Codable, Sendable, Hashable {
-    /// `namespace/name`
+    /// The Service, as `namespace/name`.
     package var service: String
     package var addresses: [String]
-    /// The node that announced it before; absent when none did.
+    /// The node that previously announced the Service, if any.
     package var from: String?
     /// A ``MoveCause`` in lowercase, as in the `cause` label of the takeover metric.
     package var cause: String
     package var at: MicroTime
-    /// As in ``ServiceL2Status/PreviousOwner``.
+    /// An upper bound on the time without an owner, as in ``ServiceL2Status/PreviousOwner``.
     package var gapMilliseconds: Int64?
 
     package init(
@@ -56,11 +56,11 @@ extension SpeakerResponse {
     }
   }
 
-  /// An Ethernet frame on the link.
+  /// A captured Ethernet frame.
   package struct Frame: Codable, Sendable, Hashable {
     package var at: MicroTime
     package var interface: String
-    /// Two hexadecimal digits for each byte.
+    /// The contents of the frame, with two hexadecimal digits per byte.
     package var bytes: String
 
     package init(at: Timestamp, interface: String, bytes: [UInt8]) {

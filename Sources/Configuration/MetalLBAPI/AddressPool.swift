@@ -15,7 +15,7 @@ package struct AddressPool: KubernetesResource {
     package var `protocol`: String
     /// Addresses, CIDRs, or ranges with a hyphen.
     package var addresses: [String]
-    /// Absent means true.
+    /// Whether addresses are assigned automatically. Defaults to true.
     package var autoAssign: Bool?
     package var bgpAdvertisements: [BGPAdvertisement]?
 
@@ -27,9 +27,9 @@ package struct AddressPool: KubernetesResource {
   }
 
   package struct BGPAdvertisement: Codable, Sendable, Hashable {
-    /// Absent means 32.
+    /// The IPv4 aggregation length. Defaults to 32.
     package var aggregationLength: Int32?
-    /// Absent means 128.
+    /// The IPv6 aggregation length. Defaults to 128.
     package var aggregationLengthV6: Int32?
     package var localPref: UInt32?
     /// Communities in the form `16bit:16bit`.
@@ -39,7 +39,7 @@ package struct AddressPool: KubernetesResource {
   }
 
   package struct Status: Codable, Sendable, Hashable {
-    /// One condition, `Accepted`.
+    /// The conditions. The only condition type is `Accepted`.
     package var conditions: [Condition]?
   }
 

@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// `metallb.io/v1beta1 BFDProfile`: settings of BFD sessions. The implementation chooses absent values.
+/// `metallb.io/v1beta1 BFDProfile`: BFD session settings. Omitted fields use the backend's defaults.
 package struct BFDProfile: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta1", kind: "BFDProfile", plural: "bfdprofiles")
@@ -9,13 +9,13 @@ package struct BFDProfile: KubernetesResource {
   package var spec: Spec?
 
   package struct Spec: Codable, Sendable, Hashable {
-    /// Milliseconds, 10 to 60000; 300 when absent.
+    /// The minimum receive interval in milliseconds, from 10 to 60000. Defaults to 300.
     package var receiveInterval: UInt32?
-    /// Milliseconds, 10 to 60000; 300 when absent.
+    /// The minimum transmit interval in milliseconds, from 10 to 60000. Defaults to 300.
     package var transmitInterval: UInt32?
-    /// 2 to 255; 3 when absent.
+    /// The number of missed packets after which the session goes down, from 2 to 255. Defaults to 3.
     package var detectMultiplier: UInt32?
-    /// Milliseconds, 10 to 60000; 50 when absent.
+    /// The echo interval in milliseconds, from 10 to 60000. Defaults to 50.
     package var echoInterval: UInt32?
     package var echoMode: Bool?
     package var passiveMode: Bool?
@@ -38,7 +38,7 @@ package struct BFDProfileEntry: Sendable, Hashable {
 
   package init(name: String) { self.name = name }
 
-  /// The entry as an object.
+  /// Converts the entry to a BFDProfile.
   package func bfdProfile(namespace: String) -> BFDProfile {
     BFDProfile(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec)
   }

@@ -6,17 +6,17 @@ package struct BGPAdvertisement: KubernetesResource {
     group: metalLBGroup, version: "v1beta1", kind: "BGPAdvertisement", plural: "bgpadvertisements")
 
   package var metadata: ObjectMeta
-  /// Absent means all pools to all peers from all nodes.
+  /// If omitted, all nodes advertise all pools to all peers.
   package var spec: Spec?
 
   package struct Spec: Codable, Sendable, Hashable {
-    /// Absent means 32.
+    /// The IPv4 aggregation length. Defaults to 32.
     package var aggregationLength: Int32?
-    /// Absent means 128.
+    /// The IPv6 aggregation length. Defaults to 128.
     package var aggregationLengthV6: Int32?
-    /// Absent and 0 mean that none is set.
+    /// The LOCAL_PREF. If omitted or 0, none is set.
     package var localPref: UInt32?
-    /// Literals or names of `Community` entries.
+    /// Community literals, or names that a `Community` defines.
     package var communities: [String]?
     package var ipAddressPools: [String]?
     package var ipAddressPoolSelectors: [LabelSelector]?
@@ -30,18 +30,19 @@ package struct BGPAdvertisement: KubernetesResource {
 
   /// Fields that upstream does not have. If they are omitted, the behavior matches upstream.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// 1 to 10 additional copies of the local AS number in the AS path. For eBGP sessions only.
+    /// The number of times to prepend the local ASN to the AS path, from 1 to 10. Applies only to eBGP sessions.
     package var asPathPrepend: Int32?
     /// The MULTI_EXIT_DISC. A router prefers the lowest value from the same neighboring AS. If omitted, none is sent.
     package var med: UInt32?
-    /// `Endpoints`: routers weigh the nodes by their ready endpoints. For Services with `externalTrafficPolicy: Local`.
+    /// With `Endpoints`, routers weight each node by its number of ready endpoints. Applies to Services with
+    /// `externalTrafficPolicy: Local`.
     package var linkBandwidth: String?
     /// The maximum number of nodes that announce a Service, at least 1. If omitted, there is no limit.
     package var maxNextHops: Int32?
     /// The states in which a node is considered to be draining and hands its Services over to other nodes. The values
     /// are the same as in ``L2Advertisement``.
     package var drainOn: [String]?
-    /// `rt:64512:7` and `soo:192.0.2.1:7`: route targets and sites of origin (RFC 4360).
+    /// Route target and site of origin communities (RFC 4360), such as `rt:64512:7` and `soo:192.0.2.1:7`.
     package var extendedCommunities: [String]?
 
     package init() {}

@@ -12,17 +12,17 @@ package struct BGPPeer: KubernetesResource {
   /// Durations are strings in Go's format, such as `90s` or `1m30s`.
   package struct Spec: Codable, Sendable, Hashable {
     package var myASN: UInt32
-    /// With `dynamicASN`, it is absent or 0.
+    /// The peer's ASN. Must be omitted or 0 if `dynamicASN` is set.
     package var peerASN: UInt32?
     /// `internal` or `external`.
     package var dynamicASN: String?
-    /// Sent to this peer instead of `myASN`.
+    /// The ASN to present to this peer instead of `myASN`.
     package var localASN: UInt32?
-    /// An address; empty when `interface` names the link of an unnumbered session.
+    /// The peer's IP address. Empty for an unnumbered session, which sets `interface` instead.
     package var peerAddress: String?
     package var interface: String?
     package var sourceAddress: String?
-    /// Absent means 179.
+    /// The peer's TCP port. Defaults to 179.
     package var peerPort: UInt16?
     package var holdTime: String?
     package var keepaliveTime: String?

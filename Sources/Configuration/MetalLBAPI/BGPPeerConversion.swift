@@ -61,7 +61,7 @@ package enum BGPPeerConversion {
   /// value.
   private static let durationFields: Set<String> = ["holdTime", "keepaliveTime"]
 
-  /// A v1beta2 spec as v1beta1, and the parts that v1beta1 cannot express.
+  /// Converts a v1beta2 spec to v1beta1, and also returns the parts that v1beta1 cannot express.
   private static func downgraded(_ spec: JSONObject) -> (JSONObject, JSONObject) {
     var result: JSONObject = [:]
     var extras = spec
@@ -136,7 +136,7 @@ package enum BGPPeerConversion {
       })
   }
 
-  /// Whether two v1beta1 values mean the same: a duration that is absent is `0s`.
+  /// Returns whether two v1beta1 values are equivalent. An absent duration is treated as `0s`.
   private static func isSame(_ left: JSONValue?, _ right: JSONValue?, of field: String) -> Bool {
     if left == right { return true }
     guard durationFields.contains(field), let left = duration(left), let right = duration(right)

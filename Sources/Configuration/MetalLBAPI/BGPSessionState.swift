@@ -48,11 +48,11 @@ package struct BGPSessionState: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// The time of the last change of `bgpStatus`.
+    /// When `bgpStatus` last changed.
     package var since: Timestamp?
     /// Why the last session went down, including the field to change.
     package var lastError: String?
-    /// The local reason why BFD does not work on the node.
+    /// The node-local error that prevents BFD from working.
     package var bfdError: String?
     /// When the peer started to refuse every connection. Absent while it accepts connections.
     package var refusedSince: Timestamp?
@@ -73,7 +73,7 @@ package struct BGPSessionState: KubernetesResource {
 }
 
 extension SpeakerResponse.Session {
-  /// The session that a status object reports. Nil for an object without a state.
+  /// Creates a session from a status object. Returns nil if the object has no BGP state.
   package init?(_ status: BGPSessionState.Status, of peer: String) {
     guard let state = status.bgpStatus else { return nil }
     let extensions = status.extensions

@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// `metallb.io/v1beta1 Community`: names for BGP communities. The names of all objects share one table.
+/// `metallb.io/v1beta1 Community`: names for BGP communities. A name must be unique across all Community objects.
 package struct Community: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta1", kind: "Community", plural: "communities")

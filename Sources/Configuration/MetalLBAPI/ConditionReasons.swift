@@ -7,13 +7,13 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case resourcesNotReady = "MetalLBResourcesNotReady"
   /// An API request failed and will be retried.
   case failedToSync = "FailedToSyncMetalLBResources"
-  /// The node selector matches no node for speakers.
+  /// The speakers' node selector matches no node.
   case noNodeSelected = "NoNodeSelected"
   /// The API server rejects the Pods of a workload.
   case podsRejected = "PodsRejected"
   /// The cluster is OpenShift, but the operator was installed with the permissions for Kubernetes.
   case openShiftManifestRequired = "OpenShiftManifestRequired"
-  /// The specification of the object cannot be rendered.
+  /// The workloads cannot be rendered because the spec is invalid.
   case invalidSpec = "InvalidSpec"
   case incorrectName = "IncorrectMetalLBResourceName"
   case incorrectNamespace = "IncorrectMetalLBResourceNamespace"
@@ -49,7 +49,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   /// Another controller keeps overwriting the status of Services.
   case statusOverwritten = "StatusOverwritten"
   case strictARPRequired = "StrictARPRequired"
-  /// Speakers or controller run without their priority class, and may get too little CPU on a busy node.
+  /// The speakers or the controller run without their priority class, and may be starved of CPU on a busy node.
   case priorityClassRefused = "PriorityClassRefused"
   /// Some nodes have no host rules even though `hostRules` or `connectionHandover` is enabled.
   case hostRulesOff = "HostRulesOff"

@@ -3,7 +3,7 @@
 /// Those events have their own enums. The event reference in `docs/` is generated from all of them,
 /// so add a case here instead of passing a string literal to the event recorder.
 package enum EventReason: String, Sendable, Hashable, CaseIterable {
-  // On a Service.
+  // Events recorded on a Service.
   case nodeAssigned
   case serviceWithdrawn
   case announceFailed
@@ -17,19 +17,19 @@ package enum EventReason: String, Sendable, Hashable, CaseIterable {
   case floatingIPMoved
   case floatingIPFailed
 
-  // On a BGPPeer.
+  // Events recorded on a BGPPeer.
   case sessionUp
   case sessionDown
   case sessionFailed
   case noNextHop
 
-  // On a Node.
+  // Events recorded on a Node.
   case kernelAnswersARP
   case hostRulesRemoved
   case kubeProxyFailed
   case nodeNotServing
 
-  // On the MetalLB resource.
+  // Events recorded on the MetalLB resource.
   case available = "Available"
   case imagePullTimedOut = "ImagePullTimedOut"
 }

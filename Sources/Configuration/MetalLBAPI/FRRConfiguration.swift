@@ -3,9 +3,9 @@ package import KubernetesAPI
 /// The API group of frr-k8s.
 package let frrK8sGroup = "frrk8s.metallb.io"
 
-/// `frrk8s.metallb.io/v1beta1 FRRConfiguration`: what the frr-k8s daemons of some nodes configure. The speaker writes
-/// one for its node in the frr-k8s modes. The fields are those of the schema in `crds/`; a newer frr-k8s may have
-/// more, which the schema preserves and this type never writes.
+/// `frrk8s.metallb.io/v1beta1 FRRConfiguration`: the FRR configuration that frr-k8s applies on the selected nodes. The
+/// speaker writes one for its node in the frr-k8s modes. The fields are those of the schema in `crds/`; a newer frr-k8s
+/// may have more, which the schema preserves and this type never writes.
 package struct FRRConfiguration: KubernetesResource {
   package static let resource = ResourceKind(
     group: frrK8sGroup, version: "v1beta1", kind: "FRRConfiguration", plural: "frrconfigurations")
@@ -35,7 +35,7 @@ package struct FRRConfiguration: KubernetesResource {
     }
   }
 
-  /// One BGP instance: at most one for each VRF.
+  /// A BGP instance. Each VRF has at most one.
   package struct Router: Codable, Sendable, Hashable {
     package var asn: UInt32
     package var id: String?

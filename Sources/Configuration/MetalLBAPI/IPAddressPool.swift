@@ -14,9 +14,9 @@ package struct IPAddressPool: KubernetesResource {
   package struct Spec: Codable, Sendable, Hashable {
     /// CIDRs, or ranges with a hyphen.
     package var addresses: [String]
-    /// Absent means true.
+    /// Whether addresses are assigned automatically. Defaults to true.
     package var autoAssign: Bool?
-    /// Absent means false.
+    /// Whether IPv4 addresses that end in `.0` or `.255` are excluded. Defaults to false.
     package var avoidBuggyIPs: Bool?
     package var serviceAllocation: ServiceAllocation?
     package var extensions: Extensions?
@@ -36,9 +36,9 @@ package struct IPAddressPool: KubernetesResource {
   package struct Extensions: Codable, Sendable, Hashable {
     /// How long the addresses of a deleted Service are kept for it, as a Go duration such as `24h`.
     package var retainFor: String?
-    /// A raw value of ``ExternalIPsPolicy``. Absent means `Ignore`.
+    /// A raw value of ``ExternalIPsPolicy``. Defaults to `Ignore`.
     package var externalIPs: String?
-    /// The load balancer classes of other controllers whose Services the speakers also announce.
+    /// The load balancer classes that other controllers handle, but whose Services the speakers announce.
     package var announceForClasses: [String]?
     /// The name of the IPAddressPool that this pool replaces.
     package var replaces: String?
@@ -51,9 +51,9 @@ package struct IPAddressPool: KubernetesResource {
     case request = "Request"
   }
 
-  /// Pins a pool to Services.
+  /// Restricts a pool to certain Services.
   package struct ServiceAllocation: Codable, Sendable, Hashable {
-    /// Lower positive numbers come first; absent and 0 come last.
+    /// The pool's priority. Lower values are tried first, except that pools with 0 or no priority are tried last.
     package var priority: Int?
     package var namespaces: [String]?
     package var namespaceSelectors: [LabelSelector]?
@@ -70,7 +70,7 @@ package struct IPAddressPool: KubernetesResource {
     }
   }
 
-  /// Counts of distinct addresses; "available" counts the free ones.
+  /// The numbers of assigned and free addresses. A shared address is counted once.
   package struct Status: Codable, Sendable, Hashable {
     package var assignedIPv4: Int64
     package var assignedIPv6: Int64

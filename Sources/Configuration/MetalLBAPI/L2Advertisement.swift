@@ -6,7 +6,7 @@ package struct L2Advertisement: KubernetesResource {
     group: metalLBGroup, version: "v1beta1", kind: "L2Advertisement", plural: "l2advertisements")
 
   package var metadata: ObjectMeta
-  /// Absent means all pools, all nodes, all interfaces.
+  /// If omitted, the advertisement selects all pools, nodes and interfaces.
   package var spec: Spec?
   package var status: Status?
 
@@ -42,7 +42,7 @@ package struct L2Advertisement: KubernetesResource {
     /// Whether nodes answer ARP and NDP for the addresses: `Enabled` (the default) or `Disabled`. In clouds that
     /// emulate ARP, only the cloud's API can move an address.
     package var addressResolution: FeatureState?
-    /// The endpoint that moves the addresses in clouds where only an API can.
+    /// The endpoint to call in clouds where addresses can be moved only through an API.
     package var floatingIPHook: FloatingIPHook?
 
     package init() {}
@@ -58,13 +58,13 @@ package struct L2Advertisement: KubernetesResource {
 
   /// An endpoint that is called whenever an address moves to another node.
   package struct FloatingIPHook: Codable, Sendable, Hashable {
-    /// `https://…`
+    /// The HTTPS URL of the endpoint.
     package var url: String
     /// The name of a Secret in MetalLB's namespace. Each entry is sent as a header, except `ca.crt`, which contains CA
     /// certificates to trust instead of the default ones.
     package var secretName: String?
 
-    /// The port of the URL. Nil for an invalid one.
+    /// The port of the URL, or nil if the URL is invalid.
     package var port: Int? {
       guard url.lowercased().hasPrefix("https://") else { return nil }
       let authority = url.dropFirst(8).prefix { !"/?#".contains($0) }
@@ -84,7 +84,7 @@ package struct L2Advertisement: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct StatusExtensions: Codable, Sendable, Hashable {
-    /// The results of the calls of ``Extensions/floatingIPHook``, by address.
+    /// The result of the ``Extensions/floatingIPHook`` call for each address.
     package var floatingIPs: [FloatingIP]?
 
     package init(floatingIPs: [FloatingIP]? = nil) { self.floatingIPs = floatingIPs }
@@ -126,7 +126,7 @@ package struct L2Advertisement: KubernetesResource {
   }
 
   package struct PreferredNodeSelector: Codable, Sendable, Hashable {
-    /// 1 to 100; the weights of all entries that match a node add up.
+    /// The weight, from 1 to 100. The weights of all entries that match a node are summed.
     package var weight: Int32
     package var preference: LabelSelector
   }

@@ -1,14 +1,14 @@
 package import KubernetesAPI
 
-/// The API group of all kinds here.
+/// The API group of MetalLB's custom resources.
 package let metalLBGroup = "metallb.io"
 
-/// `metallb.io/v1beta1 MetalLB`: what the operator installs. Only the object named `metallb` in the
-/// operator's own namespace counts.
+/// `metallb.io/v1beta1 MetalLB`: the desired state of a MetalLB installation. The operator reconciles only the object
+/// named `metallb` in its own namespace.
 package struct MetalLB: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta1", kind: "MetalLB", plural: "metallbs")
-  /// The one name that the operator reconciles.
+  /// The required name of the resource.
   package static let singletonName = "metallb"
 
   package var metadata: ObjectMeta
@@ -18,7 +18,7 @@ package struct MetalLB: KubernetesResource {
   package struct Spec: Codable, Sendable, Hashable {
     /// Ignored. This field has never had an effect.
     package var image: String?
-    /// Nodes that run speakers.
+    /// Selects the nodes that run speakers.
     package var nodeSelector: [String: String]?
     package var speakerTolerations: [Toleration]?
     /// `all`, `debug`, `info`, `warn`, `error` or `none`; absent or empty means `info`.
@@ -97,15 +97,15 @@ package struct MetalLB: KubernetesResource {
     package var port: UInt16
   }
 
-  /// Settings of the Pods of one component.
+  /// The Pod settings of one component.
   package struct ComponentConfig: Codable, Sendable, Hashable {
     package var priorityClassName: String?
     package var runtimeClassName: String?
     /// A `core/v1 Affinity` that replaces the default affinity of the Pods.
     package var affinity: JSONValue?
-    /// Added to the Pod template.
+    /// The annotations to add to the Pod template.
     package var annotations: [String: String]?
-    /// A `core/v1 ResourceRequirements`, of the main container only.
+    /// A `core/v1 ResourceRequirements` that applies only to the main container.
     package var resources: JSONValue?
 
     package init() {}

@@ -8,8 +8,8 @@ package struct NameAffixes: Sendable, Hashable {
   package init() {}
 
   /// - Parameters:
-  ///   - account: the service account of this Pod; empty if unknown.
-  ///   - original: its original name.
+  ///   - account: The name of this Pod's service account, or empty if it is unknown.
+  ///   - original: The name of the service account without a prefix or suffix.
   package init(account: String, original: String) {
     guard let range = account.firstRange(of: original) else { return }
     prefix = String(account[..<range.lowerBound])
@@ -21,7 +21,7 @@ package struct NameAffixes: Sendable, Hashable {
 }
 
 extension WebhookServerNames {
-  /// The same server in an installation with renamed objects.
+  /// Returns these names with the installation's prefix and suffix applied.
   package func renamed(_ names: NameAffixes) -> WebhookServerNames {
     var renamed = self
     renamed.configuration = names(configuration)

@@ -2,7 +2,7 @@
 package enum NodeFailureEvent {
   package static let reason = EventReason.nodeFailure.rawValue
 
-  /// - Parameter pods: at least one.
+  /// - Parameter pods: The names of the removed Pods. Must not be empty.
   package static func message(node: String, pods: [String]) -> String {
     let names = pods.sorted().prefix(5).joined(separator: ", ")
     let more = pods.count > 5 ? " and \(pods.count - 5) more" : ""

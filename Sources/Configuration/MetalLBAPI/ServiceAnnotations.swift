@@ -14,9 +14,9 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   case allowSharedIP = "allow-shared-ip"
   /// Written by the controller: the pool that the addresses come from.
   case allocatedFromPool = "ip-allocated-from-pool"
-  /// The number of addresses of each family, each on another node. Upstream does not have it.
+  /// Requests a number of addresses per family, each announced from a different node. Not supported by upstream.
   case addressCount = "addresses"
-  /// Written by the controller: the nodes on which the Service's addresses are configured. Upstream does not have it.
+  /// Written by the controller: the nodes on which the Service's addresses are configured. Not supported by upstream.
   case configuredOnNodes = "ip-configured-on-nodes"
   /// Written by the controller: the most recent addresses, which it prefers when it has to allocate again.
   case lastAddresses = "last-addresses"
@@ -46,7 +46,7 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
     key.utf8.starts(with: "metallb.".utf8)
   }
 
-  /// Whether a key is that of an annotation which speakers need.
+  /// Returns whether speakers need the annotation with this key.
   package static func isUsedBySpeakers(_ key: String) -> Bool {
     hasMetalLBPrefix(key)
       && allCases.contains {
@@ -55,18 +55,19 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   }
 }
 
-/// The annotations of a Service as values. No other type reads the annotations themselves. An empty annotation counts as absent.
+/// The MetalLB annotations of a Service. No other type reads the raw annotations. An empty annotation is treated as
+/// absent.
 package struct ServiceAnnotations: Sendable, Hashable {
   package var pool: String?
-  /// Addresses as they are written.
+  /// The requested addresses, unparsed.
   package var addresses: String?
   package var sharingKey: String?
   /// Whether a sharing key is present, even if it is empty. Upstream speakers check only for its presence.
   package var hasSharingKey = false
-  /// The number of addresses of each family, as it is written.
+  /// The requested number of addresses per family, unparsed.
   package var rawAddressCount: String?
   package var allocatedFromPool: String?
-  /// Pairs of an address and a node, as they are written.
+  /// The `address=node` pairs, unparsed.
   package var configuredOnNodes: String?
   package var lastAddresses: String?
 
@@ -106,12 +107,12 @@ package struct ServiceAnnotations: Sendable, Hashable {
 }
 
 extension ObjectMeta {
-  /// Removes annotations that do not belong to MetalLB, which can be up to 256 KB in size.
+  /// Removes all annotations except MetalLB's, because annotations can take up to 256 KB.
   package mutating func removeNonMetalLBAnnotations() {
     annotations = annotations.filter { ServiceAnnotation.hasMetalLBPrefix($0.key) }
   }
 
-  /// Keys of the deprecated group that are in use, sorted.
+  /// The deprecated annotation keys that the object uses, sorted.
   package var deprecatedAnnotationKeys: [String] {
     annotations.keys.filter { key in
       ServiceAnnotation.hasMetalLBPrefix(key)

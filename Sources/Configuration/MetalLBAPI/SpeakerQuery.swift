@@ -19,7 +19,7 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
     case peers
     /// The recorded moves of the Service's addresses to this node, or those of all Services if the query names none.
     case moves
-    /// The ARP and NDP frames around the last of these moves.
+    /// The ARP and NDP frames captured around the most recent move.
     case frames
     /// The node's nftables rules. Not specific to a Service.
     case rules

@@ -11,7 +11,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package enum Failure: String, Sendable, Hashable, CaseIterable {
     /// The speaker is handling another query, or has received too many.
     case busy
-    /// There is no such Service, or it is not one that this MetalLB serves.
+    /// The Service does not exist, or this MetalLB installation does not handle it.
     case notServed
   }
 
@@ -50,7 +50,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
 
     /// Absent if the query does not name a Service.
     package var outcome: Outcome?
-    /// The reason, as in the log.
+    /// The reason for the outcome, as it appears in the log.
     package var reason: String?
     /// A user-facing reason, phrased to complete a sentence about the node.
     package var explanation: String?
@@ -58,9 +58,10 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var interfaces: [String]
     /// The number of members in the speaker's view of the cluster, including the speaker itself.
     package var members: Int
-    /// The nodes that the speaker does not see, whether or not they run a speaker. Limited to the first 50 by name.
+    /// The nodes that are missing from the speaker's view of the cluster, whether or not they run a speaker. Limited to
+    /// the first 50 by name.
     package var unseen: [String]?
-    /// The same interfaces in detail.
+    /// The details of each interface in ``interfaces``.
     package var links: [Link]?
     /// The number of gratuitous frames sent for the addresses since the speaker started.
     package var gratuitousSent: Int?
@@ -106,7 +107,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
 
   /// An nftables chain that other software created.
   package struct Filter: Codable, Sendable, Hashable {
-    /// `ip filter FORWARD`
+    /// The family, table and name of the chain, such as `ip filter FORWARD`.
     package var chain: String
     /// The destination address for which a rule in the chain drops packets. Absent if the chain drops everything that
     /// no rule accepts.
@@ -189,7 +190,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var sent: Int?
     /// Nil if the session does not use BFD.
     package var bfd: BFDState?
-    /// The local reason why BFD cannot monitor the path.
+    /// The node-local error that prevents BFD from monitoring the path.
     package var bfdError: String?
     /// An object with display-only fields, under the keys of `SessionDetail`.
     package var details: JSONValue?
@@ -207,8 +208,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
 
   /// Why the last session went down, or why no session can be established.
   package struct SessionError: Codable, Sendable, Hashable {
-    /// The error code of the NOTIFICATION (RFC 4271
-    /// 4.5) that the peer sent. Absent if there was no connection.
+    /// The error code of the NOTIFICATION (RFC 4271 §4.5) that the peer sent. Absent if there was no connection.
     package var code: Int?
     package var subcode: Int?
     package var message: String

@@ -28,7 +28,7 @@ package struct ServiceL2Status: KubernetesResource {
     package var node: String?
     package var serviceName: String?
     package var serviceNamespace: String?
-    /// Absent when all interfaces are used.
+    /// The interfaces on which the Service is announced. Absent if all interfaces are used.
     package var interfaces: [Interface]?
     package var extensions: Extensions?
 
@@ -46,14 +46,14 @@ package struct ServiceL2Status: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// Addresses that another host on the link uses, too.
+    /// The addresses that another host on the link also uses.
     package var conflicts: [Conflict]?
-    /// The node that announced the Service before this one. Absent when none did.
+    /// The node that previously announced the Service, if any.
     package var previous: PreviousOwner?
     /// The addresses that the node owns, if ownership is recorded: with `ownership: Balanced`, or for a Service with
     /// several addresses. If absent, the node owns all addresses of the Service.
     package var addresses: [OwnedAddress]?
-    /// False if the node keeps the addresses but does not announce them now.
+    /// False if the node still owns the addresses but is not currently announcing them.
     package var announced: Bool?
 
     package init(

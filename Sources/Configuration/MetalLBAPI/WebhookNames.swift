@@ -9,10 +9,10 @@ package enum WebhookFailurePolicy: String, Sendable, Hashable {
 /// The registration of one admission webhook. Names and paths are upstream's, so that either implementation can serve
 /// the registrations of the other.
 package struct ValidatingWebhookDescriptor: Sendable, Hashable {
-  /// `ipaddresspoolvalidationwebhook.metallb.io`
+  /// The name of the webhook, such as `ipaddresspoolvalidationwebhook.metallb.io`.
   package var name: String
   package var resource: ResourceKind
-  /// `CREATE`, `UPDATE`, `DELETE`
+  /// The operations that the webhook handles: `CREATE`, `UPDATE` or `DELETE`.
   package var operations: [String]
   /// Whether the webhook only warns about a change's effects on Services and never denies it. Changes still succeed if
   /// its server is unavailable.
@@ -34,7 +34,7 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
     operations.contains("DELETE") || self == .metalLB ? .ignore : .fail
   }
 
-  /// The timeout. An advisory webhook is not worth waiting for the API server's default timeout.
+  /// The timeout, or nil for the API server's default. Advisory webhooks use a short timeout, because they only warn.
   package var timeoutSeconds: Int? { isAdvisory ? 3 : nil }
 
   private init(
@@ -87,7 +87,7 @@ package struct WebhookServerNames: Sendable, Hashable {
   package var configuration: String
   /// The Service, whose port 443 targets ``port`` on the Pods. The certificate is issued for `SERVICE.NAMESPACE.svc`.
   package var service: String
-  /// Installed empty; the server fills in `ca.crt`, `ca.key`, `tls.crt` and `tls.key`.
+  /// The Secret. It is installed empty, and the server fills in `ca.crt`, `ca.key`, `tls.crt` and `tls.key`.
   package var secret: String
   package var webhooks: [ValidatingWebhookDescriptor]
   /// CRDs whose `spec.conversion.webhook` calls this server at ``conversionPath``.

@@ -66,19 +66,19 @@ extension AddressHolders {
     }
   }
 
-  /// The pools where an identity holds addresses of a family, in order of preference.
+  /// Returns the pools in which a sharing identity holds addresses of a family, in order of preference.
   func pools(sharedBy sharing: SharingIdentity, _ family: AddressFamily) -> [Int] {
     groups[sharing]?.keys.filter { $0.family == family }.map(\.pool).sorted() ?? []
   }
 
-  /// The most preferred address in a pool that an identity holds.
+  /// Returns the most preferred address that a sharing identity holds in a pool.
   func firstSlot(
     sharedBy sharing: SharingIdentity, in pool: Int, _ family: AddressFamily
   ) -> PoolSlot? {
     groups[sharing]?[PoolFamily(pool: pool, family: family)]?.slots.first
   }
 
-  /// The most preferred address of the pool that the Service could share with others of its identity.
+  /// Returns the pool's most preferred address that the Service can share with Services of the same sharing identity.
   func firstShareable(
     in pool: Int, _ family: AddressFamily, for request: ServiceRequest, table: PoolTable
   ) -> PoolSlot? {

@@ -6,7 +6,7 @@ package enum AllocationError: Error, Hashable {
   case notInAnyPool(IPAddress)
   case avoidedAddress(IPAddress, pool: String)
   case quarantined(IPAddress)
-  /// All free addresses belong to the cluster and are allocated only on request. The value is one of them.
+  /// All free addresses belong to the cluster and are allocated only on request. The associated value is an example.
   case onlyReservedLeft(IPAddress)
   /// The address is kept for a deleted Service.
   case retained(IPAddress, for: ServiceKey)

@@ -4,7 +4,7 @@ package import NetworkAddresses
 package struct Retention: Sendable, Hashable {
   package var service: ServiceKey
   package var addresses: [IPAddress]
-  /// The time of the deletion, since the Unix epoch.
+  /// When the Service was deleted, measured from the Unix epoch.
   package var since: Duration
 
   package init(service: ServiceKey, addresses: [IPAddress], since: Duration) {
@@ -48,7 +48,7 @@ extension Allocator {
     }
   }
 
-  /// Makes the addresses that are retained for the Service available.
+  /// Releases the addresses that are retained for the Service.
   @discardableResult
   package mutating func endRetention(of service: ServiceKey) -> Retention? {
     guard let retention = retentions.removeValue(forKey: service) else { return nil }
@@ -67,7 +67,7 @@ extension Allocator {
     }
   }
 
-  /// Returns the time at which a retention ends, since the Unix epoch.
+  /// Returns when a retention ends, measured from the Unix epoch.
   package func expiry(of retention: Retention) -> Duration {
     let hasPool = retention.addresses.first.flatMap { table.slot(of: $0) } != nil
     let period =
@@ -117,7 +117,7 @@ extension Allocator {
 // MARK: - Addresses that other controllers assign
 
 extension Allocator {
-  /// The addresses that a Service uses without a claim, and the labels that pools select the Service by.
+  /// The addresses that a Service uses without a claim, and the Service's labels for matching pool selectors.
   struct ExternalUse: Sendable, Equatable {
     var addresses: [IPAddress]
     var labels: [String: String]

@@ -3,8 +3,8 @@ import NetworkAddresses
 extension Allocator {
   /// Chooses the addresses for a Service. The result can be claimed without further checks.
   ///
-  /// - Parameter held: The addresses that the Service has had until now. It can keep them even if they are retained for
-  ///   another Service or listed in the external IPs of another Service.
+  /// - Parameter held: The addresses that the Service held before this allocation. It can keep them even if they are
+  ///   retained for another Service or listed in the external IPs of another Service.
   func chooseAddresses(
     for request: ServiceRequest, held: [IPAddress] = []
   ) throws(AllocationError) -> Placement {
@@ -200,7 +200,7 @@ extension Allocator {
     return exclusionError(in: pool, families)
   }
 
-  /// Why no eligible pool has addresses of these families.
+  /// Returns the error that explains why no eligible pool has addresses of these families.
   private func shortageError(of families: [AddressFamily], pinned: [Int]) -> AllocationError {
     guard !pinned.isEmpty || !table.unpinnedPools.isEmpty else { return .noEligiblePool }
     let offers = { (expected: [AddressFamily]) in

@@ -250,7 +250,7 @@ package struct Allocator: Sendable {
     for address in old.subtracting(addresses) { unblock(address) }
   }
 
-  /// The single addresses that automatic allocation skips even if no Service has a claim on them.
+  /// The individual addresses that automatic allocation skips even if no Service has a claim on them.
   package var excludedAddresses: Set<IPAddress> {
     quarantined.union(reserved).union(retainingServices.addresses).union(externalUsers.addresses)
   }

@@ -150,7 +150,7 @@ struct FreeIndex: Sendable {
       return Int32(leaves.count - 1)
     }
     if let reused = unusedInnerNodes.popLast() {
-      // Its slots are all absent, as it had no child when it was removed.
+      // The child slots need no reset, because a node is removed only when it has no children.
       innerNodes[Int(reused)] = InnerNode(fullChildren: taken)
       return reused
     }

@@ -28,7 +28,7 @@ package struct Pool: Sendable, Hashable {
   }
 }
 
-/// Which Services a pool is pinned to. Pinned pools are tried before general ones.
+/// The Services that a pool is pinned (restricted) to. Pinned pools are tried before general pools.
 package struct ServiceAllocation: Sendable, Hashable {
   /// The pool's priority. Lower values are tried first, except that 0 is tried last.
   package var priority: Int

@@ -29,7 +29,8 @@ package enum PoolRejection: Sendable, Hashable {
   case onlyAvoidedLeft
   case onlyQuarantinedLeft
   case onlyReservedLeft
-  /// All free addresses are used by Services that did not get them from this controller. The value is one of them.
+  /// All free addresses are used by Services that did not get them from this controller. The associated values are one
+  /// such address and its Service.
   case usedExternally(IPAddress, by: ServiceKey)
   /// Another Service holds the only candidate address and cannot share it.
   case held(IPAddress, by: ServiceKey, SharingConflict)

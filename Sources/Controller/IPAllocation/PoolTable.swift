@@ -10,7 +10,7 @@ struct PoolTable: Sendable {
   private struct Block {
     var range: CIDRBlock
     var pool: Int
-    /// Free offsets from the block's first address.
+    /// The free addresses, as offsets from the block's first address.
     var free: FreeIndex
     /// Whether the block is in a reserved network, which automatic allocation skips.
     var isReserved: Bool
@@ -34,7 +34,7 @@ struct PoolTable: Sendable {
 
   private var states: [State] = []
   private var blocks: [Block] = []
-  /// The blocks of each family by first address, for finding the owner of an address.
+  /// The sorted first addresses of each family's blocks, for finding the block that contains an address.
   private var blockStarts = PerFamily<[UInt128]>(ipv4: [], ipv6: [])
   private var blocksByStart = PerFamily<[Int]>(ipv4: [], ipv6: [])
   private var poolsByName: [String: Int] = [:]
@@ -158,7 +158,7 @@ struct PoolTable: Sendable {
 
   /// The number of addresses of an IPv4 block that end in `.0` or `.255`.
   private static func avoidedCount(in range: CIDRBlock) -> UInt128 {
-    // Count those below `end`: two for each full run of 256, plus the .0 of a partial run.
+    // Count such addresses below `end`: two for each full run of 256, plus the .0 of a partial run.
     let upTo = { (end: UInt128) in end / 256 * 2 + (end % 256 == 0 ? 0 : 1) }
     return upTo(range.last.number + 1) - upTo(range.first.number)
   }
@@ -264,7 +264,7 @@ extension PoolTable {
     }
   }
 
-  /// The first general pool with a free address of every one of these families.
+  /// Returns the first general pool that has a free address in each of the chosen families.
   func firstAvailableUnpinnedPool(_ choice: FamilyChoice) -> Int? {
     let distance =
       switch choice {

@@ -16,7 +16,7 @@ extension ServiceKey: Comparable, CustomStringConvertible {
     (left.namespace, left.name) < (right.namespace, right.name)
   }
 
-  /// `namespace/name`
+  /// The key in the form `namespace/name`.
   package var description: String { "\(namespace)/\(name)" }
 }
 
@@ -39,7 +39,7 @@ package struct ServicePort: Sendable, Hashable {
 }
 
 extension ServicePort: CustomStringConvertible {
-  /// `TCP/53`
+  /// The protocol and port, such as `TCP/53`.
   package var description: String { "\(transport.rawValue)/\(number)" }
 }
 

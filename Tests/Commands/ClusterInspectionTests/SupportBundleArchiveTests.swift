@@ -4,7 +4,7 @@ import Testing
 
 @testable import ClusterInspection
 
-/// Tests of the support bundle archive that need no cluster.
+/// Support bundle archive tests that need no cluster.
 @Suite struct SupportBundleArchiveTests {
   @Test func `The archive is in tar format`() throws {
     var archive = TarArchive(modificationTime: 1_700_000_000)

@@ -148,7 +148,7 @@ import Testing
       values.metalLB.namespacedName == NamespacedName(namespace: "metallb-system", name: "metallb"))
   }
 
-  /// The default values from the charts' own files, which change nothing.
+  /// The arguments are the charts' default values, which must have no effect.
   @Test(arguments: [
     "imagePullSecrets: []", "nameOverride: ''", "fullnameOverride: ''", "rbac: {create: true}",
     "tls: {controllerMetricsTLSSecret: '', speakerMetricsTLSSecret: ''}",
@@ -339,7 +339,7 @@ import Testing
     #expect(values.problems == [])
   }
 
-  @Test func `A repository without a tag gets a known tag, which is reported`() throws {
+  @Test func `A repository without a tag gets the default tag and a warning`() throws {
     let values = try Self.read(
       """
       controller: {image: {repository: registry.local/metallb/controller}}

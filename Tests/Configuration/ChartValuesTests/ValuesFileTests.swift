@@ -4,7 +4,7 @@ import KubernetesYAML
 import MetalLBAPI
 import Testing
 
-/// Files in which tools keep the values of a release.
+/// Tests reading Helm values from the file formats of deployment tools.
 @Suite struct ValuesFileTests {
   struct Row: CustomTestStringConvertible, Sendable {
     var testDescription: String
@@ -143,7 +143,7 @@ import Testing
       """),
   ]
 
-  @Test(arguments: releases) func `Finds the values`(row: Row) throws {
+  @Test(arguments: releases) func `Finds the values in each file format`(row: Row) throws {
     let values = try ChartValues(yaml: row.text, namespace: "metallb-system")
     #expect(values.problems == [])
     #expect(values.metalLB.spec?.loadBalancerClass == "a/b")
@@ -172,7 +172,7 @@ import Testing
     #expect(values.isUsable)
   }
 
-  /// None of these files may be treated as empty.
+  /// Files that must be rejected rather than treated as empty.
   static let invalidFiles = [
     Row("another kind", "{apiVersion: v1, kind: Pod, metadata: {name: a}}"),
     Row(

@@ -68,7 +68,7 @@ import Testing
           "pod-security.kubernetes.io/warn=privileged,pod-security.kubernetes.io/audit=privileged,pod-security.kubernetes.io/enforce=privileged,pod-security.kubernetes.io/enforce-version=v{{ .spectro.system.kubernetes.version | substr 0 4 }}"
     """
 
-  /// The pools of the ConfigMap among the objects.
+  /// Returns the pools in the generated ConfigMap.
   private static func pools(_ values: ChartValues) throws -> JSONValue {
     #expect(values.objects.count == 1)
     let configMap = try #require(values.objects.first).decode(ConfigMap.self)
@@ -79,9 +79,9 @@ import Testing
     return try #require(document["address-pools"])
   }
 
-  /// The vendor's documentation has users check their addresses with `kubectl describe cm config --namespace
+  /// The vendor's documentation instructs users to check their addresses with `kubectl describe cm config --namespace
   /// metallb-system`.
-  @Test func `The manifest flavor becomes a layer 2 pool in the ConfigMap config`() throws {
+  @Test func `The manifest flavor becomes a layer 2 pool in the legacy ConfigMap`() throws {
     let values = try ChartValues(yaml: Self.manifests, namespace: "elsewhere")
     #expect(values.problems == [])
     #expect(values.options.namespace == "metallb-system")

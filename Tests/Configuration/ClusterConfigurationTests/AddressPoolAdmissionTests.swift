@@ -82,7 +82,7 @@ import Testing
     #expect(Self.outcome(admission) == ["a: 10.0.0.0/24"])
   }
 
-  @Test func `Names are shared with IPAddressPools`() {
+  @Test func `A pool cannot have the same name as an IPAddressPool`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.0.0/24"])],
       ipAddressPools: [Self.current("a", ["10.0.1.0/24"])], rendered: [])
@@ -136,7 +136,7 @@ import Testing
     #expect(Self.outcome(admission) == ["a: 10.0.1.0/24", "b: 10.0.0.0/24"])
   }
 
-  @Test func `Addresses of a deleted pool are free`() throws {
+  @Test func `The addresses of a deleted pool can be reused`() throws {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("b", ["10.0.0.0/24"])], ipAddressPools: [],
       rendered: try Self.rendered(Self.pool("a", ["10.0.0.0/24"])))
@@ -216,7 +216,7 @@ import Testing
     Advertised(
       protocol: "layer2", entries: [Advertised.entry()], field: "spec.bgpAdvertisements"),
   ])
-  func `Checks advertisements`(fixture: Advertised) {
+  func `The BGP advertisements of a pool are validated`(fixture: Advertised) {
     let admission = AddressPoolAdmission(
       pools: [
         Self.pool(

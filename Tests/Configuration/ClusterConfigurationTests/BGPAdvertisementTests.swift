@@ -425,7 +425,7 @@ struct BGPAdvertisementTests {
     #expect(assess(sources).warnings.map(\.reason) == [.poolNotAdvertised])
   }
 
-  @Test func `A family that no session carries is a warning`() {
+  @Test func `An address family that no session carries causes a warning`() {
     var sources = ConfigurationSources(
       ipAddressPools: [pool("a", ["10.0.0.0/24", "2001:db8::/120"])],
       bgpAdvertisements: [bgpAdvertisement("x") { $0.peers = ["p"] }], bgpPeers: [peer("p")])
@@ -443,7 +443,7 @@ struct BGPAdvertisementTests {
     #expect(assess(sources).warnings == [])
   }
 
-  @Test func `Interfaces that a selected node lacks are warnings`() throws {
+  @Test func `An interface that is missing on a selected node causes a warning`() throws {
     let configuration = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"]), pool("b", ["10.0.1.0/24"])],

@@ -7,8 +7,8 @@ import Testing
 
 @testable import ClusterConfiguration
 
-/// Migration from a user's ConfigMap to objects. Equal definitions are treated as one, and nothing in the ConfigMap is
-/// lost along the way.
+/// Tests the migration from a user-written ConfigMap to objects. Equal definitions are treated as one, and nothing in
+/// the ConfigMap is lost along the way.
 struct ConfigMapMigrationTests {
   static let text = """
     peers:
@@ -55,7 +55,7 @@ struct ConfigMapMigrationTests {
     var peers: [ConfiguredPeer]
 
     /// Returns whether all of the other configuration's addresses are assignable and announced, and all its peers
-    /// exist. A pool's advertisements may be observed one at a time, so one is enough.
+    /// exist. A pool's advertisements may be observed one at a time, so a single advertisement counts as announced.
     func isAsGood(as other: Self) -> Bool {
       peers == other.peers && pools.map(\.name) == other.pools.map(\.name)
         && pools.map(\.ranges) == other.pools.map(\.ranges)
@@ -125,7 +125,7 @@ struct ConfigMapMigrationTests {
     }
   }
 
-  @Test func `The deletion may be observed before objects that arrive in any order (long)`() throws
+  @Test func `The deletion and the new objects may be observed in any order (long)`() throws
   {
     let steps = Self.steps(try Self.conversion())
     var generator = SeededGenerator(seed: 7)
@@ -248,7 +248,7 @@ struct ConfigMapMigrationTests {
       metadata: ObjectMeta(name: "silver", namespace: testNamespace, uid: "a"), spec: spec)
   }
 
-  /// The second peer of the text.
+  /// Returns a BGPPeer that is equivalent to the second peer in the legacy document.
   static func secondPeer(
     _ name: String = "tor", _ change: (inout BGPPeer.Spec) -> Void = { _ in }
   ) -> BGPPeer {

@@ -66,7 +66,7 @@ struct ConfigurationAdmissionTests {
   }
 
   /// Published manifests typically contain a pool followed by its advertisement.
-  @Test func `A new object gets no warning that the next object in the file would resolve`() {
+  @Test func `Warnings that a later object would resolve are omitted on creation`() {
     let objects = ConfigurationSources(
       ipAddressPools: [pool("a", ["192.0.2.0/28"])],
       l2Advertisements: [advertisement("all") { $0.ipAddressPools = ["a"] }])
@@ -87,7 +87,7 @@ struct ConfigurationAdmissionTests {
     }
   }
 
-  @Test func `A new object gets warnings that other objects cannot resolve`() {
+  @Test func `Warnings that no other object can resolve are returned on creation`() {
     let admission = Self.review(isNew: true) { sources in
       let new = pool("c", ["10.0.2.9/24"], created: 3)
       sources.upsert(new, in: \.ipAddressPools)

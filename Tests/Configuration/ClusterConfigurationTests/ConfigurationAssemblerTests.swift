@@ -62,7 +62,7 @@ struct ConfigurationAssemblerTests {
     #expect(message.contains("10.1.0.0/24"))
   }
 
-  @Test func `AddressPools rank by age above IPAddressPools`() {
+  @Test func `AddressPools outrank IPAddressPools and are ranked by age`() {
     func addressPool(_ name: String, _ addresses: [String], created age: Int64) -> AddressPool {
       AddressPool(
         metadata: ObjectMeta(

@@ -69,7 +69,7 @@ import ClusterConfiguration
     #expect(NodeProvider(node) == .ovh)
   }
 
-  /// The table of cloud compatibility in MetalLB's documentation.
+  /// The arguments mirror the cloud compatibility table in MetalLB's documentation.
   @Test(arguments: [
     (NodeProvider.aws, "no EKS"), (.azure, "no AKS"), (.digitalOcean, "no DigitalOcean Kubernetes"),
     (.equinixMetal, "notes BGP"), (.googleCloud, "no GKE"), (.hetzner, "notes floating"),

@@ -4,11 +4,11 @@ import Testing
 
 @testable import ClusterConfiguration
 
-/// Peers that cannot coexist on one node.
+/// Tests the detection of peers that cannot coexist on one node.
 struct PeerConflictCheckerTests {
   struct Pair: Sendable, CustomTestStringConvertible {
     var testDescription: String
-    /// The field that is reported as invalid with FRR and, in `native`, with the native backend.
+    /// The field that is reported as invalid with the FRR backend. `native` is the equivalent for the native backend.
     var frr: String?
     var native: String?
     /// The labels of a node that only the newer peer selects, and on which it therefore still applies.

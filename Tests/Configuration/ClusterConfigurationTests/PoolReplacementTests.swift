@@ -42,7 +42,7 @@ import Testing
       ])
   }
 
-  @Test func `Admission allows the overlap only with replaces, and suggests that field`() {
+  @Test func `Admission rejects the overlap unless replaces is set, and suggests it`() {
     let before = ConfigurationSources(ipAddressPools: [pool("old", created: 1)])
     for replaces in ["old", nil] {
       let new = pool("new", created: 2, replaces: replaces)

@@ -188,7 +188,7 @@ struct PoolValidationTests {
     #expect(try ParsedPool(pool("a", [text])).suspiciousAddresses.isEmpty)
   }
 
-  @Test func `An allocation with only a priority matches every Service`() throws {
+  @Test func `A serviceAllocation with only a priority matches every Service`() throws {
     let parsed = try ParsedPool(
       pool("a", ["10.0.0.0/24"], allocation: Allocation(priority: 5)))
     var none = NamespaceSelection([])

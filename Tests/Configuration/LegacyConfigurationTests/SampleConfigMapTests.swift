@@ -5,7 +5,7 @@ import Testing
 
 @testable import LegacyConfiguration
 
-/// The configurations of `samples/legacy/`.
+/// Checks the sample ConfigMaps in `samples/legacy/`.
 @Suite struct SampleConfigMapTests {
   static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../samples/legacy").standardizedFileURL

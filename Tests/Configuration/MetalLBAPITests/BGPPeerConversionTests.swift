@@ -165,7 +165,7 @@ import Testing
   }
 
   /// Go clients write the zero value for fields that they do not set.
-  @Test func `Timers that are not set survive a client that writes zeros`() throws {
+  @Test func `Unset timers stay unset when a v1beta1 client writes zeros`() throws {
     let original = Self.peer(
       Self.v1beta2, ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"])
     var old = try BGPPeerConversion.convert(original, to: Self.v1beta1)

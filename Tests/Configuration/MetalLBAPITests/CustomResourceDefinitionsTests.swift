@@ -100,7 +100,7 @@ import Testing
     return try versions.flatMap { version in
       let name = try #require(version["name"]?.stringValue)
       let schema = try #require(version["schema"]?["openAPIV3Schema"])
-      // Kubernetes describes metadata itself, and rejects a schema that does.
+      // Skip `metadata`, because Kubernetes documents it and rejects a schema that adds its own description.
       return [(name, schema)]
         + fields(in: schema, at: name).filter { $0.path != "\(name).metadata" }
     }
@@ -156,7 +156,7 @@ import Testing
     #expect(try Self.definition(of: row.resource.plural).jsonText.utf8.count < 200 * 1024)
   }
 
-  @Test func `The embedded definitions are the current files`() throws {
+  @Test func `The embedded definitions match the CRD files`() throws {
     let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(
       path: "../../../crds")
     for (plural, text) in CustomResourceDefinitions.yaml {

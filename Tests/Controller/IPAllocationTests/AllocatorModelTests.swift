@@ -7,7 +7,7 @@ import Testing
 /// Applies random operations to the allocator and a reference implementation, which must agree after each operation.
 @Suite struct AllocatorModelTests {
   @Test(arguments: ModelSeeds.batches)
-  func `Agrees with the reference`(batch: Int) throws {
+  func `The allocator agrees with the reference implementation`(batch: Int) throws {
     for seed in ModelSeeds.seeds(ofBatch: batch) {
       do {
         var model = Model(seed: seed)
@@ -79,8 +79,8 @@ private struct Model {
     try checkInvariants()
   }
 
-  /// Returns the best offer among the per-pool verdicts. Pinned pools rank first, then two families before one, then
-  /// the order of the verdicts.
+  /// Returns the best addresses among the pool evaluations. Pinned pools rank first, then dual-stack results before
+  /// single-stack results. Ties are broken by evaluation order.
   private func bestOffer(for request: ServiceRequest) -> [IPAddress]? {
     let acceptableFamilies = [request.families.families] + request.families.families.map { [$0] }
     typealias Offer = (group: Int, rank: Int, addresses: [IPAddress])

@@ -124,7 +124,7 @@ extension Allocator {
       ])
   }
 
-  @Test func `Prefers a pair, then the primary family, then the other`() throws {
+  @Test func `Prefers both families, then the primary family, then the secondary`() throws {
     var allocator = Allocator(pool("a4", "10.0.0.0/32"), pool("b6", "2001:db8::/128"))
     #expect(
       try allocator.allocateStrings(request("s1", .preferDual(first: .ipv6))) == ["2001:db8::"])
@@ -134,7 +134,7 @@ extension Allocator {
     }
   }
 
-  @Test func `Exhausts pinned pools, single family included, before general ones`() throws {
+  @Test func `Prefers a single-stack pinned pool to a dual-stack general pool`() throws {
     var allocator = Allocator(
       pool("general", "10.0.0.0/30", "2001:db8::/126"),
       pool("pinned", "10.0.1.0/30", allocation: ServiceAllocation()))

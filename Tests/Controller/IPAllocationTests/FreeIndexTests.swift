@@ -50,7 +50,7 @@ import Testing
     #expect(index.firstFree == 200)
   }
 
-  @Test func `Covers all of IPv6`() {
+  @Test func `Supports the entire IPv6 address space`() {
     var index = FreeIndex(last: .max)
     #expect(index.firstFree == 0)
     index.markUsed(.max)

@@ -9,7 +9,7 @@ enum AddressPoolAdvertisements {
     _ advertisements: LegacyPool.Advertisements, ranges: [AddressRange]
   ) throws(FieldError) {
     guard case .listed(let entries) = advertisements else { return }
-    // A length that is shorter than that of every block would announce addresses outside of the pool.
+    // An aggregate that is larger than the pool's largest block would include addresses outside the pool.
     let blocks = ranges.flatMap(\.blocks)
     let shortest = AddressFamily.allCases.map { family in
       (family, blocks.lazy.filter { $0.family == family }.map(\.prefixLength).min())

@@ -76,7 +76,7 @@ extension ConfiguredBGPAdvertisement {
       extensions.asPathPrepend, 1...10, .invalidExtension, field: "\(field).asPathPrepend")
     attributes.asPathPrepend = Int(extensions.asPathPrepend ?? 0)
     attributes.med = extensions.med
-    // The schema allows no other values, and values added by a newer version are ignored.
+    // The schema rejects unknown values, and values added by a newer version are ignored.
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)
     if let count = extensions.maxNextHops {
       guard count > 0 else {

@@ -5,7 +5,7 @@ import NetworkAddresses
 
 /// The community names that one object or the ConfigMap defines.
 struct CommunityNames: Sendable, Hashable {
-  /// In the order written.
+  /// The names, in the order written.
   var names: [String] = []
   var values: [String: BGPCommunity] = [:]
 

@@ -16,7 +16,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
       source: ConfigurationObject(advertisement), nodeSelectors: spec.nodeSelectors ?? [],
       interfaces: Set(spec.interfaces ?? []).sorted(), serviceSelectors: spec.serviceSelectors ?? []
     )
-    // The schema allows no other values; those of a newer version are ignored.
+    // The schema rejects unknown extension values. Values added by a newer version are ignored.
     let extensions = spec.extensions
     configured.detectsDuplicates = extensions?.duplicateAddressDetection != .disabled
     configured.refreshInterval = extensions?.gratuitousRefreshSeconds.map {

@@ -16,7 +16,7 @@ extension ParsedPool {
     }
   }
 
-  /// Blocks of the IANA special-purpose registries that no router forwards to a node.
+  /// The IANA special-purpose address blocks that no router forwards to a node.
   private static let unreachableRanges: [(block: AddressRange, name: String)] = [
     ("0.0.0.0/8", "\"this network\" addresses"), ("127.0.0.0/8", "loopback addresses"),
     ("169.254.0.0/16", "link-local addresses"), ("224.0.0.0/4", "multicast addresses"),

@@ -8,7 +8,7 @@ extension BGPPassword {
   /// The maximum length of a TCP MD5 key on Linux, in bytes.
   private static let maximumLength = 80
 
-  /// Returns nil if there is no password.
+  /// Trims and validates a password. Returns nil if it is missing or blank.
   ///
   /// - Throws: An error whose message never contains the password.
   init?(reading bytes: [UInt8]?, field: String) throws(FieldError) {

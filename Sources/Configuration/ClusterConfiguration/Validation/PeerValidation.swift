@@ -122,7 +122,7 @@ extension ConfiguredPeer {
           "invalid BGPPeer address \"\(text)\": must be an IP address, not a hostname\(text.strayCharacterHint)"
         )
       }
-      // An IPv4-mapped address means the same router.
+      // An IPv4-mapped IPv6 address identifies the same router as the plain IPv4 address.
       return .address(address.unmapped)
     case (_, _):
       throw FieldError(

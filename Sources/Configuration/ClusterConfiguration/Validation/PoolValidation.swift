@@ -7,7 +7,7 @@ package struct ParsedPool: Sendable, Hashable {
   package var name: String
   package var labels: [String: String]
   package var ranges: [AddressRange]
-  /// The notation of each range.
+  /// Each range as written in the source object.
   package var notations: [String]
   package var autoAssign: Bool
   package var avoidBuggyIPs: Bool

@@ -71,7 +71,7 @@ enum SelectorValidation {
     }
   }
 
-  /// A qualified name: `name` or `prefix/name`.
+  /// Checks that a label key is a qualified name: `name` or `prefix/name`.
   private static func checkKey(_ key: String, field: String) throws(FieldError) {
     let parts = key.split(separator: "/", omittingEmptySubsequences: false)
     let isValid =
@@ -106,7 +106,7 @@ enum SelectorValidation {
       && bytes.allSatisfy { $0.isLetterOrDigit || "-_.".utf8.contains($0) }
   }
 
-  /// RFC 1123 §2.1, in lower case.
+  /// Returns whether the text is a lowercase DNS subdomain (RFC 1123 §2.1).
   private static func isSubdomain(_ text: Substring) -> Bool {
     guard text.utf8.count <= 253 else { return false }
     return text.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
