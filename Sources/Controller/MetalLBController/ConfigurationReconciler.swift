@@ -39,7 +39,8 @@ final class ConfigurationReconciler: SingletonReconciler {
   var watches: [Watch<Void>] {
     [
       informers.configuration.watch,
-      // Retained addresses are restored from the first configuration, so their cache must have synced.
+      // Retained addresses are restored when the first configuration is applied, so this cache must have synced by
+      // then.
       .changes(of: informers.retainedAddresses) { _ in false },
       .changes(of: informers.services) { [weak self] in self?.changesClusterIPInPool($0) ?? false },
       .changes(of: informers.speakerStates, waitsForSync: false) {
@@ -68,7 +69,8 @@ final class ConfigurationReconciler: SingletonReconciler {
   }
 
   func reconcile() -> ReconcileResult {
-    // The controller records events for all problems, but its own state shows only the problems that affect it.
+    // The controller records events for all problems, but its ConfigurationState lists only those that affect the
+    // controller.
     let update = tracker.update()
     let assessment = update.assessment.affecting(.controller)
     if update.hasChanged {

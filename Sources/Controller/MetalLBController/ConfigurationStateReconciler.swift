@@ -12,9 +12,9 @@ import Timekeeping
 /// Maintains `ConfigurationState/controller`, which shows users and the operator whether the configuration is valid,
 /// which addresses are quarantined, and which Services are contested.
 final class ConfigurationStateReconciler: Reconciler {
-  /// The parts of the object, which are written independently.
+  /// The independently written parts of the ConfigurationState.
   enum Key: Hashable {
-    /// The object itself, with the result and the conditions.
+    /// The object itself, including the validation result and the conditions.
     case assessment
     /// The quarantined addresses and contested Services in `status.extensions`.
     case allocation
@@ -23,7 +23,8 @@ final class ConfigurationStateReconciler: Reconciler {
   typealias Quarantine = ConfigurationState.Quarantine
   typealias ContestedService = ConfigurationState.ContestedService
 
-  /// The maximum number of contested Services in the status. Another load balancer usually affects all Services.
+  /// The maximum number of contested Services listed in the status. A limit is needed because a competing load balancer
+  /// usually overwrites all Services.
   private static let maximumContestedServices = 10
 
   let queue: WorkQueue<Key>

@@ -10,7 +10,7 @@ extension ConfigurationWebhooks {
   /// The maximum number of Services that are named in warnings.
   private static let maximumWarnings = 5
 
-  /// Allows every change, and warns about its effects on Services.
+  /// Returns a handler that allows every change and warns about its effects on Services.
   func advisoryHandler<R: KubernetesResource>(_ list: ObjectList<R>) -> WebhookHandler {
     .admission { request in await warnAboutDisruptions(request, list) }
   }

@@ -11,7 +11,7 @@ package import WebhookServer
 ///
 /// Each request is checked against the whole configuration, read live from the API server, because an informer could
 /// miss an object that the same `kubectl apply` has just stored. Two concurrent conflicting requests may still both be
-/// admitted. `ConfigurationAssembler` then resolves the conflict by rank.
+/// admitted. `ConfigurationAssembler` then resolves the conflict in favor of the higher-ranked object.
 package struct ConfigurationWebhooks: Sendable {
   let client: APIClient
   let options: ControllerOptions
@@ -61,7 +61,7 @@ package struct ConfigurationWebhooks: Sendable {
     _ object: R, _ request: AdmissionRequest, _ list: ObjectList<R>
   ) async -> AdmissionResponse {
     guard object.metadata.namespace == options.namespace else {
-      // The object may predate this rule. It is not in use, so its errors do not matter.
+      // An existing object may predate the namespace restriction. MetalLB ignores it, so it needs no validation.
       guard request.operation == .create else { return .allowed() }
       return .denied("resource must be created in \(options.namespace) namespace")
     }
@@ -106,7 +106,7 @@ package struct ConfigurationWebhooks: Sendable {
     do {
       peers = try await client.list(BGPPeer.self, namespace: options.namespace).items
     } catch {
-      // An uninstallation can remove the server's permissions or the BGPPeer CRD first.
+      // During an uninstall, the webhook server's RBAC permissions or the BGPPeer CRD may already be gone.
       return .allowed(
         warnings: ["cannot check whether a BGPPeer uses this BFDProfile: \(error.plainText)"])
     }

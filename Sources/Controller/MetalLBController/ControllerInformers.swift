@@ -13,18 +13,18 @@ struct ControllerInformers: Sendable {
   let services: Informer<KubernetesAPI.Service>
   let configuration: ConfigurationInformers
   let states: Informer<ConfigurationState>
-  /// The speakers' reports of the addresses on their nodes, which are withheld from automatic allocation.
+  /// The speakers' ConfigurationStates. The node addresses that they report are excluded from automatic allocation.
   let speakerStates: Informer<ConfigurationState>
-  /// Node labels are used to find selectors that match no node and objects that select the same nodes. Node addresses
-  /// are withheld from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
+  /// The Nodes. Their labels are used to find selectors that match no node and objects that select the same nodes.
+  /// Their addresses are excluded from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
   let nodes: Informer<Node>
-  /// The Service network, which is withheld from automatic allocation.
+  /// The Service network, which is excluded from automatic allocation.
   let serviceCIDRs: Informer<ServiceCIDR>
-  /// The API server's addresses, which are withheld from automatic allocation.
+  /// The API server's addresses, which are excluded from automatic allocation.
   let apiServerSlices: Informer<EndpointSlice>
-  /// The ConfigMap of `RetainedAddresses`.
+  /// The ConfigMap that stores the `RetainedAddresses` entries.
   let retainedAddresses: Informer<ConfigMap>
-  /// The speakers' reports of address owners and conflicts.
+  /// The ServiceL2Statuses, in which speakers report address owners and conflicts.
   let layer2Statuses: Informer<ServiceL2Status>
   /// The memberlist Secret without its data, or `nil` if no name is configured.
   let memberlistSecret: Informer<Secret>?
@@ -136,7 +136,7 @@ struct ControllerInformers: Sendable {
     return occupied
   }
 
-  /// The labels of all nodes; nil while they are not known.
+  /// The labels of each node, or `nil` if the Node cache has not synced or Nodes cannot be read.
   private var nodeLabels: [[String: String]]? {
     guard nodes.hasSynced, nodes.unavailableError == nil else { return nil }
     return nodes.store.values.map(\.metadata.labels)
@@ -154,7 +154,7 @@ extension ServiceL2Status {
     status?.extensions?.conflicts = conflicts.isEmpty ? nil : conflicts
   }
 
-  /// The Service that the object is about.
+  /// The Service that this status describes.
   var announcedService: NamespacedName? {
     guard let name = status?.serviceName, let namespace = status?.serviceNamespace else {
       return nil
@@ -164,8 +164,8 @@ extension ServiceL2Status {
 }
 
 extension KubernetesAPI.Service {
-  /// Drops unused fields. Metadata and status are kept because they are written back, except for long annotations. The
-  /// spec can be trimmed because a status write does not change it.
+  /// Drops unused fields. The metadata (except for long annotations) and the status are kept because they are written
+  /// back. The spec can be trimmed because a status write does not change it.
   mutating func dropUnusedFields() {
     metadata.dropLongAnnotations()
     guard let full = spec else { return }

@@ -3,13 +3,13 @@ import IPAllocation
 import Metrics
 import Synchronization
 
-/// The metrics of the controller, under upstream's names.
+/// The controller's metrics, which use the same names as upstream's.
 final class ControllerMetrics: Sendable {
   private static let prefix = "metallb_allocator"
 
-  /// Reconciles started.
+  /// The number of reconciles that were started.
   let updates: Counter
-  /// Reconciles that failed.
+  /// The number of reconciles that failed.
   let updateErrors: Counter
   let deadNodePods: Counter
   private let isLoaded: Gauge
@@ -28,7 +28,8 @@ final class ControllerMetrics: Sendable {
     isStale.record(0)
   }
 
-  /// Records that a configuration is loaded. `isStale` is `true` if it lacks the latest version of any object.
+  /// Records that a configuration is loaded. `isStale` is `true` if the latest version of at least one object could not
+  /// be applied.
   func recordConfiguration(isStale: Bool) {
     isLoaded.record(1)
     self.isStale.record(isStale ? 1 : 0)
@@ -47,7 +48,7 @@ final class ControllerMetrics: Sendable {
     ).increment()
   }
 
-  /// Replaces the series of all pools, and removes those of deleted ones.
+  /// Updates the gauges of all pools, and removes the gauges of deleted pools.
   func record(_ counters: [String: PoolCounters]) {
     poolGauges.withLock { gauges in
       for (pool, existing) in gauges where counters[pool] == nil {

@@ -14,7 +14,7 @@ struct MemberlistSecretReconciler: SingletonReconciler {
   private static let keyByteCount = 16
 
   let options: ControllerOptions
-  /// The informer of the Secret, or `nil` if no name is configured.
+  /// The informer for the Secret, or `nil` if no name is configured.
   let informer: Informer<Secret>?
   let client: APIClient
   let logger: Logger

@@ -61,7 +61,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
       return
     }
     guard options.marksDeadNodePods else { return try await runElection() }
-    // Every replica marks Pods, including standby replicas.
+    // Every replica, including standby replicas, marks the Pods of dead nodes as not ready.
     let manager = Manager(time: time, logger: logger)
     let nodeFailures = NodeFailureReconciler(
       client: client, namespace: options.namespace, metrics: metrics, manager: manager)
@@ -76,7 +76,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
 
   /// Takes part in leader election until graceful shutdown, and runs the reconcilers while this replica is the leader.
   private func runElection() async throws {
-    // Read the owner at startup, so that a lease created while the Deployment is being deleted still gets an owner.
+    // Look up the Lease's owner reference at startup, so that a lease created while the Deployment is being deleted
+    // still gets an owner.
     let owner = await leaseOwner()
     let identity = identity
     try await Manager.runRejoiningElection {
@@ -88,7 +89,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     }
   }
 
-  /// Reports the readiness of a new role. The leader becomes ready later, when it has loaded the configuration.
+  /// Updates the readiness state after a role change. The leader becomes ready later, when it has loaded the
+  /// configuration.
   @Sendable private func reportReadiness(as role: LeaderElector.Role) {
     switch role {
     case .candidate: readiness("waiting for leadership")

@@ -1,15 +1,15 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// A Service status update replaces all annotations, and third-party annotations can total 256 KB. Instead of keeping
-/// long annotations in memory, the controller rereads them before each write. A patch would avoid this, but upstream's
-/// RBAC rules do not allow patches.
+/// Keeps long third-party annotations out of the Service cache. A Service status update replaces all annotations, and
+/// third-party annotations can total 256 KB. Instead of keeping long annotations in memory, the controller rereads them
+/// before each write. A patch would avoid this, but upstream's RBAC rules do not allow patches.
 extension ObjectMeta {
   /// The limit in bytes for all third-party annotations combined. The annotation that `kubectl apply` adds to a typical
   /// Service fits within it.
   private static let maximumAnnotationBytes = 2048
-  /// A placeholder for the dropped annotations. It is not a valid key, so the server rejects any write that would lose
-  /// them.
+  /// A placeholder for the dropped annotations. It is not a valid annotation key, so the server rejects any write that
+  /// does not restore them first.
   private static let droppedAnnotationsKey = "(dropped)"
 
   var hasDroppedAnnotations: Bool { annotations[Self.droppedAnnotationsKey] != nil }

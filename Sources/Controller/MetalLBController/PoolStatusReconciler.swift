@@ -7,8 +7,8 @@ import Logging
 import MetalLBAPI
 import Synchronization
 
-/// Publishes address counts in the status of every IPAddressPool and in the metrics. It is level-triggered and writes
-/// changed counts at most every 500 ms.
+/// Publishes address counts in the status of every IPAddressPool and in the metrics. The reconciler is level-triggered
+/// and writes changed counts at most once every 500 ms.
 final class PoolStatusReconciler: SingletonReconciler {
   let trigger: Trigger
   private let pools: Informer<IPAddressPool>

@@ -4,12 +4,12 @@ import KubernetesAPI
 import KubernetesClient
 import Synchronization
 
-/// Keeps the ConfigMap of `RetainedAddresses` in sync with the allocator, and expires retentions.
+/// Keeps the `RetainedAddresses` ConfigMap in sync with the allocator, and expires retentions.
 ///
 /// An administrator releases retained addresses by removing their entry. The ConfigMap is created only when a pool that
 /// sets `retainFor` has assigned an address.
 final class RetentionReconciler: SingletonReconciler {
-  /// Batches the changes of many Services into one write.
+  /// The debounce interval, which batches changes to many Services into one write.
   private static let debounce = Duration.milliseconds(200)
 
   let trigger: Trigger
@@ -17,7 +17,7 @@ final class RetentionReconciler: SingletonReconciler {
   private let configMaps: Informer<ConfigMap>
   private let services: ServiceReconciler
   private let client: APIClient
-  /// The entries after the last reconcile, or `nil` before the first.
+  /// The ConfigMap's data as of the last reconcile, or `nil` before the first reconcile.
   private let stored = Mutex<[String: String]?>(nil)
 
   init(
@@ -45,7 +45,8 @@ final class RetentionReconciler: SingletonReconciler {
       let removed = known.filter { current[$0.key] == nil }
         .compactMap { RetainedAddresses(key: $0.key, value: $0.value)?.service }
       state = services.updateRetentions(releasing: removed) ?? state
-      // If the response to the write is lost, entries that it adds must not count as removed later.
+      // Record the current data first, so that if the write fails, its new entries are not later mistaken for removed
+      // entries.
       stored.withLock { [current] in $0 = current }
       current = try await write(Self.data(state.entries), over: current, exists: object != nil)
     }
@@ -59,7 +60,7 @@ final class RetentionReconciler: SingletonReconciler {
   ) async throws -> [String: String] {
     guard desired != current else { return current }
     if !exists {
-      // Server-side apply can create an object with a permission that is restricted to its name.
+      // Use server-side apply, which, unlike `create`, works with an RBAC rule that is restricted by `resourceNames`.
       _ = try await client.apply(
         ConfigMap(metadata: ObjectMeta(name: name.name, namespace: name.namespace)),
         fieldManager: "metallb-controller", force: true)

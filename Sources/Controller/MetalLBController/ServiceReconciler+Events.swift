@@ -7,7 +7,7 @@ import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
 
-/// Records events and logs.
+/// Reports the reconciler's decisions in Kubernetes events and log messages.
 extension ServiceReconciler {
   /// Reports that another client keeps overwriting the status, and names that client if possible.
   func reportConflict(on service: Service, with update: Service) async {

@@ -11,8 +11,8 @@ import Timekeeping
 
 /// Replaces newly assigned addresses that turn out to be in use.
 extension ServiceReconciler {
-  /// How long an address that another host uses is quarantined. If the host still uses it afterward, the speaker
-  /// detects the conflict again for the next Service that gets it.
+  /// How long an address stays quarantined after a conflict with another host. If the host still uses the address
+  /// afterward, a speaker detects the conflict again when the address is next assigned.
   static let quarantineDuration = Duration.seconds(600)
 
   /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is
@@ -55,7 +55,7 @@ extension ServiceReconciler {
     }
   }
 
-  /// Returns the recently assigned addresses of a Service that are configured on a node and were not requested.
+  /// Returns the Service's recently assigned addresses that are configured on a node and were not explicitly requested.
   func newNodeAddresses(of name: NamespacedName, in state: State) -> [IPAddress] {
     guard state.convergence.hasConfiguredAddresses, let stored = services[name] else { return [] }
     return state.convergence.unrequestedNodeAddresses(of: stored)
@@ -63,10 +63,11 @@ extension ServiceReconciler {
   }
 
   /// Releases automatically assigned addresses that turn out to be configured on a node, unless the Service has been
-  /// announced. This happens when the controller assigns an address before the node's speaker has started.
+  /// announced. Such a conflict occurs when the controller assigns an address before the node's speaker has started.
   func releaseNodeAddresses(_ addresses: [IPAddress], of name: NamespacedName) async {
     let key = ServiceKey(name)
-    // Layer 2 announcements are already recorded in `recentAssignments`. If the request fails, the addresses are kept.
+    // Check for BGP announcements only, because `recentAssignments` already records layer 2 announcements. If the
+    // request fails, the addresses are kept.
     let selector =
       "\(StatusLabel.serviceNamespace)=\(name.namespace),\(StatusLabel.serviceName)=\(name.name)"
     let advertised = try? await client.list(

@@ -19,9 +19,9 @@ final class ServiceReconciler: Reconciler {
     case service(NamespacedName)
     /// Capacity became available, so retry the waiting Services.
     case pendingServices
-    /// The quarantine of an address is over.
+    /// An address's quarantine has expired.
     case quarantineExpiry(IPAddress)
-    /// Records of status writes may have expired.
+    /// The contention tracker may have expired records to discard.
     case contention
 
     var description: String {
@@ -36,13 +36,14 @@ final class ServiceReconciler: Reconciler {
 
   /// The number of concurrent status writes.
   private static let maximumConcurrentWrites = 16
-  /// The debounce interval between a release and retrying the waiting Services.
+  /// How long to wait after an address is released before retrying the waiting Services.
   private static let pendingRetryDelay = Duration.milliseconds(5)
-  /// The interval at which resolved conflicts with other writers are removed.
+  /// How often to check whether contested Services are still contested.
   private static let contentionInterval = Duration.seconds(15)
-  /// The delay before a retry after a conflict, if no event comes earlier.
+  /// The delay before a conflicting write is retried, unless a watch event triggers the retry sooner.
   private static let conflictDelay = Duration.milliseconds(100)
-  /// The queue priority of user changes, which are handled before the backlog from a restart or a new configuration.
+  /// The queue priority of user changes, which are handled before the backlog caused by a restart or a configuration
+  /// change.
   static let changePriority = 1
 
   let queue: WorkQueue<Key>
@@ -70,7 +71,7 @@ final class ServiceReconciler: Reconciler {
     var contention = StatusContentionTracker()
     /// Whether ``Key/contention`` is scheduled.
     var isContentionCheckScheduled = false
-    /// The quarantined addresses that the status of the ConfigurationState lists.
+    /// The quarantined addresses listed in the ConfigurationState's status.
     var reportedQuarantines: Set<IPAddress> = []
     /// The pools with BGP advertisements. Their addresses are advertised to routers immediately, without probing for
     /// conflicts.
@@ -119,7 +120,7 @@ final class ServiceReconciler: Reconciler {
     ]
   }
 
-  /// Applies a configuration: adopts the addresses of all Services, then queues each Service, the oldest first.
+  /// Applies a configuration: adopts the addresses of all Services, then queues all Services, oldest first.
   private func configure(_ assessment: ConfigurationAssessment) {
     let lostClaims = state.withLock { state in
       let pools = assessment.configuration.pools
@@ -162,7 +163,7 @@ final class ServiceReconciler: Reconciler {
     allocationChanges.send(())
   }
 
-  /// Ends the retentions of these Services and those that have expired.
+  /// Releases the addresses retained for the given Services, and any retained addresses that have expired.
   /// - Returns: The entries to store and the time until the next expiry, or `nil` before the first configuration.
   func updateRetentions(
     releasing released: [NamespacedName]
@@ -286,13 +287,13 @@ final class ServiceReconciler: Reconciler {
   /// Writes status and annotations in one request. Returns false after a conflict.
   private func write(_ update: Service, _ name: NamespacedName) async throws -> Bool {
     state.withLock { $0.pendingWrites.begin(name) }
-    // Changes that the store received during the request were not queued.
+    // Changes that arrive while the request is in flight are not queued, so requeue the Service if there were any.
     var hasMissedChanges = false
     defer { if hasMissedChanges { queue.add(.service(name), priority: Self.changePriority) } }
     do {
       var write = update.statusWrite
       if write.metadata.hasDroppedAnnotations {
-        // If the version read here differs from that of the update, the write fails with a conflict.
+        // If the Service has changed since the update was computed, the write fails with a conflict.
         let complete = try await client.get(Service.self, name.name, namespace: name.namespace)
         write.metadata.restoreAnnotations(from: complete.metadata)
       }

@@ -38,7 +38,8 @@ package struct AssignmentPlan: Sendable, Hashable {
   /// - Parameters:
   ///   - services: All Services in the cluster.
   ///   - loadBalancerClass: The class that the controller handles, or empty for Services without a class.
-  ///   - newLoadBalancerClass: The class that it would handle, or `nil` if the class does not change.
+  ///   - newLoadBalancerClass: The class that the controller would handle after the change, or `nil` if the class does
+  ///     not change.
   ///   - unannouncedReason: Returns the reason why a configuration does not announce a Service even though its pool has an
   ///     advertisement, or nil if there is none.
   package init(
@@ -177,7 +178,7 @@ private struct AssignmentSimulation {
   /// For each Service, the most recent reason for releasing an address or failing to allocate one.
   private(set) var reasons: [NamespacedName: String] = [:]
   private var convergence: ServiceConvergence
-  /// The Services of other classes, whose addresses are not allocated.
+  /// The Services of other load balancer classes. Their addresses must not be allocated to other Services.
   private let otherClassServices: [Service]
 
   init(_ services: [Service], loadBalancerClass: String) {
@@ -195,7 +196,8 @@ private struct AssignmentSimulation {
     convergence.adopt(services.values + otherClassServices)
     let order = services.values.map { convergence.creationOrder(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)
-    // Every round but the last serves at least one Service. The bound guards against rules that never converge.
+    // Every round except the last assigns an address to at least one Service. The bound guards against rules that never
+    // converge.
     for _ in 0...services.count {
       while !queue.isEmpty {
         let round = queue
@@ -207,7 +209,7 @@ private struct AssignmentSimulation {
     }
   }
 
-  /// Returns the Services that lost their claim to this one.
+  /// Converges one Service, and returns the Services that lost their address to it.
   private mutating func converge(_ name: NamespacedName) -> [NamespacedName] {
     guard let service = services[name] else { return [] }
     let decision = convergence.converge(service)

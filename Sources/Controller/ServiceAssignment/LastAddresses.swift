@@ -4,8 +4,8 @@ import NetworkAddresses
 
 /// The value of the `metallb.io/last-addresses` annotation: `NAMESPACE/NAME=ADDRESS,ADDRESS`.
 ///
-/// The annotation survives a backup and restore, which the status does not. It includes the name so that it has no effect
-/// in a copy of the Service.
+/// Unlike the status, the annotation survives a backup and restore. It includes the Service's name so that it has no
+/// effect when copied to another Service.
 struct LastAddresses: Sendable, Hashable, CustomStringConvertible {
   var service: NamespacedName
   var addresses: [IPAddress]

@@ -4,12 +4,12 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The handling of addresses that are configured on the network interfaces of nodes (``NodeInterfaceAddresses``).
+/// The rules for addresses that are configured on node interfaces (``NodeInterfaceAddresses``).
 extension ServiceConvergence {
-  /// The number of nodes above which an address is treated as an anycast address, which any node may announce.
+  /// An address configured on more than this many nodes is treated as an anycast address, which any node may announce.
   private static let anycastNodeThreshold = 16
 
-  /// Applies the speakers' reports. Returns the addresses whose nodes have changed.
+  /// Applies the speakers' reports. Returns the addresses that are now configured on a different set of nodes.
   mutating func updateInterfaceAddresses(_ configured: NodeInterfaceAddresses) -> [IPAddress] {
     Set(nodesByConfiguredAddress.keys).union(configured.nodesByAddress.keys).filter { address in
       let previous = nodesByConfiguredAddress[address] ?? []
@@ -19,19 +19,20 @@ extension ServiceConvergence {
     }.sorted()
   }
 
-  /// Determines the annotation that restricts the announcement of a Service's addresses to the nodes that have them.
+  /// Returns the annotation that lets a Service's addresses be announced only by the nodes on which they are
+  /// configured.
   mutating func configuredOnNodesAnnotation(
     for addresses: [IPAddress], _ intent: ServiceIntent
   ) -> ConfiguredOnNodesAnnotation {
     let previous = ConfiguredOnNodesAnnotation(intent.annotations)
     var annotation = ConfiguredOnNodesAnnotation()
-    // Speakers read the addresses in the status of Nodes themselves.
+    // Skip addresses that appear in a Node's status, because speakers read those directly.
     for address in addresses where occupied.nodes[address] == nil {
       let holders = occupied.interfaceAddresses.nodeNames(
         with: address, previous: previous.nodesByAddress[address] ?? [])
       guard !holders.isEmpty, holders.count <= Self.anycastNodeThreshold else { continue }
       annotation.nodesByAddress[address] = holders
-      // After a restart of the controller, the annotation is the only record of a node without a report.
+      // After a controller restart, the annotation is the only record of a node whose speaker has not reported yet.
       if nodesByConfiguredAddress[address] == nil { nodesByConfiguredAddress[address] = holders }
     }
     return annotation

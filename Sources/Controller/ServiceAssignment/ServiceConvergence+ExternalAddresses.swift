@@ -6,11 +6,11 @@ import NetworkAddresses
 
 /// The rules for addresses that users or other controllers write into a Service, as Gateway implementations do.
 extension ServiceConvergence {
-  /// The maximum number of addresses of one Service that get a warning. Kubernetes does not limit their number.
+  /// The maximum number of address warnings per Service. Kubernetes does not limit how many addresses a Service lists.
   private static let maximumWarnings = 8
 
-  /// Keeps the Service's `externalIPs`, and the status addresses of a Service of another class, from being allocated to
-  /// other Services.
+  /// Prevents the Service's `externalIPs` from being allocated to other Services. If the Service belongs to another
+  /// class, the same applies to the addresses in its status.
   mutating func recordExternalUse(of service: Service) {
     var texts = service.spec?.externalIPs ?? []
     let key = ServiceKey(service.namespacedName)

@@ -3,9 +3,9 @@ import IPAllocation
 package import KubernetesAPI
 import NetworkAddresses
 
-/// The rules that keep the addresses of a deleted Service for its successor.
+/// The rules that retain a deleted Service's addresses in case it is recreated.
 extension ServiceConvergence {
-  /// The entries that the ConfigMap of retained addresses should have.
+  /// The desired entries of the retention ConfigMap.
   package var retainedAddresses: [RetainedAddresses] {
     let deleted = allocator.retentions.values.map { retention in
       RetainedAddresses(
@@ -30,7 +30,7 @@ extension ServiceConvergence {
     return allocator.retentions.values.map { allocator.expiry(of: $0) - sinceEpoch }.min()
   }
 
-  /// Makes the addresses that are retained for a deleted Service available.
+  /// Releases the addresses retained for a deleted Service.
   package mutating func endRetention(of service: NamespacedName) {
     allocator.endRetention(of: ServiceKey(service))
   }
@@ -65,7 +65,7 @@ extension ServiceConvergence {
     }
   }
 
-  /// Returns an event for each retention that ended because the Service received its addresses.
+  /// Returns an event for each retention that ended because its addresses were assigned to the requesting Service.
   func displacementEvents(for request: ServiceRequest) -> [ServiceEvent] {
     let cause =
       request.requestedAddresses.isEmpty

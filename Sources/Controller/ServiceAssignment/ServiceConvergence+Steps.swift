@@ -77,7 +77,8 @@ extension ServiceConvergence {
 
   private mutating func convergeOtherClass(_ service: Service, _ key: ServiceKey) -> ServiceDecision
   {
-    // A change of type also removes the class, but our addresses must still be released.
+    // Changing a Service's type also clears its class, but the addresses that this controller assigned must still be
+    // released.
     if allocator.assignment(of: key) != nil {
       let view = statusView(of: service)
       releaseAndRetain(key)
@@ -236,11 +237,11 @@ extension ServiceConvergence {
     return completeAssignment(request, isNew: false, &context)
   }
 
-  /// How long a Service waits for the pool of its previous addresses. Tools restore pools one at a time.
+  /// How long a Service waits for its previous pool to reappear. Backup tools restore pools one at a time.
   private static let poolGracePeriod = Duration.seconds(10)
 
   /// Returns the missing pool that the Service should wait for, and the remaining time. A Service waits only if it is
-  /// not being announced, because it was restored without a status or because all pools were deleted.
+  /// not being announced: either it was restored without a status, or all pools were deleted.
   private mutating func awaitedPool(_ families: FamilyRequirement, _ context: DecisionContext) -> (
     String, Duration
   )? {
@@ -314,7 +315,8 @@ extension ServiceConvergence {
     _ request: ServiceRequest, as first: ServiceRequest? = nil, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     var first = first ?? request
-    // The claim is newer than the annotation, and also covers a Service that was deleted and immediately recreated.
+    // Prefer the existing claim to the last-addresses annotation. The claim is newer, and also covers a Service that
+    // was deleted and immediately recreated.
     if let claim = allocator.assignment(of: context.key) {
       first.preferredAddresses = claim.addresses
     }

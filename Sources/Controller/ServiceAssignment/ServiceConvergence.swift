@@ -31,12 +31,12 @@ package struct ServiceConvergence: Sendable {
   var pendingRequests: [ServiceKey: ServiceRequest] = [:]
   private var lastRetryGeneration: UInt64 = 0
   private(set) var configuration = ValidatedConfiguration()
-  /// The current time, which the caller sets before each call. Without it, nothing expires and no Service waits for a
-  /// missing pool, which is what a prediction needs.
+  /// The current time, which the caller sets before each call. If `nil`, as in a dry run, nothing expires and no
+  /// Service waits for a missing pool.
   package var now: Timestamp?
   /// When a pool was last added.
   private(set) var lastPoolAddition: Timestamp?
-  /// The warnings that were last reported about Services of other classes.
+  /// The most recently reported warnings for each Service of another load balancer class.
   var otherClassEvents: [ServiceKey: [ServiceEvent]] = [:]
 
   /// The cluster's own addresses. They are assigned only on explicit request, with a warning event.
@@ -49,7 +49,7 @@ package struct ServiceConvergence: Sendable {
     var creationOrder: CreationOrder
     /// Whether the claim has yet to be written to the Service.
     var needsStatusWrite = false
-    /// Whether there is an unconfirmed decision, so that the status of the Service is outdated.
+    /// Whether the Service's status is out of date because the last decision has not been confirmed.
     var isStatusStale = false
     /// The last failure or warning reported, which is remembered so that it is not repeated on every pass.
     var reportedEvent: String?
@@ -60,7 +60,7 @@ package struct ServiceConvergence: Sendable {
     var pendingWarnings: [ServiceEvent] = []
     /// Whether the Service kept its addresses because no pool existed.
     var keptAddressesWithoutPools = false
-    /// When the Service began to wait for the pool of its previous addresses.
+    /// When the Service started waiting for its previous pool to reappear.
     var waitingSince: Timestamp?
   }
 
@@ -87,7 +87,7 @@ package struct ServiceConvergence: Sendable {
   // MARK: Cluster-wide inputs
 
   /// Replaces the pools. Every Service has to be adopted and converged afterwards.
-  /// - Returns: the claims that no pool covers any more.
+  /// - Returns: The claims that no pool covers anymore.
   package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
     if !isConfigured { restore(assessment.retained) }
     isConfigured = true
@@ -106,8 +106,8 @@ package struct ServiceConvergence: Sendable {
 
   /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
   ///
-  /// Services without an address then get the addresses that they request or had before, so that automatic allocation
-  /// cannot take those. Pass all Services, including those of other types and classes.
+  /// Services without an address then get their requested or previous addresses, before automatic allocation can take
+  /// them. Pass all Services, including those of other types and classes.
   package mutating func adopt(_ services: some Collection<Service>) {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []
@@ -136,7 +136,7 @@ package struct ServiceConvergence: Sendable {
     _ = allocateSpecificAddresses(pending)
   }
 
-  /// Serves explicit requests first, and then the Services whose previous addresses are available.
+  /// Allocates explicitly requested addresses first, and then any previous addresses that are still available.
   /// - Parameter requests: The requests of Services without a claim, oldest first.
   /// - Returns: The Services that received addresses.
   private mutating func allocateSpecificAddresses(_ requests: [ServiceRequest]) -> [ServiceKey] {
@@ -154,7 +154,7 @@ package struct ServiceConvergence: Sendable {
     return allocated
   }
 
-  /// Releases the state of a Service that was deleted.
+  /// Discards the state of a deleted Service, and releases or retains its addresses.
   package mutating func forget(_ key: ServiceKey) {
     releaseAndRetain(key)
     allocator.setExternalUse([], by: key)
@@ -162,8 +162,8 @@ package struct ServiceConvergence: Sendable {
   }
 
   /// Replaces the cluster's own addresses. Services that hold such an address keep it.
-  /// - Returns: The Services that must be converged because they hold a newly added address, or because other nodes
-  ///   have one of their addresses.
+  /// - Returns: The Services that must be converged because they hold a newly added address, or because one of their
+  ///   addresses is now configured on a different set of nodes.
   package mutating func setOccupied(_ new: OccupiedAddresses) -> [ServiceKey] {
     guard new != occupied else { return [] }
     let moved = updateInterfaceAddresses(new.interfaceAddresses)
@@ -191,12 +191,12 @@ package struct ServiceConvergence: Sendable {
     allocator.quarantine(address)
   }
 
-  /// Makes the address available again.
+  /// Makes a quarantined address available again.
   package mutating func endQuarantine(of address: IPAddress) {
     allocator.endQuarantine(of: address)
   }
 
-  /// Confirms that the last decision about the Service is written and its events are recorded.
+  /// Confirms that the last decision for the Service has been written and its events have been recorded.
   package mutating func confirm(_ key: ServiceKey) {
     guard var record = records[key] else { return }
     record.needsStatusWrite = false
@@ -214,7 +214,7 @@ package struct ServiceConvergence: Sendable {
 
   /// Assigns free addresses to waiting Services: explicit requests, then previous addresses, then the rest, each
   /// oldest first.
-  /// - Returns: the Services that got an address; they have to be converged.
+  /// - Returns: The Services that received an address and must be converged.
   package mutating func retryPending() -> [ServiceKey] {
     let order = pendingRequests.keys.compactMap { records[$0]?.creationOrder }.sorted()
     var allocated = allocateSpecificAddresses(
@@ -256,8 +256,9 @@ package struct ServiceConvergence: Sendable {
     return requestingExternalIPs(of: service, intent.request(families, addresses: addresses))
   }
 
-  /// Returns the intent of a Service. A ConfigMap pool may have a name that is not a valid object name; a request for
-  /// that name is mapped to the pool's converted name. A request for a replaced pool is mapped to its replacement.
+  /// Returns what a Service requests, with the pool name resolved. A ConfigMap pool may have a name that is not a valid
+  /// object name; a request for that name is mapped to the pool's converted name. A request for a replaced pool is
+  /// mapped to its replacement.
   func intent(of service: Service) -> ServiceIntent {
     var intent = ServiceIntent(service)
     if let name = intent.requestedPool, configuration.pool(named: name) == nil {

@@ -19,7 +19,7 @@ package struct ServiceDecision: Sendable, Equatable {
   /// The reason why a Service could not be assigned an address.
   package enum Failure: Sendable, Hashable {
     case noPools
-    /// The pool of the previous addresses is missing, and may be about to be restored.
+    /// The Service's previous pool is missing, but may be about to be restored.
     case waitingForPool(String)
     case families(ServiceIntent.FamilyError)
     case request(ServiceIntent.RequestError)
@@ -28,11 +28,11 @@ package struct ServiceDecision: Sendable, Equatable {
   }
 
   package var outcome: Outcome
-  /// The Service with the status and the annotation that it should have; nil when there is nothing to write.
+  /// The Service with its desired status and annotations, or `nil` if there is nothing to write.
   package var update: Service?
   /// The events to record once `update` is written.
   package var events: [ServiceEvent] = []
-  /// Services that lost their claim to this one, and have to be converged again.
+  /// The Services that lost their address to this Service and must be converged again.
   package var evicted: [ServiceKey] = []
   /// The time after which the Service has to be converged again even if nothing changes.
   package var retryAfter: Duration?
@@ -53,13 +53,13 @@ package struct ServiceEvent: Sendable, Hashable {
     case deprecatedAnnotation = "deprecatedAnnotation"
     /// An annotation appears to be meant for MetalLB but has no effect.
     case unknownAnnotation
-    /// Another controller has written into the status, too.
+    /// The status also contains entries from another controller.
     case foreignIngress
     /// One of the Service's addresses belongs to a node.
     case addressOfNode
     /// One of the Service's addresses belongs to the API server.
     case addressOfAPIServer = "AddressOfAPIServer"
-    /// One of the Service's addresses is in the network of the cluster IPs.
+    /// One of the Service's addresses is in the Service network (the cluster IP range).
     case addressInServiceNetwork = "AddressInServiceNetwork"
     /// Another client keeps overwriting the status.
     case statusOverwritten = "StatusOverwritten"

@@ -75,7 +75,7 @@ package struct ServiceIntent: Sendable, Hashable {
     set { request.requestedPool = newValue }
   }
 
-  /// The request for the allocator.
+  /// Returns the allocator request for the given families and requested addresses.
   func request(
     _ families: FamilyRequirement, addresses: [IPAddress] = []
   ) -> ServiceRequest {
@@ -115,7 +115,8 @@ package struct ServiceIntent: Sendable, Hashable {
     let field = field.flatMap { $0.isEmpty ? nil : $0 }
     let annotation = annotations.addresses
     if try count(annotations) > 1 {
-      // Services that share an address must be on the same node.
+      // Sharing is not supported with multiple addresses, because Services that share an address must be on the same
+      // node.
       guard annotations.sharingKey == nil else {
         throw .countWithSharingKey
       }

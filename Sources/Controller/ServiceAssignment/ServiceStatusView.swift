@@ -9,8 +9,8 @@ package import NetworkAddresses
 /// match, which means that its pool was deleted. While pools may be missing, every plausible address is treated as
 /// ours.
 ///
-/// MetalLB before 0.13.9 did not write the annotation. An address from such a version whose pool was deleted is
-/// considered outdated, and is kept until the Service has another address.
+/// MetalLB before 0.13.9 did not write the annotation. If such a version assigned an address from a pool that has since
+/// been deleted, the address is considered stale, and is kept only until the Service gets another address.
 package struct ServiceStatusView: Sendable {
   package enum Addresses: Sendable, Hashable {
     case none
@@ -26,7 +26,7 @@ package struct ServiceStatusView: Sendable {
   /// Our entries, in status order.
   private let managedIngress: [Service.LoadBalancerIngress]
   private let unmanagedIngress: [Service.LoadBalancerIngress]
-  /// Addresses of a deleted pool, from a controller that wrote no annotation.
+  /// Entries from a deleted pool, assigned by an older MetalLB version that wrote no pool annotation.
   private let staleIngress: [Service.LoadBalancerIngress]
   /// Whether a missing pool may make it unclear which addresses are ours.
   private let mayBeAmbiguous: Bool
@@ -98,7 +98,7 @@ package struct ServiceStatusView: Sendable {
     unmanagedIngress.compactMap { $0.ip?.isEmpty == false ? $0.ip : $0.hostname }
   }
 
-  /// Addresses that are removed as soon as the Service has others.
+  /// The addresses from a deleted pool, which are removed as soon as the Service gets a new address.
   var staleAddresses: [String] { staleIngress.compactMap(\.ip) }
 
   /// Returns the Service with these addresses and the annotations that record them, or `nil` if it is already up to date.

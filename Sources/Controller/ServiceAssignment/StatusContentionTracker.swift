@@ -17,14 +17,16 @@ package struct StatusContentionTracker: Sendable {
 
   /// How long a write must remain in place before the Service is no longer contested.
   package static let contentionWindow = Duration.seconds(300)
-  /// The number of consecutive overwrites at which the Service is contested.
+  /// The number of consecutive overwrites after which a Service counts as contested.
   private static let overwriteThreshold = 3
-  /// An overwrite within this time indicates a client that reacts to every write. This is also the first delay.
+  /// An overwrite within this time indicates a client that reacts to every write. This is also the initial backoff
+  /// delay.
   private static let reactionTime = Duration.seconds(5)
 
   private struct Record {
     var uid: String?
-    /// A hash of the fields that were written. A backlog creates one record for every Service.
+    /// A hash of the written fields. Only a hash is stored to save memory, because a backlog creates a record for every
+    /// Service.
     var fingerprint: Int
     var writtenAt: ContinuousClock.Instant
     /// When the status may be restored, or `nil` if the last write is still in place.

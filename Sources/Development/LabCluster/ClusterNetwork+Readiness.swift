@@ -31,7 +31,8 @@ extension ClusterNetwork {
 
   /// Returns whether the client host can open a TCP connection to a port, but this machine cannot.
   ///
-  /// The machine must be tested second. An earlier failure proves nothing, because the server may have started since then.
+  /// This machine must be tested after the client host. Otherwise, it might have failed only because the server had not
+  /// started yet.
   private func isBlockedFromMachine(_ address: IPAddress, port: Int) async throws -> Bool {
     let connect = ["timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/\(address)/\(port)"]
     guard try await client.runUnchecked(connect).status.isSuccess else { return false }

@@ -11,8 +11,8 @@ extension ClusterTopology {
     LabAddress(network.first.advanced(by: 3) ?? network.first, prefixLength: network.prefixLength)
   }
 
-  /// Load balancer addresses that are reachable only through the router, because they belong to no link. They are above
-  /// the Pod CIDRs of all nodes.
+  /// Load balancer addresses that are reachable only through the router, because they are not on any link. The block
+  /// lies in the Pod network, above all per-node Pod CIDRs.
   package var routedLoadBalancers: CIDRBlock? {
     pods.first.advanced(by: 200 << 8).flatMap { CIDRBlock($0, prefixLength: 24) }
   }

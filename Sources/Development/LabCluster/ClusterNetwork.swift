@@ -94,7 +94,8 @@ package struct ClusterNetwork: Sendable {
     throw Failure.noFreeNetwork
   }
 
-  /// Adds the routes that a node loses when its link goes down: those to the other nodes' Pods, and the default route.
+  /// Adds a node's default route and its routes to the other nodes' Pods. The kernel removes them when the link goes
+  /// down.
   package func addRoutes(to node: ClusterTopology.Node) async throws {
     let others = topology.nodes.filter { $0 != node }
     try await nodes[node.name]?.ip(

@@ -1,8 +1,8 @@
 package import NetworkAddresses
 package import NetworkLab
 
-/// The addresses of one cluster: a local network with the machine itself, a client and the nodes on
-/// it, and behind each node a routed network for its Pods.
+/// The address plan of one cluster. This machine, a client and the nodes share a local network, and each node has a
+/// routed Pod network.
 ///
 ///     machine       .1 ──┐
 ///     client        .2 ──┼── switch ── node-1 .11 ── Pods 10.180.1.0/24
@@ -10,8 +10,8 @@ package import NetworkLab
 ///     control plane .4 ──┘
 ///     free for load balancers .200–.239, and .240–.249 for a second pool
 ///
-/// Only the local network and the Pods' network are routed on the machine, so they must be unused
-/// there; cluster IPs exist only inside the nodes.
+/// The local network and the Pod network are routed on this machine, so they must not overlap its existing routes.
+/// Cluster IPs exist only inside the nodes.
 package struct ClusterTopology: Sendable, Hashable {
   package struct Node: Sendable, Hashable {
     package let name: String
@@ -40,7 +40,7 @@ package struct ClusterTopology: Sendable, Hashable {
   package let nodes: [Node]
   package let pods: CIDRBlock
   package let services: CIDRBlock
-  /// Free addresses on the local network.
+  /// The addresses on the local network that are available for load balancers.
   package let loadBalancers: AddressRange
   package let secondaryLoadBalancers: AddressRange
   /// The IPv6 addresses of a dual-stack cluster.
@@ -109,7 +109,7 @@ package struct ClusterTopology: Sendable, Hashable {
     }
   }
 
-  /// The topologies whose networks are not in use, best first.
+  /// Returns the topologies whose networks are not in use, lowest number first.
   static func candidates(
     nodes: Int, isDualStack: Bool = false, avoiding used: [CIDRBlock]
   ) -> [ClusterTopology] {

@@ -15,7 +15,7 @@ package struct ControlPlaneCommands: Sendable {
 
   /// - Parameters:
   ///   - directory: The data directory. The data does not need to survive a crash of the machine.
-  ///   - peers: The peer URL, although there are no other members.
+  ///   - peers: The peer URL, which etcd listens on even though it has no peers.
   package func etcd(directory: String, peers: String) -> [String] {
     [
       "etcd", "--data-dir=\(directory)", "--unsafe-no-fsync", "--listen-client-urls=\(etcdURL)",

@@ -11,7 +11,7 @@ package struct ImageArchive: Sendable {
     /// Binaries and other files from this machine, keyed by their absolute path in the image. Their shared libraries
     /// are included.
     package var files: [String: String]
-    /// Symbolic links by path.
+    /// The targets of symbolic links, keyed by the link's path.
     package var links: [String: String] = [:]
     /// Small executable text files, keyed by path.
     package var textFiles: [String: String] = [:]
@@ -50,7 +50,8 @@ package struct ImageArchive: Sendable {
   /// - Parameters:
   ///   - directory: A temporary directory, which must not exist yet.
   ///   - sharedFiles: The directory for the large files. It must be on the same file system as the nodes' disks.
-  ///   - namespace: Where to run the commands that copy files, so that they are killed when the lab is removed.
+  ///   - namespace: The network namespace in which the copy commands run, so that they are killed when the lab is
+  ///     removed.
   package func write(
     to archive: String, directory: String, sharedFiles: String, in namespace: LabNamespace
   ) async throws {

@@ -30,7 +30,7 @@ package struct KubernetesBinaries: Sendable, Hashable {
     }
   }
 
-  /// - Parameter directory: The directory, or nil for `.build/kubernetes/bin` in the checkout in which this binary was
+  /// - Parameter directory: The directory, or nil for `.build/kubernetes/bin` in the checkout where this binary was
   ///   built.
   package init(directory: String?) throws(MissingBinariesError) {
     let directory = directory ?? Self.defaultDirectory
@@ -42,7 +42,7 @@ package struct KubernetesBinaries: Sendable, Hashable {
     self.directory = (try? LabFiles.resolve(directory)) ?? directory
   }
 
-  /// The lab and the tests are built in `.build/PLATFORM/CONFIGURATION`.
+  /// `.build/kubernetes/bin`, located relative to this executable, which is in `.build/PLATFORM/CONFIGURATION`.
   private static var defaultDirectory: String {
     let binary = LabFiles.target(ofLink: "/proc/self/exe") ?? ""
     let build = binary.split(separator: "/").dropLast(3).map { "/\($0)" }.joined()

@@ -27,12 +27,12 @@ package final class KubernetesCluster: Sendable {
   /// An administrator's kubeconfig.
   package let kubeconfig: String
 
-  /// Returns the reason why this machine cannot run a cluster, or nil if no obstacle can be detected in advance.
+  /// Returns the reason why this machine cannot run a cluster, or nil if the preflight checks pass.
   package static func unmetRequirement() -> ClusterRequirementError? {
     ControlGroups().unmetRequirement()
   }
 
-  /// Connects a control plane to the network of nodes, and prepares all files.
+  /// Adds a control plane host to the network, and writes the certificates, images and node files.
   package init(_ settings: Settings, on network: ClusterNetwork) async throws {
     if let unmetRequirement = Self.unmetRequirement() { throw unmetRequirement }
     self.network = network
@@ -141,7 +141,7 @@ package final class KubernetesCluster: Sendable {
     for node in nodes.values { try await node.set(.proxyMode, to: mode.rawValue) }
   }
 
-  /// Restarts a node's kubelet with another of the node's addresses, which host-network Pods then use.
+  /// Restarts a node's kubelet with a different node IP, which host-network Pods then use.
   ///
   /// - Parameter address: The new address, or nil to restore the node's original addresses.
   package func setAddress(of name: String, _ address: IPAddress?) async throws {

@@ -3,8 +3,8 @@
 ///
 /// It reads these environment variables:
 /// - `NODE`: the node's name.
-/// - `PODS` and `ALL_PODS`: CIDR blocks.
-/// - `SERVICES`: the first cluster IP.
+/// - `PODS` and `ALL_PODS`: the Pod CIDRs of the node and of the whole cluster.
+/// - `SERVICES`: the network address of the Service CIDR.
 /// - `PKI`, `BINARIES` and `LAB`: directories.
 /// - `STATE`: the node's disk, a directory in `LAB`.
 /// - `CGROUP`: the lab's cgroup.

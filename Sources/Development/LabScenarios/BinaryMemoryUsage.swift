@@ -8,7 +8,7 @@ struct BinaryMemoryUsage: Sendable, Hashable {
   /// The usage of each process, in ascending order.
   var processes: [Usage]
 
-  /// In bytes.
+  /// The memory usage of one process.
   struct Usage: Sendable, Hashable {
     /// The resident memory. Pages mapped from the binary are shared, but are counted for each process.
     var residentBytes: Int
@@ -27,10 +27,10 @@ struct BinaryMemoryUsage: Sendable, Hashable {
     }
   }
 
-  /// Megabytes: `42 MB`.
+  /// Formats a byte count in megabytes, such as `42 MB`.
   static func format(bytes: Int) -> String { "\((bytes + 500_000) / 1_000_000) MB" }
 
-  /// `/speaker 24 MB (8 MB private), 25 MB (9 MB private)`
+  /// A one-line summary, such as `/speaker 24 MB (8 MB private), 25 MB (9 MB private)`.
   var text: String {
     let amounts = processes.map {
       "\(Self.format(bytes: $0.residentBytes)) (\(Self.format(bytes: $0.privateBytes)) private)"
@@ -40,7 +40,7 @@ struct BinaryMemoryUsage: Sendable, Hashable {
 }
 
 extension BinaryMemoryUsage.Usage {
-  /// Reads the lines `VmRSS` and `RssAnon` of proc(5) `status`, in kibibytes.
+  /// Parses the `VmRSS` and `RssAnon` lines of a proc(5) `status` file, whose values are in kibibytes.
   init?(inStatus status: String) {
     func bytes(_ name: String) -> Int? {
       let line = status.split(separator: "\n").first { $0.hasPrefix("\(name):") }

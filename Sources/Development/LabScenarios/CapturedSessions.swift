@@ -1,7 +1,7 @@
 import NetworkAddresses
 import NetworkLab
 
-/// The BGP sessions that nodes had with a router, read from the frames on the router's link.
+/// The BGP sessions between the nodes and a router, reconstructed from a packet capture on the router's link.
 struct CapturedSessions: Sendable, Hashable {
   private static let port: UInt16 = 179
 

@@ -14,19 +14,19 @@ package struct FailoverResults: Sendable, Hashable {
 
   /// A fault during which the speakers keep running and no Service loses its address.
   package enum Fault: String, Sendable, Hashable, CaseIterable {
-    /// The link of the node that has the address is down for 0.7 s.
+    /// The address owner's link is down for 0.7 s.
     case linkDown
     /// The owner's kernel rejects its speaker's gossip packets for three seconds.
     case refusal
-    /// The speaker of another node gossips at an address of the other IP family.
+    /// Another node's speaker uses a gossip address from the other IP family.
     case otherFamily
-    /// The interface for an address appears on all nodes after the address was assigned.
+    /// The interface that an address is announced on appears on the nodes only after the address is assigned.
     case lateInterface
   }
 
   package struct FaultTrial: Sendable, Hashable {
     package var fault: Fault
-    /// The requests that the client started after the fault began, and their outcomes.
+    /// The number of requests that the client started after the fault began.
     package var attempts: Int
     package var losses: Losses
   }
@@ -37,7 +37,7 @@ package struct FailoverResults: Sendable, Hashable {
     package var timeToAnnouncement: Duration
     /// The time from the failure to the first subsequent response that the client received.
     package var timeToResponse: Duration
-    /// The requests that the client started while the address was moving, and their outcomes.
+    /// The number of requests that the client started while the address was moving.
     package var attempts: Int
     package var losses: Losses
     /// The requests lost while the address moved back.
@@ -48,7 +48,8 @@ package struct FailoverResults: Sendable, Hashable {
   package struct Losses: Sendable, Hashable {
     /// No node accepted the connection, because the address had no owner.
     package var failedToConnect = 0
-    /// The connection was open when the address moved. Its state stays behind on the old node, however fast the failover is.
+    /// The connection was open when the address moved. Its state remains on the old node, so it breaks no matter how
+    /// fast the failover is.
     package var interrupted = 0
 
     static func + (left: Losses, right: Losses) -> Losses {

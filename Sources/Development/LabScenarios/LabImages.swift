@@ -43,7 +43,7 @@ package enum LabImages {
     return archive
   }
 
-  /// Returns the name of an upstream image. The tag is the name of the directory, from which the operator determines
+  /// Returns the name of an upstream image. The directory name becomes the tag, which the operator uses to determine
   /// the release.
   package static func name(of component: String, upstream directory: String) -> String {
     "localhost/\(component):\(directory.split(separator: "/").last ?? "main")"

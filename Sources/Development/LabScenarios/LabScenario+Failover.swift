@@ -140,7 +140,7 @@ extension LabScenario {
     }
   }
 
-  /// Returns whether the operator writes the object for its own installation, with or without a MetalLB object.
+  /// Returns whether the object belongs to the operator itself, and therefore exists even without a MetalLB object.
   private func belongsToOperator(_ entry: ObjectSnapshot.Entry) -> Bool {
     entry.kind == ConfigMap.resource.kind && entry.name.name == ObjectName.tlsSettings
       || entry.kind == CustomResourceDefinitions.resource.kind

@@ -16,8 +16,8 @@ extension LabScenario {
   /// How long a speaker stays paused after another speaker has taken over.
   private static let pauseDuration = Duration.seconds(4)
 
-  /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each fault that
-  /// does not move the address the same number of times.
+  /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each of the
+  /// `faults`, which do not move the address, `rounds` times.
   package func measureFailovers(
     rounds: Int, causes: [FailoverResults.Cause] = FailoverResults.Cause.allCases,
     faults: [FailoverResults.Fault] = FailoverResults.Fault.allCases
@@ -54,8 +54,8 @@ extension LabScenario {
     return results
   }
 
-  /// Performs the first steps of every scenario that measures an installation. Returns a Service's address and its
-  /// owner.
+  /// Installs MetalLB and exposes a Service, as every measurement scenario does first. Returns the Service's address
+  /// and the node that owns it.
   func installAndExpose() async throws -> (address: String, owner: String) {
     var summary = ScenarioSummary()
     try await waitForNodes()
@@ -92,9 +92,11 @@ extension LabScenario {
         let timeToResponse = load.lastResponseTime - begin
         var (attempts, losses) = load.takeCounts()
         switch cause {
-        // Until then the Service also forwards to the dead echo Pod, regardless of which node has the address.
+        // Until its endpoint is removed, the dead echo Pod still receives requests, regardless of which node owns the
+        // address.
         case .crash: try await waitForEndpoints { !$0.contains(owner) }
-        // Measure what is lost when the old owner stops. Its kubelet does not restart it.
+        // Include the requests lost while the old speaker exits. Its Pod is replaced rather than restarted by the
+        // kubelet.
         case .termination:
           try await replaceSpeaker(on: owner)
           try await waitForExit(of: speaker)
@@ -114,8 +116,8 @@ extension LabScenario {
         }
         try await waitForSpeakers()
         if cause == .crash { try await waitForEndpoints { $0.contains(owner) } }
-        // The other speakers need a moment to return the address to its owner, and must not be made to take over again
-        // in the meantime.
+        // Give the other speakers time to hand the address back to its owner before the next trial triggers another
+        // failover.
         try await Task.sleep(for: .seconds(2))
         try await load.waitForResponse()
         let failbackLosses = load.takeCounts().losses
@@ -185,7 +187,7 @@ extension LabScenario {
       what: "the speaker to exit", after: .seconds(30), last: "process \(process) is still running")
   }
 
-  /// Makes the DaemonSet create a new Pod, which avoids the growing restart backoff.
+  /// Deletes a node's speaker Pod so that the DaemonSet replaces it. This avoids the kubelet's growing restart backoff.
   func replaceSpeaker(on node: String) async throws {
     let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
     for pod in pods

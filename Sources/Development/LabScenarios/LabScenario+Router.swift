@@ -5,8 +5,8 @@ internal import MetalLBAPI
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Announces a Service to a router and removes nodes. Each step is verified with the router's kernel routes and the
-/// responses that the client receives.
+/// Announces a Service to a router, and then crashes one node and drains another. Each step is verified with the
+/// router's kernel routes and the responses that the client receives.
 extension LabScenario {
   private var routedObjects: RoutedObjects {
     RoutedObjects(namespace: objects.operatorNamespace, topology: session.topology)
@@ -91,7 +91,7 @@ extension LabScenario {
     }
   }
 
-  /// Removes one node while the client sends requests continuously.
+  /// Takes one node out of service while the client sends requests continuously.
   private func measureNodeLoss(
     _ node: String, of address: IPAddress, _ router: LabRouter, by cause: String,
     _ leave: @escaping @Sendable (String) async throws -> Void,

@@ -13,7 +13,7 @@ private import Synchronization
 extension LabScenario {
   /// The delay between a client's requests, which leaves CPU time for the system under test.
   private static let requestInterval = Duration.milliseconds(100)
-  /// The duration of a disruption, and the period after it during which losses are attributed to it.
+  /// How long a disruption lasts, and for how long afterward losses are still attributed to it.
   private static let disruptionDuration = Duration.seconds(10)
   private static let recoveryTime = Duration.seconds(15)
   /// The period after recovery, during which no request may be lost.
@@ -113,7 +113,7 @@ extension LabScenario {
     }
   }
 
-  /// Rules for a node that break its connections to the API server and refuse new ones.
+  /// An nftables ruleset that resets a node's existing and new connections to the API server.
   private var outageRuleset: String {
     let server = session.topology.controlPlane.address
     return """

@@ -23,7 +23,7 @@ package struct LabScenario: Sendable {
 
   /// A setting that a scenario may change in the running cluster.
   package enum Change: Sendable {
-    /// The BGP backend, to FRR and back.
+    /// The BGP backend, which is switched to FRR and back.
     case backend
     /// The mode of kube-proxy.
     case proxy
@@ -136,8 +136,8 @@ package struct LabScenario: Sendable {
     }
   }
 
-  /// Creates an object that a webhook validates. The webhook's Pod may have only just become ready, so its Service may
-  /// not forward to it yet.
+  /// Creates an object that a webhook validates, retrying on server errors for up to a minute. The webhook's Pod may
+  /// have only just become ready, so its Service may not forward to it yet.
   func create<R: KubernetesResource>(_ object: R) async throws -> R {
     let deadline = ContinuousClock.now + .seconds(60)
     while true {

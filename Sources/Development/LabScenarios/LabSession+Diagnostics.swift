@@ -4,7 +4,8 @@ internal import LabCluster
 internal import NetworkLab
 
 extension LabSession {
-  /// Returns diagnostics for a failed scenario: the Pods, the warnings, and the end of each log.
+  /// Returns diagnostics for a failed scenario: Pod states, warning events, and the last log lines of unready Pods and
+  /// nodes.
   package func diagnostics() async -> String {
     var lines: [String] = []
     let pods = (try? await client.list(Pod.self).items) ?? []

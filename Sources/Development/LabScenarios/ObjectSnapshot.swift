@@ -16,9 +16,9 @@ struct ObjectSnapshot: Sendable, Hashable {
   }
 
   var entries: Set<Entry> = []
-  /// The objects that have the label that marks them as created by an installation.
+  /// The objects labeled as part of a MetalLB installation.
   var labeled: Set<Entry> = []
-  /// The objects that have a given owner.
+  /// The objects owned by the owner that was passed to ``take(_:label:owner:)``.
   var owned: Set<Entry> = []
 
   /// Kinds that only record history, or that are derived from other objects (such as the `IPAddress` of a Service).
@@ -57,7 +57,7 @@ struct ObjectSnapshot: Sendable, Hashable {
     return snapshot
   }
 
-  /// The kinds that can be listed, each in one version.
+  /// Returns the kinds that can be listed, each in its preferred version.
   static func kinds(_ client: APIClient) async throws -> [ResourceKind] {
     var documents = [try await client.getJSON("/api/v1")]
     for group in try await client.getJSON("/apis")["groups"]?.arrayValue ?? [] {
@@ -68,7 +68,7 @@ struct ObjectSnapshot: Sendable, Hashable {
     return documents.flatMap(kinds(inDiscovery:)).filter { !ignoredKinds.contains($0.kind) }
   }
 
-  /// Reads an `APIResourceList`.
+  /// Returns the listable kinds in an `APIResourceList` discovery document.
   static func kinds(inDiscovery document: JSONValue) -> [ResourceKind] {
     let parts = (document["groupVersion"]?.stringValue ?? "").split(separator: "/").map(String.init)
     guard let version = parts.last else { return [] }

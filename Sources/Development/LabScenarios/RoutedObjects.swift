@@ -4,7 +4,7 @@ internal import MetalLBAPI
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// The objects with which a user announces Services to the router of a lab.
+/// The objects that a user creates to announce Services to the lab's router.
 struct RoutedObjects: Sendable {
   static let name = "router"
   static let serviceName = "echo-routed"

@@ -1,12 +1,12 @@
 internal import KubernetesAPI
 package import NetworkAddresses
 
-/// A client's losses while nodes behind a router were removed.
+/// The results of the BGP steps: route convergence times, and the requests lost while nodes were taken out of service.
 package struct RouterResults: Sendable, Hashable {
   package struct NodeLoss: Sendable, Hashable {
     /// The time from the failure until the router removed the next hop.
     package var timeToWithdrawal: Duration
-    /// The number of requests that the client started in the meantime.
+    /// The number of requests that the client started during the measurement.
     package var attempts: Int
     package var losses: FailoverResults.Losses
     /// The time from the failure until the last failed request, or zero if none failed.
@@ -31,9 +31,9 @@ package struct RouterResults: Sendable, Hashable {
   /// The results of switching the BGP backend on all nodes.
   package struct BackendSwitch: Sendable, Hashable {
     package var backend: String
-    /// The time until all nodes had their new speakers.
+    /// The time until the new speakers were running on all nodes.
     package var duration: Duration
-    /// The longest time in which the router had no route at all.
+    /// The longest period during which the router had no route at all.
     package var timeWithoutRoute: Duration
     package var attempts: Int
     package var losses: FailoverResults.Losses

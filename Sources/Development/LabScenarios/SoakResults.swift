@@ -2,7 +2,7 @@ package import KubernetesAPI
 
 /// The results of a soak test.
 package struct SoakResults: Sendable, Hashable {
-  /// A disruption that occurs once every three minutes.
+  /// A kind of disruption. The soak test cycles through them, about one per minute.
   package enum Disruption: String, Sendable, Hashable, CaseIterable {
     /// No node reaches the API server, and all connections to it break.
     case apiServerOutage = "API server away"
@@ -40,13 +40,13 @@ package struct SoakResults: Sendable, Hashable {
     }
   }
 
-  /// A measurement of one process after a sixth of the run, when caches are full, and at the end.
+  /// The value of one process metric early in the run (after the first sixth, when caches are full) and at the end.
   struct Trend: Sendable, Hashable {
     var early: Int
     var late: Int
   }
 
-  /// A process that ran from the first sample to the last.
+  /// The resource trends of a process that ran for the whole test.
   struct ProcessTrends: Sendable, Hashable {
     var binary: String
     var node: String

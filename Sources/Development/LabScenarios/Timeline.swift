@@ -119,16 +119,16 @@ package final class Timeline: Sendable {
 }
 
 extension Duration {
-  /// Seconds, to the millisecond.
+  /// The duration in seconds, rounded to the nearest millisecond.
   package var roundedSeconds: Double { (inSeconds * 1000).rounded() / 1000 }
 }
 
 extension Duration? {
-  /// The number of seconds, to the millisecond, or null.
+  /// The duration in seconds, rounded to the nearest millisecond, or JSON `null` if there is none.
   var jsonSeconds: JSONValue { map { .double($0.roundedSeconds) } ?? .null }
 }
 
-/// The text of a timeline's lines.
+/// Formats the lines of a timeline.
 enum TimelineText {
   static let titleWidth = 26
 
@@ -144,7 +144,7 @@ enum TimelineText {
       + pad(title, titleWidth) + result
   }
 
-  /// A result of several lines is aligned below its first one.
+  /// Formats a step. Continuation lines of a multiline result are aligned with the result column.
   static func lines(_ step: Timeline.Step) -> String {
     let indent = String(repeating: " ", count: 9 + 10 + 2 + titleWidth)
     let results = step.result.split(separator: "\n", omittingEmptySubsequences: false)

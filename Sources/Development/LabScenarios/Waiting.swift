@@ -113,20 +113,20 @@ extension Duration {
   /// The timeout for a step, which allows for a heavily loaded machine. Steps return as soon as they are done.
   static let stepTimeout = Duration.seconds(300)
 
-  /// Seconds as a number.
+  /// The duration in fractional seconds.
   package var inSeconds: Double {
     let (seconds, attoseconds) = components
     return Double(seconds) + Double(attoseconds) / 1e18
   }
 
-  /// `0.07 s`, `12.30 s`
+  /// The duration in seconds with two decimal places, such as `0.07 s` or `12.30 s`.
   package var secondsText: String {
     let hundredths = Int((inSeconds * 100).rounded())
     let rest = hundredths % 100
     return "\(hundredths / 100).\(rest < 10 ? "0" : "")\(rest) s"
   }
 
-  /// `0.8 ms`
+  /// The duration in milliseconds with one decimal place, such as `0.8 ms`.
   package var millisecondsText: String {
     let tenths = Int((inSeconds * 10_000).rounded())
     return "\(tenths / 10).\(tenths % 10) ms"

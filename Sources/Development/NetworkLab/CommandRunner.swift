@@ -4,7 +4,7 @@ internal import Subprocess
 package enum CommandRunner {
   /// The exit status and the output of a command. Running a command throws if its output exceeds one megabyte.
   package struct Result: Sendable, Hashable {
-    /// `exited(0)`, `signaled(9)`…
+    /// The termination status, such as `exited(0)` or `signaled(9)`.
     package var status: Status
     package var output: String
     package var error: String
@@ -49,8 +49,9 @@ package enum CommandRunner {
       ]),
       input: .inputWriter, output: .string(limit: 1 << 20), error: .string(limit: 1 << 16)
     ) { execution in
-      // The process may exit before it has read all input. Subprocess always closes the pipe after this closure. If it
-      // writes the input itself, it may leave the pipe open and then crash this process.
+      // The process may exit before it has read all input. Write the input here, because Subprocess always closes the
+      // pipe after this closure. When Subprocess writes the input itself, it may leave the pipe open and then crash
+      // this process.
       _ = try? await execution.standardInputWriter.write(Array(input.utf8))
     }
     return Result(

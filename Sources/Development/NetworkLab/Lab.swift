@@ -105,7 +105,7 @@ package actor Lab {
     if let holder = LabFiles.target(ofLink: path), holder != name,
       !LabFiles.exists("\(baseDirectory)/\(holder)\(LabJournal.suffix)")
     {
-      try LabFiles.remove(path)  // Left behind by a lab that died between two steps.
+      try LabFiles.remove(path)  // A stale reservation from a lab that no longer exists.
     }
     guard try LabFiles.linkIfAbsent(path, to: name) else { return false }
     try journal.append(.directory(path))
@@ -144,8 +144,8 @@ package struct LinkEnd: Sendable, Hashable {
     }
   }
 
-  /// Waits for carrier. The kernel notifies bridges and sockets of carrier with a delay, of up to a second if links
-  /// change often, and frames sent before then are lost.
+  /// Waits for carrier. If links change often, the kernel can take up to a second to notify bridges and sockets, and
+  /// frames sent before then are lost.
   func waitForCarrier() async throws {
     while true {
       let line = try await CommandRunner.run([
@@ -166,7 +166,7 @@ package struct LinkEnd: Sendable, Hashable {
 }
 
 extension UInt8 {
-  /// Letters, digits, dash, dot and underscore.
+  /// Whether the byte is an ASCII letter, a digit, a dash, a dot or an underscore.
   var isNameByte: Bool {
     switch self {
     case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),

@@ -1,6 +1,6 @@
 private import Glibc
 
-/// An error while a lab is built or used.
+/// An error that occurs while building or using a lab.
 package enum LabError: Error, Sendable, Equatable {
   /// This process may not create network namespaces. `missing` lists the missing capabilities.
   case notPrivileged(missing: [String])
@@ -10,7 +10,7 @@ package enum LabError: Error, Sendable, Equatable {
   case commandFailed(command: String, status: String, message: String)
   /// A name that the kernel or a file system would reject.
   case invalidName(String)
-  /// A file of the lab could not be read or written; `code` is an errno.
+  /// A file operation failed. `code` is the `errno` value.
   case fileOperationFailed(path: String, operation: String, code: Int32)
   /// The packet stream of a capture is malformed.
   case malformedCapture(String)

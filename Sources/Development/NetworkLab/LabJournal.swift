@@ -1,7 +1,7 @@
 private import Glibc
 
-/// A record of the system resources that a lab has created, so that they can be removed by anyone:
-/// by the lab itself, by its guardian when the lab dies, or later by hand.
+/// A record of the system resources that a lab has created, so that they can be removed by the lab itself, by its
+/// guardian process if the lab dies, or later by hand.
 ///
 /// Each lab has one file with one line per resource, written before the resource is created:
 ///
@@ -42,7 +42,7 @@ package struct LabJournal: Sendable, Hashable {
       .filter { found.insert($0).inserted }
   }
 
-  /// The process that wrote the journal, if it still runs.
+  /// Returns the ID of the process that wrote the journal, or nil if that process has exited.
   package func ownerProcessID() throws(LabError) -> Int32? {
     for case .process(let id, let startTime) in try entries()
     where Self.startTime(ofProcess: id) == startTime {
@@ -86,7 +86,7 @@ package struct LabJournal: Sendable, Hashable {
   /// such process. Together with the ID, it uniquely identifies the process.
   package static func startTime(ofProcess id: Int32) -> UInt64? {
     let fields = LabFiles.statFields(ofProcess: id)
-    // A zombie has exited, even if its parent has not collected it yet.
+    // A zombie has exited, even if its parent has not reaped it yet.
     return fields.count > 19 && fields[0] != "Z" ? UInt64(fields[19]) : nil
   }
 }

@@ -2,9 +2,9 @@ package import NetworkAddresses
 
 /// A network namespace that a lab created, identified by the name that `ip netns` shows.
 package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
-  /// Unique on the machine: the lab's name, a dash, and the label.
+  /// The machine-wide unique name, which consists of the lab's name, a dash and the label.
   package let name: String
-  /// The name within its lab: `client`, `node-1`.
+  /// The namespace's name within its lab, such as `client` or `node-1`.
   package let label: String
 
   /// The file that keeps the namespace alive, for `setns`.
@@ -78,7 +78,7 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
   }
 }
 
-/// An address with the length of its network's prefix; unlike `CIDRBlock` it keeps the host bits.
+/// An interface address with a prefix length. Unlike `CIDRBlock`, it keeps the host bits.
 package struct LabAddress: Sendable, Hashable, CustomStringConvertible {
   package var address: IPAddress
   package var prefixLength: Int

@@ -9,7 +9,7 @@ package struct LabCommand: Sendable, Hashable {
   package var command: [String]
   /// The complete environment. No variables are inherited.
   package var environment: [String: String]
-  /// The working directory. `/` when absent.
+  /// The working directory, or nil to leave it unchanged (`/` in a sandbox).
   package var workingDirectory: String?
   /// The sandbox. If nil, the command runs as root on the machine's own file system.
   package var sandbox: Sandbox?
@@ -102,7 +102,7 @@ extension LabCommand {
   }
 }
 
-/// The handle of a running `LabCommand`: signals reach it only while it runs.
+/// A handle to the process of a running `LabCommand`. Signals sent after the process has exited are discarded.
 package final class LabProcess: Sendable {
   fileprivate let processID = Mutex<Int32?>(nil)
 

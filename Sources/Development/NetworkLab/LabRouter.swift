@@ -42,7 +42,8 @@ package struct LabRouter: Sendable {
         .joined(separator: "\n"))
   }
 
-  /// The prefix that runs a command of ``RouterSoftware/showCommands`` in the router. Waits until the router runs.
+  /// Waits until the router is running, and returns the command prefix that enters its namespaces, for use with
+  /// ``RouterSoftware/showCommands``.
   package func enterCommand() async throws -> String {
     while true {
       if let process = try await namespace.processes().first {
@@ -61,7 +62,7 @@ package struct LabRouter: Sendable {
 
   // MARK: Routes
 
-  /// Next hops of the kernel's route to an address; empty without a route.
+  /// Returns the next hops of the kernel's route to an address, or an empty set if there is no route.
   package func nextHops(of address: IPAddress) async throws -> Set<IPAddress> {
     let family = address.family == .ipv4 ? "-4" : "-6"
     return Self.nextHops(
@@ -71,7 +72,7 @@ package struct LabRouter: Sendable {
       ]))
   }
 
-  /// Reads what follows the word `via` in lines of `ip -o route`.
+  /// Parses the addresses that follow `via` in the output of `ip -o route`.
   static func nextHops(inRoutes text: String) -> Set<IPAddress> {
     let words = text.split { $0.isWhitespace || $0 == "\\" }
     return Set(zip(words, words.dropFirst()).compactMap { $0 == "via" ? IPAddress($1) : nil })

@@ -19,7 +19,7 @@ package final class PacketCapture: Sendable {
   /// Whether the capture has ended.
   package var hasEnded: Bool { state.withLock { $0.hasEnded } }
 
-  /// Oldest first.
+  /// The captured frames, oldest first.
   package var frames: [CapturedFrame] { state.withLock { $0.frames } }
 
   /// Returns the oldest matching frame, waiting for one if necessary. Returns nil if the capture ends or the task is
@@ -81,7 +81,8 @@ extension LabNamespace {
           }
           for try await chunk in execution.standardOutput {
             try capture.append(chunk.withUnsafeBytes { Array($0) })
-            // The header of the stream is written once the interface is open.
+            // tcpdump writes the pcap header once it has opened the interface, so any output means that the capture has
+            // started.
             begin.yield()
           }
         }

@@ -19,7 +19,7 @@ package struct PcapParser: Sendable {
     var nanosecondsPerUnit: Int64
   }
 
-  /// The maximum frame size. No link has larger frames, so they are treated as corruption.
+  /// The maximum frame size. No link carries larger frames, so a larger length is treated as corruption.
   private static let maximumFrameLength = 1 << 18
 
   package init() {}

@@ -1,4 +1,4 @@
-/// Router software, as Debian packages it.
+/// A BGP routing daemon, as packaged by Debian.
 package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
   case frr, bird
 
@@ -37,7 +37,7 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// `BIRD version 2.0.12`, `bgpd version 8.4.4`
+  /// Returns the version line, such as `BIRD version 2.0.12` or `bgpd version 8.4.4`.
   package func version() async throws -> String {
     let command =
       switch self {
@@ -57,8 +57,8 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
 
   static let frrDirectory = "/usr/lib/frr"
 
-  /// Files that let FRR run in a sandbox, keyed by path. FRR switches to its own user, and vtysh uses PAM. Both users
-  /// are root here, so they own all files.
+  /// Files that let FRR run in a sandbox, keyed by path. FRR switches to its own user, and vtysh uses PAM. Here the
+  /// `frr` user is an alias of root, so it owns all files.
   package static let frrUserFiles = [
     "/etc/passwd": "root:x:0:0::/:/bin/sh\nfrr:x:0:0::/:/bin/sh\n",
     "/etc/group": "root:x:0:\nfrr:x:0:\nfrrvty:x:0:frr\n",

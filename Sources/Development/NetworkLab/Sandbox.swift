@@ -4,7 +4,7 @@
 package struct Sandbox: Sendable, Hashable {
   /// An otherwise unused directory on the machine, on which the root is mounted.
   package var root: String
-  /// Small text files by path, such as `/etc/hosts`.
+  /// The contents of small text files, keyed by path, such as `/etc/hosts`.
   package var files: [String: String] = [:]
   /// The writable directories.
   package var directories: [String] = []

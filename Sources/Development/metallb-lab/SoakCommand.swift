@@ -1,7 +1,7 @@
 import ArgumentParser
 import LabScenarios
 
-/// Runs an installation for hours while nodes, Services and routers come and go.
+/// Runs MetalLB for hours while Services churn and nodes, BGP sessions and API server access are disrupted.
 struct SoakCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "soak",

@@ -18,7 +18,7 @@ struct EventCorrelator {
 
   enum Decision: Sendable, Equatable {
     case create(Event)
-    /// Event `name` has now happened `count` times.
+    /// Update the existing event `name`, which has now occurred `count` times.
     case count(EventContent, namespace: String, name: String, count: Int, last: Timestamp)
     /// The object has exceeded its event rate limit.
     case drop
@@ -124,7 +124,7 @@ struct EventCorrelator {
 }
 
 extension EventContent {
-  /// The namespace of the event: that of its object, or `default` if the object is cluster-scoped.
+  /// The event's namespace, which is the involved object's namespace, or `default` if the object is cluster-scoped.
   var namespace: String {
     object.namespace.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
   }

@@ -7,7 +7,7 @@ internal import ServiceLifecycle
 internal import Synchronization
 package import Timekeeping
 
-/// The kind of an event, `type` in the API.
+/// The value of an Event's `type` field.
 package enum EventType: String, Sendable, Hashable {
   case normal = "Normal"
   case warning = "Warning"
@@ -35,7 +35,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var normalCount = 0
     var dropped = 0
     var wakeUp: AsyncStream<Void>.Continuation?
-    /// Whether there is more urgent work for the same server.
+    /// Returns whether events should wait because more urgent requests to the API server are pending.
     var isBusy: (@Sendable (_ waiting: Int) -> Bool)?
     /// The time until which events are suppressed because the server responded with 403 Forbidden.
     var suppressedUntil: ContinuousClock.Instant?
@@ -104,7 +104,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     }
   }
 
-  /// Delays each event by up to a few seconds while there is more urgent work for the same server.
+  /// Delays each event by up to a few seconds while more urgent requests to the API server are pending.
   ///
   /// - Parameter isBusy: Receives the number of queued events and returns whether they should wait.
   package func deferEvents(while isBusy: @escaping @Sendable (_ waiting: Int) -> Bool) {
@@ -152,7 +152,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
   private func waitWhileBusy() async {
     let end = time.now.advanced(by: Self.maximumDeferral)
     while time.now < end {
-      // A shutdown does not wait for other work.
+      // Events are not deferred during shutdown.
       let (isBusy, waiting) = state.withLock {
         ($0.flushDeadline == nil ? $0.isBusy : nil, $0.queue.count)
       }

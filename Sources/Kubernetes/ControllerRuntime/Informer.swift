@@ -54,7 +54,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   ///   - indexes: Secondary indexes for the store.
   ///   - isOptional: Whether the kind may be unknown (404) or forbidden (403). If so, the store is treated as synced
   ///     and empty while the informer retries with backoff. A required kind stays unsynced instead. Either case is
-  ///     logged once, as a warning unless an optional kind is unknown.
+  ///     logged once, at info level for an unknown optional kind and as a warning otherwise.
   ///   - startsAfter: A latch that must open before anything is read. Until then, ``waitForSync()`` returns immediately.
   ///   - transform: Removes unused fields before an object is stored.
   package init(
@@ -90,8 +90,8 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   ///
   /// - Parameters:
   ///   - lastWrite: Returns the response to the last write of an object, until the informer has delivered that version.
-  ///   - hasBacklog: Returns whether a backlog is being written. While it is, events are read in batches, up to 0.1 s
-  ///     late.
+  ///   - hasBacklog: Returns whether this process has a backlog of writes. While it does, events are read in batches,
+  ///     which delays them by up to 0.1 s.
   package func skipOwnWrites(
     lastWrite: @escaping @Sendable (NamespacedName) -> R?,
     hasBacklog: @escaping @Sendable () -> Bool

@@ -21,8 +21,8 @@ package enum InformerFilter: Sendable, Hashable {
 package struct ListPolicy: Sendable {
   /// Whether to request gzip-compressed pages instead of a streaming list, which the API server does not compress.
   package var isCompressed: Bool
-  /// Returns the longest random delay before a relist. After a restart of the API server, all clients have to relist, and
-  /// the delay keeps them from doing so at the same time. The store keeps its objects in the meantime.
+  /// Returns the upper bound of the random delay before a relist. After an API server restart, all clients have to
+  /// relist, and the delay keeps them from doing so at the same time. The store keeps its objects in the meantime.
   package var relistJitter: @Sendable () -> Duration
 
   package init(

@@ -10,7 +10,7 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
   case lost(lease: NamespacedName)
   /// This process is not currently the leader and must not write.
   case notLeading(lease: NamespacedName)
-  /// The server forbids Leases for this identity. The caller may decide to run without an election.
+  /// This process lacks RBAC permission to use Leases. The caller may decide to run without an election.
   case forbidden(lease: NamespacedName, KubernetesError)
 
   package var description: String {
@@ -52,11 +52,11 @@ package final class LeaderElector: ServiceLifecycle.Service {
 
   private struct State {
     var election: LeaseElection
-    /// The record as it was last read or written.
+    /// The Lease as it was last written.
     var record: Lease?
     /// Whether the server may have recorded this process as the holder, possibly by a request whose response was lost.
     var mayHoldLease = false
-    /// Whether this process runs without an election, because the server forbids Leases.
+    /// Whether this process runs without an election, because access to Leases is forbidden.
     var isUnelected = false
   }
 

@@ -28,8 +28,8 @@ package struct LeaseTiming: Sendable, Hashable {
 ///
 /// Clocks of different machines are never compared. A candidate records on its own monotonic clock when it last saw the
 /// lease change, and takes over once the record's `leaseDurationSeconds` have passed without another change. A leader
-/// measures from when it sent the renewal, not from the response, and stops leading `duration - renewDeadline` before
-/// another candidate may start.
+/// measures from the time it sent the renewal, not from the response. It therefore stops leading at least
+/// `duration - renewDeadline` before another candidate may take over.
 struct LeaseElection {
   typealias Instant = ContinuousClock.Instant
 
@@ -37,7 +37,7 @@ struct LeaseElection {
     /// The lease does not exist yet.
     case create(Lease)
     case update(Lease)
-    /// Another process holds it.
+    /// Another process holds the lease.
     case wait
   }
 
@@ -99,7 +99,7 @@ struct LeaseElection {
     spec.renewTime = MicroTime(wallTime)
   }
 
-  /// The API accepts whole seconds, at least one.
+  /// The lease duration in whole seconds. The API requires at least one second.
   private var durationSeconds: Int { max(1, Int(timing.duration.components.seconds)) }
 
   /// Records that the server stored the lease from a request that was sent at `sentAt`.
@@ -114,7 +114,8 @@ struct LeaseElection {
     guard current.spec?.holderIdentity == identity else { return nil }
     var lease = current
     lease.spec?.holderIdentity = ""
-    // Zero is not valid. Candidates do not wait for a lease without a holder.
+    // The API rejects a duration of zero. The value is irrelevant, because candidates do not wait for a lease without a
+    // holder.
     lease.spec?.leaseDurationSeconds = 1
     lease.spec?.renewTime = MicroTime(wallTime)
     return lease

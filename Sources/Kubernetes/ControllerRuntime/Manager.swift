@@ -14,7 +14,7 @@ package import Timekeeping
 /// dependencies first. The Lease is released last. A reconciler starts once the caches of its watches have synced, this
 /// process is the leader, and ``Reconciler/waitUntilReady()`` has returned.
 package final class Manager: Service {
-  /// The clock of all queues and timers.
+  /// The time source for all queues and timers.
   package let time: TimeSource
   package let logger: Logger
   private let elector: LeaderElector?

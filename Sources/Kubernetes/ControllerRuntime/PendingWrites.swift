@@ -94,7 +94,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     return object
   }
 
-  /// The written objects that the informer has not delivered yet, in no particular order.
+  /// The results of successful writes that the informer has not delivered yet, in no particular order.
   package var written: [Object] {
     states.values.compactMap { state in
       guard case .written(let object) = state else { return nil }
@@ -109,7 +109,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 }
 
 extension ObjectMeta {
-  /// The resource version as a number. Versions of one kind are increasing decimal numbers; any other value is treated
-  /// as the newest.
+  /// The resource version as a number. Within one resource type, versions are increasing decimal numbers; any other
+  /// value is treated as the newest.
   var version: UInt64 { resourceVersion.flatMap { UInt64($0) } ?? .max - 1 }
 }

@@ -9,7 +9,7 @@ package protocol Reconciler: Sendable {
   /// Identifies a unit of work, such as an object or a timer.
   associatedtype Key: Hashable & Sendable
 
-  /// The keys that wait to be reconciled, from ``Manager/makeQueue(maximumDelay:)``.
+  /// The queue of keys to reconcile. Create it with ``Manager/makeQueue(maximumDelay:)``.
   var queue: WorkQueue<Key> { get }
 
   /// The sources of keys. The manager subscribes to them once, and waits for their caches to sync.
@@ -35,7 +35,7 @@ extension Reconciler {
 
 /// A control loop with a single target, which therefore needs no key. See ``Reconciler``.
 package protocol SingletonReconciler: Sendable {
-  /// Schedules a reconciliation, from ``Manager/makeTrigger(maximumDelay:debounce:)``.
+  /// The trigger that schedules reconciliations. Create it with ``Manager/makeTrigger(maximumDelay:debounce:)``.
   var trigger: Trigger { get }
 
   /// The sources that schedule a reconciliation. The manager subscribes to them once, and waits for their caches to
@@ -61,7 +61,7 @@ package enum ReconcileResult: Sendable, Hashable {
   case requeue(after: Duration)
 }
 
-/// The workers of a ``Reconciler``.
+/// The number of workers that a ``Reconciler`` uses, and their executor.
 package struct ReconcileConcurrency: Sendable {
   /// The number of keys that are reconciled concurrently. At least 1.
   let workers: Int

@@ -48,7 +48,7 @@ actor Reflector<R: KubernetesResource> {
 
   /// The pause between reads of a watch that mostly echoes our own writes.
   private static var batchInterval: Duration { .milliseconds(100) }
-  /// The length in bytes up to which a label selector is assumed to pass every proxy.
+  /// The maximum label selector length, in bytes, that every proxy is assumed to accept.
   private static var safeSelectorLength: Int { 256 }
   /// The number of consecutive connection resets after which a long filter is considered rejected.
   private static var maximumResets: Int { 3 }
@@ -66,7 +66,7 @@ actor Reflector<R: KubernetesResource> {
   /// Whether the last list succeeded, so that the next one is a relist.
   private var hasListed = false
   /// Whether the next list is compressed. A truncated or oversized response is indistinguishable from a lost connection,
-  /// so attempts alternate after such errors.
+  /// so compression is toggled after either error.
   private var acceptsGzip: Bool
   /// The number of requests that were reset while the server was reachable, since the last watch was opened.
   private var resetCount = 0
@@ -236,7 +236,7 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  /// Reads the existing objects at the start of a watch, if it has any.
+  /// Reads the initial events of a streaming list. Returns immediately for a regular watch.
   private func readList(_ events: inout WatchStream.Iterator) async throws -> Action? {
     while machine.isStreamingList {
       guard let event = try await events.next(isolation: self) else { return try handleWatchEnd() }

@@ -1,7 +1,7 @@
 internal import KubernetesAPI
 
-/// The contents of a store: objects by key, and for each index the keys by index value. Every change of the objects
-/// updates the indexes.
+/// A store's objects and its secondary indexes, which map index values to object keys. Every mutation also updates the
+/// indexes.
 struct StoreContents<R: KubernetesResource> {
   private(set) var objects: [NamespacedName: R] = [:]
   private let indexes: [StoreIndex<R>]
@@ -29,8 +29,8 @@ struct StoreContents<R: KubernetesResource> {
     return Change(key: key, old: old, new: nil)
   }
 
-  /// Replaces all objects, except those under `kept`, which stay unchanged. Changes are in no particular order,
-  /// deletions first.
+  /// Replaces all objects, except those whose keys are in `kept`. Returns the deletions first, followed by the other
+  /// changes in no particular order.
   mutating func replace(
     _ replacement: [NamespacedName: R], keeping kept: Set<NamespacedName> = []
   ) -> [Change<R>] {

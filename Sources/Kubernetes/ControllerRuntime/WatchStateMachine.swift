@@ -57,7 +57,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     case watch(WatchOptions, timeout: Duration)
     case wait(Duration)
     case renewCredentials
-    /// Replace the whole copy.
+    /// Replace the contents of the store.
     case replace(WatchSnapshot<R>)
     case upsert(R)
     case remove(NamespacedName)
@@ -292,7 +292,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     switch error.failure {
     case .gone:
       resume = nil
-      // A first 410 is normal after a long time without events.
+      // A single 410 is normal after a long period without events, so relist immediately.
       if failureCount == 1 { return [.report(error, retry: nil), startListing(&generator)] }
     case .unauthorized:
       unauthorizedCount += 1

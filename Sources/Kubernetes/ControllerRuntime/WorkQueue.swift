@@ -10,7 +10,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     var core: WorkQueueCore<Key>
     var isShutDown = false
     var nextWaiterID: UInt64 = 0
-    /// Workers that wait for a key, oldest first.
+    /// The workers waiting for a key, in order of arrival.
     var waiters: [(id: UInt64, continuation: CheckedContinuation<Key?, Never>)] = []
     /// Wakes ``run()`` when an earlier deadline appears.
     var wakeUp: AsyncStream<Void>.Continuation?
@@ -138,7 +138,8 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
   }
 
-  /// Changes the core, queues delayed keys that are due, and passes ready keys to waiting workers.
+  /// Applies a mutation to the `WorkQueueCore`, queues delayed keys that are due, and passes ready keys to waiting
+  /// workers.
   private func update(_ body: (inout WorkQueueCore<Key>) -> Void) {
     let hasWaiters = state.withLock { state in
       body(&state.core)

@@ -44,7 +44,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   /// The ready keys, highest priority first.
   private var ready: [PriorityBucket] = []
   private var delayed = Heap<DelayedEntry>()
-  /// The valid delayed addition of each key; other heap entries are outdated.
+  /// The current heap entry for each delayed key. Any other entries in the heap are stale.
   private var dueTimes: [Key: DelayedEntry] = [:]
   private var delayedKeys: [UInt64: (key: Key, priority: Int)] = [:]
   private var failures: [Key: Int] = [:]

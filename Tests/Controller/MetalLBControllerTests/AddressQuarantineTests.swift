@@ -27,7 +27,7 @@ struct AddressQuarantineTests {
     _ = try await harness.client.updateStatus(object)
   }
 
-  @Test func `A Service whose address another host uses gets the next address`() async throws {
+  @Test func `A Service gets a new address if another host is using its address`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.3"])
       try await harness.running {
@@ -74,7 +74,7 @@ struct AddressQuarantineTests {
     }
   }
 
-  /// Otherwise, one speaker's token would be enough to move every Service.
+  /// Otherwise, an attacker with one speaker's token could change the address of every Service.
   @Test func `An announced address is kept regardless of later conflict reports`()
     async throws
   {

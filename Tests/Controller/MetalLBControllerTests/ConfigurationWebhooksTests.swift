@@ -387,7 +387,7 @@ import WebhookTesting
         kind: kind.resource.kind, name: "", namespace: namespace, object: new, oldObject: old))
   }
 
-  @Test func `A deletion warns about the Services that it would disrupt`() async throws {
+  @Test func `A deletion returns warnings about the Services it would disrupt`() async throws {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
       try await harness.createPool("gold", ["203.0.113.0/28"])
@@ -435,7 +435,8 @@ import WebhookTesting
       #expect(pool == nil)
     }
     for webhook in WebhookServerNames.controller.webhooks {
-      // Namespaces that contain these objects can be deleted after the webhook server is gone.
+      // Deletions must fail open, so that a namespace with these objects can be deleted after the webhook server is
+      // gone.
       #expect(webhook.operations.contains("DELETE") == (webhook.failurePolicy == .ignore))
       #expect(!webhook.isAdvisory || webhook.failurePolicy == .ignore)
     }

@@ -43,7 +43,8 @@ import Timekeeping
           return addresses.count == 1 && addresses != ["203.0.113.1"]
         }
         try await harness.service("a-older", has: ["203.0.113.1"])
-        // An existing claim also wins over age: the Service that changes while the leader is running is reassigned.
+        // An existing claim takes precedence over age, so an older Service that is given a duplicate address is also
+        // reassigned.
         let held = try #require(moved?.ingressIPs.first)
         try await assign("a-older", held, in: harness)
         try await harness.cluster.eventually(

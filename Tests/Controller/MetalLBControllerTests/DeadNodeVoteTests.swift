@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `A node is dead once a majority of speakers has reported it for the agreement time`() {
+  @Test func `A node is declared dead once a majority has lasted for the confirmation delay`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"]])
     #expect(cluster.decide(1) == .init(suspected: ["c"]))
@@ -112,7 +112,7 @@ import Testing
     #expect(cluster.decide(2.5).isWidespread)
     cluster.report(9, ["a": ["e"], "b": ["e"], "c": ["e"]])
     for seconds in [9, 11, 20, 38] { #expect(cluster.dead(Double(seconds)).isEmpty) }
-    // A new failure counts again once a minute has passed since the previous one.
+    // A node can be declared dead again one minute after it recovers.
     cluster.report(40, ["a": [], "b": [], "c": []])
     cluster.report(101, ["a": ["e"], "b": ["e"], "c": ["e"]])
     #expect(cluster.dead(102) == ["e"])
@@ -143,7 +143,7 @@ import Testing
     #expect(cluster.dead(192) == ["c"])
   }
 
-  @Test func `The agreement time restarts if the majority is briefly lost`() {
+  @Test func `The confirmation delay restarts if the majority is briefly lost`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"], "b": ["c"]])
     cluster.report(1.5, ["b": []])
@@ -166,7 +166,7 @@ import Testing
     cluster.report(1, ["b": ["e"]])
     cluster.report(2, ["a": ["b"], "c": ["b"], "d": ["b"], "e": ["b"], "f": ["b"], "g": ["b"]])
     #expect(cluster.dead(3) == ["b"])
-    // Counting the dead speaker, this would be four of seven.
+    // If the dead speaker's report counted, `e` would have four of seven votes.
     cluster.report(4, ["a": ["b", "e"], "c": ["b", "e"], "d": ["b", "e"]])
     #expect(cluster.dead(5) == ["b"])
     cluster.report(6, ["f": ["b", "e"]])
@@ -187,7 +187,7 @@ import Testing
     #expect(cluster.dead(301) == ["c"])
   }
 
-  @Test func `A node whose kubelet reverts a mark is exempt while speakers keep reporting it`() {
+  @Test func `A node with a live kubelet is exempt while speakers keep reporting it as dead`() {
     var cluster = Cluster("abc")
     cluster.report(1, ["a": ["c"], "b": ["c"]])
     #expect(cluster.dead(2) == ["c"])

@@ -99,7 +99,7 @@ private final class RecordingEndpoint: FloatingIPClient {
     return try await harness.client.updateStatus(object)
   }
 
-  @Test func `The endpoint is called for each owner until it accepts, ending with the last owner`()
+  @Test func `Failed calls are retried, and the final call names the current owner`()
     async throws
   {
     try await withHarness { harness in
@@ -141,7 +141,7 @@ private final class RecordingEndpoint: FloatingIPClient {
     }
   }
 
-  // MARK: The receiver in samples/
+  // MARK: The sample receiver
 
   @Test func `The sample receiver accepts calls over HTTPS and rejects outdated ones`() async throws
   {

@@ -183,7 +183,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `An object that contradicts the ConfigMap is rejected with the conflicting field`()
+  @Test func `An object that contradicts the ConfigMap is rejected, and the field is named`()
     async throws
   {
     try await withWebhooks { harness in

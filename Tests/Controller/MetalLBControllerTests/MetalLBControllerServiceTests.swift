@@ -75,7 +75,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `A pending Service gets the address that the next deletion frees`() async throws {
+  @Test func `A pending Service gets the address of a deleted Service`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1"])
       try await harness.running {
@@ -196,7 +196,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `BGPPeers and BGPAdvertisements are checked for errors and for mistakes`() async throws
+  @Test func `Invalid BGPPeers and suspicious BGPAdvertisements are both reported`() async throws
   {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace

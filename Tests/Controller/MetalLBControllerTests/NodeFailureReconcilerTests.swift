@@ -8,7 +8,7 @@ import Timekeeping
 
 @testable import MetalLBController
 
-/// Tests marking the Pods of a dead node against a real API server.
+/// Uses a real API server to test that the Pods of a dead node are marked as not ready.
 @Suite(.timeLimit(.minutes(3))) struct NodeFailureReconcilerTests {
   private func createPod(_ name: String, on node: String, _ harness: ControllerHarness) async throws
     -> EndpointSlice.Endpoint
@@ -50,7 +50,7 @@ import Timekeeping
     return false
   }
 
-  @Test func `The Pods of a dead node are marked, and their Services get an event`() async throws {
+  @Test func `Pods on a dead node become not ready, and their Services get events`() async throws {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
       for node in ["w1", "w2", "w3"] {

@@ -37,7 +37,7 @@ struct RestoreTests {
     _ = try await harness.client.create(pool)
   }
 
-  /// Waits until the stored entry of a Service satisfies the condition.
+  /// Waits until a Service's entry in the retention ConfigMap satisfies the condition.
   private func entry(
     of name: String, _ harness: ControllerHarness,
     _ condition: @escaping @Sendable (RetainedAddresses?) -> Bool
@@ -109,7 +109,7 @@ struct RestoreTests {
         try await harness.service("second", has: ["203.0.113.2"])
         try await create("web", harness)
         try await harness.client.delete(try await harness.service("web", has: ["203.0.113.1"]))
-        // Entries are written in order, so this one shows that the deletion has been stored too.
+        // Entries are written in order, so once the entry for `third` appears, the deletion has been recorded too.
         try await create("third", harness)
         try await entry(of: "third", harness) { $0 != nil }
         try await entry(of: "web", harness) { $0?.retainedSince != nil }

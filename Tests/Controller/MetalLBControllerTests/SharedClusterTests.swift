@@ -38,7 +38,7 @@ struct SharedClusterTests {
     }
   }
 
-  @Test func `A controller that keeps overwriting the status is named`() async throws {
+  @Test func `Another controller that keeps overwriting the status is reported`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
       let other = APIClient(configuration: harness.cluster.configuration, userAgent: "microshift")

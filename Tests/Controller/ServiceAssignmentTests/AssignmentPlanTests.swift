@@ -79,7 +79,7 @@ struct AssignmentPlanTests {
     #expect(same.changes == [])
   }
 
-  @Test func `A new pool serves pending Services without disruption`() {
+  @Test func `A new pool gives pending Services addresses without disruption`() {
     let plan = Self.plan(
       [pool("gold", ["10.0.0.0", "10.0.0.5"])],
       [pool("gold", ["10.0.0.0", "10.0.0.5"]), pool("silver", ["10.1.0.0/24"])])

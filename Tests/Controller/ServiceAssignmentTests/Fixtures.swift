@@ -62,13 +62,13 @@ func pool(
 }
 
 extension ServiceConvergence {
-  /// Creates a convergence that is configured with these pools.
+  /// Creates a `ServiceConvergence` configured with the given pools.
   init(_ pools: IPAddressPool..., loadBalancerClass: String? = nil) {
     self.init(loadBalancerClass: loadBalancerClass)
     configure(pools)
   }
 
-  /// Configures from scratch, as after a restart.
+  /// Applies the pools using a new assembler, as after a restart.
   mutating func configure(_ pools: [IPAddressPool]) {
     var assembler = ConfigurationAssembler()
     _ = configure(assembler.assemble(ConfigurationSources(ipAddressPools: pools)))

@@ -6,7 +6,7 @@ import Testing
 
 @testable import ServiceAssignment
 
-/// Tests the handling of addresses that are configured on the network interfaces of nodes.
+/// Tests the handling of addresses that are configured on node interfaces.
 struct NodeInterfaceAddressesTests {
   private let gold = pool("gold", ["203.0.113.0/29"])
   private let requesting = service(annotations: ["metallb.io/loadBalancerIPs": "203.0.113.0"])
@@ -31,7 +31,7 @@ struct NodeInterfaceAddressesTests {
     ServiceAnnotations(service.metadata).configuredOnNodes
   }
 
-  @Test func `An address is not assigned automatically, even while the speaker restarts`() {
+  @Test func `A node's address is not auto-assigned, even while its speaker restarts`() {
     var convergence = ServiceConvergence(gold)
     _ = convergence.setOccupied(occupied(["a": ["203.0.113.0"]]))
     #expect(convergence.settle(service("first")).service.ingressIPs == ["203.0.113.1"])

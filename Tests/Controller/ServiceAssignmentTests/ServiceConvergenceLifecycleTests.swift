@@ -59,7 +59,7 @@ struct ServiceConvergenceLifecycleTests {
     #expect(convergence.settle(web).decision.update == nil)
   }
 
-  @Test func `Selectors that no longer match move the Service`() {
+  @Test func `A Service moves to another pool when its pool no longer selects it`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(service()).service
     convergence.configure([
@@ -117,14 +117,15 @@ struct ServiceConvergenceLifecycleTests {
   }
 
   @Test(arguments: [["203.0.113.3", "192.0.2.7", "192.0.2.8"], ["203.0.113.3", "192.0.2.7"]])
-  func `Foreign addresses are not claimed while a pool is invalid`(addresses: [String]) {
+  func `Unmanaged addresses are not claimed while a pool is invalid`(addresses: [String]) {
     var convergence = ServiceConvergence()
     var assembler = ConfigurationAssembler()
     let silver = pool("silver", ["198.51.100.0/29"])
     let web = service(
       "web", addresses: addresses, pool: "gold",
       annotations: ["metallb.io/last-addresses": "default/web=203.0.113.3"])
-    // Only the invalid pool could show which address is ours, so all are kept and none is added.
+    // Without the invalid pool, the controller cannot determine which address it assigned, so all are kept and none is
+    // added.
     _ = convergence.configure(
       assembler.assemble(
         ConfigurationSources(ipAddressPools: [silver, pool("gold", ["203.0.113.0/29", "x"])])))
@@ -141,7 +142,7 @@ struct ServiceConvergenceLifecycleTests {
     #expect(convergence.allocator.services(on: ip("203.0.113.3")) == [key("web")])
   }
 
-  @Test func `A Service with foreign addresses and no pool annotation gets an address from us`() {
+  @Test func `A Service with only unmanaged addresses and no pool annotation gets an address`() {
     var convergence = ServiceConvergence()
     var assembler = ConfigurationAssembler()
     _ = convergence.configure(
@@ -258,7 +259,7 @@ struct ServiceConvergenceLifecycleTests {
     #expect(decision.reasons == [.ipAllocated])
   }
 
-  @Test func `One address requested by ten thousand Services goes to the oldest one first`() throws
+  @Test func `An address requested by ten thousand Services goes to the oldest first`() throws
   {
     var convergence = ServiceConvergence(pool("a", ["10.0.0.0/24"]))
     let services = (0..<10_000).map { index in

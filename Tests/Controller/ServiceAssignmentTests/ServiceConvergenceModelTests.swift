@@ -41,7 +41,7 @@ private struct Model {
   var convergence = ServiceConvergence()
   var queue: Set<String> = []
   var lastCreationTime: Int64 = 0
-  /// The addresses before the current step of the Services that the step does not affect.
+  /// The addresses that must survive the current step, keyed by the name of each Service that the step does not affect.
   var untouched: [String: [String]] = [:]
 
   static let poolChoices = [
@@ -191,7 +191,7 @@ private struct Model {
       let key = ServiceKey(namespace: "default", name: name)
       let addresses = service.ingressIPs
       let claim = convergence.allocator.assignment(of: key)
-      // While no pool exists, a load balancer keeps its status without a claim.
+      // While no pool exists, a LoadBalancer Service keeps its status without a claim.
       if pools.isEmpty, service.spec?.type == "LoadBalancer", claim == nil { continue }
       if claim?.addresses.map(\.description) ?? [] != addresses {
         violations.append("\(name) shows \(addresses) and holds \(claim?.addresses ?? [])")

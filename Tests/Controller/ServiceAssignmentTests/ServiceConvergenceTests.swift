@@ -100,7 +100,7 @@ struct ServiceConvergenceTests {
     #expect(decision.update?.ingressIPs == ["203.0.113.1"])
   }
 
-  @Test func `A claim that is not written yet is kept`() {
+  @Test func `A claim is kept until it has been written to the status`() {
     var convergence = ServiceConvergence(pool4)
     _ = convergence.settle(service("other"))
     #expect(convergence.converge(service("web")).update?.ingressIPs == ["203.0.113.1"])
@@ -147,7 +147,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.allocator.services(on: ip("203.0.113.1")) == [])
   }
 
-  @Test func `One address is fine for a Service that prefers two`() {
+  @Test func `A PreferDualStack Service keeps its address if only one family is available`() {
     var convergence = ServiceConvergence(pool4)
     let (decision, web) = convergence.settle(dual(addresses: ["203.0.113.3"], pool: "gold"))
     #expect(web.ingressIPs == ["203.0.113.3"])
@@ -213,7 +213,7 @@ struct ServiceConvergenceTests {
     #expect(decision.events == [])
   }
 
-  @Test func `The order of a pair is never changed`() {
+  @Test func `The order of dual-stack addresses is never changed`() {
     var convergence = ServiceConvergence(pool46)
     let web = dual(
       addresses: ["2001:db8::1", "203.0.113.1"], pool: "gold",
@@ -516,7 +516,7 @@ struct ServiceConvergenceTests {
     var web = convergence.settle(service(annotations: [Self.addressCountAnnotation: "3"])).service
     #expect(web.ingressIPs == ["203.0.113.0", "203.0.113.1", "203.0.113.2"])
     #expect(convergence.settle(web).decision.update == nil)
-    // After a restart.
+    // The addresses survive a restart.
     var next = ServiceConvergence(pool4)
     next.adopt([web])
     #expect(next.settle(service("other")).service.ingressIPs == ["203.0.113.3"])

@@ -46,7 +46,7 @@ extension ServiceConvergence {
 }
 
 @Suite struct LastAddressesTests {
-  @Test func `The annotation is written with the status and restores the addresses in their order`()
+  @Test func `The annotation is written with the status and restores the addresses in order`()
   {
     let both = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
     var first = ServiceConvergence(both)
@@ -86,7 +86,7 @@ extension ServiceConvergence {
   }
 
   @Test(arguments: [false, true])
-  func `A backlog serves explicit requests, then previous addresses, then the rest`(isWaiting: Bool)
+  func `Requested addresses are allocated first, then previous ones, then the rest`(isWaiting: Bool)
   {
     let services = [
       service("automatic", created: 1), restored("displaced", "203.0.113.1", created: 2),
@@ -152,7 +152,7 @@ extension ServiceConvergence {
 @Suite struct RetentionTests {
   private let retaining = extended(gold, .init(retainFor: "1h"))
 
-  /// Returns a convergence in which `a` (203.0.113.1) and then `b` (203.0.113.2) have been deleted.
+  /// Returns a `ServiceConvergence` in which `a` (203.0.113.1) and then `b` (203.0.113.2) have been deleted.
   private func withDeletedServices() -> ServiceConvergence {
     var convergence = ServiceConvergence(retaining)
     for name in ["a", "b"] { _ = convergence.settle(service(name)) }
@@ -163,7 +163,7 @@ extension ServiceConvergence {
     return convergence
   }
 
-  @Test func `Addresses are kept for the same name, and the annotation does not override that`() {
+  @Test func `A retained address cannot be taken through another Service's annotation`() {
     var convergence = withDeletedServices()
     #expect(convergence.addresses(restored("other", "203.0.113.1")) == ["203.0.113.3"])
     #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
@@ -182,7 +182,7 @@ extension ServiceConvergence {
     #expect(decision.reasons == [.ipAllocated, .retentionOverridden])
   }
 
-  @Test func `A full pool gives up its oldest retention`() {
+  @Test func `An exhausted pool reassigns the address that has been retained longest`() {
     var convergence = withDeletedServices()
     for name in ["c", "d"] {
       #expect(convergence.settle(service(name)).decision.reasons == [.ipAllocated])
@@ -193,7 +193,7 @@ extension ServiceConvergence {
     #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
   }
 
-  @Test func `A retention ends when it expires or the pool stops retaining`() {
+  @Test func `A retention ends when it expires or retainFor is removed from the pool`() {
     var convergence = withDeletedServices()
     convergence.now = Timestamp(seconds: 3_700)
     #expect(convergence.expireRetentions() == .seconds(100))
@@ -230,7 +230,7 @@ extension ServiceConvergence {
     }
   }
 
-  @Test func `The stored form can be read back, and malformed entries are skipped`() {
+  @Test func `ConfigMap entries round-trip, and malformed entries are skipped`() {
     let entries = withDeletedServices().retainedAddresses.sorted { $0.key < $1.key }
     var data = Dictionary(uniqueKeysWithValues: entries.map { ($0.key, $0.value) })
     #expect(data["default.a"] == "203.0.113.1 1970-01-01T00:01:40Z")
@@ -254,7 +254,7 @@ extension ServiceConvergence {
   }
 
   @Test(arguments: [false, true])
-  func `An address that another Service uses is skipped, and its user is named`(isInStatus: Bool) {
+  func `An externally used address is skipped, and the error names its Service`(isInStatus: Bool) {
     var convergence = ServiceConvergence(gold)
     let user =
       isInStatus ? ofOtherClass("203.0.113.1") : withExternalIP("203.0.113.1", type: "ClusterIP")
@@ -282,7 +282,7 @@ extension ServiceConvergence {
   }
 
   @Test(arguments: [false, true])
-  func `External IPs do not revoke the address of a Service that is allocated again`(
+  func `External IPs do not take the address of a Service whose status was cleared`(
     isRequested: Bool
   ) {
     var convergence = ServiceConvergence(gold)
@@ -329,7 +329,7 @@ extension ServiceConvergence {
     #expect(convergence.addresses(gateway) == ["203.0.113.3", "2001:db8::"])
   }
 
-  @Test func `An address outside all pools is named once`() {
+  @Test func `An address outside all pools is reported once`() {
     var convergence = ServiceConvergence(
       extended(gold, .init(externalIPs: "Request", announceForClasses: ["example.com/other"])))
     for gateway in [withExternalIP("192.0.2.9"), ofOtherClass("192.0.2.9")] {

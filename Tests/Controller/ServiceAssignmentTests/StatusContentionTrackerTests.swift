@@ -6,7 +6,7 @@ import Testing
   private let ours = service(addresses: ["203.0.113.1"], pool: "gold")
   private let theirs = service(addresses: ["192.0.2.10"], pool: "gold")
 
-  /// Lets another client overwrite each write after `reaction`, and returns the advice for each overwrite.
+  /// Simulates a client that overwrites each write after `reaction`, and returns the decision for each overwrite.
   private func compete(
     _ contention: inout StatusContentionTracker, rounds: Int, reaction: Duration,
     now: inout ContinuousClock.Instant
@@ -15,7 +15,7 @@ import Testing
       contention.recordWrite(of: ours, now: now)
       now += reaction
       let advice = contention.decideWrite(for: theirs, now: now)
-      // Further changes of the Service do not shorten the delay.
+      // Further changes to the Service do not shorten the delay.
       #expect(contention.decideWrite(for: theirs, now: now).delay == advice.delay)
       now += advice.delay
       #expect(contention.decideWrite(for: theirs, now: now).delay == .zero)
@@ -53,7 +53,7 @@ import Testing
     #expect(!hasRecords)
   }
 
-  @Test func `Changes of the spec are never delayed`() {
+  @Test func `Writes caused by spec changes are never delayed`() {
     var (contention, now) = (StatusContentionTracker(), ContinuousClock.now)
     let clusterIP = service(pool: "gold") { $0.spec?.type = "ClusterIP" }
     for _ in 0..<10 {

@@ -36,7 +36,7 @@ struct ClientToolOutputTests {
     #expect(EchoResponse("something else") == nil)
   }
 
-  /// An ARP packet in a frame.
+  /// Returns a captured frame that contains an ARP packet.
   static func frame(
     _ time: Int, operation: UInt8, sender: UInt8, target: UInt8
   ) -> CapturedFrame {

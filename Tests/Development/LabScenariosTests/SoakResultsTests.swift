@@ -3,7 +3,7 @@ import Testing
 
 @testable import LabScenarios
 
-/// A process on a node that never crashes, and one on a node that does, over an hour.
+/// Evaluates an hour of synthetic samples from a controller on a stable node and a speaker on a node that crashes.
 struct SoakResultsTests {
   private func usage(
     _ binary: String, _ process: Int32, memory: Int = 10_000_000, descriptors: Int = 30,

@@ -21,7 +21,7 @@ struct LabNamespaceTests {
   static let left = LabAddress("192.0.2.1/24")
   static let right = LabAddress("192.0.2.2/24")
 
-  /// Two namespaces on one link.
+  /// Runs `body` in a lab with two namespaces connected by a link.
   static func withPair<Value: Sendable>(
     _ body: (Lab, LabNamespace, LabNamespace) async throws -> Value
   ) async throws -> Value {
@@ -89,7 +89,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `Frame loss blocks a link and healing restores it`() async throws {
+  @Test func `A link carries no frames while it drops them all or is down`() async throws {
     try await Self.withPair { _, a, b in
       let probe = ["arping", "-c", "1", "-w", "1", "-I", "eth0", "192.0.2.2"]
       try await b.dropFrames(percent: 100, on: "eth0")
@@ -160,7 +160,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `A lab that is left behind can be removed from its journal`() async throws {
+  @Test func `An abandoned lab can be cleaned up by using its journal`() async throws {
     let directory = "/run/metallb-lab-test-\(getpid())"
     defer { rmdir(directory) }
     let lab = try Lab(name: "mlab-left-\(getpid())", baseDirectory: directory)

@@ -3,7 +3,7 @@ import Testing
 @testable import NetworkLab
 
 struct LabRequirementsTests {
-  @Test func `A process with all capabilities lacks none`() {
+  @Test func `No capability is reported missing for a fully privileged process`() {
     let status = "Name:\tx\nCapEff:\t000001ffffffffff\nCapBnd:\t0\n"
     #expect(LabRequirements.missingCapabilities(inStatus: status).isEmpty)
   }

@@ -101,7 +101,7 @@ struct RouterConfigurationTests {
   .timeLimit(.minutes(2)))
 struct LabRouterTests {
   @Test(arguments: RouterSoftware.allCases)
-  func `Connections go to two nodes`(software: RouterSoftware) async throws {
+  func `Connections are balanced across both nodes`(software: RouterSoftware) async throws {
     try await withRoutedService(software) { _ in }
   }
 
@@ -137,7 +137,8 @@ struct LabRouterTests {
   }
 }
 
-/// An address that two nodes announce to a router, one with FRR and one with BIRD, and a client behind the router.
+/// A test network with a client, a router, and two nodes that announce the same address, one with FRR and one with
+/// BIRD.
 private struct RoutedService: Sendable {
   let address: IPAddress
   let client: LabNamespace

@@ -114,7 +114,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// Waits for an event on the Service whose name is not `except`, and returns its name.
+  /// Waits for an Event about the Service and returns its name, skipping the Event named `except`.
   private func firstEvent(_ cluster: TestCluster, except: String) async throws -> String {
     let events = try await cluster.client.watch(Event.resource, namespace: cluster.namespace)
     for try await case .added(let object) in events {

@@ -8,7 +8,7 @@ import Testing
 
 @testable import ControllerRuntime
 
-/// Informers behind proxies that limit URLs or damage responses.
+/// Tests informers behind proxies that limit URL length or corrupt responses.
 @Suite(.timeLimit(.minutes(3))) struct InformerProxyTests {
   private static let longFilter = String(repeating: "x", count: 300)
 
@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func `a proxy that limits the length of URLs rejects a filter only once`() async throws {
+  @Test func `a long filter is not sent again after a proxy rejects its URL`() async throws {
     try await ScriptedServer.run { request, response in
       if request.target.count > 200 { return try await response.fail(414) }
       try await Self.serveList(request, response)

@@ -66,7 +66,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a change of the filter delivers only the difference`() async throws {
+  @Test func `changing the filter delivers only the difference`() async throws {
     try await withTestCluster { cluster in
       for name in ["a", "b", "c"] {
         _ = try await cluster.client.create(map(name, cluster, labels: ["app": name]))
@@ -211,7 +211,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// Captures the log level of the message that a kind cannot be read.
+  /// Captures the level at which the informer logs that it cannot read a kind.
   private struct Unavailability: LogHandler {
     var metadata: Logger.Metadata = [:]
     var logLevel = Logger.Level.info
@@ -283,7 +283,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         var changes = changes.makeAsyncIterator()
         var seen: [String] = []
         for _ in 0..<2 { seen.append(await changes.next()?.text ?? "") }
-        // Wait for the backoff timer of the broken connection. By then, the timer of its watch has been canceled.
+        // Wait until the backoff timer has started. By then, the broken watch's timeout has been canceled.
         while clock.deadlines.first.map({ $0 > clock.now.advanced(by: .seconds(1)) }) ?? true {
           await Task.yield()
         }

@@ -27,7 +27,7 @@ final class FloatingIPReconciler: Reconciler {
   private static let workerCount = 8
   private static let maximumRetryDelay = Duration.seconds(60)
 
-  /// An address with a hook.
+  /// The Service that uses an address, and the hook that moves the address.
   private struct Assignment: Hashable {
     var service: NamespacedName
     var advertisement: NamespacedName
@@ -85,7 +85,7 @@ final class FloatingIPReconciler: Reconciler {
         }
         self?.queueAddresses(of: service)
       },
-      // A call includes the provider ID of the node, so the cache must have synced.
+      // Hook requests include the node's provider ID, so wait for the Node cache to sync.
       Watch(informers.nodes) { _ in nil },
     ]
   }
@@ -157,7 +157,7 @@ final class FloatingIPReconciler: Reconciler {
     let step = FloatingIPStep(
       known, address: text, owner: owner, milliseconds: time.wallClock.microseconds / 1000)
     guard case .call(let entry) = step else { return .done }
-    // Persist the entry before the call so that the next leader continues with a higher number.
+    // Persist the entry before the call so that the next leader continues with a higher request number.
     try await write(entry, address, assignment)
     let response = await hookClient.call(
       FloatingIPRequest(

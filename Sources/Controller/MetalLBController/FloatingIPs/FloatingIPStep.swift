@@ -2,8 +2,8 @@ import MetalLBAPI
 
 /// The next step for an address that only a user-provided endpoint can move.
 ///
-/// The request number increases with every new node, even across controller restarts or reuse of the address, because
-/// it is at least the current Unix time in milliseconds. This lets an endpoint reject a stale call.
+/// The request number increases whenever the owner changes, even if the controller restarts or the address is reused,
+/// because it is at least the current Unix time in milliseconds. This lets an endpoint reject a stale call.
 enum FloatingIPStep: Hashable {
   /// The endpoint has accepted the current owner, or the address has no owner.
   case done
@@ -39,7 +39,7 @@ enum FloatingIPStep: Hashable {
 /// The result of a call.
 enum FloatingIPResponse: Hashable, Sendable {
   case accepted
-  /// The endpoint has seen a higher request number, which is `last` if the endpoint reported it.
+  /// The endpoint has already seen a higher request number. `last` is that number, if the endpoint reported it.
   case outdated(last: Int64?)
   case failed(String)
 }

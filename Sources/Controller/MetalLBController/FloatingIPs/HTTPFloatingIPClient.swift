@@ -11,7 +11,7 @@ import NIOSSL
 struct FloatingIPRequest: Codable, Hashable, Sendable {
   var address: String
   var node: String
-  /// The provider ID of the Node, by which the cloud identifies the machine.
+  /// The Node's provider ID, which identifies the machine to the cloud provider.
   var providerID: String?
   var previousNode: String?
   var number: Int64

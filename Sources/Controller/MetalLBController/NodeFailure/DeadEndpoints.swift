@@ -60,10 +60,10 @@ struct KubeletLivenessTracker: Sendable {
     var uid: String
   }
 
-  /// Endpoints that were not ready while their node was dead.
+  /// The endpoints that were observed as not ready while their node was considered dead.
   private var unready: Set<Key> = []
 
-  /// Returns the nodes with a live kubelet.
+  /// Records the current endpoints, and returns the nodes in `dead` whose kubelet has made a Pod ready again.
   mutating func update(_ slices: some Sequence<EndpointSlice>, dead: Set<String>) -> Set<String> {
     var (existing, alive): (Set<Key>, Set<String>) = ([], [])
     for slice in slices {

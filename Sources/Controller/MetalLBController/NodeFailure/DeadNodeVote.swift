@@ -5,8 +5,8 @@
 ///                                                    └▶ more than a third of all nodes? ─▶ exempt
 /// ```
 ///
-/// When in doubt, a node is treated as alive, because a false positive removes working Pods from their Services. If no
-/// decision is made here, Kubernetes removes the Pods 40 to 50 s later anyway.
+/// When in doubt, a node is treated as alive, because a false positive removes working Pods from their Services. If the
+/// vote does not declare a failed node dead, Kubernetes removes the Pods 40 to 50 s later anyway.
 ///
 /// Node clocks differ, so a report's age cannot be determined from its content. Only claims that this process received
 /// recently are counted, because a speaker that has died cannot retract its claims.
@@ -45,7 +45,7 @@ struct DeadNodeVote: Sendable {
   /// For each node, the time since which a majority of speakers has reported it as dead.
   private var majoritySince: [String: Instant] = [:]
   private var dead: Set<String> = []
-  /// The nodes that are exempt from being declared dead, with the time at which each was last reported as dead.
+  /// The nodes that are exempt from being declared dead, each with the start time of its exemption period.
   private var exempt: [String: Instant] = [:]
 
   /// - Parameter reports: The reports that exist at startup. Their age is unknown, so their claims are not counted.

@@ -16,12 +16,12 @@ import Timekeeping
 ///  EndpointSlices ─▶ KubeletLivenessTracker ─┘             └─▶ events on the Services
 /// ```
 ///
-/// Every replica does this, because the leader may be on the dead node. Replicas reach the same decisions and make the
-/// same writes. The Node's condition is left unchanged, because the node controller reacts to that change with taints
-/// that would evict Pods.
+/// Every replica runs this reconciler, because the leader may be on the dead node. Replicas reach the same decisions
+/// and make the same writes. The Node's condition is left unchanged, because the node controller reacts to that change
+/// with taints that would evict Pods.
 ///
-/// Marks never need to be reverted. If the node is alive, its kubelet checks the status of its Pods every 10 s and
-/// corrects it.
+/// The reconciler never has to mark a Pod as ready again. If the node is alive, its kubelet checks the status of its
+/// Pods every 10 s and corrects it.
 final class NodeFailureReconciler: SingletonReconciler {
   /// The maximum number of concurrent Pod writes.
   private static let maximumConcurrentWrites = 16
@@ -41,12 +41,12 @@ final class NodeFailureReconciler: SingletonReconciler {
     var vote: DeadNodeVote?
     var liveness = KubeletLivenessTracker()
     var decision = DeadNodeVote.Decision()
-    /// The UIDs of the marked Pods. This ensures that a Pod that remains an endpoint while not ready is written only
-    /// once.
+    /// The UIDs of the Pods already marked as not ready. Some Pods remain endpoints while they are not ready, and must
+    /// not be patched again.
     var markedPodUIDs: Set<String> = []
   }
 
-  /// - Parameter client: A client without a lease guard, because every replica writes with it.
+  /// - Parameter client: A client without a write guard, because every replica writes with it.
   init(
     client: APIClient, namespace: String, metrics: ControllerMetrics, manager: Manager
   ) {
@@ -80,7 +80,7 @@ final class NodeFailureReconciler: SingletonReconciler {
     state.withLock { $0.vote = vote }
   }
 
-  /// The reports of all speakers, by node.
+  /// The nodes that each speaker considers dead, keyed by the speaker's node.
   private var reports: [String: Set<String>] {
     Dictionary(states.store.values.compactMap(\.report)) { first, _ in first }
   }
@@ -126,7 +126,7 @@ final class NodeFailureReconciler: SingletonReconciler {
 
   // MARK: Writing
 
-  /// Marks all Pods, then throws the first error, if any.
+  /// Tries to mark every Pod as not ready, then throws the first error, if any.
   private func markNotReady(_ endpoints: [DeadEndpoints.Endpoint]) async throws {
     var marked: [DeadEndpoints.Endpoint] = []
     var failure: (any Error)?

@@ -23,7 +23,7 @@ package struct Fault: Sendable, Hashable {
     case gone
     /// Closes the connection without a response, either before or after the request is processed.
     case reset(afterProcessing: Bool = false)
-    /// Closes a watch connection in midstream, after the given number of events.
+    /// Closes a watch connection midstream, after the given number of events.
     case closeWatch(afterEvents: Int = 0)
   }
 

@@ -50,7 +50,7 @@ package final class FaultProxy: Sendable {
   private init(port: Int) {
     self.port = port
     var tls = TLSConfiguration.makeClientConfiguration()
-    // The server is trusted because a test opened the route to it.
+    // Skip certificate verification, because the proxy connects only to servers that a test has specified.
     tls.certificateVerification = .none
     var configuration = HTTPClient.Configuration(
       tlsConfiguration: tls, redirectConfiguration: .disallow)
@@ -60,7 +60,7 @@ package final class FaultProxy: Sendable {
       eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: configuration)
   }
 
-  /// Opens a route to the API server at a URL. The first one starts the proxy.
+  /// Opens a route to the API server at a URL. The first call starts the proxy.
   package static func open(to server: String) async throws -> Route {
     let proxy = try await startTask.value
     return proxy.routes.withLock { routes in

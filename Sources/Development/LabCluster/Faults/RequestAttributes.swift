@@ -30,7 +30,7 @@ struct RequestAttributes: Sendable, Hashable {
       rest = path[3...]
     default: return
     }
-    // A path with only two components after `namespaces` may refer to a subresource of the Namespace itself.
+    // `namespaces/NAME/finalize` and `namespaces/NAME/status` are subresources of the Namespace itself.
     if rest.first == "namespaces", rest.count > 2,
       rest.count > 3 || !["finalize", "status"].contains(path[path.count - 1])
     {
