@@ -71,7 +71,8 @@ package struct ServingCertificate: Sendable {
     self.key = key
   }
 
-  /// Creates a self-signed certificate for `names`. Scrapers are expected to skip verification, as with upstream.
+  /// Creates a self-signed certificate for `names`. As with upstream MetalLB, metrics scrapers are expected to skip
+  /// certificate verification.
   ///
   /// - Parameter seconds: The current Unix time.
   package static func selfSigned(names: [String], at seconds: Int64) throws -> ServingCertificate {
@@ -94,8 +95,8 @@ package struct ServingCertificate: Sendable {
   }
 }
 
-/// The most recently loaded certificate. It stays in use while loading fails, for example while files are being
-/// replaced.
+/// Holds the most recently loaded certificate. That certificate stays in use if a reload fails, for example while the
+/// files are being replaced.
 final class CertificateReloader: Sendable {
   private let source: CertificateSource
   private let logger: Logger
@@ -107,7 +108,7 @@ final class CertificateReloader: Sendable {
     latest = Mutex(try source.load())
   }
 
-  /// The last certificate that was read.
+  /// The last certificate that was loaded successfully.
   var certificate: ServingCertificate { latest.withLock { $0 } }
 
   /// Reloads the certificate and returns it, or returns the previous one on failure. This may block on file I/O.
@@ -132,7 +133,7 @@ package func tlsConfiguration(
   let initial = latest.certificate
   var configuration = TLSConfiguration.makeServerConfiguration(
     certificateChain: initial.chain.map { .certificate($0) }, privateKey: .privateKey(initial.key))
-  // No client certificate is ever verified: do not read the system's trust store.
+  // The server never verifies client certificates, so avoid loading the system trust store.
   configuration.trustRoots = .certificates([])
   // Scrapers keep connections open, so a shutdown must not wait long for them.
   configuration.shutdownTimeout = .milliseconds(100)

@@ -51,7 +51,7 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
     do {
       try await installed.get()
     } catch {
-      // The socket is already closed.
+      // This fails only if the listening socket is already closed.
       logger.debug("cannot apply the connection limit", error: error)
     }
   }
@@ -94,7 +94,7 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
   }
 }
 
-/// Handles errors that concern one connection.
+/// Logs errors that affect only one connection, so that they do not stop the server.
 private final class ConnectionErrorHandler: ChannelInboundHandler {
   typealias InboundIn = any Channel
   typealias InboundOut = any Channel

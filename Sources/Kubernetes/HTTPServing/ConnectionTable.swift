@@ -8,7 +8,7 @@ struct ConnectionTable: Sendable {
   typealias Client = String
 
   private let limits: ConnectionLimits
-  /// The connections of each client, the oldest first.
+  /// The connection IDs of each client, oldest first.
   private var connections: [Client: [UInt64]] = [:]
   private(set) var count = 0
   private var lastConnectionID: UInt64 = 0
@@ -46,7 +46,7 @@ struct ConnectionTable: Sendable {
   }
 }
 
-/// The limits for the connections of a server.
+/// The limits on the number and the idle time of a server's connections.
 package struct ConnectionLimits: Sendable, Hashable {
   package var total: Int
   /// The maximum number of connections from one IP address.

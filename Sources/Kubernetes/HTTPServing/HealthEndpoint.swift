@@ -5,7 +5,7 @@ import NIOCore
 import ServiceLifecycle
 
 /// Serves the kubelet's probes over plain HTTP. `/healthz` returns "ok" as long as the process runs. `/readyz` returns
-/// "ok", or 503 with the failing checks.
+/// "ok" if all checks pass, and otherwise 503 with a list of the failing checks.
 ///
 /// The endpoint depends only on its socket, so it responds within milliseconds of startup, long before the process is
 /// ready.

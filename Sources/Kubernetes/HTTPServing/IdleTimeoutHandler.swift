@@ -6,7 +6,7 @@ final class IdleTimeoutHandler: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = Any
   typealias InboundOut = Any
 
-  /// The handlers of a connection, in order.
+  /// Returns the handlers that implement the idle timeout, in pipeline order.
   static func handlers(_ idleTimeout: Duration) -> [any RemovableChannelHandler] {
     [IdleStateHandler(allTimeout: TimeAmount(idleTimeout)), IdleTimeoutHandler()]
   }

@@ -2,9 +2,9 @@ import ErrorText
 import Glibc
 import NIOCore
 
-/// The address and port of an endpoint.
+/// The IP address and port on which a server listens.
 package struct ListenAddress: Sendable, Hashable {
-  /// An address literal.
+  /// The IP address in text form.
   package var host: String
   /// The port, or 0 to let the kernel choose one.
   package var port: Int
@@ -24,8 +24,8 @@ package struct ListenAddress: Sendable, Hashable {
     return ListenAddress(host: hasIPv6 ? "::" : "0.0.0.0", port: port)
   }
 
-  /// Runs a server that listens on this address.
-  /// - Throws: ``ListenError`` if its socket cannot be opened.
+  /// Calls `run`, which runs a server on this address, and converts `bind` failures to ``ListenError``.
+  /// - Throws: ``ListenError`` if the socket cannot be opened, or any other error that `run` throws.
   func mappingBindErrors(_ run: () async throws -> Void) async throws {
     do {
       try await run()
@@ -37,7 +37,7 @@ package struct ListenAddress: Sendable, Hashable {
 
 /// A failure to listen on an address.
 package struct ListenError: Error, CustomStringConvertible {
-  /// The `errno` values of a failed `bind`. No later server operation returns them.
+  /// The `errno` values that indicate a failed `bind`. The server's other system calls do not return these values.
   fileprivate static let bindErrorCodes = [EADDRINUSE, EADDRNOTAVAIL, EACCES]
 
   package var address: ListenAddress

@@ -78,7 +78,7 @@ package final class MetricsAuthorizer: Sendable {
     cache.withLock { cache in
       if cache.count >= Self.capacity {
         cache = cache.filter { $0.value.expiry > now }
-        // Only an attacker tries so many tokens: start again with an empty cache.
+        // Only an attacker would send this many different tokens, so clear the cache.
         if cache.count >= Self.capacity { cache = [:] }
       }
       cache[key] = entry

@@ -12,7 +12,7 @@ import ServiceLifecycle
 /// It uses plain HTTP, or HTTPS with a self-signed or mounted certificate. Access can be restricted to clients that the
 /// API server authorizes.
 package struct MetricsEndpoint: Service {
-  /// The transport of the metrics page.
+  /// Whether metrics are served over plain HTTP or HTTPS.
   package enum Security: Sendable {
     case plain
     /// HTTPS. The certificate is read again for each connection, so a renewed one needs no restart.
@@ -30,7 +30,7 @@ package struct MetricsEndpoint: Service {
   /// An optional unauthenticated liveness path. `check` returns the reason why the process is unhealthy, or `nil`.
   package var liveness: (path: String, check: @Sendable () async throws -> String?)?
 
-  /// Creates an endpoint that serves the output of a closure.
+  /// Creates an endpoint that serves the text returned by `renderMetrics`.
   ///
   /// - Parameters:
   ///   - path: The URL path of the metrics.
@@ -51,7 +51,7 @@ package struct MetricsEndpoint: Service {
     self.onListening = onListening
   }
 
-  /// Creates an endpoint that serves a registry.
+  /// Creates an endpoint that serves the metrics in a Prometheus registry.
   ///
   /// - Parameters:
   ///   - authorizer: Authorizes clients. Pass `nil` to allow all clients.
@@ -67,8 +67,8 @@ package struct MetricsEndpoint: Service {
     ) { registry.render() }
   }
 
-  /// Serves until shutdown. Throws if it cannot listen at startup, or ``CertificateError`` if it cannot load the
-  /// initial certificate.
+  /// Serves until shutdown. Throws ``ListenError`` if it cannot listen at startup, or ``CertificateError`` if it cannot
+  /// load the initial certificate.
   package func run() async throws {
     let connections: HTTPServerBuilder =
       switch security {

@@ -27,8 +27,8 @@ package final class Readiness: Sendable {
     failures.withLock { $0[check] = detail }
   }
 
-  /// Registers a check that is evaluated for each `/readyz` request. `failure` returns the reason for failing, or
-  /// `nil`.
+  /// Registers a check that is evaluated for each `/readyz` request. `failure` returns the reason why the check fails,
+  /// or `nil` if it passes.
   package func register(_ check: String, failure: @escaping @Sendable () -> String?) {
     markReady(check)
     dynamicChecks.withLock { $0[check] = failure }

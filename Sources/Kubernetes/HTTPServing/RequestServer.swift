@@ -5,7 +5,7 @@ package import NIOCore
 import NIOPosix
 import ServiceLifecycle
 
-/// An HTTP server that passes the requests of one listening socket to `respond`.
+/// An HTTP server that listens on one socket and passes each request to a closure.
 package struct RequestServer: ServiceLifecycle.Service {
   /// Returns the response to a request from the given remote address.
   package typealias Responder = @Sendable (Request, SocketAddress?) async -> Response
@@ -35,7 +35,7 @@ package struct RequestServer: ServiceLifecycle.Service {
     self.respond = respond
   }
 
-  /// Serves until graceful shutdown or cancellation, or until the socket is lost.
+  /// Serves until graceful shutdown or cancellation, or until the listening socket fails.
   /// - Throws: ``ListenError`` when the socket cannot be opened.
   package func run() async throws {
     let (respond, limits, logger, onListening) = (respond, limits, logger, onListening)

@@ -4,8 +4,8 @@ package import NIOCore
 
 /// A child channel that keeps its connection's resources alive until the connection is closed.
 ///
-/// A server that shuts down or loses its listening socket drops the connections that it has not handled yet. SwiftNIO
-/// aborts the process if a dropped connection is still open.
+/// When a server shuts down or its listening socket fails, it releases the connections that it has not handled yet.
+/// SwiftNIO aborts the process if a released connection is still open.
 package struct RetainingChildChannel<Base: ServerChildChannel>: ServerChildChannel {
   private let base: Base
 

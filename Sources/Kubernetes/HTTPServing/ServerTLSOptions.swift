@@ -5,7 +5,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
   package var minimumVersion: TLSVersion = .tlsv13
   /// The TLS 1.2 cipher suites, or empty for the defaults.
   package var cipherSuites: [NIOTLSCipher] = []
-  /// The curves in order of preference, or empty for the defaults.
+  /// The elliptic curves in order of preference, or empty for the defaults.
   package var curves: [NIOTLSCurve] = []
 
   /// Creates the default settings: TLS 1.3 with the library's cipher suites and curves.
@@ -105,7 +105,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
     "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
   ]
 
-  /// Known suites that are no longer safe.
+  /// Cipher suites that are valid in a TLS profile but are ignored because they are no longer secure.
   private static let insecureCipherSuites: Set = [
     "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256", "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
     "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA", "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
@@ -114,10 +114,10 @@ package struct ServerTLSOptions: Sendable, Hashable {
     "TLS_RSA_WITH_AES_256_GCM_SHA384",
   ]
 
-  /// P-256, P-384, P-521, X25519, X25519MLKEM768.
+  /// The supported curves: P-256, P-384, P-521, X25519 and X25519MLKEM768.
   private static let curves: Set<UInt16> = [23, 24, 25, 29, 4588]
 
-  /// SecP256r1MLKEM768 and SecP384r1MLKEM1024, which the library lacks.
+  /// The valid curves that the TLS library does not support: SecP256r1MLKEM768 and SecP384r1MLKEM1024.
   private static let unsupportedCurves: Set<UInt16> = [4587, 4589]
 }
 

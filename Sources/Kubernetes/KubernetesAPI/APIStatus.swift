@@ -1,4 +1,4 @@
-/// `metav1.Status`: the error of an API request.
+/// `metav1.Status`, which describes why an API request failed.
 package struct APIStatus: Codable, Sendable, Hashable {
   package var message: String?
   /// A value from the API's fixed set of reasons, such as `NotFound`, `Conflict`, `AlreadyExists`, `Invalid` or

@@ -1,4 +1,4 @@
-// Kinds of rbac.authorization.k8s.io, authentication.k8s.io and authorization.k8s.io.
+// Kinds in the rbac.authorization.k8s.io, authentication.k8s.io and authorization.k8s.io API groups.
 
 package struct PolicyRule: Codable, Sendable, Hashable {
   package var apiGroups: [String]?

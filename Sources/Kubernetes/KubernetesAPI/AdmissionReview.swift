@@ -18,11 +18,11 @@ package struct AdmissionRequest: Sendable, Hashable {
   package var kind: String
   /// The object's name, or empty if the server has yet to generate it.
   package var name: String
-  /// Empty for cluster-scoped objects.
+  /// The object's namespace, or empty for a cluster-scoped object.
   package var namespace: String
-  /// Absent on deletion.
+  /// The new object, or `nil` for a deletion.
   package var object: JSONValue?
-  /// Absent on creation.
+  /// The existing object, or `nil` for a creation.
   package var oldObject: JSONValue?
 
   package init(
@@ -113,7 +113,7 @@ package struct AdmissionResponse: Sendable, Hashable {
     AdmissionResponse(rejection: Rejection(message: message, code: 500, reason: "InternalError"))
   }
 
-  /// Returns the response body.
+  /// Returns the `AdmissionReview` to send as the response body.
   package func review(uid: String) -> JSONValue {
     var response: JSONObject = ["uid": .string(uid), "allowed": .bool(rejection == nil)]
     if let rejection {

@@ -30,7 +30,7 @@ package enum ConversionResponse: Sendable, Hashable {
   case converted([JSONValue])
   case failed(String)
 
-  /// Returns the response body.
+  /// Returns the `ConversionReview` to send as the response body.
   package func review(uid: String) -> JSONValue {
     let objects: [JSONValue]
     let result: JSONValue

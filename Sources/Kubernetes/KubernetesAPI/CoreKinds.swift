@@ -28,9 +28,9 @@ package struct Secret: KubernetesResource {
 
   package var metadata: ObjectMeta
   package var type: String?
-  /// Values in standard base64.
+  /// The Base64-encoded values.
   package var data: [String: String]?
-  /// Write-only: the API server moves it into `data`.
+  /// Plain-text values, which the API server merges into `data`. This field is write-only.
   package var stringData: [String: String]?
 
   package init(

@@ -70,7 +70,7 @@ extension Duration {
     return value
   }
 
-  /// `value / scale` without trailing zeros after the point; `scale` is a power of ten.
+  /// Formats `value / scale` as a decimal number without trailing zeros. `scale` must be a power of ten.
   private static func decimal(_ value: UInt64, scale: UInt64) -> String {
     let remainder = value % scale
     guard remainder > 0 else { return "\(value / scale)" }

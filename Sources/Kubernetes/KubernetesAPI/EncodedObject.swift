@@ -21,8 +21,8 @@ package enum EncodedObject: Sendable {
     }
   }
 
-  /// The prefix of the `runtime.Unknown` envelope (Kubernetes API concepts, "Protobuf encoding"). It cannot begin valid
-  /// JSON.
+  /// The magic bytes that precede the `runtime.Unknown` envelope (Kubernetes API concepts, "Protobuf encoding"). Valid
+  /// JSON cannot start with them.
   private static let magic = Array("k8s\0".utf8)
 
   /// Parses a response body in either encoding.
@@ -39,7 +39,7 @@ package enum EncodedObject: Sendable {
     self = .protobuf(try contents.message())
   }
 
-  /// Reads a `metav1.WatchEvent`, which has no envelope in Protobuf.
+  /// Parses a `metav1.WatchEvent`. In Protobuf, the event has no envelope, but the object in it does.
   package static func event(
     parsing bytes: [UInt8], isProtobuf: Bool
   ) throws -> (type: String, object: Self) {
@@ -110,7 +110,7 @@ package enum EncodedObject: Sendable {
     }
   }
 
-  /// Reads one page of a list.
+  /// Parses the response as one page of a list.
   package func page() throws -> (metadata: ListMeta, items: [EncodedObject]) {
     switch self {
     case .json(let text):

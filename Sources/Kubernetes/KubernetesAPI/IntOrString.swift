@@ -1,4 +1,4 @@
-/// `intstr.IntOrString`: a port by number or by name.
+/// `intstr.IntOrString`, such as a port that is specified by number or by name.
 package enum IntOrString: Sendable, Hashable, CustomStringConvertible {
   case int(Int)
   case string(String)

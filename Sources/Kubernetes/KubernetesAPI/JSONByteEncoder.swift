@@ -19,7 +19,7 @@ extension JSONValue: Encodable {
 /// Writes typed values straight to JSON text. Each value uses one container, as synthesized conformances do.
 final class JSONByteEncoder: Encoder {
   fileprivate var bytes: [UInt8] = []
-  /// The bracket that ends the container of the current value.
+  /// The bracket that closes the current value's container, or `nil` if no container has been opened.
   private var closingBracket: UInt8?
 
   var codingPath: [any CodingKey] { [] }
@@ -49,7 +49,7 @@ final class JSONByteEncoder: Encoder {
     self.closingBracket = UInt8(ascii: closing)
   }
 
-  /// Begins an element of an array, or with a name a member of an object.
+  /// Starts an array element or, if `name` is given, an object member.
   fileprivate func beginElement(_ name: String? = nil) -> JSONByteEncoder {
     let last = bytes.last
     if last != UInt8(ascii: "{"), last != UInt8(ascii: "[") { bytes.append(UInt8(ascii: ",")) }

@@ -8,7 +8,7 @@ extension JSONText {
 }
 
 extension JSONValue: Decodable {
-  /// Reads a typed value, as ``JSONText/decode(_:)`` does.
+  /// Decodes a typed value in the same way as ``JSONText/decode(_:)``.
   package func decode<Value: Decodable>(_ type: Value.Type = Value.self) throws -> Value {
     try JSONText(parsing: jsonBytes).decode(type)
   }
@@ -152,7 +152,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
   }
 }
 
-/// Finds the members of one object.
+/// Looks up the members of a JSON object by name.
 private struct JSONMembers {
   /// The size of the largest object that is searched linearly for each key. Larger objects get a hash table, because
   /// decoding a dictionary would otherwise take quadratic time.
@@ -215,7 +215,7 @@ private struct JSONKeyedDecodingContainer<Key: CodingKey>: KeyedDecodingContaine
     try requiredMember(for: key).decode(type)
   }
 
-  // The default implementations look the key up three times.
+  // These overloads avoid the default implementations, which look up the key three times.
   func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? {
     try optionalMember(for: key)?.decode(type)
   }

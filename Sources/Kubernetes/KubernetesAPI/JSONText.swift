@@ -4,12 +4,12 @@
 /// Member lookups do not allocate, and ``decode(_:)`` builds a typed value directly from the bytes. Each value retains
 /// the whole text.
 package struct JSONText: Sendable {
-  /// One value, or the name of a member. Tokens are in the order of the text, so the contents of a container follow it.
+  /// A value or a member name. Tokens are stored in source order, so a container's token is followed by its contents.
   struct Token {
     enum Kind { case null, `false`, `true`, number, string, escapedString, array, object }
 
     var kind: Kind
-    /// The bytes of a number, or of a string without its quotes.
+    /// The byte range of a number, or of a string without its quotes.
     var start: Int32
     var end: Int32
     /// The index of the first token after this value and its contents.
@@ -25,7 +25,7 @@ package struct JSONText: Sendable {
       self.bytes = bytes
     }
 
-    /// The index of the value of an object's last member with that name.
+    /// Returns the token index of the value for `key` in an object. If the key is repeated, the last value wins.
     func member(_ key: UnsafeBufferPointer<UInt8>, of object: Int32) -> Int32? {
       let (tokens, all) = (tokens, bytes)
       let bytes = all.span

@@ -161,7 +161,7 @@ extension JSONValue {
     set {
       var object = JSONObject()
       if case .object(let existing) = self { object = existing }
-      self = .null  // keeps `object` uniquely referenced while it changes
+      self = .null  // Keep `object` uniquely referenced to avoid a copy.
       object[key] = newValue
       self = .object(object)
     }

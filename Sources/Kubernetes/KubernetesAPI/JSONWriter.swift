@@ -74,7 +74,7 @@ extension JSONValue {
     }
   }
 
-  /// JSON has no infinities and no NaN (RFC 8259 §6); both print as null.
+  /// Writes a number. Infinities and NaN are written as `null`, because JSON cannot represent them (RFC 8259 §6).
   private static func write(_ value: Double, to bytes: inout [UInt8]) {
     if let integer = Int64(exactly: value) {
       bytes.append(contentsOf: String(integer).utf8)

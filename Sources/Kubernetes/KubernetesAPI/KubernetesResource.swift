@@ -1,6 +1,6 @@
 /// Identifies a kind in the API by its group, version, kind and plural resource name.
 package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
-  /// Empty for the core group.
+  /// The API group, or empty for the core group.
   package var group: String
   package var version: String
   package var kind: String
@@ -18,10 +18,10 @@ package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
     self.isNamespaced = isNamespaced
   }
 
-  /// `v1` or `apps/v1`.
+  /// The value of the `apiVersion` field, such as `v1` or `apps/v1`.
   package var apiVersion: String { group.isEmpty ? version : "\(group)/\(version)" }
 
-  /// `deployments.apps/v1`, for messages.
+  /// The name to use in messages, such as `deployments.apps/v1`.
   package var description: String {
     group.isEmpty ? "\(plural)/\(version)" : "\(plural).\(group)/\(version)"
   }
@@ -69,7 +69,7 @@ extension KubernetesResource {
     return bytes
   }
 
-  /// A reference that makes this object the owner of another.
+  /// Returns an owner reference that points to this object.
   package func ownerReference(controller: Bool, blockOwnerDeletion: Bool) -> OwnerReference {
     OwnerReference(
       apiVersion: Self.resource.apiVersion, kind: Self.resource.kind, name: metadata.name,

@@ -1,4 +1,4 @@
-// The messages of k8s.io/apimachinery that Services, lists and errors contain.
+// Protobuf decoding for the k8s.io/apimachinery types that occur in objects, lists and errors.
 
 extension ObjectMeta: ProtobufDecodable {
   static var empty: Self { Self() }
@@ -113,7 +113,8 @@ extension ProtobufField {
   /// The Unix times of the years 0 to 9999, which is the range that RFC 3339 can represent.
   private static let validSecondsRange: ClosedRange<Int64> = -62_167_219_200...253_402_300_799
 
-  /// `metav1.Time` in whole seconds; nil for the zero time, which is an empty message.
+  /// Decodes a `metav1.Time`, truncated to whole seconds. Returns `nil` for the zero time, which is encoded as an empty
+  /// message.
   func timestamp() throws(ProtobufError) -> Timestamp? {
     guard let seconds = try message()[1]?.int64() else { return nil }
     guard Self.validSecondsRange.contains(seconds) else { throw .outOfRange(field: number) }
@@ -126,7 +127,7 @@ extension ProtobufField {
   }
 }
 
-/// `intstr.IntOrString`, which has the fields of both cases.
+/// The Protobuf form of `intstr.IntOrString`, which has a type field, an integer field and a string field.
 private struct IntOrStringFields: ProtobufDecodable {
   static var empty: Self { Self() }
   var isString = false

@@ -8,7 +8,7 @@ package struct NetworkPolicy: KubernetesResource {
 
   package struct Spec: Codable, Sendable, Hashable {
     package var podSelector: LabelSelector
-    /// `Ingress`, `Egress`.
+    /// The directions that the policy restricts: `Ingress`, `Egress` or both.
     package var policyTypes: [String]?
     package var ingress: [Rule]?
     package var egress: [Rule]?

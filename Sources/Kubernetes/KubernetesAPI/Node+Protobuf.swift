@@ -1,5 +1,6 @@
-// Every speaker reads all Nodes, and most of a Node is its list of images, which Protobuf can skip. When you add a
-// property, add a case here too. `ProtobufTests` compares both encodings against a real server.
+// Nodes are read as Protobuf because every speaker reads all Nodes, and most of a Node is its image list, which the
+// decoder can skip. When you add a property, add a case here too. `ProtobufTests` compares both encodings against a
+// real server.
 
 extension Node: ProtobufDecodable {
   package static var protobufDecoder: ProtobufDecoder? { { try $0.decode() } }

@@ -3,7 +3,7 @@
 package struct ObjectMeta: Sendable, Hashable {
   package var name: String
   package var generateName: String?
-  /// `nil` for cluster-scoped objects.
+  /// The namespace, or `nil` for a cluster-scoped object.
   package var namespace: String?
   package var uid: String?
   package var resourceVersion: String?
@@ -106,7 +106,7 @@ package struct OwnerReference: Codable, Sendable, Hashable {
   }
 }
 
-/// The key of an object within its kind; `namespace` is empty for cluster-scoped objects.
+/// The namespace and name that identify an object within its kind. `namespace` is empty for cluster-scoped objects.
 package struct NamespacedName: Sendable, Hashable, Comparable, CustomStringConvertible {
   package var namespace: String
   package var name: String

@@ -53,7 +53,7 @@ package struct IPFamilyPolicy: OpenEnum {
   package init(rawValue: String) { self.rawValue = rawValue }
 }
 
-/// An element of the `spec.ipFamilies` of a Service.
+/// An element of a Service's `spec.ipFamilies`.
 package struct IPFamily: OpenEnum {
   package static let ipv4: Self = "IPv4"
   package static let ipv6: Self = "IPv6"
@@ -102,7 +102,7 @@ package struct TaintEffect: OpenEnum {
   package init(rawValue: String) { self.rawValue = rawValue }
 }
 
-/// The `type` of an address of a Node.
+/// The `type` of a Node address.
 package struct NodeAddressType: OpenEnum {
   package static let internalIP: Self = "InternalIP"
   package static let externalIP: Self = "ExternalIP"

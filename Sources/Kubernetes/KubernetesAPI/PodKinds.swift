@@ -53,7 +53,7 @@ package struct PodSpec: Codable, Sendable, Hashable {
 
 package struct Toleration: Codable, Sendable, Hashable {
   package var key: String?
-  /// Absent means `Equal`.
+  /// The operator. The default is `Equal`.
   package var `operator`: TolerationOperator?
   package var value: String?
   package var effect: TaintEffect?

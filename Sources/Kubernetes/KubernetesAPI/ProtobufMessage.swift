@@ -24,7 +24,7 @@ package enum ProtobufError: Error, Hashable, Sendable, CustomStringConvertible {
 /// JSON. Field numbers come from `generated.proto` in k8s.io/api and k8s.io/apimachinery. Groups and packed fields are
 /// not supported, because those files do not use them.
 package struct ProtobufMessage: Sendable {
-  /// The bytes of the fields that were not read yet.
+  /// The remaining unread bytes.
   private(set) var bytes: ArraySlice<UInt8>
 
   package init(_ bytes: ArraySlice<UInt8>) { self.bytes = bytes }
@@ -49,7 +49,7 @@ package struct ProtobufMessage: Sendable {
     return field
   }
 
-  /// The last field with that number.
+  /// The last field with the given field number.
   subscript(number: UInt64) -> ProtobufField? {
     get throws(ProtobufError) {
       var (rest, found) = (self, ProtobufField?.none)
@@ -110,15 +110,15 @@ struct ProtobufField {
   func decode<Value: ProtobufDecodable>() throws(ProtobufError) -> Value { try message().decode() }
 }
 
-/// A type that is read from a message, field by field.
+/// A type that can be decoded from a Protobuf message, one field at a time.
 protocol ProtobufDecodable {
-  /// The value of a message without fields.
+  /// The value that an empty message decodes to.
   static var empty: Self { get }
   /// Decodes one field into this value. Unknown fields are ignored.
   mutating func read(_ field: ProtobufField) throws(ProtobufError)
 }
 
-/// A map is a repeated message of key and value.
+/// One entry of a Protobuf map, which is encoded as a repeated key-value message.
 private struct MapEntry: ProtobufDecodable {
   static var empty: Self { Self() }
   var key = ""
@@ -131,7 +131,7 @@ private struct MapEntry: ProtobufDecodable {
 }
 
 extension [String: String] {
-  /// Adds one entry of a map.
+  /// Decodes a Protobuf map entry and adds it to the dictionary.
   mutating func insert(_ field: ProtobufField) throws(ProtobufError) {
     let entry: MapEntry = try field.decode()
     self[entry.key] = entry.value

@@ -5,7 +5,7 @@
 package struct Quantity: Sendable, Hashable, Comparable {
   package enum Format: Sendable, Hashable { case decimalSI, binarySI, decimalExponent }
 
-  /// In units of 10⁻⁹.
+  /// The value in units of 10⁻⁹.
   package private(set) var nanos: Int128
   package var format: Format
 

@@ -1,4 +1,4 @@
-/// An error in a request body that is not a review of the expected kind and version.
+/// The reason why a request body is not a valid review of the expected kind and version.
 package enum ReviewError: Error, Hashable, Sendable {
   case notJSON(JSONParsingError)
   /// The review has an unexpected `apiVersion` or `kind`.
@@ -17,7 +17,7 @@ extension ReviewError: CustomStringConvertible {
   }
 }
 
-/// The `request` of a review.
+/// The `request` field of an `AdmissionReview` or `ConversionReview`, and its UID.
 struct ReviewBody {
   var request: JSONValue
   var uid: String

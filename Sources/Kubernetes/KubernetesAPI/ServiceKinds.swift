@@ -12,7 +12,7 @@ package struct Service: KubernetesResource {
     package var clusterIP: String?
     package var clusterIPs: [String]?
     package var ipFamilyPolicy: IPFamilyPolicy?
-    /// The primary family comes first.
+    /// The IP families, with the primary family first.
     package var ipFamilies: [IPFamily]?
     package var loadBalancerIP: String?
     package var loadBalancerClass: String?
@@ -32,7 +32,7 @@ package struct Service: KubernetesResource {
 
   package struct Port: Codable, Sendable, Hashable {
     package var name: String?
-    /// Absent means TCP.
+    /// The protocol. The default is TCP.
     package var `protocol`: PortProtocol?
     package var port: Int
     package var targetPort: IntOrString?
@@ -85,7 +85,7 @@ package struct Service: KubernetesResource {
     self.status = status
   }
 
-  /// The unparsed addresses in the status, without entries that have only a host name.
+  /// The IP addresses in `status.loadBalancer.ingress`, as strings. Entries that have only a hostname are omitted.
   package var ingressIPs: [String] {
     (status?.loadBalancer?.ingress ?? []).compactMap { $0.ip?.isEmpty == false ? $0.ip : nil }
   }
@@ -95,7 +95,7 @@ package struct Service: KubernetesResource {
 package struct EndpointSlice: KubernetesResource {
   package static let resource = ResourceKind(
     group: "discovery.k8s.io", version: "v1", kind: "EndpointSlice", plural: "endpointslices")
-  /// Names the Service that a slice belongs to.
+  /// The label that identifies the Service to which a slice belongs.
   package static let serviceNameLabel = "kubernetes.io/service-name"
 
   package var metadata: ObjectMeta
@@ -119,7 +119,7 @@ package struct EndpointSlice: KubernetesResource {
     }
   }
 
-  /// The zones and nodes from which an endpoint should be used.
+  /// Topology hints: the zones and nodes whose traffic should be routed to an endpoint.
   package struct Hints: Codable, Sendable, Hashable {
     package var forZones: [Target]?
     package var forNodes: [Target]?
@@ -136,7 +136,7 @@ package struct EndpointSlice: KubernetesResource {
     }
   }
 
-  /// An absent value of `ready` or `serving` counts as true.
+  /// The state of an endpoint. A missing `ready` or `serving` value is treated as `true`.
   package struct Conditions: Codable, Sendable, Hashable {
     package var ready: Bool?
     package var serving: Bool?

@@ -14,7 +14,7 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     left.microseconds < right.microseconds
   }
 
-  /// `self` + `duration`, to the microsecond.
+  /// Returns this time plus `duration`, with microsecond precision.
   package func advanced(by duration: Duration) -> Timestamp {
     let (seconds, attoseconds) = duration.components
     return Timestamp(
@@ -25,10 +25,10 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     .microseconds(microseconds - earlier.microseconds)
   }
 
-  /// `2026-01-31T23:59:59Z`
+  /// The time in RFC 3339 format with whole seconds, such as `2026-01-31T23:59:59Z`.
   package var rfc3339: String { formatted(withMicroseconds: false) }
 
-  /// `2026-01-31T23:59:59.000000Z`
+  /// The time in RFC 3339 format with microseconds, such as `2026-01-31T23:59:59.000000Z`.
   package var rfc3339Micro: String { formatted(withMicroseconds: true) }
 
   private func formatted(withMicroseconds: Bool) -> String {
@@ -38,7 +38,7 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     var text: [UInt8] = []
     text.reserveCapacity(27)
     func add(_ value: Int64, digits: Int, then separator: Unicode.Scalar) {
-      // There is no year before 0 in RFC 3339.
+      // Clamp to zero, because RFC 3339 cannot represent negative years.
       var rest = max(0, value)
       let start = text.count
       while rest > 0 || text.count - start < digits {
@@ -58,7 +58,8 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// Reads RFC 3339 with any offset and any number of decimals; digits past the sixth are dropped.
+  /// Parses an RFC 3339 timestamp with any UTC offset and any number of fractional digits. Digits past the sixth are
+  /// dropped.
   package init?(_ text: some StringProtocol) {
     let bytes = Array(text.utf8)
     var offset = 0
@@ -134,7 +135,8 @@ extension Int64 {
   }
 }
 
-/// Decodes both forms and encodes whole seconds; `MicroTime` encodes six decimals.
+/// Decoding accepts timestamps with or without fractional seconds. Encoding writes whole seconds; use `MicroTime` to
+/// write microseconds.
 extension Timestamp: Codable {
   package init(from decoder: any Decoder) throws {
     let container = try decoder.singleValueContainer()
@@ -152,7 +154,7 @@ extension Timestamp: Codable {
   }
 }
 
-/// `metav1.MicroTime`, as Leases and events.k8s.io use it.
+/// `metav1.MicroTime`, a timestamp with microsecond precision that is used by Leases and events.k8s.io.
 package struct MicroTime: Sendable, Hashable, Codable {
   package var time: Timestamp
 

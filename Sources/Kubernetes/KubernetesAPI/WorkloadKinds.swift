@@ -9,7 +9,7 @@ package struct Deployment: KubernetesResource {
   package var status: Status?
 
   package struct Spec: Codable, Sendable, Hashable {
-    /// Absent means 1.
+    /// The desired number of Pods. The default is 1.
     package var replicas: Int?
     package var selector: LabelSelector
     package var template: PodTemplateSpec

@@ -13,8 +13,8 @@ extension APIClient {
     return try await send(APIRequest(.get, path))
   }
 
-  /// Lists all objects of a kind in one namespace or in all namespaces, following pagination. If the version of the
-  /// first page expires during the list (410), it restarts once from the beginning.
+  /// Lists all objects of a kind in one namespace or in all namespaces, following pagination. If the continue token
+  /// expires (410), the list is retried once without pagination.
   package func list(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions()
   ) async throws -> ResourceList<JSONValue> {
@@ -44,7 +44,7 @@ extension APIClient {
   }
 
   /// Calls `body` for each object of a kind, page by page, without keeping all objects in memory. The next page is
-  /// prefetched while `body` runs. Unlike `list`, this throws if the version of the first page expires (410).
+  /// prefetched while `body` runs. Unlike `list`, this throws if the continue token expires (410).
   @discardableResult
   package func forEach(
     _ kind: ResourceKind, namespace: String? = nil, options: ListOptions = ListOptions(),

@@ -93,7 +93,7 @@ extension APIClient {
     try await delete(R.resource, name, namespace: namespace, options: options)
   }
 
-  /// Deletes exactly this instance of the object by using its UID as a precondition.
+  /// Deletes the object with its UID as a precondition, so that a newer object with the same name is not deleted.
   package func delete<R: KubernetesResource>(
     _ object: R, options: DeleteOptions = DeleteOptions()
   ) async throws {

@@ -64,14 +64,14 @@ package struct APIRequest: Sendable, Hashable {
     if value { addQuery(name, "true") }
   }
 
-  /// Path and query as sent.
+  /// The HTTP request target: the path and the encoded query.
   package var target: String {
     guard !query.isEmpty else { return path }
     let items = query.map { "\($0.name.percentEncoded)=\($0.value.percentEncoded)" }
     return "\(path)?\(items.joined(separator: "&"))"
   }
 
-  /// Method and path, for messages: `GET /api/v1/nodes`. The query is left out.
+  /// The method and path without the query, such as `GET /api/v1/nodes`, for use in messages.
   package var summary: String { "\(method.rawValue) \(path)" }
 }
 

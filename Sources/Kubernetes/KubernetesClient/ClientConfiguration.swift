@@ -11,7 +11,7 @@ package struct ClientConfiguration: Sendable {
   package struct TLS: Sendable, Hashable {
     /// The CA certificates that verify the server's certificate, or `nil` to use the system trust store.
     package var certificateAuthority: Source?
-    /// Accept any certificate. For development only.
+    /// Whether to accept any server certificate. Use this only for development.
     package var insecureSkipVerify: Bool
     /// The name to use for SNI and certificate verification, if it differs from the server's host.
     package var serverName: String?
@@ -26,7 +26,7 @@ package struct ClientConfiguration: Sendable {
     }
   }
 
-  /// PEM text, or a file that is read again when it may have changed.
+  /// The source of PEM data: inline bytes, or a file that is reloaded periodically.
   package enum Source: Sendable, Hashable {
     case data(SecretBytes)
     case file(String)
@@ -62,8 +62,8 @@ package enum ClientConfigurationError: Error, Sendable, Hashable {
   case missingContext(name: String)
   case missingCluster(name: String)
   case missingUser(name: String)
-  /// A valid setting of a kubeconfig that this client does not support: `proxy-url`, user name and password, auth
-  /// providers.
+  /// The kubeconfig uses a valid setting that this client does not support, such as `proxy-url`, basic authentication
+  /// or an auth provider.
   case unsupported(field: String, fix: String)
   case notInCluster(missing: String)
 }

@@ -2,7 +2,8 @@ internal import AsyncHTTPClient
 internal import ErrorText
 internal import NIOSSL
 
-// `plainText` descriptions for HTTP and TLS errors. Every binary that uses either library links this target.
+// `plainText` descriptions for HTTP and TLS errors. They are declared here because every binary that uses
+// AsyncHTTPClient or NIOSSL links this target.
 
 extension HTTPClientError: PlainTextError {
   var plainDescription: String { shortDescription.lowercasedFirst }
@@ -26,13 +27,13 @@ extension NIOSSLError: PlainTextError {
 }
 
 extension BoringSSLError: PlainTextError {
-  /// The library's reason in lower case: `certificate verify failed`.
+  /// BoringSSL's reason for the error in lowercase words, such as `certificate verify failed`.
   var plainDescription: String {
     switch self {
     case .sslError(let stack), .unknownError(let stack), .invalidSNIName(let stack),
       .failedToSetALPN(let stack):
       let reasons = stack.compactMap { error -> String? in
-        // … error:1000007d:SSL routines:OPENSSL_internal:CERTIFICATE_VERIFY_FAILED at …
+        // A description looks like "… error:1000007d:SSL routines:OPENSSL_internal:CERTIFICATE_VERIFY_FAILED at …".
         let words = error.description.split(separator: ":").last?.split(separator: " ").first
         return words?.lowercased().replacing("_", with: " ")
       }

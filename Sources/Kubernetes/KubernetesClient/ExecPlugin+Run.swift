@@ -14,7 +14,7 @@ typealias ExecPluginRunner =
   @Sendable (ExecPlugin, ClientConfiguration) async throws -> ExecCredential
 
 extension ExecPlugin {
-  /// The maximum output size in bytes. A plugin that prints more is broken.
+  /// The maximum size of a plugin's output, in bytes. Larger output is treated as a failure.
   private static let maximumOutputSize = 1024 * 1024
 
   /// Runs the plugin and parses its output. Standard error is discarded because it may contain secrets.
@@ -68,7 +68,7 @@ extension ExecPlugin {
   }
 
   func parse(_ output: String) throws -> ExecCredential {
-    // No part of the output may appear in an error: it holds the credentials.
+    // The output contains credentials, so errors must not quote any part of it.
     guard let value = try? JSONValue(parsing: output) else {
       throw failure("the output is not valid JSON")
     }

@@ -14,7 +14,7 @@ struct Kubeconfig: Decodable, Sendable {
     case contexts, clusters, users
   }
 
-  /// An entry of one of the three lists; its value is under `context`, `cluster` or `user`.
+  /// An entry in `contexts`, `clusters` or `users`. Its value is stored under the key `context`, `cluster` or `user`.
   struct Named<Value: Decodable & Sendable>: Decodable, Sendable {
     var name: String
     var value: Value?

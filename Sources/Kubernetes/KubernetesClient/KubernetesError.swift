@@ -11,18 +11,18 @@ package struct KubernetesError: Error, Sendable {
     case unauthorized
     case forbidden
     case notFound
-    /// 405
+    /// 405: the resource does not support the HTTP method.
     case methodNotAllowed
     /// 409 with reason `AlreadyExists`.
     case alreadyExists
-    /// 409: another client changed the object or owns an applied field.
+    /// 409: another client changed the object, or owns a field that the request tried to apply.
     case conflict
     /// 410: the resource version or continue token has expired.
     case gone
-    /// 422: the object is not valid; the status names the fields.
+    /// 422: the object is invalid. The status lists the invalid fields.
     case invalid
     case tooManyRequests
-    /// 5xx
+    /// 5xx: the server failed to handle the request.
     case serverError
     /// No response arrived before the request timed out.
     case timeout
@@ -82,8 +82,8 @@ package struct KubernetesError: Error, Sendable {
   package var isConflict: Bool { failure == .conflict }
   package var isAlreadyExists: Bool { failure == .alreadyExists }
   package var isForbidden: Bool { failure == .forbidden }
-  /// Whether the user lacks an RBAC permission. This excludes 403 responses from webhooks and quotas, which no role can
-  /// fix.
+  /// Whether the request was denied for lack of an RBAC permission. This excludes 403 responses from webhooks and
+  /// quotas, which additional permissions would not fix.
   package var isRBACDenied: Bool {
     let others = ["denied the request", "denied request", "exceeded quota", "is being terminated"]
     return isForbidden && !others.contains { message.contains($0) }
@@ -116,7 +116,7 @@ package struct KubernetesError: Error, Sendable {
   package var message: String { status?.message ?? detail }
 }
 
-/// Equality ignores the causes of errors.
+/// Equality and hashing ignore `cause`.
 extension KubernetesError: Hashable {
   private var equalityKey: [AnyHashable?] { [failure, request, code, status, retryAfter, detail] }
 

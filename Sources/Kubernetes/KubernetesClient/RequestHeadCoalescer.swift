@@ -3,7 +3,8 @@ internal import NIOHTTP1
 
 /// Sends the head of a request together with its body.
 ///
-/// The HTTP client flushes them separately, which costs an extra system call and packet and wakes the server twice.
+/// The HTTP client flushes the head and the body separately, which costs an extra system call and packet and wakes the
+/// server twice.
 final class RequestHeadCoalescer: ChannelOutboundHandler {
   typealias OutboundIn = HTTPClientRequestPart
 

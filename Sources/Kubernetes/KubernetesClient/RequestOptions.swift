@@ -3,7 +3,7 @@ package import KubernetesAPI
 /// The form in which a list or watch delivers objects.
 package enum Representation: Sendable, Hashable {
   case json
-  /// Protobuf, or JSON if the server prefers that. Only an `EncodedObject` can hold it.
+  /// Protobuf, falling back to JSON if the server chooses. The response must be read as an `EncodedObject`.
   case protobuf
   /// JSON that contains only the `metadata`, `kind` and `apiVersion` of each object.
   case metadata
@@ -28,9 +28,9 @@ package enum Representation: Sendable, Hashable {
 
 /// The selectors and pagination options of a list request.
 package struct ListOptions: Sendable, Hashable {
-  /// `app=metallb,component in (speaker)`
+  /// A label selector, such as `app=metallb,component in (speaker)`.
   package var labelSelector: String?
-  /// `metadata.name=config`
+  /// A field selector, such as `metadata.name=config`.
   package var fieldSelector: String?
   /// The number of objects per page, or 0 to disable pagination. The client follows pages and returns all objects.
   package var limit: Int
@@ -51,11 +51,11 @@ package struct ListOptions: Sendable, Hashable {
 
 /// The options of create, update, patch and apply requests.
 package struct WriteOptions: Sendable, Hashable {
-  /// The owner of the fields that this request sets. The server defaults it from the user agent.
+  /// The owner of the fields that this request sets. By default, the server derives it from the user agent.
   package var fieldManager: String?
   /// Whether the server validates the request and responds without persisting anything.
   package var dryRun: Bool
-  /// `Ignore`, `Warn` or `Strict`.
+  /// How the server handles unknown and duplicate fields: `Ignore`, `Warn` or `Strict`.
   package var fieldValidation: String?
 
   package init(
@@ -76,7 +76,7 @@ package struct DeleteOptions: Sendable, Hashable {
     case foreground = "Foreground"
   }
 
-  /// `nil` leaves the choice to the server.
+  /// The propagation policy for dependents, or `nil` for the server's default.
   package var propagation: Propagation?
   package var gracePeriodSeconds: Int?
   /// A UID precondition. A mismatch fails with 409.
@@ -107,7 +107,7 @@ package enum Patch: Sendable, Hashable {
   case merge(JSONValue)
   /// A strategic merge patch, which merges lists by key. Only built-in kinds support it.
   case strategicMerge(JSONValue)
-  /// Server-side apply; needs a field manager.
+  /// A server-side apply patch, which requires a field manager.
   case apply(JSONValue, force: Bool)
 
   var contentType: String {

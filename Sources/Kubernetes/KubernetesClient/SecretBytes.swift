@@ -1,5 +1,5 @@
-/// Bytes that must not reach logs, errors or dumps: a token or a private key. Printing and reflection only show that a
-/// secret exists.
+/// Sensitive bytes, such as a token or a private key, that must not appear in logs, errors or dumps. The value is
+/// redacted in descriptions and hidden from reflection.
 package struct SecretBytes: Sendable, Hashable, CustomStringConvertible,
   CustomDebugStringConvertible,
   CustomReflectable
@@ -9,7 +9,7 @@ package struct SecretBytes: Sendable, Hashable, CustomStringConvertible,
   package init(_ bytes: [UInt8]) { self.bytes = bytes }
   package init(_ text: some StringProtocol) { bytes = Array(text.utf8) }
 
-  /// The secret itself. Never put it into a message.
+  /// The secret as a string. Never include it in a log or error message.
   package var text: String { String(decoding: bytes, as: UTF8.self) }
 
   package var description: String { "<secret>" }

@@ -17,7 +17,7 @@ internal import Timekeeping
 /// A raw HTTP response.
 struct APIResponse: Sendable {
   var code: Int
-  /// `Retry-After` in seconds, the only form that API servers send.
+  /// The `Retry-After` delay. Only a number of seconds is supported, because API servers never send a date.
   var retryAfter: Duration?
   var body: ByteBuffer
 }

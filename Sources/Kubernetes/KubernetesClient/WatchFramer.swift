@@ -6,8 +6,8 @@ internal import NIOCore
   internal import Darwin
 #endif
 
-/// Splits the bytes of a watch into events. Memory is bounded: an event longer than the limit is an error, whether its end
-/// has arrived or not.
+/// Splits the byte stream of a watch into events. To bound memory use, an event that exceeds the size limit is rejected
+/// even before it has fully arrived.
 struct WatchFramer {
   enum Framing {
     /// One line for each event, as in JSON. Empty lines are skipped.

@@ -9,9 +9,9 @@ internal import Timekeeping
 package struct WatchOptions: Sendable, Hashable {
   package var labelSelector: String?
   package var fieldSelector: String?
-  /// The version after which to start, or `nil` to start with the existing objects.
+  /// The resource version after which to start watching, or `nil` to start with the existing objects.
   package var resourceVersion: String?
-  /// The server ends the watch after about this many seconds.
+  /// The approximate number of seconds after which the server closes the watch.
   package var timeoutSeconds: Int?
   /// Whether the watch starts with all existing objects, followed by a bookmark (Kubernetes 1.27 and later).
   package var sendsInitialEvents: Bool
@@ -31,11 +31,12 @@ package struct WatchOptions: Sendable, Hashable {
   }
 }
 
-/// One event of a watch: `{"type": "ADDED", "object": {…}}`. Its object is not decoded, because callers may not need it.
+/// A watch event, such as `{"type": "ADDED", "object": {…}}`. The object is left undecoded, because callers may not
+/// need it.
 package enum WatchEvent: Sendable {
   case added(EncodedObject)
   case modified(EncodedObject)
-  /// The last state of the object.
+  /// The object was deleted. The value is its last state.
   case deleted(EncodedObject)
   /// A marker that the watch has delivered everything up to this version. `initialEventsEnd` indicates that all objects
   /// that existed when the watch began have been sent.

@@ -2,8 +2,8 @@ package import KubernetesAPI
 
 /// The settings in the ConfigMap `kube-system/kube-proxy` that affect layer 2 announcements.
 package struct KubeProxySettings: Sendable, Hashable {
-  /// Whether kube-proxy runs in IPVS mode without `strictARP`. In that case every node has all Service addresses, and
-  /// its kernel replies to ARP requests for them.
+  /// Whether kube-proxy runs in IPVS mode without `strictARP`. In that case, all Service addresses are assigned to an
+  /// interface on every node, so every node's kernel replies to ARP requests for them.
   package var isStrictARPMissing: Bool
 
   /// Parses the ConfigMap. Returns `nil` if it does not contain valid YAML in `config.conf`.

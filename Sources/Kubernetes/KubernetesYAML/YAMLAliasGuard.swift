@@ -1,4 +1,4 @@
-/// Bounds how far aliases can expand a YAML text.
+/// Rejects YAML text whose aliases could expand to an excessive number of values.
 ///
 /// If each anchor refers to the previous anchor several times, a small text expands to more values than fit in memory
 /// ("billion laughs") before the reader can count them. Anchors and aliases are therefore counted in the raw text: `a`
@@ -24,9 +24,9 @@ struct YAMLAliasGuard {
     }
   }
 
-  /// Whether the text can be read safely.
+  /// Whether the worst-case expansion is small enough for the text to be parsed safely.
   var isWithinLimit: Bool {
-    // Fewer levels with more aliases each may expand further.
+    // Check every nesting depth, because fewer levels with more aliases each can expand to more values.
     (1...max(1, min(anchorCount, aliasCount))).allSatisfy { levels in
       Self.power(Double(aliasCount) / Double(levels), min(levels, anchorCount))
         <= Self.maximumExpansion
@@ -45,7 +45,7 @@ struct YAMLAliasGuard {
     return result
   }
 
-  /// Values start after white space, brackets, commas and colons.
+  /// Returns whether a value can start after this byte: whitespace, an opening bracket, a comma or a colon.
   private static func canPrecedeValue(_ byte: UInt8) -> Bool {
     switch byte {
     case 0x09, 0x0A, 0x0D, 0x20, UInt8(ascii: "["), UInt8(ascii: "{"), UInt8(ascii: ","),

@@ -27,12 +27,12 @@ extension YAMLNode {
 
 /// Builds nodes from libyaml's events.
 private final class YAMLComposer {
-  /// A node with its size after the expansion of aliases.
+  /// A node, with its size and height after aliases are expanded.
   private struct Composed {
     var node: YAMLNode
-    /// The number of values in it, including itself.
+    /// The number of values in the node, including the node itself.
     var size: Int
-    /// The number of levels below it.
+    /// The number of nesting levels below the node.
     var height = 0
 
     mutating func add(_ part: Self) {
@@ -48,7 +48,7 @@ private final class YAMLComposer {
   /// byte.
   private let maximumNodeCount: Int
 
-  /// - Parameter text: must outlive the composer.
+  /// - Parameter text: The UTF-8 input, which must outlive the composer.
   init(_ text: UnsafeBufferPointer<UInt8>) throws(YAMLError) {
     maximumNodeCount = text.count + 100_000
     parser = .allocate(capacity: 1)
@@ -57,7 +57,7 @@ private final class YAMLComposer {
     }
     yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
     yaml_parser_set_input_string(parser, text.baseAddress, text.count)
-    _ = try nextEvent()  // the start of the stream
+    _ = try nextEvent()  // Skip the stream start event.
   }
 
   deinit {
@@ -70,7 +70,7 @@ private final class YAMLComposer {
     guard try nextEvent().kind != .streamEnd else { return nil }
     let document = try compose(nextEvent(), depth: 0)
     anchors = [:]
-    _ = try nextEvent()  // the end of the document
+    _ = try nextEvent()  // Skip the document end event.
     return document.node
   }
 

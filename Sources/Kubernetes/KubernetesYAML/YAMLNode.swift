@@ -19,7 +19,7 @@ package struct YAMLNode: Sendable {
   }
 }
 
-/// An error in a text that Kubernetes would not accept as YAML.
+/// An error that makes a YAML text invalid by Kubernetes' rules.
 package struct YAMLError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The stage or check that rejected the text.
   package enum Kind: Hashable, Sendable {

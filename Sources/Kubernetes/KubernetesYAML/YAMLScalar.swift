@@ -36,7 +36,7 @@ package struct YAMLScalar: Sendable, Hashable {
   static func isString(_ text: String) -> Bool { PlainScalar(text).isString }
 }
 
-/// The possible types of an unquoted scalar (yaml.org/type of YAML 1.1).
+/// The type resolution of an unquoted scalar, based on the YAML 1.1 type definitions (yaml.org/type).
 private struct PlainScalar {
   var value: YAMLScalar.Value = .string
   /// Whether the scalar is unambiguously a string. This is `false` for dates, base-60 numbers, `=` and `<<`, even

@@ -12,7 +12,7 @@ extension JSONValue {
 }
 
 extension Sequence<JSONValue> {
-  /// All values as the documents of one YAML text, separated by `---`.
+  /// Returns a multi-document YAML text with one document per value, separated by `---`.
   package func yamlDocuments() throws -> String {
     try map { try $0.yamlText() }.joined(separator: "---\n")
   }
@@ -36,7 +36,7 @@ private final class YAMLEmitter {
     }
     yaml_emitter_set_encoding(emitter, YAML_UTF8_ENCODING)
     yaml_emitter_set_unicode(emitter, 1)
-    yaml_emitter_set_width(emitter, -1)  // lines are never folded
+    yaml_emitter_set_width(emitter, -1)  // Never fold long lines.
     yaml_emitter_set_output(
       emitter,
       { output, bytes, count in
@@ -100,7 +100,7 @@ private final class YAMLEmitter {
     }
   }
 
-  /// Emits the event that the closure prepares.
+  /// Emits the event that `prepare` initializes.
   private func emit(_ prepare: (UnsafeMutablePointer<yaml_event_t>) -> Int32) throws {
     var event = yaml_event_t()
     guard prepare(&event) == 1, yaml_emitter_emit(emitter, &event) == 1 else {

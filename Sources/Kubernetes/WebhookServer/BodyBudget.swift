@@ -1,13 +1,14 @@
 import Synchronization
 
-/// Limits the total size of the request bodies in memory across all connections. Any host that can reach the port can
-/// send a body before it is identified.
+/// Limits the total size of the request bodies in memory across all connections. The limit is needed because any host
+/// that can reach the port can send a body without authenticating.
 final class BodyBudget: Sendable {
   private let remaining: Mutex<Int>
 
   init(bytes: Int) { remaining = Mutex(bytes) }
 
-  /// The part of the budget that one body uses. It is returned when the reservation is released.
+  /// The share of the budget that one request body uses. The bytes are returned to the budget when the reservation is
+  /// released.
   final class Reservation: Sendable {
     private let budget: BodyBudget
     private let bytes = Mutex(0)

@@ -1,7 +1,7 @@
 import Cryptography
 import KubernetesAPI
 
-/// The next step for the certificates of a Secret.
+/// The action to take on the certificates in a Secret.
 enum CertificatePlan: Sendable, Equatable {
   /// Keep the certificates, and check them again at `nextCheck`.
   case keep(WebhookCertificates, nextCheck: Timestamp)
@@ -9,10 +9,10 @@ enum CertificatePlan: Sendable, Equatable {
   case write(WebhookCertificates, reason: String)
 }
 
-/// Decides when to issue or renew a webhook server's certificates. Replicas converge because each keeps valid
-/// certificates that another has stored.
+/// Decides when to issue or renew a webhook server's certificates. Replicas converge on the same certificates, because
+/// each replica keeps any valid certificates that another replica has stored.
 struct CertificatePlanner: Sendable {
-  /// The names by which clients call the server.
+  /// The DNS names that clients use to connect to the server.
   let names: [String]
   var policy = CertificatePolicy()
 
@@ -22,7 +22,7 @@ struct CertificatePlanner: Sendable {
   /// The maximum number of previous CAs that stay trusted.
   private static let maximumPreviousAuthorities = 3
 
-  /// Returns the next step for the Secret.
+  /// Returns the action to take, given the Secret's current contents.
   ///
   /// - Parameters:
   ///   - data: The Secret's Base64-encoded data, or `nil` if the Secret does not exist.

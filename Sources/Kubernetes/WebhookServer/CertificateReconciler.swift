@@ -40,7 +40,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
     var trusted: (authority: String, since: ContinuousClock.Instant)?
     var targetBackoffs: [InjectionTarget: BackoffLimiter] = [:]
-    /// The backoff for writes that admission mutated, which could otherwise repeat indefinitely.
+    /// The backoff for Secret writes that an admission policy mutates. Without it, such writes could repeat in a tight
+    /// loop.
     var secretBackoff = BackoffLimiter.repairs
     var isReady = false
     /// Whether webhooks are disabled because reading the Secret is forbidden.
@@ -57,7 +58,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   ///   - secret: The Secret that stores the certificates.
   ///   - names: The DNS names that API servers use to call the webhook, such as `SERVICE.NAMESPACE.svc`.
   ///   - targets: The objects that need the CA bundle. Targets that do not exist are ignored.
-  ///   - readiness: Called with the reason why the server is not ready for calls, or with `nil` once it is.
+  ///   - readiness: Called with the reason why the server is not ready to serve requests, or with `nil` once it is
+  ///     ready.
   ///   - onDisabled: Called if reading the Secret is forbidden, in which case no webhooks are served.
   package convenience init(
     secret: NamespacedName, names: [String], targets: [InjectionTarget], client: APIClient,
@@ -141,7 +143,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       let wait = try await inject(certificates, secret)
       if let wait { next = min(next, wait) }
       if let wait = try serve(certificates) { next = min(next, wait) }
-      // There is no event when an informer regains access to a target that does not exist.
+      // Poll, because an informer sends no event when its permission is restored and the target does not exist.
       if targets.contains(where: { $0.informer.unavailableError?.isForbidden == true }) {
         next = min(next, Self.checkInterval)
       }
@@ -194,7 +196,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   // MARK: The targets
 
-  /// Updates all targets. Returns the delay until the next check, if there are pending updates.
+  /// Injects the CA bundle into all targets. Returns the delay before the next attempt, or `nil` if no update is
+  /// pending.
   private func inject(
     _ certificates: WebhookCertificates, _ secret: Secret?
   ) async throws -> Duration? {
@@ -216,7 +219,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
         wait = min(wait ?? delay, delay)
         continue
       }
-      // A replica with an outdated Secret must not revert the update of another one.
+      // Check that the cached Secret is current, so that this replica does not revert another replica's update.
       let live = try await client.find(
         Secret.self, secretName.name, namespace: secretName.namespace)
       guard live?.metadata.resourceVersion == secret?.metadata.resourceVersion else {
@@ -243,8 +246,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     return wait
   }
 
-  /// Returns a message about missing RBAC permissions that prevent injecting the CA bundle, which makes webhook calls
-  /// fail, or `nil` if none are missing. A changed message is also logged.
+  /// Returns a message if missing RBAC permissions prevent the CA bundle from being injected, or `nil` otherwise.
+  /// Webhook calls fail without the bundle. The message is also logged whenever it changes.
   private func permissionError() -> String? {
     let forbidden = state.withLock { $0.forbiddenTargets }
     let names = targets.filter { target, informer in
@@ -261,7 +264,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   // MARK: The served certificate
 
-  /// Starts to use the certificates if the targets trust them; otherwise returns the delay until the next check.
+  /// Switches the server to `certificates` once all targets have trusted them for `propagationDelay`, or immediately if
+  /// it has no usable certificate. Returns the remaining propagation delay, if any.
   private func serve(_ certificates: WebhookCertificates) throws -> Duration? {
     let authority = certificates.authority
     let waiting = targets.filter { _, informer in
@@ -294,9 +298,9 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     return wait
   }
 
-  /// Reports readiness once every target trusts the served certificate. Only missing RBAC permissions revoke it, until
-  /// they are restored. Other problems are repaired automatically, and removing the server from the Service in the
-  /// meantime would not help.
+  /// Reports the server as ready once every target trusts the served certificate. After that, it is reported as not
+  /// ready only while RBAC permissions are missing. Other problems are repaired automatically, and removing the server
+  /// from the Service in the meantime would not help.
   private func reportReadiness(_ waiting: [InjectionTarget], isServed: Bool) {
     if let message = permissionError() {
       state.withLock { $0.isReady = false }

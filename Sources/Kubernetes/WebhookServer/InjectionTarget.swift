@@ -1,12 +1,12 @@
 package import KubernetesAPI
 import KubernetesClient
 
-/// An object whose `caBundle` fields give API servers the CA of a webhook server.
+/// An object into whose `caBundle` fields the webhook server's CA is injected, so that API servers trust the server.
 package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var resource: ResourceKind
   package var name: String
-  /// The Service of a conversion webhook. It is written to the object because the manifests may be installed in a
-  /// different namespace.
+  /// The Service that serves a CRD's conversion webhook. It is injected along with the CA bundle, because the manifests
+  /// may be installed in a non-default namespace.
   package var service: NamespacedName?
 
   package static func validatingWebhooks(_ name: String) -> InjectionTarget {
@@ -18,7 +18,7 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
       name: name)
   }
 
-  /// Returns the target for a CRD's conversion webhook. A CRD without one needs no CA bundle.
+  /// Returns the target for a CRD's conversion webhook. A CRD without a conversion webhook is left unchanged.
   package static func conversion(
     ofCRD name: String, service: NamespacedName? = nil
   ) -> InjectionTarget {

@@ -15,7 +15,7 @@ package final class ServedCertificate: Sendable {
 
   package init() {}
 
-  /// Returns once there is a certificate to serve; throws `CancellationError`.
+  /// Waits until a certificate is available. Throws `CancellationError` if the task is canceled.
   package func waitUntilAvailable() async throws { try await firstAvailable.wait() }
 
   /// The certificate source for the server. Loading from it fails until there is a certificate.

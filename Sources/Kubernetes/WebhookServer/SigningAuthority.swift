@@ -1,7 +1,7 @@
 import Cryptography
 import KubernetesClient
 
-/// The lifetimes of certificates and when they are renewed.
+/// The lifetimes and renewal times of webhook certificates.
 struct CertificatePolicy: Sendable, Hashable {
   private static let day: Int64 = 86_400
 
@@ -22,7 +22,7 @@ struct SigningAuthority: Sendable {
   /// The key in PEM-encoded PKCS #1, the only format that upstream can read.
   let key: SecretBytes
 
-  /// Generates a new CA with the same names as upstream's CA.
+  /// Generates a new CA with the same subject and DNS name as upstream's CA.
   ///
   /// - Parameter now: The current Unix time.
   init(now: Int64, policy: CertificatePolicy) throws {

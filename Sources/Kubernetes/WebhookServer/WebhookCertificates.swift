@@ -42,7 +42,7 @@ struct WebhookCertificates: Sendable, Hashable {
     return data
   }
 
-  /// The certificate for a TLS server.
+  /// The server certificate and key in the form that the TLS server needs.
   var servingCertificate: ServingCertificate {
     get throws {
       ServingCertificate(
@@ -63,7 +63,7 @@ struct UnusableCertificateError: Error, Hashable, CustomStringConvertible {
   init(_ description: String) { self.description = description }
 }
 
-/// The valid parts of a Secret's data.
+/// The certificates and keys that could be decoded from a Secret's data.
 struct StoredCertificates: Sendable {
   /// The CA certificates, or empty if they are missing or cannot be parsed.
   var authorities: [Certificate] = []
@@ -101,8 +101,8 @@ struct StoredCertificates: Sendable {
     return parsed.publicKey == authority.publicKey && authority.isCA
   }
 
-  /// Returns the certificates if a client that trusts the CAs would accept the server under every name at Unix time
-  /// `now`. Otherwise throws the reason.
+  /// Returns the certificates if a client that trusts the CAs would accept the server certificate for all `names` at
+  /// Unix time `now`. Otherwise, throws an error that explains why it would not.
   func validated(names: [String], at now: Int64) throws(UnusableCertificateError)
     -> WebhookCertificates
   {
@@ -136,7 +136,7 @@ struct StoredCertificates: Sendable {
 }
 
 extension WebhookCertificates {
-  /// The PEM of the CA that signed the server certificate.
+  /// The PEM-encoded certificate of the CA that signed the server certificate.
   var authority: String {
     let signer = authorities.first { authority in
       chain.last.map { $0.isSigned(by: authority) } ?? false
@@ -144,7 +144,7 @@ extension WebhookCertificates {
     return (signer ?? authorities.first)?.pem ?? ""
   }
 
-  /// Whether the certificate is valid at this time.
+  /// Returns whether every certificate in the chain is valid at `now`.
   func isUsable(at now: Timestamp) -> Bool {
     chain.allSatisfy { $0.validity.contains(now.seconds) }
   }

@@ -23,7 +23,8 @@ import Timekeeping
 /// is opt-in, because a single connection can carry many requests.
 struct WebhookEndpoint: ServiceLifecycle.Service {
   let address: ListenAddress
-  /// The certificate is loaded for each connection, so renewal needs no restart and closes no connections.
+  /// The certificate source. It is read for each new connection, so a renewal does not restart the server or close
+  /// connections.
   let certificate: CertificateSource
   let tlsOptions: ServerTLSOptions
   /// Whether clients may negotiate HTTP/2.
@@ -35,7 +36,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   var shutdownDelay = Duration.zero
   var time = TimeSource.system
   let logger: Logger
-  /// Returns when the server may start listening, that is, once the first certificate is available.
+  /// Waits until the first certificate is available, so that the server can start listening.
   let ready: @Sendable () async throws -> Void
   /// Called with the bound port once the socket is open.
   let onListening: @Sendable (Int) async -> Void
@@ -48,8 +49,8 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   /// The timeout for reading a request body.
   private static let bodyReadTimeout = Duration.seconds(10)
 
-  /// Serves until cancellation or graceful shutdown, which completes pending requests. Throws if it cannot listen at
-  /// startup.
+  /// Serves until cancellation or graceful shutdown. A graceful shutdown lets in-flight requests finish. Throws if the
+  /// server cannot listen at startup.
   func run() async throws {
     do {
       try await cancelWhenGracefulShutdown { try await ready() }

@@ -9,14 +9,14 @@ package import Timekeeping
 /// The webhook settings of one process.
 package struct WebhookOptions: Sendable {
   package enum Certificates: Sendable, Hashable {
-    /// Issued by this process, stored in this Secret, and injected into the targets.
+    /// This process issues the certificates, stores them in `secret`, and injects the CA bundle into `targets`.
     case issued(secret: NamespacedName, targets: [InjectionTarget])
-    /// Issued externally and mounted in a directory that contains `tls.crt` and `tls.key`.
+    /// The certificates are issued externally and mounted in a directory that contains `tls.crt` and `tls.key`.
     case directory(String)
   }
 
   package var certificates: Certificates
-  /// The host name by which API servers call the server: `SERVICE.NAMESPACE.svc`.
+  /// The DNS name that API servers use to call the server: `SERVICE.NAMESPACE.svc`.
   package var dnsName: String
   package var address: ListenAddress
   package var tlsOptions: ServerTLSOptions
@@ -39,7 +39,7 @@ package struct WebhookOptions: Sendable {
   }
 }
 
-/// A webhook server with the certificates that it needs.
+/// Runs a webhook server and manages its certificates.
 package struct WebhookService: ServiceLifecycle.Service {
   private let options: WebhookOptions
   private let handlers: [String: WebhookHandler]
@@ -49,8 +49,8 @@ package struct WebhookService: ServiceLifecycle.Service {
   private let readiness: Readiness
   private let onListening: @Sendable (Int) async -> Void
 
-  /// The names of the service's readiness checks: one passes when the server is listening, the other when every
-  /// registration has the CA bundle.
+  /// The names of the service's readiness checks. `listening` passes when the server is listening, and `certificates`
+  /// passes when every webhook registration has the CA bundle.
   package enum Check {
     package static let listening = "webhooks"
     package static let certificates = "webhook certificates"

@@ -2,7 +2,8 @@ import KubernetesAPI
 import KubernetesClient
 
 extension APIClient {
-  /// Deletes the object with this exact UID. Returns `false` if the object is already gone or has been replaced.
+  /// Deletes the object with its UID as a precondition. Returns `false` if the object is already gone or has been
+  /// replaced.
   func deleteIfPresent(_ object: some KubernetesResource) async throws -> Bool {
     do {
       try await delete(object)

@@ -14,9 +14,10 @@ import Timekeeping
 struct AddressPoolReconciler: SingletonReconciler {
   let metalLBs: MetalLBObjects
   let addressPools: Informer<AddressPool>
-  /// These objects are read to detect overlaps, and to check whether they replace all entries of a user's ConfigMap.
+  /// The informers for MetalLB's custom resources. They are used to detect overlapping pools, and to check whether
+  /// every entry in a user's ConfigMap has an equivalent resource.
   let customResources: CustomResourceInformers
-  /// All ConfigMaps of the namespace, including `config`.
+  /// The informer for all ConfigMaps in the operator's namespace, including `config`.
   let configMaps: Informer<LiveObject>
   let objects: OwnedObjects
   let statusWriter: StatusWriter
@@ -36,7 +37,7 @@ struct AddressPoolReconciler: SingletonReconciler {
     return [
       .changes(of: addressPools),
       customResources.watch,
-      // The creation and the deletion of the MetalLB resource decide whether there is a ConfigMap.
+      // Creating or deleting the MetalLB resource determines whether the ConfigMap should exist.
       .changes(of: metalLBs.informer) {
         $0.key == singleton && ($0.old == nil || $0.new?.isBeingDeleted ?? true)
       },
@@ -97,8 +98,8 @@ struct AddressPoolReconciler: SingletonReconciler {
 
   /// Writes or deletes the ConfigMap.
   ///
-  /// Without a MetalLB resource, the ConfigMap is not needed. With one, it remains as an empty document after the last
-  /// pool is deleted, because the controller and the speakers treat a missing ConfigMap as a temporary mistake.
+  /// The ConfigMap is deleted if there is no MetalLB resource. Otherwise, it is kept as an empty document after the
+  /// last pool is deleted, because the controller and the speakers treat a missing ConfigMap as a temporary error.
   private func write(
     _ document: LegacyDocument, isEmpty: Bool, _ configMap: LiveObject?
   ) async throws {
@@ -110,7 +111,7 @@ struct AddressPoolReconciler: SingletonReconciler {
     }
   }
 
-  /// The result for one pool, as reported in its status.
+  /// Whether a pool was accepted and why, as reported in its `Accepted` condition.
   fileprivate struct Acceptance {
     var isAccepted: Bool
     var reason: String
@@ -148,7 +149,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   /// Reports that a pool in another namespace has no effect.
   private func reportIgnored(_ pool: AddressPool) async throws {
     let reason = AddressPoolReason.incorrectNamespace.rawValue
-    // The namespace may have an operator of its own, whose status must not be overwritten.
+    // Another operator may be running in that namespace, so do not overwrite a status that it wrote.
     if let existing = pool.status?.conditions?.first, existing.reason != reason { return }
     try await report(
       Acceptance(

@@ -21,10 +21,12 @@ enum AppliedAnnotations {
 
   /// Returns whether the live object results from applying `object`, with or without changes by admission.
   ///
-  /// - Parameter wasApplied: Whether this process applied `object` last, in case a policy removes the annotations.
+  /// - Parameter wasApplied: Whether `object` is the content that this process last applied. This is used as a fallback
+  ///   if an admission policy removes the annotations.
   static func isCurrent(_ live: LiveObject, _ object: RenderedObject, wasApplied: Bool) -> Bool {
     let manager = FieldManager.objects
-    // Objects that earlier versions applied have no annotations, and are not rewritten only to add them.
+    // Objects applied by earlier operator versions have no annotations. Avoid rewriting them just to add the
+    // annotations.
     if AppliedState.isCurrent(live.value, desired: object.value, manager: manager) { return true }
     let applied = annotated(object)
     let hash = applied[path: ["metadata", "annotations", hashAnnotation]]?.stringValue

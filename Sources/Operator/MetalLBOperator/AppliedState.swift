@@ -7,6 +7,8 @@ import KubernetesAPI
 /// Server-side defaults are ignored. The managed fields determine how a list is compared: item by item if the schema
 /// defines keys, and otherwise as a whole.
 enum AppliedState {
+  /// Returns whether applying `desired` as `manager` would leave `live` unchanged.
+  ///
   /// - Parameters:
   ///   - live: The whole object, including its `managedFields`.
   ///   - desired: The object that would be applied.
@@ -44,7 +46,7 @@ enum AppliedState {
     }
   }
 
-  /// Compares the members of an object, which are owned individually as `f:name`.
+  /// Compares the members of an object. In `managedFields`, each member has its own `f:name` entry.
   private static func membersMatch(
     of fields: JSONValue, _ live: JSONValue, _ desired: JSONValue, skipping: Set<String> = [],
     _ compare: Comparison
@@ -63,7 +65,8 @@ enum AppliedState {
       }
   }
 
-  /// Compares the items of a list, which are owned by their keys as `k:{…}` or by value as `v:…`.
+  /// Compares the items of a list. In `managedFields`, each item is identified by its keys (`k:{…}`) or by its value
+  /// (`v:…`).
   private static func elementsMatch(
     of fields: JSONValue, _ live: [JSONValue], _ desired: [JSONValue]
   ) -> Bool {
@@ -119,7 +122,7 @@ enum AppliedState {
 }
 
 extension Quantity {
-  /// Quantities are written as strings or as plain numbers.
+  /// Parses a quantity from a JSON string or number.
   fileprivate init?(_ value: JSONValue) {
     self.init(value.stringValue ?? value.jsonText)
   }

@@ -8,17 +8,18 @@ import WebhookServer
 /// change at runtime and are watched elsewhere.
 struct ClusterInfo: Sendable, Hashable {
   var platform: Platform
-  /// `nil` when unknown.
+  /// The Kubernetes version, or `nil` if it is unknown.
   var version: KubernetesVersion?
   var apiServerPorts: [Int]
-  /// The owner of cluster-scoped objects when the operator started.
+  /// The owner for cluster-scoped objects, as determined when the operator started.
   var clusterOwner: OwnerReference?
-  /// The operator's Deployment, which owns the operator's own objects. Nil when the operator runs without one.
+  /// A reference to the operator's Deployment, which owns the objects that exist independently of a MetalLB resource.
+  /// This is `nil` if the operator does not run as a Deployment.
   var deployment: OwnerReference?
-  /// The cluster-wide TLS settings of OpenShift. Nil on other platforms, or if there are no such settings.
+  /// OpenShift's cluster-wide TLS settings, or `nil` if there are none or the platform is not OpenShift.
   var tls: OperatorEnvironment.TLSOptions?
 
-  /// Reads the properties from the API server. A property that has a default uses it if access is forbidden.
+  /// Reads the properties from the API server. Properties that have a default fall back to it if access is forbidden.
   /// - Throws: `KubernetesError` if the platform cannot be determined.
   static func read(
     _ client: APIClient, environment: OperatorEnvironment
@@ -40,7 +41,7 @@ struct ClusterInfo: Sendable, Hashable {
     return profile.map(TLSProfile.options)
   }
 
-  /// The ports of the API server's endpoints, which a network policy has to open for the controller.
+  /// Returns the API server's endpoint ports, which the controller's network policy must allow.
   private static func apiServerPorts(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> [Int] {
@@ -52,8 +53,9 @@ struct ClusterInfo: Sendable, Hashable {
 
   /// Returns the owner of cluster-scoped objects.
   ///
-  /// This is the namespace if it is part of the manifest, because uninstalling deletes it. Helm and manifests without a
-  /// Namespace keep the namespace. The owner is then the operator's webhook configuration, which is also cluster-scoped.
+  /// If the manifest includes the Namespace, the Namespace is the owner, because uninstalling deletes it. Helm releases
+  /// and manifests without a Namespace leave the namespace in place. In that case, the owner is the operator's webhook
+  /// configuration, which is also cluster-scoped.
   static func clusterOwner(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
@@ -80,7 +82,7 @@ struct ClusterInfo: Sendable, Hashable {
   private static func deployment(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
-    // Both exist during an upgrade with OLM, which then deletes the second Deployment.
+    // Both Deployments exist during an OLM upgrade. Prefer the first, because OLM then deletes the second.
     for name in [
       OperatorDeployment.bundleDeploymentName, environment.names(OperatorDeployment.name),
     ] {

@@ -24,7 +24,8 @@ final class ClusterOwner: Sendable {
   func refresh() async throws {
     guard let previous = reference, previous.kind != Namespace.resource.kind else { return }
     let owner = try await ClusterInfo.clusterOwner(client, environment)
-    // During an uninstallation, the owner is deleted first. With the namespace as their owner, objects would be left behind.
+    // Uninstalling deletes the owner first. Do not fall back to the namespace in that case, because it is not deleted
+    // and the objects would be left behind.
     if owner?.kind == previous.kind { current.withLock { $0 = owner } }
   }
 }

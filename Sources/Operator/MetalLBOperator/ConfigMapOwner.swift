@@ -7,18 +7,21 @@ import OperatorRendering
 enum ConfigMapOwner: Sendable, Hashable {
   /// The ConfigMap does not exist, or the operator rendered it.
   case ownedByOperator
-  /// Another client wrote it, and the operator may adopt it now.
+  /// Another client wrote the ConfigMap, and the operator can adopt it without losing any entries.
   case adopted
-  /// A user wrote it, so the operator must not change it.
+  /// A user wrote the ConfigMap, so the operator must not change it.
   case ownedByUser
-  /// No ConfigMap has the usual name, but the controller and the speakers read one from a legacy Helm chart instead.
+  /// The ConfigMap `config` does not exist, and the controller and the speakers read the given ConfigMap from a legacy
+  /// Helm chart instead.
   case ownedByChart(NamespacedName)
-  /// The operator should adopt it, but these entries would be lost.
+  /// The ConfigMap is eligible for adoption, but the listed entries have no equivalent resources yet and would be lost.
   case adoptionPending(missing: [String])
 
+  /// Determines the owner of the ConfigMap.
+  ///
   /// - Parameters:
   ///   - object: The current ConfigMap.
-  ///   - sources: All objects that may replace its entries.
+  ///   - sources: The custom resources that may replace the ConfigMap's entries.
   init(_ object: LiveObject?, sources: @autoclosure () -> ConfigurationSources) {
     guard let object, !object.isRenderedConfigMap else {
       self = .ownedByOperator
@@ -54,7 +57,7 @@ extension Sequence<LiveObject> {
 }
 
 extension LiveObject {
-  /// The object as a ConfigMap, or nil if it does not have the data key for a configuration document.
+  /// The object as a ConfigMap, or `nil` if it does not contain a legacy configuration document.
   var configMap: ConfigMap? {
     value[path: ["data", LegacyDocument.dataKey]] == nil
       ? nil : try? value.decode(ConfigMap.self)
@@ -70,6 +73,6 @@ extension LiveObject {
     isOwnedByMetalLB || ManagedFields(value).hasOnlyLegacyManager
   }
 
-  /// The text of a ConfigMap `config`.
+  /// The legacy configuration document in this ConfigMap, or an empty string if there is none.
   var legacyText: String { value[path: ["data", LegacyDocument.dataKey]]?.stringValue ?? "" }
 }

@@ -17,24 +17,24 @@ final class FRRConfigurationCleaner: Sendable {
   private let client: APIClient
   /// The operator's namespace.
   private let namespace: String
-  /// Whether to sweep before the rollout, because the new speakers do not delete the old speakers' objects.
+  /// Whether to delete the objects before the rollout, which is necessary if the new speakers do not delete them.
   private let sweepsBeforeRollout: Bool
   private let logger: Logger
   private let state: Mutex<State>
 
   private struct State {
-    /// The frr-k8s namespaces that remain to be searched.
+    /// The namespaces that may still contain the speakers' FRRConfigurations.
     var pending: Set<String>
-    /// The namespaces in which an earlier MetalLB object may have put FRRConfigurations. Used only without a MetalLB
-    /// object.
+    /// The namespaces from the operator's environment in which the speakers of an earlier MetalLB resource may have
+    /// created FRRConfigurations. They are searched only when there is no MetalLB resource.
     var configured: Set<String>
   }
 
   /// - Parameters:
   ///   - namespace: The operator's namespace, which may contain objects from before a restart.
   ///   - external: The namespace of an frr-k8s installation that the operator does not manage.
-  ///   - sweepsBeforeRollout: Whether to sweep before the rollout, because the new speakers do not delete the old speakers'
-  ///     objects.
+  ///   - sweepsBeforeRollout: Whether to delete the objects before the rollout, which is necessary if the new speakers
+  ///     do not delete them.
   init(
     client: APIClient, namespace: String, external: String?, sweepsBeforeRollout: Bool,
     logger: Logger
@@ -46,10 +46,12 @@ final class FRRConfigurationCleaner: Sendable {
     state = Mutex(State(pending: [namespace], configured: Set([external].compactMap(\.self))))
   }
 
+  /// Records the namespaces that need to be cleaned up, and runs the pre-rollout sweep if one is required.
+  ///
   /// - Parameters:
   ///   - speaker: The DaemonSet of the running speakers.
   ///   - backend: The backend that the speakers are going to use.
-  ///   - target: The namespace in which they will create FRRConfigurations, if any.
+  ///   - target: The namespace in which the new speakers will create FRRConfigurations, if any.
   func run(
     replacing speaker: DaemonSet?, for backend: BGPBackend, targetNamespace target: String?
   ) async throws {
@@ -59,7 +61,7 @@ final class FRRConfigurationCleaner: Sendable {
     try await sweepAll(isFinal: false)
   }
 
-  /// Runs the final sweep. Call this after the rollout of the speakers has completed.
+  /// Runs the final sweep. Call this after the speaker rollout has completed.
   func finish(for backend: BGPBackend) async throws {
     guard backend == .native || backend == .frr else { return }
     try await sweepAll(isFinal: true)
@@ -79,7 +81,7 @@ final class FRRConfigurationCleaner: Sendable {
     try await sweepAll(isFinal: isFinal)
   }
 
-  /// Records the namespace of the speakers' objects for frr-k8s.
+  /// Records the namespace in which the speakers create FRRConfigurations, if they use frr-k8s.
   private func recordNamespace(of speaker: DaemonSet?) {
     guard let speaker, [.frrK8s, .frrK8sExternal].contains(BGPBackend(speaker: speaker)) else {
       return
@@ -112,8 +114,8 @@ final class FRRConfigurationCleaner: Sendable {
     }
   }
 
-  /// Returns whether a speaker wrote the object. A user's object either has a different name or does not select the
-  /// node in its name. Our speakers also add a label, because a node's name can differ from its hostname.
+  /// Returns whether a speaker created the object. A speaker's object is named `metallb-NODE` and selects that node by
+  /// hostname. Our speakers also add a label, because a node's name can differ from its hostname.
   static func isWrittenBySpeaker(_ object: FRRConfiguration) -> Bool {
     if object.metadata.labels[StatusLabel.node] != nil { return true }
     let node = object.spec?.nodeSelector?.matchLabels?["kubernetes.io/hostname"]

@@ -11,7 +11,7 @@ import Synchronization
 final class FRRK8sCRDInstaller: Sendable {
   private let client: APIClient
   private let logger: Logger
-  /// The backend for which the CRDs were last installed.
+  /// Whether the CRDs have been installed, and for which backend.
   private let installed = Mutex<(isDone: Bool, backend: BGPBackend?)>((false, nil))
 
   init(client: APIClient, logger: Logger) {
@@ -19,7 +19,8 @@ final class FRRK8sCRDInstaller: Sendable {
     self.logger = logger
   }
 
-  /// Creates the missing CRDs and updates the outdated ones. Sends no request if the backend has not changed.
+  /// Creates missing CRDs and updates outdated ones. Does nothing if the CRDs have already been installed for
+  /// `backend`.
   ///
   /// - Parameter backend: The backend in use, or `nil` if there is no MetalLB resource.
   func install(for backend: BGPBackend?) async throws {
@@ -41,7 +42,8 @@ final class FRRK8sCRDInstaller: Sendable {
     installed.withLock { $0 = (true, backend) }
   }
 
-  /// Returns whether the operator's own Pods write objects of a kind, and therefore need this version's schema.
+  /// Returns whether the Pods that the operator deploys write objects of this kind, and therefore need the bundled
+  /// schema.
   private static func needsSchema(of plural: String, _ backend: BGPBackend?) -> Bool {
     switch backend {
     case .frrK8s: true
@@ -50,7 +52,7 @@ final class FRRK8sCRDInstaller: Sendable {
     }
   }
 
-  /// - Parameter force: Whether to update the CRD even if something else installed it.
+  /// - Parameter force: Whether to update the CRD even if the operator did not install it.
   private func install(_ name: String, _ definition: JSONValue, force: Bool) async throws {
     let resource = CustomResourceDefinitions.resource
     do {

@@ -23,7 +23,7 @@ struct IgnoredMetalLBReconciler: Reconciler {
     let conditions = object.status?.conditions ?? []
     let reason = conditions.first { $0.type == MetalLB.ConditionType.degraded.rawValue }?
       .reason
-    // The namespace may have an operator of its own, whose status must not be overwritten.
+    // Another operator may be running in that namespace, so do not overwrite a status that it wrote.
     if name.namespace != metalLBs.namespace, !conditions.isEmpty, reason != problem.reason.rawValue
     {
       return .done

@@ -8,7 +8,7 @@ import Timekeeping
 /// meanwhile.
 struct ImagePullTracker: Sendable {
   enum Progress: Sendable, Hashable {
-    /// The speakers' image has not changed, or their nodes have pulled it.
+    /// The speaker image has not changed, the nodes have pulled it, or the wait has timed out.
     case finished
     case running
     /// No node can pull the image, for the given reason.
@@ -22,13 +22,14 @@ struct ImagePullTracker: Sendable {
   /// Called with a message when the speakers restart although some nodes may lack the image.
   let onTimeout: @Sendable (String) -> Void
 
-  /// Images are compared as the operator applied them, because admission policies can rewrite the stored images.
+  /// Returns the progress of the image pull. It compares the images that the operator applied, because admission
+  /// policies can rewrite the images in stored objects.
   ///
   /// - Parameter running: The DaemonSet of the running speakers.
   func progress(over running: DaemonSet?) async throws -> Progress {
     let (images, namespace) = (settings.environment.images, settings.namespace)
     let image = images.speaker.description
-    // Upstream's image has no command that only waits.
+    // Upstream's image cannot be pre-pulled, because it has no idle command for the pull Pods to run.
     guard !images.areUpstreamImages, let running, let speakers = running.status?.numberReady,
       speakers > 0, let old = objects.appliedImage(of: running), old != image
     else { return .finished }
@@ -37,13 +38,13 @@ struct ImagePullTracker: Sendable {
     guard let pull = objects.object(key),
       objects.appliedImage(of: try pull.value.decode(DaemonSet.self)) == image
     else { return .running }
-    // The DaemonSet can be left over from an attempt with another image.
+    // Measure from the last apply, because the DaemonSet may be left over from an attempt with another image.
     let begin =
       ManagedFields(pull.value).time(by: FieldManager.objects) ?? pull.metadata.creationTimestamp
     let pods = try await client.list(
       Pod.self, namespace: namespace, options: ListOptions(labelSelector: "component=\(name)")
     ).items.filter { $0.metadata.annotations[AppliedImage.annotation, default: image] == image }
-    // A policy can inject other containers.
+    // Select the container by name, because an admission policy can inject other containers.
     let states = pods.compactMap { $0.status?.containerStatuses?.first { $0.name == name }?.state }
     let elapsed = begin.map { time.wallClock.duration(since: $0) } ?? Self.timeout
     let progress = Self.progress(states: states, speakers: speakers, elapsed: elapsed)
@@ -73,6 +74,8 @@ struct ImagePullTracker: Sendable {
     "RegistryUnavailable",
   ]
 
+  /// Derives the progress from the container states of the image pull Pods.
+  ///
   /// - Parameters:
   ///   - states: The states of the containers that use the new image.
   ///   - speakers: The number of ready speakers.

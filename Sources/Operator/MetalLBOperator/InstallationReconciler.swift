@@ -21,7 +21,7 @@ final class InstallationReconciler: SingletonReconciler {
   private let frrConfigurationCleaner: FRRConfigurationCleaner
   private let frrK8sCRDs: FRRK8sCRDInstaller
   private let webhookServer: WebhookServerSettings
-  /// `nil` on Kubernetes.
+  /// The Cluster Network Operator client, or `nil` unless the cluster is OpenShift.
   private let networkOperator: NetworkOperatorClient?
   private let addressPools: AddressPoolReconciler
   private let reporter: MetalLBStatusReporter
@@ -30,7 +30,7 @@ final class InstallationReconciler: SingletonReconciler {
   private let metrics: OperatorMetrics
   private let time: TimeSource
   private let deadline: Mutex<ProgressDeadline>
-  /// The error of the last attempt to write the ConfigMap `config`.
+  /// The error message from the last attempt to write the ConfigMap `config`, or `nil` if it succeeded.
   private let configFailure = Mutex<String?>(nil)
 
   init(
@@ -85,7 +85,7 @@ final class InstallationReconciler: SingletonReconciler {
     deadline = Mutex(ProgressDeadline(timeout: options.progressDeadline))
   }
 
-  /// The informers of the installation and of the cluster settings that affect it.
+  /// The informers for the installation's objects and for the cluster settings that affect it.
   var informers: [any AnyInformer] {
     [reporter.speakerReports.states, stalePods.accounts] + installer.objects.informers
       + openShiftInformers
@@ -110,7 +110,7 @@ final class InstallationReconciler: SingletonReconciler {
         }
       },
       .changes(of: stalePods.accounts) { $0.old?.metadata.uid != $0.new?.metadata.uid },
-      // Network policies let the controller reach the endpoints that move floating IPs.
+      // The network policies must allow the controller to reach the floating IP hooks in these advertisements.
       .changes(of: installer.l2Advertisements) { $0.isGenerationChange },
       addressPools.failures.watch.compactMap { [weak self] failure in
         self?.configFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
@@ -123,7 +123,7 @@ final class InstallationReconciler: SingletonReconciler {
 
   func waitUntilReady() {
     metrics.recordLeadership(true)
-    // A missing MetalLB resource causes no event.
+    // Reconcile once at startup, because no event is sent if the MetalLB resource does not exist.
     trigger.schedule()
   }
 
@@ -152,7 +152,7 @@ final class InstallationReconciler: SingletonReconciler {
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
       if let blocked = try await takeover.prepare(metalLB, backend) {
         try await reporter.report(metalLB, problem: blocked)
-        // The operator does not watch the workloads of another installation.
+        // Poll, because the operator does not watch another installation's workloads.
         return .requeue(after: podDiagnoser.interval)
       }
       let environmentProblems = environment.problems(of: spec, backend: backend)
@@ -186,12 +186,14 @@ final class InstallationReconciler: SingletonReconciler {
       let (conflict, timeout) = (
         self.conflictProblem(), self.deadlineProblem(of: metalLB, rolloutState)
       )
-      // A timeout is a symptom, so it ranks below its possible causes but above problems that do not affect a rollout.
+      // A timeout is only a symptom, so it ranks below its possible causes but above problems that do not affect the
+      // rollout.
       let cause = problem?.effect == .unrelatedToRollout ? nil : problem
       let problems = [restart.problem, missingPods, conflict, cause, timeout, problem]
       try await reporter.report(
         metalLB, rollout: rolloutState, problem: problems.compactMap(\.self).first)
-      // There is no event when a Pod reports its image, when a Pod is rejected, or when a missing kind is installed.
+      // Poll, because the operator gets no event when an image is pulled, a Pod is rejected, or a missing CRD is
+      // installed.
       if pull != .finished { return .requeue(after: .seconds(5)) }
       if !rolloutState.isRolledOut { return .requeue(after: podDiagnoser.interval) }
       let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
@@ -208,7 +210,8 @@ final class InstallationReconciler: SingletonReconciler {
     try await webhookServer.apply()
     try await installer.removeAll()
     try await frrK8sCRDs.install(for: nil)
-    // The speakers of another MetalLB installation may own objects with the same names in the same frr-k8s.
+    // Skip the cleanup if there is another MetalLB installation, because its speakers may own FRRConfigurations with
+    // the same names.
     let isManaged = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
     guard isManaged, reporter.scanner.platformInfo.otherMetalLB == nil else { return .done }
     let isFinal = try await speakers.haveExited()
@@ -257,7 +260,7 @@ final class InstallationReconciler: SingletonReconciler {
         """)
   }
 
-  /// The reason why the installation does not match the MetalLB object.
+  /// Returns the reason why the installation does not match the MetalLB resource, if any.
   private func problem(
     with backend: BGPBackend, unknownKinds: [String], _ pull: ImagePullTracker.Progress
   ) async throws -> MetalLBConditions.Problem? {

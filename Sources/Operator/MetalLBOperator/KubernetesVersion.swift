@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// Major and minor version of the API server.
+/// The major and minor version of the API server.
 struct KubernetesVersion: Sendable, Hashable, Comparable, CustomStringConvertible {
   var major: Int
   var minor: Int

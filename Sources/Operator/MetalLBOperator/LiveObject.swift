@@ -18,7 +18,7 @@ struct LiveObject: KubernetesResource {
 
   func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
 
-  /// Whether an operator, ours or upstream's, created it for a MetalLB object.
+  /// Whether this operator or upstream's operator created the object for a MetalLB resource.
   var isOwnedByMetalLB: Bool { metadata.ownerReferences.contains { $0.kind == "MetalLB" } }
 }
 

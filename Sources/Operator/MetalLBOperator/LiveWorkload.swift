@@ -13,13 +13,13 @@ struct LiveWorkload: Sendable, Hashable {
   var createdCount: Int
   /// The number of Pods that have the current template.
   var updatedCount: Int
-  /// Whether the numbers refer to the current spec.
+  /// Whether the workload's controller has observed the current spec, so that the counts are up to date.
   var isObserved: Bool
   var isRolledOut: Bool
   /// Why a Deployment's controller failed to create a Pod. The status of a DaemonSet has no such information.
   var failure: String?
 
-  /// The workloads that run for as long as MetalLB is installed with a backend.
+  /// Returns the names of the long-running workloads that MetalLB needs with the given backend.
   static func components(of backend: BGPBackend) -> [String] {
     [ComponentName.speaker, ComponentName.controller]
       + (backend == .frrK8s ? [ComponentName.frrK8s, ComponentName.statusCleaner] : [])
@@ -55,7 +55,7 @@ struct LiveWorkload: Sendable, Hashable {
 
   var hasAllPods: Bool { createdCount >= desiredCount }
 
-  /// Whether some Pods of a DaemonSet may still have an earlier template.
+  /// Whether some of a DaemonSet's Pods may still use an earlier template.
   var hasOutdatedPods: Bool { createdCount > 0 && (!isObserved || updatedCount < createdCount) }
 
   /// The `PriorityAdmission` that the workload was rendered with.

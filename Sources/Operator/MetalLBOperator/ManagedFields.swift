@@ -1,7 +1,7 @@
 import KubernetesAPI
 import OperatorRendering
 
-/// The `metadata.managedFields` of an object: the owners of its fields.
+/// An object's `metadata.managedFields`, which records the owner of each field.
 struct ManagedFields {
   private let entries: [JSONValue]
 
@@ -9,7 +9,7 @@ struct ManagedFields {
     entries = object[path: ["metadata", "managedFields"]]?.arrayValue ?? []
   }
 
-  /// The fields that a manager applied, `nil` when it applied none.
+  /// Returns the fields that `manager` owns through server-side apply, or `nil` if it has not applied the object.
   func applied(by manager: String) -> JSONObject? {
     entries.first { Self.isApplied($0, by: manager) }?["fieldsV1"]?.objectValue
   }
@@ -21,7 +21,7 @@ struct ManagedFields {
     }
   }
 
-  /// Returns the other manager that changed the object most recently, not counting changes to its status.
+  /// Returns the manager other than `manager` that changed the object most recently, ignoring status updates.
   func lastManager(otherThan manager: String) -> String? {
     entries.filter { $0["manager"]?.stringValue != manager && $0["subresource"] != "status" }
       .max { ($0["time"]?.stringValue ?? "") < ($1["time"]?.stringValue ?? "") }?["manager"]?
@@ -32,16 +32,16 @@ struct ManagedFields {
   /// forced apply only shares ownership of those fields and never removes them.
   var hasLegacyManager: Bool { entries.contains(where: Self.isLegacyManager) }
 
-  /// Whether only upstream's older operator wrote the object.
+  /// Whether upstream's legacy operator is the object's only field manager.
   var hasOnlyLegacyManager: Bool {
     !entries.isEmpty && entries.allSatisfy(Self.isLegacyManager)
   }
 
-  /// Returns the entries with the predecessor's fields transferred to `manager`, or `nil` if there are no such fields
-  /// or `manager` has not applied the object yet.
+  /// Returns the entries with the legacy operator's fields transferred to `manager`, or `nil` if there are no such
+  /// fields or `manager` has not applied the object yet.
   ///
-  /// - Parameter isFirst: Whether the object belonged to another installation until now. If so, the fields of the tool
-  ///   that installed it are also transferred.
+  /// - Parameter isFirst: Whether the object belonged to another installation until now. If so, the fields owned by
+  ///   kubectl or Helm are also transferred.
   func takingOver(by manager: String, isFirst: Bool) -> [JSONValue]? {
     let isReplaced = { entry in
       Self.isLegacyManager(entry) || isFirst && Self.isInstallerEntry(entry)

@@ -1,14 +1,14 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The conditions in the status of a MetalLB object.
+/// The conditions in a MetalLB resource's status.
 struct MetalLBConditions: Sendable, Hashable {
   struct Problem: Sendable, Hashable {
     var reason: MetalLBReason
     var message: String
   }
 
-  /// The progress of the workloads, or `nil` if they could not be updated or do not belong to this object.
+  /// The rollout state of the workloads, or `nil` if they could not be updated or do not belong to this resource.
   var rollout: RolloutState?
   /// The problem that sets the `Degraded` condition, if any.
   var problem: Problem?
@@ -57,20 +57,21 @@ struct MetalLBConditions: Sendable, Hashable {
     }
   }
 
-  /// The schema allows 32768 characters.
+  /// Truncates a message to the 32,768 characters that the schema allows.
   private static func truncated(_ message: String) -> String {
     message.count <= 32768 ? message : message.prefix(32767) + "…"
   }
 }
 
 extension MetalLBConditions.Problem {
-  /// What a problem means for a tool that waits for the rollout.
+  /// How a problem affects the rollout, as reported to deployment tools that wait for the rollout to finish.
   enum Effect {
     /// The rollout cannot finish until a user intervenes.
     case blocksRollout
     /// The problem can resolve itself.
     case delaysRollout
-    /// The workloads can run as specified. A failed rollout would make tools roll back a working load balancer.
+    /// The workloads can run as specified. Reporting a failed rollout would make tools roll back a working load
+    /// balancer.
     case unrelatedToRollout
   }
 
@@ -96,7 +97,7 @@ extension MetalLBConditions.Problem {
         """)
   }
 
-  /// The problem that no node can run a speaker, so no address is announced.
+  /// Returns the problem to report if no node can run a speaker, in which case no addresses are announced.
   static func noMatchingNodes(_ spec: MetalLB.Spec) -> Self {
     let labels = (spec.nodeSelector ?? [:]).map { "\($0.key)=\($0.value)" }.sorted()
     let cause =

@@ -14,7 +14,7 @@ struct MetalLBObjects: Sendable {
     NamespacedName(namespace: namespace, name: MetalLB.singletonName)
   }
 
-  /// The MetalLB object to act upon.
+  /// The MetalLB resource that takes effect, or `nil` if it does not exist or is being deleted.
   var current: MetalLB? { self[singleton] }
 
   /// The resource with the given name. This is `nil` while it is being deleted, because nothing should be installed for
@@ -26,7 +26,7 @@ struct MetalLBObjects: Sendable {
     return object
   }
 
-  /// Why the operator cannot work at the moment.
+  /// The reason why MetalLB resources cannot be listed, which makes the operator unready, or `nil` if they can.
   var failure: String? {
     guard let error = informer.unavailableError else { return nil }
     return error.isNotFound

@@ -3,7 +3,7 @@ import KubernetesAPI
 import Logging
 import MetalLBAPI
 
-/// Writes the status of MetalLB objects, and reports changes in events and the log.
+/// Writes the status of MetalLB resources, and reports status changes as Kubernetes events and log messages.
 struct MetalLBStatusReporter: Sendable {
   let statusWriter: StatusWriter
   let recorder: EventRecorder

@@ -4,13 +4,15 @@ import Logging
 import OperatorRendering
 import MetalLBAPI
 
-/// Asks OpenShift's Cluster Network Operator to run frr-k8s, when that operator is responsible for it.
+/// Enables frr-k8s in OpenShift's Cluster Network Operator, on clusters where that operator deploys frr-k8s.
 struct NetworkOperatorClient: Sendable {
   let openShift: OpenShiftSettings
   let client: APIClient
   let logger: Logger
 
-  /// - Returns: The reason to keep waiting, or nil if frr-k8s has been requested.
+  /// Enables frr-k8s if the network operator's version is at least `minimum`.
+  ///
+  /// - Returns: The reason why frr-k8s cannot be enabled yet, or `nil` if it is enabled.
   func requestFRRK8s(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
     switch NetworkOperator.capability(openShift.networkOperator, minimum: minimum) {
     case .tooOld(let text), .unknown(let text):

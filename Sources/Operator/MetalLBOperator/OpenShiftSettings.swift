@@ -25,7 +25,7 @@ struct OpenShiftSettings: Sendable {
 
   var informers: [Informer<LiveObject>] { [apiServers, clusterOperators, networks] }
 
-  /// The TLS settings for all servers of the cluster. Nil when there are none.
+  /// The cluster-wide TLS settings for servers, or `nil` if there are none.
   var tls: OperatorEnvironment.TLSOptions? {
     apiServers.store.values.first.map { TLSProfile.options($0.value) }
   }

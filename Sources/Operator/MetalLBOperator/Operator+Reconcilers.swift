@@ -10,7 +10,7 @@ import Synchronization
 extension Operator {
   /// Creates the manager for one term of leadership. Its informers also run while another replica is the leader.
   func makeManager(_ clusterInfo: ClusterInfo, elector: LeaderElector?) -> Manager {
-    // The reconcilers share the owned objects and the status writer.
+    // The manager is serial because the reconcilers share the owned objects and the status writer.
     let manager = Manager(
       elector: elector, isSerial: true, time: time, logger: logger,
       onReconcile: { [metrics] in metrics.recordReconcile(of: $0, succeeded: $1) })
@@ -56,7 +56,7 @@ extension Operator {
 
     manager.add(services: [recorder, scanner, metalLBs.informer])
     manager.add(services: addressPools.informers + installation.informers)
-    // The names are also the values of a metric label.
+    // These names are also used as metric label values.
     manager.add(installation, name: "installation")
     manager.add(addressPools, name: "addresspools")
     manager.add(ignored, name: "refusal")

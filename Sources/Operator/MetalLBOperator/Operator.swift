@@ -34,7 +34,7 @@ package final class Operator: ServiceLifecycle.Service {
   let time: TimeSource
   let logger: Logger
   let metrics: OperatorMetrics
-  /// Returns why the operator is not ready.
+  /// A closure that returns the reason why the operator is not ready, or `nil` if it is ready.
   let readinessCheck = Mutex<@Sendable () -> String?>({ "waiting for cluster discovery" })
   /// The TLS settings for this process's servers: the initial value, followed by every change. Supports only one
   /// consumer.
@@ -55,7 +55,7 @@ package final class Operator: ServiceLifecycle.Service {
     self.logger = logger
   }
 
-  /// Why the operator would be unable to work as the leader, or `nil` if it is ready.
+  /// The reason why the operator is not ready to act as the leader, or `nil` if it is ready.
   package var failure: String? { readinessCheck.withLock { $0 }() }
 
   /// Runs until graceful shutdown or cancellation.
@@ -71,7 +71,7 @@ package final class Operator: ServiceLifecycle.Service {
       ])
     publish(tls: clusterInfo.tls)
     try await Manager.runRejoiningElection {
-      // Each election starts as a candidate, including the one that follows the loss of the Lease.
+      // The operator enters every election as a candidate, including after it loses the Lease.
       metrics.recordLeadership(false)
       return makeManager(
         clusterInfo, elector: options.usesLeaderElection ? makeElector(clusterInfo) : nil)
@@ -106,8 +106,8 @@ package final class Operator: ServiceLifecycle.Service {
     }
   }
 
-  /// Creates the leader elector. The Deployment owns the Lease, because uninstalling also removes the permission to
-  /// release it.
+  /// Creates the leader elector. The operator's Deployment owns the Lease so that the Lease is garbage collected,
+  /// because uninstalling also removes the operator's permission to release it.
   private func makeElector(_ clusterInfo: ClusterInfo) -> LeaderElector {
     LeaderElector(
       client: client,

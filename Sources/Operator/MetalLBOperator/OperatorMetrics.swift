@@ -15,7 +15,7 @@ struct OperatorMetrics: Sendable {
   /// Records whether this process is the leader.
   func recordLeadership(_ isLeading: Bool) { isLeader.record(isLeading ? 1 : 0) }
 
-  /// Counts a reconcile by its reconciler's name and its result.
+  /// Increments the reconcile counter, labeled by reconciler name and result.
   func recordReconcile(of name: String, succeeded: Bool) {
     let dimensions = [("what", name), ("result", succeeded ? "success" : "error")]
     Counter(

@@ -9,7 +9,7 @@ package struct OperatorOptions: Sendable {
   package var leaseTiming: LeaseTiming
   /// Whether to restart webhook servers that have outdated TLS settings.
   package var restartsWebhookServers = false
-  /// The interval of the platform check.
+  /// The interval between scans for platform problems.
   package var platformScanInterval = Duration.seconds(600)
   /// How long Pods must be missing before the operator reports why, and how often it checks again.
   package var podDiagnosisInterval = Duration.seconds(10)

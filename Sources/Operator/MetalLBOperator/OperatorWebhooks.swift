@@ -16,7 +16,7 @@ package struct OperatorWebhooks: Sendable {
   private let environment: OperatorEnvironment
 
   package init(client: APIClient, environment: OperatorEnvironment) {
-    // The API server times out after ten seconds.
+    // Use a short timeout, because the API server waits only ten seconds for the webhook.
     self.client = client.withTimeout(.seconds(5))
     self.environment = environment
   }
@@ -68,7 +68,8 @@ package struct OperatorWebhooks: Sendable {
     let (pools, ipAddressPools): ([AddressPool], [IPAddressPool])
     do {
       async let allPools = client.list(AddressPool.self).items
-      // Pools of other namespaces have no effect, and the account may not read them.
+      // Skip IPAddressPools if the AddressPool is in another namespace, where pools have no effect and the operator's
+      // ServiceAccount may lack read permission.
       async let otherPools =
         isInOwnNamespace
         ? client.list(IPAddressPool.self, namespace: environment.namespace).items : []

@@ -22,7 +22,7 @@ final class OwnedObjects: Sendable {
   private let events = EventSource<(key: ObjectKey, repairDelay: Duration?)>()
   private let history = Mutex<[ObjectKey: History]>([:])
 
-  /// The content that this process last applied to an object, and how often it had to apply that content again.
+  /// The content that this process last applied to an object, and the backoff state for reapplying it.
   private struct History {
     var applied: RenderedObject
     /// The resource version that the last write returned.
@@ -65,7 +65,7 @@ final class OwnedObjects: Sendable {
     Watch(waitingFor: informers) { _ in self.events.subscribe { handler($0.key, $0.repairDelay) } }
   }
 
-  /// The last known state of an object; `nil` also for objects without the inventory label.
+  /// Returns the last known state of an object, or `nil` if it does not exist or lacks the inventory label.
   func object(_ key: ObjectKey) -> LiveObject? {
     let store = informer(of: key.resource)?.store
     return pending.withLock { $0.current(key, cached: store?[key.name]) }
@@ -76,12 +76,12 @@ final class OwnedObjects: Sendable {
     return try object(key)?.value.decode(R.self)
   }
 
-  /// Whether the cluster has a kind, according to its informer.
+  /// Returns whether the API server serves a kind. This is `false` only if the kind's informer got a 404.
   func isServed(_ kind: ResourceKind) -> Bool {
     informer(of: kind)?.unavailableError?.isNotFound != true
   }
 
-  /// The objects that another client keeps changing, as user-facing messages.
+  /// A user-facing message for each object that another client keeps changing or deleting.
   var conflicts: [String] {
     let now = time.now
     return history.withLock { $0.values.compactMap(\.conflict) }
@@ -98,7 +98,7 @@ final class OwnedObjects: Sendable {
       .image
   }
 
-  /// Applies a rendered object. It writes only if that changes the live one.
+  /// Applies a rendered object, unless the live object is already up to date.
   func apply(_ object: RenderedObject) async throws {
     let key = ObjectKey(object)
     let live = self.object(key)
@@ -146,7 +146,8 @@ final class OwnedObjects: Sendable {
       live == nil ? "applied object" : "updated object", metadata: ["object": "\(key)"])
   }
 
-  /// Returns whether the same content has been applied so often that the next attempt must wait.
+  /// Postpones the write and records a conflict if the same content has been reapplied too often. Returns whether the
+  /// write was postponed.
   private func postponeRepair(of object: RenderedObject, _ live: LiveObject?) -> Bool {
     let (key, now) = (ObjectKey(object), time.now)
     let manager = live.flatMap {
@@ -168,7 +169,7 @@ final class OwnedObjects: Sendable {
     return delay > .zero
   }
 
-  /// Removes all objects of the inventory except those that `isKept` selects.
+  /// Deletes all objects with the inventory label, except those for which `isKept` returns `true`.
   func prune(keeping isKept: (ObjectKey) -> Bool) async throws {
     for informer in informers {
       for cachedName in informer.store.keys.sorted() {
@@ -181,7 +182,7 @@ final class OwnedObjects: Sendable {
     }
   }
 
-  /// Deletes the object with this exact UID. It is not an error if the object is already gone.
+  /// Deletes the object with its UID as a precondition. It is not an error if the object is already gone.
   func delete(_ object: LiveObject, _ key: ObjectKey) async throws {
     history.withLock { $0[key] = nil }
     pending.withLock { $0.begin(key) }
@@ -210,8 +211,8 @@ final class OwnedObjects: Sendable {
         force: true))
   }
 
-  /// Transfers the fields of upstream's older operator to our field manager, provided that the resource version is
-  /// unchanged.
+  /// Transfers field ownership to our field manager by replacing `managedFields` with `entries`. The patch fails if the
+  /// object's resource version has changed.
   private func takeOver(
     _ object: LiveObject, _ key: ObjectKey, _ entries: [JSONValue]
   ) async throws {

@@ -3,20 +3,21 @@ import KubernetesAPI
 import KubernetesYAML
 import OperatorRendering
 
-/// The input of the platform check. Objects are added one at a time and only the findings are kept, so memory use stays
-/// low in large clusters.
+/// The cluster facts from which the `PlatformSupported` condition is computed. Objects are added one at a time and only
+/// the findings are kept, so memory use stays low in large clusters.
 struct PlatformInfo: Sendable, Hashable {
-  /// `nil` when unknown.
+  /// The Kubernetes version, or `nil` if it is unknown.
   var version: KubernetesVersion?
-  /// The number of nodes of each provider.
+  /// The number of nodes on each infrastructure provider.
   var providers: [NodeProvider: Int] = [:]
   /// A K3s server node that runs ServiceLB.
   var serviceLBNode: String?
-  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. Each finding keeps the first match by name.
+  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. If several objects match a finding, the name that
+  /// sorts first is kept.
   var serviceLBWorkload: String?
-  /// A workload that moves addresses with VRRP.
+  /// A workload that runs keepalived, which fails over IP addresses with VRRP.
   var ipFailover: String?
-  /// Speakers of another installation.
+  /// The speaker DaemonSet of another MetalLB installation.
   var otherMetalLB: String?
   /// Whether kube-proxy runs in IPVS mode without strict ARP, so that every node replies to ARP requests for every Service.
   var isStrictARPMissing = false
@@ -28,6 +29,8 @@ struct PlatformInfo: Sendable, Hashable {
     }
   }
 
+  /// Records whether a workload belongs to ServiceLB, keepalived or another MetalLB installation.
+  ///
   /// - Parameters:
   ///   - workload: A Deployment or DaemonSet in any namespace.
   ///   - namespace: The operator's namespace.
@@ -49,13 +52,15 @@ struct PlatformInfo: Sendable, Hashable {
     }
   }
 
-  /// - Parameter kubeProxy: the ConfigMap `kube-system/kube-proxy`.
+  /// Records whether kube-proxy runs in IPVS mode without strict ARP.
+  ///
+  /// - Parameter configMap: The ConfigMap `kube-system/kube-proxy`.
   mutating func add(kubeProxy configMap: ConfigMap) {
     isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
   }
 
-  /// K3s writes the arguments of its server, including those of its configuration file, into an annotation. ServiceLB
-  /// is on unless it is disabled.
+  /// Returns whether the node is a K3s server with ServiceLB enabled, which is the default. K3s records the server's
+  /// arguments, including those from its configuration file, in a Node annotation.
   private static func runsServiceLB(_ node: Node) -> Bool {
     guard let text = node.metadata.annotations["k3s.io/node-args"],
       let arguments = try? JSONValue(parsing: text).arrayValue?.compactMap(\.stringValue),
@@ -97,7 +102,7 @@ struct PlatformInfo: Sendable, Hashable {
       }
   }
 
-  /// The last part of an image's name, without tag and digest.
+  /// Returns the last path component of a container's image name, without the tag or digest.
   private static func imageName(_ container: JSONValue) -> String {
     let reference = container["image"]?.stringValue ?? ""
     let path = reference.split(separator: "@", maxSplits: 1).first ?? ""

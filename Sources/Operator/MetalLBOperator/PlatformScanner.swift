@@ -7,7 +7,7 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Periodically scans the cluster for the platform check.
+/// Periodically scans the cluster for the problems that the `PlatformSupported` condition reports.
 ///
 /// It reads one page at a time and keeps only the findings. Kinds that it is forbidden to read are skipped, because the
 /// check is advisory and must not warn without evidence.
@@ -24,7 +24,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   private struct State {
     var platformInfo: PlatformInfo
-    /// The kinds that could not be read at the last attempt.
+    /// The resources that the last scan was forbidden to read.
     var unreadable: Set<String> = []
   }
 
@@ -43,12 +43,12 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   var platformInfo: PlatformInfo { state.withLock { $0.platformInfo } }
 
-  /// Watches the findings. It has synced after the first scan, even if that scan failed.
+  /// A watch on the findings. It counts as synced after the first scan, even if that scan failed.
   var watch: Watch<Void> {
     Watch(waitForSync: { try await self.waitForFirstScan() }) { self.changes.subscribe($0) }
   }
 
-  /// Returns after the first scan; throws `CancellationError`.
+  /// Waits until the first scan has finished. Throws `CancellationError` if the task is canceled.
   func waitForFirstScan() async throws { try await firstScan.wait() }
 
   func run() async throws {
@@ -62,7 +62,9 @@ final class PlatformScanner: ServiceLifecycle.Service {
     }
   }
 
-  /// - Returns: Whether the API server responded. If it did not, the findings are unchanged.
+  /// Scans the cluster and sends an event if the findings have changed.
+  ///
+  /// - Returns: Whether the scan succeeded. If it did not, the findings are unchanged.
   private func updateFindings() async throws -> Bool {
     let found: PlatformInfo
     do {
@@ -104,7 +106,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
     return platformInfo
   }
 
-  /// Runs a read. If it is forbidden, skips the kind and logs a warning once.
+  /// Runs `body`, which reads `resource`. If the read is forbidden, ignores the error and logs a warning once.
   private func skippingIfForbidden(_ resource: String, _ body: () async throws -> Void) async throws
   {
     do {

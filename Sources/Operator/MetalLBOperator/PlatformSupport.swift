@@ -5,7 +5,7 @@ import OperatorRendering
 
 /// The `PlatformSupported` condition. It is advisory and never blocks an installation.
 struct PlatformSupport: Sendable, Hashable {
-  /// The cases are in order of increasing severity.
+  /// The level of support, in order of increasing severity.
   enum Status: Sendable, Hashable, Comparable {
     case supported
     /// The platform is not recognized.
@@ -34,7 +34,7 @@ extension PlatformSupport {
   /// - Parameters:
   ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, there is no conflict with controllers that
   ///     handle Services without a class.
-  ///   - rejections: Why the Pods of each component do not get their default priority class.
+  ///   - rejections: The reasons why default priority classes were rejected, keyed by component name.
   ///   - extensions: The extensions in the MetalLB resource.
   ///   - hostRulesFailures: Why nodes cannot use nftables rules. Ignored unless an extension needs such rules.
   ///   - contestedServices: The Services whose status another controller keeps overwriting.

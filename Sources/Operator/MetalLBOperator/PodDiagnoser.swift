@@ -21,7 +21,7 @@ final class PodDiagnoser: Sendable {
   private let client: APIClient
   private let namespace: String
   private let time: TimeSource
-  /// The workloads that lack Pods, keyed by name.
+  /// The workloads that are missing Pods, keyed by name.
   private let stalls = Mutex<[String: Stall]>([:])
 
   private struct Stall {
@@ -83,7 +83,7 @@ final class PodDiagnoser: Sendable {
         let pods = try await client.list(Pod.self, namespace: namespace, options: options).items
         messages += pods.compactMap(Self.pendingReason).prefix(1)
       } catch let error as KubernetesError where !error.affectsAllRequests {
-        // The details are optional. The status still shows that the workload is not ready.
+        // Ignore the error, because the details are optional. The status still shows that the workload is not ready.
       }
     }
     return messages
@@ -102,7 +102,7 @@ final class PodDiagnoser: Sendable {
     let error = try await client.dryRun(pod: pod)
     if error == nil, wasRejected { try await retry(workload) }
     stalls.withLock { $0[workload.metadata.name]?.wasRejected = error != nil }
-    // An admission webhook that is unavailable causes a server error.
+    // Server errors are included because an unavailable admission webhook causes one.
     let rejections: [KubernetesError.Failure] = [.forbidden, .invalid, .badRequest, .serverError]
     guard let error, rejections.contains(error.failure), !error.deniesPodCreation else {
       return workload.failure

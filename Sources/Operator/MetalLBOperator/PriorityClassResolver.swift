@@ -11,7 +11,7 @@ struct PriorityClassResolver: Sendable {
   let client: APIClient
   let namespace: String
 
-  /// Sets the priority admission of each workload in the input.
+  /// Sets `input.priorities` to the default priority settings that the namespace admits for each workload.
   ///
   /// - Parameter running: The DaemonSet of the running speakers, which may belong to a previous installation.
   func resolve(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
@@ -24,7 +24,7 @@ struct PriorityClassResolver: Sendable {
     }
   }
 
-  /// The API server's rejection message for each component whose Pods do not get their class.
+  /// The API server's error message for each component whose default priority class was rejected.
   var rejections: [String: String] {
     var messages: [String: String] = [:]
     for component in [ComponentName.speaker, ComponentName.controller] {
@@ -49,7 +49,7 @@ struct PriorityClassResolver: Sendable {
       input.priorities[component] = admission
       return Workloads.dryRunPod(of: component, input)
     }
-    // The best result that is still possible, followed by the fallbacks.
+    // Try the best outcome that is still possible first, and then the fallbacks.
     let best = current == .unknown ? .admitted : current
     let fallbacks: [(String) -> PriorityAdmission] = [
       PriorityAdmission.requestRejected, PriorityAdmission.classRejected,
@@ -63,15 +63,15 @@ struct PriorityClassResolver: Sendable {
       let reduced = sample(fallback(""))
       guard reduced != pod else { continue }
       if try await client.dryRun(pod: reduced.jsonValue()) == nil {
-        // The cause of the previous rejection may have been unrelated and may have been removed since.
+        // Retry the rejected Pod, because its rejection may have had an unrelated cause that has since been fixed.
         guard let repeated = try await client.dryRun(pod: pod.jsonValue()), !repeated.isTransient
         else { break }
         return fallback(repeated.message)
       }
       pod = reduced
     }
-    // The defaults are not known to be the cause. Existing Pods are not restarted on a guess, and new workloads get the
-    // defaults now, so that their Pods need no restart later.
+    // It is unclear whether the defaults caused the rejection. Leave workloads with existing Pods unchanged to avoid a
+    // needless restart. New workloads get the defaults now, so that their Pods need no restart later.
     return (live?.createdCount ?? 0) > 0 ? current : best
   }
 }

@@ -5,7 +5,8 @@
 struct ProgressDeadline: Sendable {
   private let timeout: Duration
   private var generation: Int64?
-  /// The states of the current rollout. Returning to an earlier state, as a crashing Pod does, is not progress.
+  /// The states that the current rollout has been in. Returning to an earlier state, as happens when a Pod crashes,
+  /// does not count as progress.
   private var states: Set<String> = []
   private var lastProgress: ContinuousClock.Instant?
 

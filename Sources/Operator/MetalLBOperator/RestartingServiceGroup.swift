@@ -22,12 +22,14 @@ package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Serv
     self.makeServices = makeServices
   }
 
-  /// Runs until graceful shutdown or cancellation; throws the errors of the services.
+  /// Runs until graceful shutdown or cancellation. Rethrows any error from the services.
   package func run() async throws {
     var next = await nextSettings()
     while let settings = next { next = try await serve(settings) }
   }
 
+  /// Runs the services with `settings` until new settings arrive or the process shuts down.
+  ///
   /// - Returns: The next settings, or `nil` on shutdown.
   private func serve(_ settings: Settings) async throws -> Settings? {
     let started = Latch()
@@ -40,7 +42,7 @@ package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Serv
       }
       tasks.addTask {
         guard let next = await nextSettings() else { return nil }
-        // A group can only be stopped after its start.
+        // Wait until the group has started, because it cannot be shut down before then.
         try await started.wait()
         logger.info("restarting servers to apply new settings")
         await group.triggerGracefulShutdown()

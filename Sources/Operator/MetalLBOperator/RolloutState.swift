@@ -5,7 +5,7 @@ enum RolloutState: Sendable, Hashable {
   case ready
   /// The rollout is in progress. The value is a user-facing description of what is missing.
   case waiting(String)
-  /// Everything is ready, but there is no node for a DaemonSet.
+  /// The rollout has finished, but a DaemonSet has no node to run on.
   case noMatchingNodes
 
   /// Whether the latest version of every workload runs on all matching nodes.
@@ -16,7 +16,7 @@ enum RolloutState: Sendable, Hashable {
     }
   }
 
-  /// Returns the readiness with descriptions of further steps that have not finished.
+  /// Returns this state with additional unfinished steps. The result is `waiting` unless `steps` is empty.
   func addingPendingSteps(_ steps: [String]) -> RolloutState {
     guard !steps.isEmpty else { return self }
     var all = steps
@@ -24,13 +24,13 @@ enum RolloutState: Sendable, Hashable {
     return .waiting(all.joined(separator: "; "))
   }
 
-  /// A workload with its live object; `nil` if that does not exist yet.
+  /// A workload's name and its live object, which is `nil` if the workload does not exist yet.
   enum Workload: Sendable, Hashable {
     case deployment(String, Deployment?)
     case daemonSet(String, DaemonSet?)
   }
 
-  /// Combines the readiness of the workloads, all of which must be ready.
+  /// Creates the combined state of the workloads. The rollout is ready only if all of them are ready.
   init(_ workloads: [Workload]) {
     let waiting = workloads.compactMap(\.pendingDescription)
     self =
@@ -41,7 +41,7 @@ enum RolloutState: Sendable, Hashable {
 }
 
 extension RolloutState.Workload {
-  /// A user-facing description of what the workload is waiting for, or nil once it is ready.
+  /// A user-facing description of what the workload is waiting for, or `nil` once it is ready.
   fileprivate var pendingDescription: String? {
     let (subject, reason) =
       switch self {

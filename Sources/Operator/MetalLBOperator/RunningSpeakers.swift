@@ -2,7 +2,7 @@ import KubernetesAPI
 import KubernetesClient
 import OperatorRendering
 
-/// The running speakers, of this operator or of a previous one.
+/// Looks up the running speakers, whether this operator or a previous installation created them.
 struct RunningSpeakers: Sendable {
   let objects: OwnedObjects
   let client: APIClient

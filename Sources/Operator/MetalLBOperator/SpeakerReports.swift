@@ -27,12 +27,13 @@ struct SpeakerReports: Sendable {
     states.store.values.flatMap(\.contestedServices)
   }
 
-  /// Why nodes lack host rules even though they are enabled.
+  /// The reasons why nodes could not install their nftables rules.
   var hostRulesFailures: [String] {
     ConfigurationState.hostRulesFailures(in: states.store.values)
   }
 
-  /// The problem that FRR rejects the configuration on some nodes. Those nodes send no new routes to their routers.
+  /// The problem to report if FRR rejects the configuration on any node. Such nodes advertise no new routes to their
+  /// peers.
   var frrRejection: MetalLBConditions.Problem? {
     let rejections = ConfigurationState.frrRejections(in: states.store.values)
     guard !rejections.isEmpty else { return nil }

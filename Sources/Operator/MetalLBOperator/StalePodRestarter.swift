@@ -18,7 +18,7 @@ final class StalePodRestarter: Sendable {
     var pending: [String] = []
     /// Whether the speakers' template must stay unchanged until their restart has finished.
     var pausesSpeakerRollout = false
-    /// The reason why Pods cannot get a valid token without the user's help.
+    /// A problem that keeps the Pods from getting a valid token, such as a missing ServiceAccount or an API error.
     var problem: MetalLBConditions.Problem?
   }
 
@@ -26,12 +26,12 @@ final class StalePodRestarter: Sendable {
     var description: String
     var account: String
     var selector: String
-    /// The number of Pods, for a DaemonSet.
+    /// The desired number of Pods for a DaemonSet, or `nil` for a Deployment.
     var expectedPodCount: Int?
     var isSpeaker = false
   }
 
-  /// The interval for checking on a restart, because the operator does not watch Pods.
+  /// The interval for polling the progress of a restart. Polling is needed because the operator does not watch Pods.
   static let interval = Duration.seconds(5)
 
   let accounts: Informer<ServiceAccount>
@@ -56,7 +56,8 @@ final class StalePodRestarter: Sendable {
     self.logger = logger
   }
 
-  /// Deletes the next stale Pods. An API error is returned in the status, so that it does not block other changes.
+  /// Deletes the stale Pods that are due for a restart. API errors are returned in the status instead of being thrown,
+  /// so that they do not block other changes.
   func run() async throws -> Status {
     var status = Status()
     guard accounts.unavailableError == nil else { return status }

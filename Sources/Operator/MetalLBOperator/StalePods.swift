@@ -16,14 +16,16 @@ struct StalePods: Sendable, Hashable {
   /// Whether the restart is making progress.
   private(set) var isProgressing = false
 
+  /// Finds the stale Pods and selects the ones to delete now.
+  ///
   /// - Parameters:
   ///   - pods: The Pods of the workload.
-  ///   - expected: The number of Pods of a DaemonSet, whose Pods keep forwarding traffic and therefore restart one at a
-  ///     time. Pass `nil` to restart all Pods together.
+  ///   - expected: The desired number of Pods if the workload is a DaemonSet. Its Pods keep forwarding traffic, so they
+  ///     are restarted one at a time. Pass `nil` to restart all Pods together.
   init(_ pods: [Pod], account: ServiceAccount, expected: Int?, now: Timestamp) {
     guard let accountCreated = account.metadata.creationTimestamp else { return }
     let own = pods.filter { pod in
-      // Nothing would replace a Pod that has no controller.
+      // Ignore Pods without a controller, because nothing would replace them.
       pod.spec?.serviceAccountName == account.metadata.name
         && pod.metadata.ownerReferences.contains { $0.controller == true }
         && ![.failed, .succeeded].contains(pod.status?.phase)
@@ -40,7 +42,7 @@ struct StalePods: Sendable, Hashable {
       (podsToDelete, isProgressing) = (stale, true)
       return
     }
-    // A Pod on an unreachable node never finishes terminating.
+    // Wait only for recently deleted Pods, because a Pod on an unreachable node never finishes terminating.
     let isExiting = own.compactMap(\.metadata.deletionTimestamp).contains(where: isRecent)
     let replacements = active.filter { !isStale($0) }
     if !isExiting, own.count >= expected, replacements.allSatisfy(\.isReady) {

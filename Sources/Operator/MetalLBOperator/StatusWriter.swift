@@ -5,7 +5,7 @@ import OperatorRendering
 import Synchronization
 import Timekeeping
 
-/// Writes the conditions of users' objects, if they changed.
+/// Writes the status conditions of MetalLB resources and AddressPools, skipping writes that would change nothing.
 final class StatusWriter: Sendable {
   private let client: APIClient
   private let time: TimeSource
@@ -20,7 +20,8 @@ final class StatusWriter: Sendable {
     self.time = time
   }
 
-  /// Writes the conditions if they differ from those in the object, or from a more recent write.
+  /// Writes the conditions if they have changed. They are compared with the object's conditions, or with the last write
+  /// if that is more recent.
   ///
   /// - Parameters:
   ///   - observedGeneration: The value for `status.observedGeneration`, if the kind has that field.
@@ -73,12 +74,12 @@ final class StatusWriter: Sendable {
     } catch let error as KubernetesError
       where observedGeneration != nil && error.message.contains("field not declared in schema")
     {
-      // The CRDs of upstream and of version 1.0.0 do not have the field.
+      // Retry without `status.observedGeneration`, which upstream's CRDs and our 1.0.0 CRDs do not declare.
       return try await apply(object, kind, observedGeneration: nil)
     }
   }
 
-  /// Forgets deleted objects.
+  /// Discards the state for all objects except those with the given UIDs.
   func removeAll(except uids: Set<String>) {
     pending.withLock { $0.removeAll { !uids.contains($0) } }
     lastWrites.withLock { $0 = $0.filter { uids.contains($0.key) } }
@@ -96,7 +97,7 @@ struct StatusChange: Sendable, Hashable {
   var previous: [Condition]
   var conditions: [Condition]
 
-  /// The condition of a type, if its status or reason changed.
+  /// Returns the new condition of the given type if its status or reason changed, or `nil` otherwise.
   func transition(of type: String) -> Condition? {
     guard let new = conditions.first(where: { $0.type == type }) else { return nil }
     let old = previous.first { $0.type == type }

@@ -12,7 +12,7 @@ struct TakeoverCheck: Sendable {
   let client: APIClient
   let logger: Logger
 
-  /// Prepares the takeover, unless settings would be lost.
+  /// Prepares to take over the existing workloads, unless replacing them would lose settings.
   ///
   /// - Returns: The reason to leave the workloads unchanged, or `nil` if the operator may proceed.
   func prepare(_ metalLB: MetalLB, _ backend: BGPBackend) async throws -> MetalLBConditions.Problem?
@@ -58,7 +58,7 @@ struct TakeoverCheck: Sendable {
     }
   }
 
-  /// Copies the key of the old speakers to the Secret that the new speakers mount, unless that Secret exists.
+  /// Copies the old speakers' gossip key to the Secret that the new speakers mount, unless that Secret already exists.
   ///
   /// Upstream's manifests use a Secret with another name. With different keys, the old and the new speakers would form
   /// separate groups during the rollout, and each group would announce every address.

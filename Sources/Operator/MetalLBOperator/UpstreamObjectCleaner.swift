@@ -37,7 +37,8 @@ final class UpstreamObjectCleaner: Sendable {
     do {
       let object = try LiveObject(
         await client.get(key.resource, key.name.name, namespace: namespace))
-      // Only an operator creates SecurityContextConstraints with this name, and upstream's sets no owner.
+      // Upstream's operator sets no owner on its SecurityContextConstraints, but nothing else creates one with this
+      // name.
       let isManaged =
         object.isOwnedByMetalLB || key.resource == SecurityContextConstraints.resource
       guard isManaged, object.metadata.deletionTimestamp == nil else { return }
@@ -56,7 +57,7 @@ final class UpstreamObjectCleaner: Sendable {
 
   private static func names(on platform: Platform) -> [(ResourceKind, [String])] {
     var names: [(ResourceKind, [String])] = [
-      // The webhook comes first, because it rejects every change once its server is gone.
+      // The webhook configuration comes first, because it rejects every change once its server is gone.
       (FRRK8sWebhook.resource, [ObjectName.frrK8sWebhookConfiguration]),
       (Monitors.serviceMonitor, ["controller-monitor", "speaker-monitor", "frr-k8s-monitor"]),
       (Monitors.podMonitor, ["controller", "speaker"]),

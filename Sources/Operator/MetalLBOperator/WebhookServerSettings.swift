@@ -17,10 +17,11 @@ final class WebhookServerSettings: Sendable {
   /// Whether to restart servers that have outdated settings.
   private let restartsServers: Bool
   private let logger: Logger
-  /// The last change of the settings for which older Pods were deleted.
+  /// The time of the last settings change for which outdated Pods have already been deleted.
   private let lastHandledChange = Mutex<Timestamp?>(nil)
 
-  /// - Parameter owner: The owner of the settings ConfigMap, so that both are deleted together.
+  /// - Parameter owner: The owner of the settings ConfigMap. The ConfigMap is garbage collected when its owner is
+  ///   deleted.
   init(
     settings: OperatorSettings, owner: OwnerReference?, objects: OwnedObjects, client: APIClient,
     restartsServers: Bool,

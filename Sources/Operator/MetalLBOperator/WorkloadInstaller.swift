@@ -18,6 +18,8 @@ struct WorkloadInstaller: Sendable {
 
   private var namespace: String { settings.namespace }
 
+  /// Applies the objects for `metalLB` and deletes those that are no longer needed.
+  ///
   /// - Parameters:
   ///   - running: The DaemonSet of the running speakers.
   ///   - isAwaitingImage: Whether to leave the speakers unchanged until the nodes have pulled the new image.
@@ -35,7 +37,7 @@ struct WorkloadInstaller: Sendable {
     if rendered.contains(where: {
       !$0.resource.isNamespaced && objects.object(ObjectKey($0)) == nil
     }) {
-      // The object may have been deleted together with its owner.
+      // A cluster-scoped object is missing. It may have been garbage collected because its owner was recreated.
       try await clusterOwner.refresh()
       input.clusterOwner = clusterOwner.reference
       rendered = try Workloads.render(input)
@@ -49,7 +51,7 @@ struct WorkloadInstaller: Sendable {
     var lacksPrerequisite = false
     // If one object is rejected, the others are still applied.
     for object in rendered where !defersSpeakers || ObjectKey(object) != speaker {
-      // The only permission that the operator grants must not exist without the policy that restricts it.
+      // Do not grant the node failure permission unless the admission policy that restricts it is in place.
       if object.resource == ClusterRoleBinding.resource, !hasAdmissionPolicy { continue }
       // Do not replace running speakers with speakers that cannot start.
       if ObjectKey(object) == speaker, lacksPrerequisite, running != nil { continue }
@@ -142,9 +144,9 @@ struct WorkloadInstaller: Sendable {
   }
 
   /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet. Upstream
-  /// speakers do not stop frr-k8s from announcing, so with them frr-k8s must be removed first.
+  /// speakers do not stop frr-k8s from announcing, so frr-k8s must be removed first if upstream's images are used.
   ///
-  /// - Parameter areRolledOut: Whether the update of the speakers has completed.
+  /// - Parameter areRolledOut: Whether the speaker rollout has completed.
   private func speakersNeedFRRK8s(after backend: BGPBackend, areRolledOut: Bool) -> Bool {
     guard backend != .frrK8s, !settings.environment.images.areUpstreamImages, !areRolledOut else {
       return false
@@ -159,7 +161,9 @@ struct WorkloadInstaller: Sendable {
     try await upstreamCleaner.removeObsoleteObjects(namespace: namespace, keeping: [])
   }
 
-  /// - Parameter backend: `nil` when unknown.
+  /// Returns the combined rollout state of the workloads.
+  ///
+  /// - Parameter backend: The backend in use, or `nil` if it is unknown.
   func rolloutState(of backend: BGPBackend?) throws -> RolloutState {
     func object<R: KubernetesResource>(_ name: String) throws -> R? {
       try objects.object(name, namespace: namespace)
@@ -187,7 +191,7 @@ extension ObjectKey {
     Self(ConfigMap.resource, LegacyDocument.configMapName, namespace: namespace)
   }
 
-  /// Whether an object belongs to the operator, not to a MetalLB object.
+  /// Whether the object is needed even when there is no MetalLB resource.
   var belongsToOperator: Bool {
     resource == ConfigMap.resource && name.name == ObjectName.tlsSettings
   }

@@ -56,7 +56,7 @@ import Testing
     election.recordWrite(lease(holder: "a", renewed: 8), sentAt: after(8))
     #expect(election.isLeader(at: after(17)))
     #expect(!election.isLeader(at: after(18)))
-    // No other candidate takes over before 15 seconds have passed.
+    // A write must finish before another candidate can take over, which happens after 15 seconds at the earliest.
     #expect(LeaseTiming().requestTimeout + LeaseTiming().renewDeadline < LeaseTiming().duration)
   }
 

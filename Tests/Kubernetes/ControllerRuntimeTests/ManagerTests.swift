@@ -80,7 +80,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// A watch that queues a key immediately, and that has synced once the latch opens.
+  /// Returns a watch that enqueues `key` immediately and reports that it has synced once `latch` opens.
   private func watch(_ key: String, syncedBy latch: Latch, _ log: Log) -> Watch<String> {
     Watch(
       waitForSync: {
@@ -143,7 +143,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await running(manager) {
       for _ in 0..<1000 { await Task.yield() }
       latches[1].open()
-      // Both workers have taken their keys.
+      // Wait until both workers have dequeued their keys.
       while queues.contains(where: { $0.count > 0 }) { await Task.yield() }
       release.open()
       try await log.wait(for: "end", count: 2)

@@ -92,7 +92,7 @@ import Testing
     #expect(!nothing)
   }
 
-  @Test func `The later echo of our own write is not reported as a change`() {
+  @Test func `The watch event for our own write is not reported as a change`() {
     var writes = Writes()
     writes.begin(key)
     writes.finish(key, written: object("3"))
@@ -102,7 +102,7 @@ import Testing
     #expect(other)
   }
 
-  @Test func `A store that is ahead of its handler takes precedence over the write response`() {
+  @Test func `A newer version in the store takes precedence over the write response`() {
     var writes = Writes()
     writes.begin(key)
     writes.finish(key, written: object("3"))

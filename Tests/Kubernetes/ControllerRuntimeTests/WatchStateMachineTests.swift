@@ -6,7 +6,7 @@ import Timekeeping
 @testable import ControllerRuntime
 @testable import KubernetesAPI
 
-/// A state machine with a simulated clock, a seeded generator and a backoff without jitter.
+/// A `WatchStateMachine` with a simulated clock, a seeded random number generator and a jitter-free backoff.
 private struct Script {
   typealias Machine = WatchStateMachine<ConfigMap>
 
@@ -53,7 +53,7 @@ private struct Script {
       APIStatus(message: "message", code: code), retryAfter: retryAfter, request: "request")
   }
 
-  /// Returns the version that the last action watches from, or `""` for a streaming list.
+  /// Returns the resource version from which the last action starts a watch, or `""` for a streaming list.
   private func watched(_ actions: [WatchStateMachine<ConfigMap>.Action]) -> String? {
     guard case .watch(let options, _) = actions.last else { return nil }
     return options.resourceVersion ?? ""
@@ -61,7 +61,7 @@ private struct Script {
 
   // MARK: Normal operation
 
-  @Test func `it lists, then watches from the version of the list`() {
+  @Test func `a list is followed by a watch from the list's resource version`() {
     var script = Script(streamsLists: false)
     #expect(script.step(.start) == [.list])
     let list = snapshot("10", map("a", version: "7"))
@@ -78,7 +78,7 @@ private struct Script {
     #expect(idleTimeout == .seconds(seconds + 15))
   }
 
-  @Test func `events update the copy, and bookmarks update only the version`() {
+  @Test func `events update the store, and bookmarks update only the resource version`() {
     var script = Script.watching()
     let a = map("a", version: "11")
     #expect(script.step(.received(.upsert(a, version: "11"))) == [.upsert(a)])
@@ -138,7 +138,7 @@ private struct Script {
     }
   }
 
-  /// Kubernetes 1.34 with an etcd that is too old accepts a streaming list and then sends only an error.
+  /// With an outdated etcd, Kubernetes 1.34 accepts a streaming list request and then sends only an error.
   @Test func `a failed streaming list falls back to a regular list and is tried again later`() {
     var script = Script(streamsLists: true)
     _ = script.step(.start)
@@ -150,7 +150,7 @@ private struct Script {
     #expect(script.step(.listed(list)).first == .replace(list))
     _ = script.step(.watchOpened)
     #expect(watched(script.step(.received(.error(APIStatus(code: 410))))) == "")
-    // A repeated failure backs off, so as not to add load to a struggling server.
+    // A repeated failure causes a backoff, to avoid adding load to a struggling server.
     #expect(script.step(.failed(error(503))).last == .wait(.seconds(2)))
     #expect(script.step(.waitFinished) == [.list])
   }
@@ -177,7 +177,7 @@ private struct Script {
     #expect(script.step(.failed(error(410))) == [.report(error(410), retry: nil), .list])
   }
 
-  @Test func `a version that the server has not reached triggers a relist`() {
+  @Test func `a ResourceVersionTooLarge error triggers a relist`() {
     var script = Script.watching()
     let ahead = KubernetesError(
       APIStatus(
@@ -294,7 +294,7 @@ private struct Script {
     #expect(watched(script.step(.watchEnded)) == "11")
   }
 
-  @Test func `a silent watch reconnects from the last version`() {
+  @Test func `a watch that times out reconnects from the last resource version`() {
     var script = Script.watching()
     _ = script.step(.received(.upsert(map("a", version: "11"), version: "11")))
     #expect(watched(script.step(.watchTimedOut, after: .seconds(400))) == "11")

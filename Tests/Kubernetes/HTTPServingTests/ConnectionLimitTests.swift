@@ -57,10 +57,11 @@ import Testing
       try await noOpLogger[0].closeFuture.get()
       let nonReadingClient = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .channelOption(.autoRead, value: false).connect(host: "127.0.0.1", port: port).get()
-      // On a busy machine, the server may close the connection before the request or its response.
+      // On a busy machine, the idle timeout may expire before the request is sent, so ignore write failures.
       nonReadingClient.writeAndFlush(
         ByteBuffer(string: "GET /metrics HTTP/1.1\r\nhost: x\r\n\r\n"), promise: nil)
-      // The FIN is queued behind the unread response, but a closed socket responds to further data with a reset.
+      // The server's FIN is queued behind the unread response, so detect the close by sending data, which triggers a
+      // reset.
       while nonReadingClient.isActive {
         try await Task.sleep(for: idleTime * 2)
         nonReadingClient.writeAndFlush(ByteBuffer(string: "\r\n"), promise: nil)

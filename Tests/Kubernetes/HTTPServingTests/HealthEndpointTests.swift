@@ -7,7 +7,7 @@ import NIOHTTP1
 import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct HealthEndpointTests {
-  @Test func `Is live immediately and ready once every check passes`() async throws {
+  @Test func `Liveness passes immediately; readiness waits for every check`() async throws {
     let readiness = Readiness(["caches", "config"])
     try await withService({ onListening in
       HealthEndpoint(

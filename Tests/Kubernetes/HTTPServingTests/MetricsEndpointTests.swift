@@ -106,7 +106,7 @@ import Testing
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
       try second.write(to: directory.path)
       #expect(try await server.get("/metrics") == page)
-      // While the files are being replaced, the server keeps using the last certificate that it loaded.
+      // The server keeps using the last valid certificate while the files are being replaced.
       try "garbage".write(toPath: directory.path + "/tls.crt")
       #expect(try await server.get("/metrics") == page)
       try second.write(to: directory.path)
@@ -114,7 +114,7 @@ import Testing
     }
   }
 
-  @Test func `Shutdown does not wait for idle connections to close TLS`() async throws {
+  @Test func `Shutdown does not wait for the TLS close of idle connections`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
     let configuration = try tlsConfiguration(
       source: .fixed(certificate), options: ServerTLSOptions(), logger: Logger(label: "test"))
@@ -155,7 +155,7 @@ import Testing
   }
 }
 
-/// Seconds since 1970.
+/// Returns the current Unix time in seconds.
 func now() -> Int64 {
   Int64(time(nil))
 }

@@ -51,7 +51,7 @@ import Testing
   }
 
   @Test(arguments: ["", "VersionTLS13", "VersionTLS14"])
-  func `Lenient parsing does not enable TLS 1.2 because cipher suites are listed`(version: String) {
+  func `Listing cipher suites does not enable TLS 1.2 in lenient parsing`(version: String) {
     var problems: [TLSOptionsError] = []
     let limits = ServerTLSOptions(
       minimumVersion: version, cipherSuites: "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",

@@ -30,7 +30,7 @@ extension String {
   }
 }
 
-/// A certificate and its key as a Secret would hold them.
+/// A PEM-encoded certificate and key, as stored in a TLS Secret.
 struct PEMPair {
   var certificate: String
   var key: String

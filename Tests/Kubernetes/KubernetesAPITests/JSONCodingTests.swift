@@ -142,7 +142,7 @@ import Testing
   ]
 
   @Test(arguments: rows)
-  func `All requirements must hold`(selector: LabelSelector, matches: Bool) {
+  func `A selector must match every requirement`(selector: LabelSelector, matches: Bool) {
     #expect(selector.matches(Self.labels) == matches)
   }
 

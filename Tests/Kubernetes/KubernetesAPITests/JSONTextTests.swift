@@ -17,7 +17,7 @@ import Testing
       (#"{"other":"type","and":true}"#, JSONValue?.none),
       (#"["type",2]"#, JSONValue?.none),
     ] as [(String, JSONValue?)])
-  func `A member is found by its name`(text: String, value: JSONValue?) throws {
+  func `An object member is looked up by name`(text: String, value: JSONValue?) throws {
     #expect(try Self.parsed(text)["type"]?.value == value)
   }
 

@@ -35,7 +35,7 @@ import Testing
   ]
 
   @Test(arguments: rows)
-  func `A text parses to its value and is written in canonical form`(row: Row) throws {
+  func `JSON text is parsed and then written in canonical form`(row: Row) throws {
     let value = try JSONValue(parsing: row.text)
     #expect(value == row.value)
     #expect(value.jsonText == row.canonical ?? row.text)

@@ -3,7 +3,7 @@ import SeededRandomness
 import Testing
 
 @Suite struct ProtobufMessageTests {
-  /// A field of wire type 2, with a number below 16 and fewer than 128 bytes.
+  /// Encodes a length-delimited field (wire type 2). The field number must be below 16, and the length below 128 bytes.
   private static func field(_ number: UInt8, _ contents: [UInt8]...) -> [UInt8] {
     let bytes = contents.flatMap(\.self)
     return [number << 3 | 2, UInt8(bytes.count)] + bytes

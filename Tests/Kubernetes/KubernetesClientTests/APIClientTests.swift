@@ -50,7 +50,7 @@ import Testing
     }
   }
 
-  @Test func `applying a field of another manager conflicts unless it is forced`() async throws {
+  @Test func `applying a field that another manager owns conflicts unless forced`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       _ = try await client.apply(configMap("a", cluster, data: ["k": "1"]), fieldManager: "one")
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func `errors keep the status and name the request`() async throws {
+  @Test func `errors include the status and identify the request`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       let missing = await #expect(throws: KubernetesError.self) {
@@ -166,7 +166,7 @@ import Testing
     }
   }
 
-  @Test func `a watch delivers the changes after its version`() async throws {
+  @Test func `a watch delivers the changes after the given resource version`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
       let list = try await client.list(ConfigMap.self, namespace: cluster.namespace)

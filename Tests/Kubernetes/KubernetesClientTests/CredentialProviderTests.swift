@@ -185,7 +185,7 @@ import Timekeeping
     #"{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "#
       + #""status": {"clientKeyData": "s3cret"}}"#,
   ])
-  func `invalid plugin output is rejected without being quoted`(output: String) {
+  func `errors for invalid plugin output do not quote the output`(output: String) {
     let error = #expect(throws: KubernetesError.self) { try ExecPlugin(command: "x").parse(output) }
     #expect(error?.failure == .credentials)
     #expect(error.map { "\($0)".contains("s3cret") } == false)

@@ -32,7 +32,7 @@ import Timekeeping
   }
 
   @Test(arguments: [false, true])
-  func `only a lasting 401 counts as an authentication failure`(isWatch: Bool) async throws {
+  func `only persistent 401s count as authentication failure`(isWatch: Bool) async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { request, response in
       try await response.fail(Int(request.query("labelSelector") ?? "") ?? 500)
@@ -92,7 +92,7 @@ import Timekeeping
     }
   }
 
-  @Test func `retries are bounded`() async throws {
+  @Test func `the number of retries is limited`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.fail(503, headers: ["Retry-After": "0"])
     } _: { server in
@@ -239,7 +239,7 @@ import Timekeeping
     }
   }
 
-  @Test(arguments: ["", "<html>", "{\"kind\":", "[1,2"]) func `a non-JSON body is malformed`(
+  @Test(arguments: ["", "<html>", "{\"kind\":", "[1,2"]) func `a non-JSON body is rejected`(
     body: String
   ) async throws {
     try await ScriptedServer.run { _, response in

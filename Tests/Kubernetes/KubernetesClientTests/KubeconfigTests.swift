@@ -4,7 +4,7 @@ import Testing
 @testable import KubernetesClient
 
 @Suite struct KubeconfigTests {
-  /// A kubeconfig whose cluster and user have the given lines.
+  /// Returns a kubeconfig with the given lines added to its cluster and user entries.
   private func text(cluster: String = "", user: String = "") -> String {
     func indented(_ text: String) -> String {
       text.split(separator: "\n").map { "      \($0)\n" }.joined()
@@ -47,7 +47,7 @@ import Testing
     #expect(minimal.credentials == .none)
   }
 
-  @Test func `TLS settings`() throws {
+  @Test func `TLS settings are parsed`() throws {
     let cluster = """
       certificate-authority-data: UEVN
       tls-server-name: api.example
@@ -186,7 +186,7 @@ import Testing
     "current-context: a\nclusters: [{name: c, cluster: {certificate-authority-data: s3cret*}}]\n"
       + "contexts: [{name: a, context: {cluster: c}}]",
   ])
-  func `malformed files are rejected without being quoted`(text: String) {
+  func `errors for malformed files do not quote their contents`(text: String) {
     do {
       _ = try ClientConfiguration.kubeconfig(text: text)
       Issue.record("accepted")
@@ -235,7 +235,7 @@ import Testing
     }
   }
 
-  @Test func `automatic prefers an explicit path to KUBECONFIG and needs some source`() throws {
+  @Test func `automatic lookup prefers a path to KUBECONFIG and fails without either`() throws {
     let directory = try TemporaryDirectory()
     defer { directory.remove() }
     func config(_ server: String) -> String {

@@ -60,6 +60,8 @@ import Testing
     try await compare(Node.self, [node], except: ["generation", "namespace"])
   }
 
+  /// Creates an object from each sample and checks that its Protobuf and JSON encodings decode to the same value.
+  ///
   /// - Parameter unset: The properties that the server never sets for this kind.
   private func compare<R: KubernetesResource>(
     _ type: R.Type, _ samples: [String], except unset: Set<String> = []
@@ -107,7 +109,8 @@ import Testing
     String(path.split(separator: ".").last ?? "")
   }
 
-  /// Records, for the path of each stored property, whether any value has set it.
+  /// Records, for each optional or collection property, whether it is set in at least one value. `found` is keyed by
+  /// property path.
   private static func recordProperties(
     of value: Any, at path: String = "", in found: inout [String: Bool]
   ) {
@@ -147,7 +150,7 @@ import Testing
     }
   }
 
-  @Test func `a watch delivers changes`() async throws {
+  @Test func `a Protobuf watch delivers changes`() async throws {
     try await withTestCluster { cluster in
       let (client, namespace) = (cluster.client, cluster.namespace)
       let options = WatchOptions(representation: .protobuf)
@@ -173,7 +176,7 @@ import Testing
     }
   }
 
-  @Test func `a watch delivers its error`() async throws {
+  @Test func `a Protobuf watch delivers error events`() async throws {
     try await withTestCluster { cluster in
       // The server times out waiting for a version that it never reaches.
       let options = WatchOptions(

@@ -55,7 +55,7 @@ import Testing
     try expect(events, from: bytes, WatchFramer(.lengthPrefixed, limit: 300))
   }
 
-  @Test func `a length above the limit is rejected before its event arrives`() {
+  @Test func `an oversized length prefix is rejected before the event arrives`() {
     var framer = WatchFramer(.lengthPrefixed, limit: 3)
     framer.append(ByteBuffer(bytes: [0, 0, 0, 4]))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }

@@ -8,7 +8,7 @@ import Testing
 struct CertificatePlannerTests {
   static let name = "metallb-webhook-service.metallb-system.svc"
   let planner = CertificatePlanner(names: [name])
-  /// 2026-01-01
+  /// The start of the simulated time: 2026-01-01T00:00:00Z.
   let start = Timestamp(seconds: 1_767_225_600)
 
   func days(_ count: Int) -> Timestamp { start.advanced(by: .seconds(count * 86_400)) }
@@ -197,7 +197,7 @@ struct CertificatePlannerTests {
   ]
 
   @Test(arguments: unrelatedAuthorities)
-  func `An external CA is either used or succeeded by a new CA`(
+  func `An external CA is either reused or superseded by a new CA`(
     pem: String
   ) throws {
     let parts = pem.split(separator: "-----BEGIN CERTIFICATE", maxSplits: 1)

@@ -30,7 +30,8 @@ import Timekeeping
         client: cluster.client, time: time, logger: noOpLogger, readiness: readiness)
     }
 
-    /// Registers the server at `port`, which denies ConfigMaps whose names start with `bad`.
+    /// Registers a validating webhook that calls the test server at `port`. That server denies ConfigMaps whose names
+    /// start with `bad`.
     func register(port: Int) async throws {
       let body: JSONValue = [
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
@@ -60,7 +61,8 @@ import Timekeeping
         ConfigMap(metadata: ObjectMeta(name: name, namespace: cluster.namespace)))
     }
 
-    /// Retries while the webhook call fails, because the API server applies a changed registration asynchronously.
+    /// Creates a ConfigMap. Retries while the webhook call fails, because the API server applies a changed registration
+    /// asynchronously.
     func createOnceAdmitted(_ name: String) async throws {
       let deadline = ContinuousClock.now + .seconds(30)
       while true {
@@ -196,7 +198,7 @@ import Timekeeping
     }
   }
 
-  @Test func `Readiness returns when a forbidden update is no longer needed`() async throws {
+  @Test func `Readiness recovers when a forbidden update is no longer needed`() async throws {
     try await withFixture { fixture in
       let target = fixture.registration
       let read = ["get", "list", "watch"]

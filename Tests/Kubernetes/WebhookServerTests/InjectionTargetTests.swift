@@ -3,7 +3,7 @@ import Testing
 
 @testable import WebhookServer
 
-/// Tests what a webhook server writes to a CRD whose conversion webhook it serves.
+/// Tests how a webhook server updates the conversion webhook settings of a CRD.
 @Suite struct InjectionTargetTests {
   private static let service = NamespacedName(namespace: "net", name: "acme-webhooks")
 

@@ -193,7 +193,7 @@ import Timekeeping
     }
   }
 
-  @Test func `The server keeps serving during the linger period of a shutdown`() async throws {
+  @Test func `The server keeps serving requests during the shutdown delay`() async throws {
     struct Stop: Error {}
     let bundle = certificates.trustBundle
     await #expect(throws: Stop.self) {
@@ -203,7 +203,7 @@ import Timekeeping
         await server.group.triggerGracefulShutdown()
         let response = try await server.post("/validate", json: Self.review("good"))
         #expect(response.status == 200)
-        // Throw to cancel the server, which would otherwise linger for an hour.
+        // Throw to cancel the server, which would otherwise keep serving for an hour.
         throw Stop()
       }
     }

@@ -5,9 +5,9 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// AddressPools and the ConfigMap that is rendered from them.
+/// Tests how AddressPools are rendered into the ConfigMap `config`.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct AddressPoolTests {
-  @Test func `Pools become the ConfigMap, before or after the MetalLB object`() async throws {
+  @Test func `Pools are rendered whether they are created before or after MetalLB`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createPool("silver", ["192.0.2.16-192.0.2.31", "2001:db8::/120"])
@@ -314,7 +314,7 @@ import Testing
   }
 
   /// The chart's ConfigMap has a different name, and would be ignored if a ConfigMap `config` existed.
-  @Test func `A Helm chart's ConfigMap keeps configuring MetalLB`() async throws {
+  @Test func `A Helm chart's ConfigMap stays in effect until it is deleted`() async throws {
     try await withOperatorFixture { fixture in
       let name = "release-metallb"
       _ = try await fixture.client.create(
@@ -341,7 +341,7 @@ import Testing
     }
   }
 
-  @Test func `A legacy operator's ConfigMap with peers is adopted once objects replace all of it`()
+  @Test func `A legacy operator's ConfigMap is adopted once resources replace all of its entries`()
     async throws
   {
     try await withOperatorFixture { fixture in

@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBOperator
 
-/// Installations with each BGP backend, using upstream's images and ours.
+/// Tests installations with each BGP backend, using both upstream's images and ours.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct BackendTests {
   private static let upstream = [
     "CONTROLLER_IMAGE": "example.org/controller:v0.16.1",
@@ -43,7 +43,7 @@ import Testing
         try await fixture.createPool("silver", ["x"])
         try await fixture.eventuallyEvent("InvalidAddress", about: "silver")
       }
-      // The pool's status, and the event.
+      // The only writes are the new pool's status and its event.
       #expect(fixture.writes.count - before == 2)
     }
   }
@@ -121,7 +121,7 @@ import Testing
           webhook, ObjectName.frrK8sWebhookConfiguration
         ) { $0 != nil }
         try await fixture.eventuallyExists(DaemonSet.self, "frr-k8s")
-        // Nothing serves the webhook here, and the rest of the test does not need it.
+        // Only inspect the webhook configuration. It is deleted below, because no server handles its requests.
         let configuration = try await fixture.client.get(
           webhook, ObjectName.frrK8sWebhookConfiguration)
         #expect(configuration["webhooks"]?[0]?["failurePolicy"] == "Fail")
@@ -184,14 +184,14 @@ import Testing
   }
 
   @Test(.needsExclusiveCluster)
-  func `frr-k8s stays until every node has a speaker of the new backend`() async throws {
+  func `frr-k8s is kept until every node's speaker uses the new backend`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
       let selector = LabelSelector(matchLabels: ["kubernetes.io/hostname": "a"])
       _ = try await fixture.client.create(
         FRRConfiguration(
           metadata: ObjectMeta(name: "metallb-a", namespace: fixture.namespace),
           spec: .init(nodeSelector: selector)))
-      // An operator that finds no MetalLB object removes the FRRConfiguration.
+      // Create the MetalLB resource first, because the operator would otherwise delete the FRRConfiguration.
       try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
       try await fixture.withOperator {
         try await fixture.eventuallyExists(Deployment.self, "controller")
@@ -235,7 +235,7 @@ import Testing
     }
   }
 
-  /// Creates the FRRConfigurations of the speakers on two nodes, and one of a user.
+  /// Creates two FRRConfigurations that belong to speakers and one that belongs to a user.
   private func createConfigurations(_ namespace: String, _ fixture: OperatorFixture) async throws {
     for (name, node) in [("metallb-a", "a"), ("metallb-b", "b"), ("metallb-mine", "c")] {
       let selector = LabelSelector(matchLabels: ["kubernetes.io/hostname": node])

@@ -19,7 +19,7 @@ import Testing
     ])
   }
 
-  /// Returns AddressPools that match the document's entries.
+  /// Returns configuration sources with the named AddressPools, which match the pool entries in `text`.
   private static func sources(_ names: String...) -> ConfigurationSources {
     let addresses = ["gold": "10.0.0.0/24", "silver": "10.0.1.0/24"]
     return ConfigurationSources(
@@ -40,7 +40,7 @@ import Testing
     #expect(ConfigMapOwner(rendered, sources: Self.sources()) == .ownedByOperator)
   }
 
-  @Test func `A ConfigMap of upstream's operator is adopted if nothing would be lost`() throws {
+  @Test func `A ConfigMap from upstream's operator is adopted if nothing would be lost`() throws {
     let owner: JSONValue = [
       "apiVersion": "metallb.io/v1beta1", "kind": "MetalLB", "name": "metallb", "uid": "1",
     ]
@@ -93,7 +93,7 @@ import Testing
     }
   }
 
-  @Test func `A ConfigMap is not adopted while an object differs from its entry`() throws {
+  @Test func `A ConfigMap is not adopted while a resource differs from its entry`() throws {
     let object = try Self.configMap(annotations: Self.adopt, text: Self.text)
     var sources = Self.sources("gold", "silver")
     sources.addressPools[0].spec.addresses = ["10.0.0.0/25"]
@@ -115,7 +115,7 @@ import Testing
     #expect(ConfigMapOwner(object, sources: sources) == .adopted)
   }
 
-  @Test func `IPAddressPools replace entries once they are advertised in the same way`() throws {
+  @Test func `An IPAddressPool replaces an entry only if it is advertised the same way`() throws {
     let object = try Self.configMap(
       annotations: Self.adopt,
       text: "address-pools: [{name: gold, protocol: layer2, addresses: [10.0.0.0/24]}]")

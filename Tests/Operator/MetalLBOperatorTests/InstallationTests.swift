@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBOperator
 
-/// The lifecycle of a MetalLB resource.
+/// Tests the lifecycle of a MetalLB resource.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct InstallationTests {
   @Test func `A MetalLB object becomes a running MetalLB`() async throws {
     try await withOperatorFixture { fixture in
@@ -80,7 +80,7 @@ import Testing
       ImagePullTracker.progress(
         states: [running, creating], speakers: 2, elapsed: ImagePullTracker.timeout)
         == .finished)
-    // The timeout does not roll out an image that no node has.
+    // An image that no node has pulled is not rolled out, even after the timeout.
     let initializing: JSONValue = ["waiting": ["reason": "PodInitializing"]]
     #expect(
       ImagePullTracker.progress(
@@ -250,7 +250,7 @@ import Testing
     }
   }
 
-  @Test func `An object that cannot be rendered is rejected, and running workloads are unchanged`()
+  @Test func `An invalid spec is reported, and running workloads are left unchanged`()
     async throws
   {
     try await withOperatorFixture { fixture in

@@ -8,7 +8,7 @@ import MetalLBAPI
   private static let start = Timestamp(seconds: 1000)
   private static let later = Timestamp(seconds: 2000)
 
-  /// `Available=True/Available …`, for the four conditions that upstream also has.
+  /// Formats the four conditions that upstream also sets, each as `Type=Status/Reason`.
   private static func summary(_ conditions: [Condition]) -> String {
     conditions.prefix(4)
       .map { "\($0.type)=\($0.status)/\($0.reason)" }.joined(separator: " ")

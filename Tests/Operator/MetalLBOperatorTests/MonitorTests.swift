@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// The objects that the operator creates for the Prometheus Operator.
+/// Tests the objects that the operator creates for the Prometheus Operator.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct MonitorTests {
   @Test(.needsExclusiveCluster)
   func `Monitors are created and deleted according to their settings`()
@@ -59,7 +59,7 @@ import Testing
     }
   }
 
-  /// MicroShift has no Prometheus Operator.
+  /// The monitors must be optional because MicroShift has no Prometheus Operator.
   @Test(.needsExclusiveCluster)
   func `The OpenShift manifest's monitors are created only if their CRD exists`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in

@@ -7,11 +7,12 @@ import OperatorRendering
 import Subprocess
 import Testing
 
-/// Runs the operator under a mutating webhook, as policy engines install them.
+/// Runs the operator in a cluster with a mutating admission webhook, such as a policy engine would install.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct MutatingAdmissionTests {
   private static let newer = "example.org/metallb:v2"
 
-  /// Rewrites images, injects a container, removes a field, and stamps every request with a new number.
+  /// A Python webhook server that rewrites images, injects a container, removes a field, and stamps every object with a
+  /// new number.
   private static let server = """
     import base64, http.server, itertools, json, ssl, sys
     numbers = itertools.count()
@@ -110,7 +111,8 @@ import Testing
     }
   }
 
-  /// Polls, because there is no event when the API server starts to call a webhook.
+  /// Waits until the webhook mutates Pods. It polls, because there is no event when the API server starts to call a
+  /// webhook.
   private func waitForMutation(_ fixture: OperatorFixture) async throws {
     var pod = Pod(
       metadata: ObjectMeta(name: "probe", namespace: fixture.namespace), spec: PodSpec())

@@ -7,7 +7,8 @@ import OperatorRendering
 import Testing
 import Timekeeping
 
-/// The permission to remove the Pods of dead nodes from their Services, which exists only while the option is enabled.
+/// Tests the controller's permission to remove Pods on failed nodes from their Services. The permission exists only
+/// while the `nodeFailure` option is enabled.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct NodeFailureTests {
   private static let name = "metallb-node-failure"
 
@@ -17,7 +18,7 @@ import Timekeeping
     }
   }
 
-  /// Patches a Pod's status. Returns the error if the patch is denied, or nil if it is allowed.
+  /// Patches a Pod's status. Returns the error if the patch is denied, or `nil` if it is allowed.
   private func rejection(
     _ pod: Pod, _ change: JSONValue, _ client: APIClient
   ) async throws -> KubernetesError? {
@@ -62,7 +63,7 @@ import Timekeeping
     return pod
   }
 
-  @Test func `The controller may set Pods to not ready, and nothing else, while the option is on`()
+  @Test func `With nodeFailure enabled, the controller is permitted only to mark Pods not ready`()
     async throws
   {
     try await withOperatorFixture(isExclusive: true) { fixture in

@@ -5,7 +5,8 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// How OpenShift's cluster-wide settings affect an installation. The settings objects have fixed names.
+/// Tests how OpenShift's cluster-wide settings affect an installation. The tests need an exclusive cluster, because the
+/// settings objects have fixed names.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct OpenShiftTests {
   @Test func `A change of the TLS profile is applied to the Pods immediately`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
@@ -85,7 +86,7 @@ import Testing
         let degraded = try await fixture.eventuallyCondition(
           "Degraded", "True", reason: "WaitingForClusterNetworkOperator")
         #expect(degraded.message.contains("4.16.9"))
-        // Layer 2 does not wait.
+        // The workloads are installed anyway, because layer 2 mode does not need frr-k8s.
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
         _ = try await fixture.client.patch(

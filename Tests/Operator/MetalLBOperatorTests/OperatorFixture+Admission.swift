@@ -71,7 +71,8 @@ extension OperatorFixture {
     try await waitForAdmission(admits: false, pod)
   }
 
-  /// Returns the API server's error for a Pod that a client with the operator's permissions creates as a dry run.
+  /// Creates a Pod as a dry run with the client `account`. Returns the API server's error, or `nil` if the Pod is
+  /// admitted.
   func admissionError(_ pod: PodSpec, as account: APIClient) async throws -> KubernetesError? {
     do {
       _ = try await account.create(

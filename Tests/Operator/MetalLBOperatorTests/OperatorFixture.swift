@@ -12,20 +12,20 @@ import Synchronization
 import Testing
 import Timekeeping
 
-/// An operator that runs against a test cluster, in the test's namespace.
+/// A test fixture that runs the operator against a test cluster, in the test's namespace.
 struct OperatorFixture {
   let cluster: TestCluster
   let writes = WriteCounter()
-  /// The operators' metrics.
+  /// The registry to which all operators started by this fixture report their metrics.
   let metrics = PrometheusRegistry.withHelpTexts()
-  /// How long Pods must be missing before the operators report why.
+  /// How long Pods must be missing before the operator reports why.
   var podDiagnosisInterval = Duration.seconds(10)
   var progressDeadline = Duration.seconds(600)
 
   var client: APIClient { cluster.client }
   var namespace: String { cluster.namespace }
 
-  /// Counts the operators' write requests.
+  /// Counts the write requests of all operators started by this fixture.
   final class WriteCounter: Sendable {
     private let writes = Atomic(0)
     var count: Int { writes.load(ordering: .sequentiallyConsistent) }
@@ -82,7 +82,7 @@ struct OperatorFixture {
         metadata: ObjectMeta(name: name, namespace: namespace ?? self.namespace), spec: spec))
   }
 
-  /// Creates a MetalLB resource that replaces existing workloads whatever their settings.
+  /// Creates a MetalLB resource that replaces existing workloads even if their settings would be lost.
   func forceTakeover() async throws {
     _ = try await client.create(
       MetalLB(
@@ -166,7 +166,7 @@ struct OperatorFixture {
       ])
   }
 
-  /// Returns a CRD for a third-party kind that accepts any object.
+  /// Returns the YAML of a CRD for a third-party kind, with a schema that accepts any object.
   static func openKind(_ kind: ResourceKind) -> String {
     """
     apiVersion: apiextensions.k8s.io/v1
@@ -190,7 +190,7 @@ struct OperatorFixture {
     """
   }
 
-  /// Makes the cluster look like OpenShift.
+  /// Installs OpenShift's CRDs, so that the operator detects the cluster as OpenShift.
   func becomeOpenShift() async throws {
     let route = ResourceKind(
       group: "route.openshift.io", version: "v1", kind: "Route", plural: "routes")
@@ -210,7 +210,7 @@ struct OperatorFixture {
       options: WriteOptions(fieldManager: "kube-controller-manager"))
   }
 
-  /// Waits for an object of the test's namespace.
+  /// Waits until an object exists in the test's namespace, and returns it.
   @discardableResult
   func eventuallyExists<R: KubernetesResource>(_ type: R.Type, _ name: String) async throws -> R {
     let object = try await cluster.eventually(R.self, name) { $0 != nil }
@@ -252,7 +252,7 @@ struct OperatorFixture {
     return try #require(pool?.status?.conditions?.first)
   }
 
-  /// Waits for an event about an object.
+  /// Waits for a Kubernetes event with the given reason about the named object.
   func eventuallyEvent(_ reason: String, about name: String) async throws {
     let exists = try await TimeSource.system.withTimeout(.seconds(30)) { [client, namespace] in
       while true {

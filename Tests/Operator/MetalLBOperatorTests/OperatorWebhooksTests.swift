@@ -8,7 +8,7 @@ import Testing
 import WebhookServer
 import WebhookTesting
 
-/// Admission of MetalLB and AddressPool objects.
+/// Tests the validating webhooks for MetalLB and AddressPool objects.
 @Suite(.timeLimit(.minutes(3))) struct OperatorWebhooksTests {
   static func webhooks(_ cluster: TestCluster) throws -> OperatorWebhooks {
     OperatorWebhooks(
@@ -283,7 +283,7 @@ import WebhookTesting
         }
         #expect(update?.code == 403)
       }
-      // A pool does not conflict with its own earlier version, and bare addresses are fine.
+      // A pool does not conflict with its own earlier version, and single addresses without a prefix length are valid.
       _ = try await client.patch(
         AddressPool.resource, "first", namespace: cluster.namespace,
         .merge(["spec": ["addresses": ["192.0.2.0/25", "203.0.113.5"]]]))

@@ -37,7 +37,7 @@ struct PackagingTests {
       _ = try await fixture.client.create(
         BGPPeer(metadata: ObjectMeta(name: "tor", namespace: fixture.namespace), spec: peer))
       try await apply(try installation(fixture), fixture)
-      // There is no event when the API server starts to call a webhook.
+      // Poll, because there is no event when the API server starts to call a webhook.
       let dryRun = WriteOptions(dryRun: true)
       while (try? await fixture.client.create(profile("probe"), options: dryRun)) != nil {
         try await Task.sleep(for: .milliseconds(20))
@@ -118,7 +118,7 @@ struct PackagingTests {
         "apiGroups": [.string(resource.group)], "apiVersions": ["*"], "operations": ["CREATE"],
         "resources": [.string(resource.plural)],
       ]
-      // Kyverno responds with 400. The client treats 413 in the same way.
+      // Kyverno rejects requests with 400. This policy returns 413, which the client treats in the same way.
       let policy: JSONValue = [
         "matchConstraints": ["resourceRules": [rule]],
         "validations": [["expression": "false", "reason": "RequestEntityTooLarge"]],
@@ -135,12 +135,12 @@ struct PackagingTests {
       let text = try #require(
         CustomResourceDefinitions.frrK8s.first { $0.plural == "frrnodestates" }?.text)
       let (definition, dryRun) = (try JSONValue(yaml: text), WriteOptions(dryRun: true))
-      // There is no event when the API server starts to enforce a policy.
+      // Poll, because there is no event when the API server starts to enforce a policy.
       while (try? await fixture.client.create(definition, resource, options: dryRun)) != nil {
         try await Task.sleep(for: .milliseconds(20))
       }
       try await fixture.withOperator { try await fixture.installMetalLB() }
-      // The next test reuses the API server.
+      // Remove the policy, because the next test reuses the API server.
       for (kind, _) in objects { try await fixture.client.delete(kind, "no-crds") }
       while (try? await fixture.client.create(definition, resource, options: dryRun)) == nil {
         try await Task.sleep(for: .milliseconds(20))
@@ -185,12 +185,12 @@ struct PackagingTests {
       expected?["myASN"] = 64600
       #expect(
         try await client.get(BGPPeer.resource, "tor", namespace: namespace)["spec"] == expected)
-      // A client can write this object back after the webhook has taken over.
+      // The object still converts correctly if a client writes it back after OLM has enabled the conversion webhook.
       let converted = try BGPPeerConversion.convert(read, to: "metallb.io/v1beta2")
       #expect(converted["spec"]?["vrf"] == "red")
 
       let speaker = try await ShippedInstallationTests().client(of: "speaker", fixture)
-      // There is no event when the authorizer sees a new binding.
+      // Poll, because there is no event when the authorizer picks up a new binding.
       while (try? await speaker.list(Secret.self, namespace: namespace)) == nil {
         try await Task.sleep(for: .milliseconds(20))
       }

@@ -4,7 +4,8 @@ import KubernetesTesting
 import MetalLBAPI
 import Testing
 
-/// The platform check against an API server. It inspects the whole cluster, so it needs a dedicated cluster.
+/// Tests the platform scan against an API server. The scan inspects the whole cluster, so the tests need an exclusive
+/// cluster.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct PlatformScannerTests {
   private func createNode(_ name: String, _ identifier: String?, _ client: APIClient) async throws {

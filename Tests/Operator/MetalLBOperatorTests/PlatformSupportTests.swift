@@ -190,7 +190,7 @@ import Testing
     },
   ]
 
-  @Test(arguments: rows) func `Reports platform support and what to do`(row: Row) throws {
+  @Test(arguments: rows) func `Reports platform support and the suggested fix`(row: Row) throws {
     var info = PlatformInfo()
     try row.configure(&info)
     let support = PlatformSupport(info, loadBalancerClass: row.loadBalancerClass)
@@ -204,7 +204,7 @@ import Testing
     }
   }
 
-  @Test func `Names a controller that overwrites the status of Services, and the fix`() {
+  @Test func `Reports a controller that overwrites Service status, and suggests a fix`() {
     let support = PlatformSupport(
       PlatformInfo(), contestedServices: [.init(service: "default/web", manager: "microshift")])
     #expect(support.status == .unsupported && support.reason == .statusOverwritten)

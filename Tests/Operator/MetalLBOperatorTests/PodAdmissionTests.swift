@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBOperator
 
-/// Installations in namespaces whose admission rules reject MetalLB's Pods.
+/// Tests installations in namespaces whose admission rules reject MetalLB's Pods.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct PodAdmissionTests {
   private func withFixture(
     isExclusive: Bool = false, _ body: (OperatorFixture) async throws -> Void
@@ -35,8 +35,9 @@ import Testing
     }
   }
 
-  /// Otherwise, the operator could not start in a namespace without labels, and nothing would report the missing label.
-  @Test func `Pod Security restricted admits the Pods that are not on the host network`()
+  /// If these Pods were rejected, the operator could not start in an unlabeled namespace and could not report the
+  /// missing Pod Security label.
+  @Test func `The restricted Pod Security level admits all Pods without host networking`()
     async throws
   {
     try await withFixture { fixture in
@@ -165,7 +166,7 @@ import Testing
     }
   }
 
-  @Test func `A Deployment's own report of a rejected Pod is passed on`() async throws {
+  @Test func `A Deployment's ReplicaFailure message appears in the MetalLB status`() async throws {
     try await withFixture { fixture in
       try await fixture.createMetalLB()
       try await fixture.withOperator {
@@ -225,7 +226,7 @@ import Testing
   }
 
   @Test(.needsExclusiveCluster)
-  func `The permissions of the Kubernetes manifest are reported on OpenShift`() async throws {
+  func `Using the Kubernetes manifest on OpenShift is reported`() async throws {
     try await withFixture(isExclusive: true) { fixture in
       let account = try await fixture.operatorClient()
       try await fixture.becomeOpenShift()

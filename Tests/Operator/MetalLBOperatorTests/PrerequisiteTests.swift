@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Tests that the objects that running speakers depend on are kept until no Pod uses them.
+/// Tests that the speakers' dependencies are kept until no Pod uses them.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct PrerequisiteTests {
   private static let scc = SecurityContextConstraints.resource
   private static let newImage = ["SPEAKER_IMAGE": "example.org/metallb:v2"]

@@ -7,7 +7,7 @@ import Testing
 import WebhookServer
 import WebhookTesting
 
-/// The built-in priority classes, in namespaces that do and do not admit them.
+/// Tests the use of the built-in priority classes, in namespaces that admit them and in namespaces that do not.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct PriorityClassResolverTests {
   private static let rejection = "insufficient quota to match these scopes"
 
@@ -66,7 +66,8 @@ import WebhookTesting
           }
         }
       }
-      // The quota has room again, but the operator cannot determine whether there is room for all Pods.
+      // The quota is gone, but the operator does not restore the class, because it cannot verify that all Pods would be
+      // admitted.
       try await fixture.withOperator {
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")

@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// How the operator handles external changes and errors.
+/// Tests how the operator handles external changes and API errors.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct RepairTests {
   @Test func `Manually deleted objects are recreated`() async throws {
     try await withOperatorFixture { fixture in
@@ -45,7 +45,7 @@ import Testing
         try await fixture.cluster.eventually(ConfigMap.self, "metallb-excludel2", "data returns") {
           $0?.data?["excludel2.yaml"]?.contains("^lo$") ?? false
         }
-        // Fields that others add are kept.
+        // Fields added by other clients are kept.
         _ = try await fixture.client.patch(
           Deployment.self, "controller", namespace: fixture.namespace,
           .merge(["metadata": ["annotations": ["theirs": "x"]], "spec": ["replicas": 2]]),
@@ -147,7 +147,7 @@ import Testing
 
   @Test func `An API error is reported in the status and retried`() async throws {
     try await withOperatorFixture { fixture in
-      // The selector of a Deployment cannot be changed.
+      // Cause an API error with an existing Deployment whose immutable selector differs from the rendered one.
       let labels = ["app": "in-the-way"]
       var pod = PodSpec()
       pod.containers = [Container(name: "a", image: "b")]
@@ -172,7 +172,7 @@ import Testing
     }
   }
 
-  /// The field managers of upstream's older operator, and of its manifests applied without an operator.
+  /// The arguments are the field managers of upstream's legacy operator and of manifests applied with kubectl.
   @Test(arguments: ["manager", "kubectl-client-side-apply"])
   func `Fields that another installation wrote are taken over`(manager: String) async throws {
     try await withOperatorFixture { fixture in
