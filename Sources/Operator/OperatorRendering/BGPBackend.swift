@@ -12,7 +12,7 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
   /// frr-k8s, installed separately.
   case frrK8sExternal = "frr-k8s-external"
 
-  /// The value of `METALLB_BGP_TYPE`; absent for native.
+  /// The value of `METALLB_BGP_TYPE`, or `nil` for the native backend.
   var environmentValue: String? {
     switch self {
     case .native: nil
@@ -21,8 +21,8 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// Returns the backend to use: the one in the resource, then that of the running speakers, and finally the platform's
-  /// default. Keeping the running backend means that taking over a cluster does not reset any session.
+  /// Returns the backend that the resource specifies, falling back to the backend of the running speakers and then to
+  /// the platform's default. Keeping the running backend means that taking over a cluster does not reset any session.
   package static func effective(
     for metalLB: MetalLB, environment: OperatorEnvironment, speaker: DaemonSet?
   ) -> BGPBackend {
@@ -33,7 +33,8 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
     return environment.usesNetworkOperatorFRRK8s ? .frrK8sExternal : .native
   }
 
-  /// The backend of a `speaker` DaemonSet, of this operator or upstream's; `nil` when it has no container `speaker`.
+  /// Detects the backend of a speaker DaemonSet that this operator or upstream's created. Returns `nil` if the
+  /// DaemonSet has no container named `speaker`.
   package init?(speaker: DaemonSet) {
     let containers = speaker.spec?.template.spec.containers ?? []
     guard let container = containers.first(where: { $0.name == ComponentName.speaker }) else {

@@ -32,7 +32,7 @@ extension Roles {
         ])
   }
 
-  /// Bound to the controller while `nodeFailure: Fast` is on (``NodeFailure``).
+  /// Returns the ClusterRole that is bound to the controller while `nodeFailure: Fast` is set. See ``NodeFailure``.
   func nodeFailureRole() throws -> RenderedObject {
     try RenderedObject(
       ClusterRole(

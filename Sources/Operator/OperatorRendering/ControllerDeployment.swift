@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The Deployment `controller`, which assigns addresses to Services.
+/// Renders the `controller` Deployment, which assigns addresses to Services.
 enum ControllerDeployment {
   static func render(_ input: RenderingInput) -> Deployment {
     let configuration = input.spec.controllerConfig
@@ -67,7 +67,7 @@ enum ControllerDeployment {
   }
 
   private static func volumes(_ input: RenderingInput) -> [Volume] {
-    // Optional, because it is not needed when webhooks are disabled.
+    // The volume is optional, because the certificate is not needed when webhooks are disabled.
     let certificate = Volume.SecretSource(
       secretName: ObjectName.webhookCertificate, defaultMode: 0o644, optional: true)
     var volumes = [Volume(name: "cert", secret: certificate)]

@@ -1,7 +1,7 @@
 import CEmbeddedFiles
 package import KubernetesAPI
 
-/// The Grafana dashboard `MetalLB`, from `Resources/dashboard.json`.
+/// The `MetalLB` Grafana dashboard, embedded from `Resources/dashboard.json`.
 package enum Dashboard {
   package static let text = embedded_dashboard().map { String(cString: $0) } ?? ""
 

@@ -2,9 +2,9 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The ConfigMap `metallb-excludel2`: interfaces on which no speaker announces.
+/// The `metallb-excludel2` ConfigMap, which lists the interfaces that speakers must not announce on.
 enum ExcludedInterfaces {
-  /// Regular expressions for the interfaces of the node's own Pods, containers and virtual machines.
+  /// The default regular expressions, which match the virtual interfaces of Pods, containers and virtual machines.
   static let patterns = [
     "^docker.*", "^cbr.*", "^dummy.*", "^virbr.*", "^lxcbr.*", "^veth.*", "^lo$", "^cali.*",
     "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*",
@@ -22,7 +22,7 @@ enum ExcludedInterfaces {
     return added.isEmpty ? nil : String(JSONValue.strings(added).jsonBytes.stableHash, radix: 16)
   }
 
-  /// Returns the list in a ConfigMap. It is empty if the ConfigMap has no valid list.
+  /// Returns the patterns that a ConfigMap lists, or an empty array if the ConfigMap has no valid list.
   static func patterns(in configMap: ConfigMap) -> [String] {
     let document = try? JSONValue(yaml: configMap.data?[fileName] ?? "")
     return document?[key]?.arrayValue?.compactMap(\.stringValue) ?? []

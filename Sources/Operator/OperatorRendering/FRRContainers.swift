@@ -10,7 +10,7 @@ struct FRRContainers {
   let input: RenderingInput
   /// The HTTPS port on which frr-metrics serves metrics and the health of FRR's daemons.
   let metricsPort: Int
-  /// The resources of the FRR container, whose sessions drop if it is starved of CPU time.
+  /// The resource requirements of the FRR container. FRR's sessions drop if it is starved of CPU time.
   let resources: JSONValue?
   /// Whether frr-metrics comes from one of upstream's releases that serve metrics over HTTP.
   var usesPlainHTTP = false
@@ -57,7 +57,7 @@ struct FRRContainers {
   /// The capabilities that FRR needs for routes, raw sockets, network namespaces and low ports.
   static let capabilities = ["NET_ADMIN", "NET_RAW", "SYS_ADMIN", "NET_BIND_SERVICE"]
 
-  /// Applies each new configuration to FRR.
+  /// Returns the container that applies each new configuration to FRR.
   func reloaderContainer(securityContext context: SecurityContext?) -> Container {
     var container = Container(name: "reloader", image: image)
     container.command = ["/etc/frr_reloader/frr-reloader.sh"]
@@ -68,7 +68,7 @@ struct FRRContainers {
     return container
   }
 
-  /// Provides the metrics of sessions.
+  /// Returns the container that exports the session metrics.
   func metricsContainer(securityContext context: SecurityContext?) -> Container {
     var container = Container(name: "frr-metrics", image: image)
     container.command = ["/etc/frr_metrics/frr-metrics"]
@@ -102,7 +102,7 @@ struct FRRContainers {
     ]
   }
 
-  /// The endpoint of frr-metrics that checks all daemons.
+  /// The frr-metrics endpoint that checks the health of all FRR daemons.
   private var healthEndpoint: Probe.HTTPGet {
     .init(path: "/livez", port: .int(metricsPort), scheme: usesPlainHTTP ? nil : "HTTPS")
   }
@@ -129,7 +129,7 @@ struct FRRContainers {
     }
   }
 
-  /// The volumes that both kinds of Pod need.
+  /// The volumes that FRR needs in both the speaker Pod and the frr-k8s Pod.
   var volumes: [Volume] {
     [Volume(name: Directory.startup, configMap: .init(name: ObjectName.frrStartup))]
       + [

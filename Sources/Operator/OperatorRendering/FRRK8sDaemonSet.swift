@@ -1,8 +1,8 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The DaemonSet `frr-k8s`: FRR on every node that has a speaker, configured by `FRRConfiguration` objects, of
-/// which the speaker writes one.
+/// Renders the `frr-k8s` DaemonSet, which runs FRR on every node that has a speaker. FRR is configured through
+/// `FRRConfiguration` objects, and each speaker writes one such object.
 enum FRRK8sDaemonSet {
   static func render(_ input: RenderingInput) -> DaemonSet {
     let configuration = input.spec.speakerConfig
@@ -79,8 +79,8 @@ enum FRRK8sDaemonSet {
     return container
   }
 
-  /// Returns the flag for prefixes that nodes never accept. They are sorted, so that reordering them does not cause a
-  /// rollout.
+  /// Returns the flag that lists the prefixes that nodes must never accept from peers. The prefixes are sorted, so that
+  /// reordering them does not cause a rollout.
   private static func alwaysBlockArguments(_ input: RenderingInput) -> [String] {
     let prefixes = (input.spec.frrk8sConfig?.alwaysBlock ?? []).map(\.trimmingSpaces).sorted()
     return prefixes.isEmpty ? [] : ["--always-block=\(prefixes.joined(separator: ","))"]

@@ -2,8 +2,8 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension Roles {
-  /// The roles of frr-k8s and its status cleaner, for the backend `frr-k8s`. The cluster-scoped objects do not have
-  /// upstream's names, because a separate frr-k8s installation uses those names.
+  /// Returns the roles that frr-k8s and its status cleaner need with the `frr-k8s` backend. The cluster-scoped objects
+  /// do not have upstream's names, because a separate frr-k8s installation uses those names.
   func frrK8sRoles() throws -> [RenderedObject] {
     let accounts = [ServiceAccountName.frrK8s]
     let group = "frrk8s.metallb.io"
@@ -26,7 +26,7 @@ extension Roles {
         daemon, binding: binding, accounts: accounts,
         [
           .allow(Verbs.read, "pods"),
-          // Passwords of sessions, and the certificate of the webhook.
+          // The Secrets hold the BGP session passwords and the webhook certificate.
           .allow(Verbs.read + ["update"], "secrets"),
         ])
       + role(

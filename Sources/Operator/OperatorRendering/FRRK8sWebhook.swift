@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
-/// The `admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration` of frr-k8s. If it exists without its server,
-/// the API server rejects every `FRRConfiguration`, so it is deleted first.
+/// The `admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration` of frr-k8s. It is deleted before the webhook
+/// server, because the API server would otherwise reject every `FRRConfiguration`.
 package enum FRRK8sWebhook {
   package static let resource = WebhookRegistrations.configurationResource
 

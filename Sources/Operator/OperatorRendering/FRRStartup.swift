@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// The ConfigMap `frr-startup`: the list of FRR's daemons, and the empty initial configuration, which the reloader
-/// replaces.
+/// Renders the `frr-startup` ConfigMap, which contains FRR's daemon list and an empty initial configuration that the
+/// reloader later replaces.
 enum FRRStartup {
   static func configMap(_ input: RenderingInput) -> ConfigMap {
     let labels =
@@ -24,8 +24,8 @@ enum FRRStartup {
     ("pbrd", "127.0.0.1"), ("fabricd", "127.0.0.1"), ("vrrpd", "127.0.0.1"),
   ]
 
-  /// - Parameter retainsRoutes: whether zebra keeps the kernel's routes for two minutes after its start, so that a
-  ///   restart of FRR causes no interruption.
+  /// - Parameter retainsRoutes: Whether zebra keeps the existing kernel routes for two minutes after it starts, so that
+  ///   restarting FRR does not interrupt traffic.
   private static func daemons(retainsRoutes: Bool) -> String {
     let zebra = retainsRoutes ? " -K 120" : ""
     let running = """
@@ -35,7 +35,7 @@ enum FRRStartup {
 
       """
     let off = disabledDaemons.map { "\($0.0)=no\n" }.joined()
-    // Port 0: bgpd connects to its peers and does not listen.
+    // With port 0, bgpd initiates connections to its peers and does not listen.
     let options = """
 
       vtysh_enable=yes

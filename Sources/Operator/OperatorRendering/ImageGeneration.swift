@@ -1,7 +1,7 @@
 /// The generation of an image, which determines the flags, probes and metrics of the controller and the speakers. The
 /// operator can also run upstream images of any release.
 enum ImageGeneration: Sendable, Hashable, Comparable {
-  /// Upstream 0.12 and earlier, where a flag names the ConfigMap `config`.
+  /// Upstream 0.12 and earlier, which take the name of the `config` ConfigMap as a flag.
   case configMap
   /// Upstream 0.13 to 0.15, which serve metrics over HTTP and use the metrics endpoint for probes.
   case plainMetrics

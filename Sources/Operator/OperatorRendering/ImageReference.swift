@@ -1,16 +1,16 @@
 /// The name of a container image: `[registry[:port]/]repository[:tag][@digest]`.
 ///
-/// The text is kept unchanged, so the Pod gets a complete `name:tag@sha256:…`.
+/// The original text is preserved, so a reference with both a tag and a digest reaches the Pod unchanged.
 package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
   /// The reference as it was written.
   package let description: String
-  /// Registry and path, without tag and digest.
+  /// The registry and path, without the tag or digest.
   package let repository: String
   package let tag: String?
-  /// `sha256:` and the digest in lower-case hexadecimal digits.
+  /// The digest, written as `sha256:` followed by lowercase hexadecimal digits.
   package let digest: String?
 
-  /// The last part of the repository.
+  /// The last path component of the repository.
   var name: Substring { repository.split(separator: "/").last ?? "" }
 
   /// Parses a reference according to the grammar of the OCI distribution specification.
@@ -24,7 +24,7 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
     try Self.validateRepository(repository)
   }
 
-  /// Removes `@sha256:…` from the end.
+  /// Removes a trailing `@sha256:…` from `rest` and returns the digest.
   private static func removeDigest(
     _ rest: inout Substring
   ) throws(ImageReferenceError) -> String? {
@@ -42,7 +42,8 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
     return String(digest)
   }
 
-  /// Removes the tag from the end: the text after the last colon, unless that is a registry's port.
+  /// Removes the tag from `rest` and returns it. The tag is the text after the last colon, unless that colon introduces
+  /// a registry port.
   private static func removeTag(_ rest: inout Substring) throws(ImageReferenceError) -> String? {
     guard let colon = rest.lastIndex(of: ":"), !rest[colon...].contains("/") else { return nil }
     let tag = rest[rest.index(after: colon)...]
@@ -61,7 +62,8 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
       return isAlphanumeric(first) && isAlphanumeric(last)
         && component.allSatisfy { (isAlphanumeric($0) && !$0.isUppercase) || "_.-".contains($0) }
     }
-    // The first of several components may be a registry: upper case, a port, or IPv6 in brackets.
+    // The first of several components may be a registry host, which can contain uppercase letters, a port or a
+    // bracketed IPv6 address.
     let isHostValid =
       components.count == 1
       || components[0].allSatisfy { isAlphanumeric($0) || "_.-:[]".contains($0) }

@@ -2,7 +2,8 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension Installation {
-  /// The resources of the installation's containers, unless the controller's resources are set.
+  /// The default resource requests of the installation's containers. If the controller's resources are set, they apply
+  /// instead.
   static let defaultResources: JSONValue = ["requests": ["cpu": "50m", "memory": "20Mi"]]
 
   /// Returns a Deployment that is part of the installation, with a single unprivileged container.
@@ -19,7 +20,8 @@ extension Installation {
     let controller = metalLBSpec.controllerConfig
     pod.nodeSelector = metalLBSpec.controllerNodeSelector
     pod.tolerations = metalLBSpec.controllerTolerations
-    // A rule that separates the controller's replicas would also keep these Pods away from the controller.
+    // Copy only the node affinity. An anti-affinity rule that separates the controller's replicas would also keep these
+    // Pods off the controller's nodes.
     pod.affinity = controller?.affinity?["nodeAffinity"].map { ["nodeAffinity": $0] }
     pod.priorityClassName = controller?.priorityClassName
     var container = container

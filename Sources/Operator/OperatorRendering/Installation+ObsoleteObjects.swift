@@ -2,7 +2,7 @@ package import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// The objects that another installation of MetalLB leaves behind once this one has taken its place.
+/// Finds the objects that a previous MetalLB installation leaves behind after this installation replaces it.
 extension Installation {
   /// Returns references, suitable for `kubectl delete -f`, to the objects in a manifest that this installation does not
   /// use.
@@ -20,8 +20,8 @@ extension Installation {
     return references.sorted { Self.deletionOrder($0) < Self.deletionOrder($1) }
   }
 
-  /// The objects in use: those of the installation, those that the operator creates for a MetalLB object, and those
-  /// that the processes read.
+  /// Returns the keys of all objects in use: the installation's objects, the objects rendered for a MetalLB resource,
+  /// and the Secret and ConfigMaps that the components read.
   private func usedObjects() throws -> Set<String> {
     let metalLB = MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName, namespace: namespace))
     let workloads = try Workloads.render(
@@ -43,7 +43,7 @@ extension Installation {
   private static func isPreserved(_ object: JSONValue) -> Bool {
     let group = (object["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let kind = object["kind"]?.stringValue ?? ""
-    // No supported cluster has PodSecurityPolicies.
+    // PodSecurityPolicies are skipped, because the kind no longer exists in any supported Kubernetes version.
     return group.hasSuffix(metalLBGroup) || kind.isEmpty
       || ["CustomResourceDefinition", "Namespace", "PodSecurityPolicy"].contains(kind)
   }
@@ -54,7 +54,8 @@ extension Installation {
       "apiVersion": object["apiVersion"] ?? "v1", "kind": object["kind"] ?? "",
       "metadata": ["name": metadata?["name"] ?? ""],
     ]
-    // Upstream also writes a namespace into cluster-scoped objects, and charts leave it out.
+    // Upstream's manifests set a namespace even on cluster-scoped objects, and charts may omit it from namespaced
+    // objects.
     if !Self.clusterScopedKinds.contains(object["kind"]?.stringValue ?? "") {
       reference[path: ["metadata", "namespace"]] = metadata?["namespace"] ?? .string(namespace)
     }

@@ -9,7 +9,7 @@ package import MetalLBAPI
 package struct Installation: Sendable {
   /// The tool that applies the objects.
   package enum Packaging: Sendable, Hashable {
-    /// `kubectl`: one file with everything.
+    /// `kubectl`, which applies a single file that contains all objects.
     case manifest
     /// The Operator Lifecycle Manager, which creates the webhooks' certificates and registrations.
     case lifecycleManager
@@ -22,7 +22,7 @@ package struct Installation: Sendable {
   package var image: ImageReference
   /// Image overrides for individual components.
   package var overrides = ImageOverrides()
-  /// The number of replicas of the operator, one of which is the leader, and of the webhook server.
+  /// The replica count for both the operator and the webhook server. Only one operator replica is the leader.
   package var replicas = 1
   /// Additional environment variables for the operator's container, such as `METRICS_PORT`.
   package var variables: [String: String] = [:]
@@ -63,7 +63,7 @@ package struct Installation: Sendable {
   /// pulling it from a registry.
   package static let defaultImage = "localhost/metallb:v\(ProductVersion.current)"
 
-  /// All objects except the CRDs, in an order that works with `kubectl apply`.
+  /// Returns all objects except the CRDs, in an order that works with `kubectl apply`.
   package func objects() throws -> [RenderedObject] {
     let accounts = try [
       ServiceAccountName.operator, ComponentName.controller, ComponentName.speaker,
@@ -103,7 +103,7 @@ package struct Installation: Sendable {
       frr: overrides.frr, frrK8s: overrides.frrK8s)
   }
 
-  /// The known variables of the operator's environment.
+  /// The operator's environment variables whose values are known at rendering time.
   package var operatorVariables: [String: String] {
     var variables = [
       "OPERATOR_NAMESPACE": namespace,
@@ -129,7 +129,7 @@ package struct Installation: Sendable {
     }
   }
 
-  /// Every image that may run, with a name for it.
+  /// Every image that the installation may run, each with a descriptive name.
   var allImages: [(name: String, image: String)] {
     [
       ("metallb", image.description), ("controller", images.controller.description),
@@ -146,7 +146,8 @@ package struct Installation: Sendable {
     }
   }
 
-  /// The whole manifest as YAML for `kubectl apply -f`: the namespace, the CRDs, then the rest.
+  /// Returns the complete manifest as YAML for `kubectl apply -f`. The Namespace comes first, followed by the CRDs and
+  /// the remaining objects.
   package func manifest() throws -> String {
     let objects = try objects().map { try $0.value.yamlText() }
     let crds = CustomResourceDefinitions.packaged(namespace: namespace).map(\.text)

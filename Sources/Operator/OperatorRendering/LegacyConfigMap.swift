@@ -2,7 +2,7 @@ package import LegacyConfiguration
 package import MetalLBAPI
 import KubernetesAPI
 
-/// The ConfigMap `config`, which passes the AddressPools to the controller and the speakers.
+/// The `config` ConfigMap, which passes the AddressPools to the controller and the speakers.
 package enum LegacyConfigMap {
   /// The label on a ConfigMap that the operator renders. A ConfigMap without it belongs to a user.
   package static let renderedByLabel = LegacyDocument.renderedByLabel

@@ -11,8 +11,8 @@ package struct MetalLBProblem: Error, Hashable, CustomStringConvertible {
   package var description: String { "\(field): \(message)" }
 }
 
-/// The rules of a MetalLB object that its schema cannot express. They are checked on admission, and again before each
-/// rendering, because an object may be older than its webhook.
+/// Validates the MetalLB resource against rules that its schema cannot express. The rules are checked on admission, and
+/// again before each rendering, because the resource may have been created before the webhook was installed.
 package enum MetalLBValidation {
   /// Returns all errors, in field order.
   package static func problems(

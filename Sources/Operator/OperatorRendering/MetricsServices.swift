@@ -34,7 +34,7 @@ enum MetricsServices {
   }
 }
 
-/// Pods with metrics.
+/// A component whose Pods expose metrics.
 enum MetricsTarget: String, CaseIterable {
   case controller
   case speaker
@@ -61,7 +61,7 @@ enum MetricsTarget: String, CaseIterable {
     }
   }
 
-  /// The labels in addition to the name.
+  /// The labels of the metrics Service, other than its `name` label.
   fileprivate var serviceLabels: [String: String] { self == .controller ? [:] : objectLabels }
 
   fileprivate var certificateSecretName: String {
@@ -82,7 +82,7 @@ enum MetricsTarget: String, CaseIterable {
     }
   }
 
-  /// Names and numbers of the ports that serve `/metrics`.
+  /// Returns the names and numbers of the ports that serve `/metrics`.
   func ports(_ input: RenderingInput) -> [(name: String, port: Int)] {
     let ports = input.environment.ports
     switch self {

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 import MetalLBAPI
 
-/// The monitors of the Prometheus operator (`monitoring.coreos.com/v1`).
+/// Renders the monitors and alerting rules for the Prometheus Operator (`monitoring.coreos.com/v1`).
 package enum Monitors {
   package static let serviceMonitor = resource("ServiceMonitor", "servicemonitors")
   package static let podMonitor = resource("PodMonitor", "podmonitors")
@@ -26,8 +26,8 @@ package enum Monitors {
     return objects
   }
 
-  /// Returns the Secret for the token that PodMonitors present, which the API server populates. Its service account is
-  /// part of the installation.
+  /// Returns the Secret that holds the token with which PodMonitors authenticate. Kubernetes populates the Secret, and
+  /// the installation provides the service account.
   static func tokenSecret(_ input: RenderingInput) -> Secret? {
     guard input.environment.monitors == .pods else { return nil }
     return Secret(

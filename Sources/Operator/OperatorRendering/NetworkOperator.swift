@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
-/// OpenShift's Cluster Network Operator. Sufficiently recent versions run frr-k8s on request, which is used with the
-/// `frr-k8s-external` backend and `DEPLOY_FRRK8S_FROM_CNO`.
+/// OpenShift's Cluster Network Operator. Recent versions can deploy frr-k8s on request. The operator uses this feature
+/// with the `frr-k8s-external` backend and `DEPLOY_FRRK8S_FROM_CNO`.
 package enum NetworkOperator {
   /// The kind that reports the network operator's running version.
   package static let resource = ResourceKind(
@@ -22,8 +22,8 @@ package enum NetworkOperator {
   }
 
   /// - Parameters:
-  ///   - object: the ClusterOperator; `nil` when there is none.
-  ///   - minimum: `nil` if every version is new enough.
+  ///   - object: The ClusterOperator, or `nil` if it does not exist.
+  ///   - minimum: The oldest version that can deploy frr-k8s, or `nil` to accept any version.
   package static func capability(
     _ object: JSONValue?, minimum: SemanticVersion?
   ) -> Capability {
@@ -42,7 +42,7 @@ package enum NetworkOperator {
       """)
   }
 
-  /// The merge patch that requests FRR; `nil` when it is already requested.
+  /// Returns the merge patch that enables FRR in the network operator, or `nil` if FRR is already enabled.
   package static func enableFRRPatch(for network: JSONValue) -> JSONValue? {
     let path = ["spec", "additionalRoutingCapabilities", "providers"]
     let providers = network[path: path]?.arrayValue ?? []

@@ -1,14 +1,14 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// A destination, on any host, that Pods in the namespace connect to. Each feature that makes outgoing connections has
-/// a case here and a rule in the network policies of its Pods.
+/// A destination that Pods in the namespace connect to. Destinations are restricted by port, not by host. Each feature
+/// that makes outgoing connections has a case here and a rule in the network policies of its Pods.
 enum EgressDestination: Sendable, Hashable {
-  /// The ports of the API server; empty for all TCP ports.
+  /// The API server on the given ports, or on any TCP port if the list is empty.
   case apiServer([Int])
   /// DNS servers, because the API server and other destinations may be configured by name.
   case dns(Platform)
-  /// Endpoints that move floating IPs, by their ports.
+  /// The `floatingIPHook` endpoints on the given ports.
   case floatingIPEndpoints([Int])
   /// All protocols and ports.
   case all
@@ -33,7 +33,7 @@ enum EgressDestination: Sendable, Hashable {
 /// The NetworkPolicies for MetalLB's Pods. Each policy denies all traffic that it does not allow, and none selects other
 /// Pods, because the namespace may be shared. Speakers use the host's network, where policies have no effect.
 enum NetworkPolicies {
-  /// The policy of the controller, which allows all clients to reach its metrics. It is rendered with the workloads.
+  /// Returns the controller's policy, which allows all clients to reach its metrics. It is rendered with the workloads.
   static func controller(_ input: RenderingInput) -> NetworkPolicy {
     let endpoints = input.floatingIPPorts
     return policy(
@@ -44,8 +44,8 @@ enum NetworkPolicies {
       ingress: ["metricshttps"])
   }
 
-  /// The policy of a Pod for commands such as `metallb status`, in case the namespace denies traffic by default.
-  /// `kubectl run metallb-tools` sets the label that it selects.
+  /// Returns the policy for a Pod that runs commands such as `metallb status`. It is needed if the namespace denies
+  /// traffic by default. `kubectl run metallb-tools` sets the label that it selects.
   static func tools(namespace: String) -> NetworkPolicy {
     policy(
       "metallb-tools", namespace: namespace, pods: ["run": "metallb-tools"], egress: [.all],
@@ -66,7 +66,7 @@ enum NetworkPolicies {
 }
 
 extension Sequence<L2Advertisement> {
-  /// The ports of all endpoints that move floating IPs, in order.
+  /// The ports of all `floatingIPHook` endpoints, in ascending order.
   package var floatingIPPorts: [Int] {
     Set(compactMap { $0.spec?.extensions?.floatingIPHook?.port }).sorted()
   }

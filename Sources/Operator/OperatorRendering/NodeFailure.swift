@@ -8,7 +8,7 @@ import MetalLBAPI
 /// so it needs neither the permission itself nor the ability to grant other permissions. All four objects have the same
 /// name.
 package enum NodeFailure {
-  /// `admissionregistration.k8s.io/v1`, since Kubernetes 1.30.
+  /// The ValidatingAdmissionPolicy kind, which is available as `admissionregistration.k8s.io/v1` since Kubernetes 1.30.
   package static let policy = ResourceKind(
     group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingAdmissionPolicy",
     plural: "validatingadmissionpolicies", isNamespaced: false)
@@ -118,7 +118,7 @@ package enum NodeFailure {
 }
 
 extension NodeFailure {
-  /// Returns why the option cannot be enabled even though the user has set it.
+  /// Returns why `nodeFailure: Fast` cannot be enabled, or `nil` if it is enabled or was not requested.
   package static func unsupportedReason(_ input: RenderingInput) -> String? {
     guard input.requestsFastNodeFailure, !input.usesFastNodeFailure else { return nil }
     let cause =

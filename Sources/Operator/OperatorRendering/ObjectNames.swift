@@ -1,40 +1,40 @@
-/// The names of the components, for workloads, containers and service accounts.
+/// The component names, which are used for workloads, containers and service accounts.
 package enum ComponentName {
   package static let controller = "controller"
   package static let speaker = "speaker"
   /// Pulls a new image onto the nodes before the speakers restart with it.
   package static let speakerImage = "speaker-image"
-  /// Controls FRR on each node, in the backend with that name.
+  /// Controls FRR on each node when the `frr-k8s` backend is used.
   package static let frrK8s = "frr-k8s"
   /// Validates frr-k8s configuration and removes the status objects of deleted nodes.
   package static let statusCleaner = "statuscleaner"
 }
 
-/// Names that other processes rely on.
+/// The names of Kubernetes objects that other components refer to.
 package enum ObjectName {
-  /// The interfaces on which no speaker announces; mounted by the speakers.
+  /// The ConfigMap that lists the interfaces that speakers must not announce on. The speakers mount it.
   package static let excludedInterfaces = "metallb-excludel2"
   /// The Secret with the gossip key. The controller creates it at startup, and the operator never renders it.
   package static let memberlistSecret = "metallb-memberlist"
-  /// Optional, user-provided gossip settings.
+  /// The optional, user-provided ConfigMap with gossip settings.
   package static let memberlistSettings = "metallb-memberlist-config"
   package static let webhookCertificate = "metallb-webhook-cert"
   package static let speakerSecurityContextConstraints = "metallb-speaker"
   package static let controllerServingCertificate = "controller-certs-secret"
   package static let speakerServingCertificate = "speaker-certs-secret"
   package static let frrK8sServingCertificate = "frr-k8s-certs-secret"
-  /// The initial files of FRR.
+  /// The ConfigMap with FRR's startup files.
   package static let frrStartup = "frr-startup"
   package static let frrK8sWebhookCertificate = "frr-k8s-webhook-server-cert"
   package static let frrK8sWebhookService = "frr-k8s-webhook-service"
   package static let frrK8sWebhookConfiguration = "frr-k8s-validating-webhook-configuration"
-  /// The token with which PodMonitors read metrics.
+  /// The Secret with the token that PodMonitors use to scrape metrics.
   package static let metricsToken = "metrics-token"
-  /// The TLS settings of all servers of the installation, which the webhook server reads.
+  /// The ConfigMap with the installation-wide TLS settings, which the webhook server reads.
   package static let tlsSettings = "metallb-tls-config"
 }
 
-/// Service accounts whose name is not that of a component.
+/// The service accounts that are not named after a component.
 package enum ServiceAccountName {
   package static let `operator` = "manager-account"
   package static let frrK8s = "frr-k8s-daemon"
@@ -57,12 +57,12 @@ package enum FieldManager {
 package enum Inventory {
   package static let label = "metallb.io/inventory"
 
-  /// A label selector for all objects of this namespace's operator.
+  /// Returns a label selector that matches all objects managed by the operator in the given namespace.
   package static func selector(namespace: String) -> String { "\(label)=\(namespace)" }
 }
 
 enum ObjectLabel {
-  /// The labels of the objects of controller or speaker.
+  /// Returns the labels for objects that belong to the controller or the speaker.
   static func object(_ component: String) -> [String: String] {
     [
       "app": "metallb",
@@ -73,12 +73,13 @@ enum ObjectLabel {
     ]
   }
 
-  /// The labels of Pods, and their selectors. They never change, as selectors in a cluster are immutable.
+  /// Returns a component's Pod labels, which also serve as its selector. They must never change, because selectors are
+  /// immutable.
   static func pod(_ component: String) -> [String: String] {
     ["app": "metallb", "component": component]
   }
 
-  /// The labels of the objects of frr-k8s.
+  /// The labels for objects that belong to frr-k8s.
   static let frrK8sObject = [
     "app": "frr-k8s",
     "app.kubernetes.io/component": "frr-k8s",
@@ -87,9 +88,9 @@ enum ObjectLabel {
     "helm.sh/chart": "frr-k8s-0.0.25",
   ]
 
-  /// The labels of the Pods of frr-k8s, and their selector; these never change.
+  /// The frr-k8s Pod labels, which also serve as the selector and must never change.
   static let frrK8sPod = ["app": "frr-k8s", "app.kubernetes.io/component": "frr-k8s"]
 
-  /// The labels of the Pod of the status cleaner, and its selector; these never change.
+  /// The status cleaner's Pod labels, which also serve as the selector and must never change.
   static let statusCleanerPod = ["component": ComponentName.statusCleaner]
 }

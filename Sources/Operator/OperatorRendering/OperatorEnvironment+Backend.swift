@@ -2,7 +2,8 @@ package import MetalLBAPI
 
 /// The parts of the environment that depend on the backend.
 extension OperatorEnvironment {
-  /// The namespace of the FRRConfigurations. Nil for a backend without frr-k8s, and when none is set.
+  /// Returns the namespace for FRRConfiguration objects, or `nil` if the backend does not use frr-k8s or no namespace
+  /// is configured.
   package func frrK8sNamespace(of spec: MetalLB.Spec, backend: BGPBackend) -> String? {
     switch backend {
     case .native, .frr: nil

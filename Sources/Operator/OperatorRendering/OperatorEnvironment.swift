@@ -1,19 +1,21 @@
 package import MetalLBAPI
 
-/// The environment variables of the operator: images, ports and switches for all rendered objects.
+/// The settings that the operator reads from its environment variables: the images, ports and feature flags for all
+/// rendered objects.
 package struct OperatorEnvironment: Sendable, Hashable {
   /// The namespace of the operator and of everything that it renders.
   package var namespace: String
-  /// The affixes in the names of the installation's objects. Objects that the operator renders have fixed names.
+  /// The prefix and suffix that were added to the installation's object names, for example by kustomize. Objects that
+  /// the operator renders have fixed names.
   package var names = NameAffixes()
   package var images: Images
   package var ports: Ports
   package var monitors = Monitors.none
   /// Whether the ServiceMonitors are skipped without an error if the cluster has no CRD for them.
   package var serviceMonitorsAreOptional = false
-  /// Whether there are alerting rules for Prometheus.
+  /// Whether the operator creates Prometheus alerting rules.
   package var hasPrometheusRules = false
-  /// Additional labels of the ServiceMonitors and PodMonitors, by which a Prometheus instance selects them.
+  /// Additional labels for the ServiceMonitors and PodMonitors, so that a Prometheus instance can select them.
   package var monitorLabels: [String: String] = [:]
   /// Additional labels of the PrometheusRule.
   package var prometheusRuleLabels: [String: String] = [:]
@@ -23,7 +25,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var hasNetworkPolicies = true
   /// An API server port to allow in network policies, in addition to the discovered ports.
   package var apiServerPort: Int?
-  /// The port of the API server in the environment of Pods.
+  /// The port of the `kubernetes` Service, from `KUBERNETES_SERVICE_PORT`.
   package var servicePort: Int?
   /// Whether speakers also announce from Nodes that are labeled as excluded from external load balancers.
   package var ignoresExclusionLabel = false
@@ -39,16 +41,16 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package static let defaultRunbooksURL =
     "https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md"
 
-  /// FRR's image in upstream's charts.
+  /// The FRR image that upstream's charts use.
   package static let defaultFRRImage = "quay.io/frrouting/frr:10.5.3"
 
   package struct Images: Sendable, Hashable {
     package var controller: ImageReference
     package var speaker: ImageReference
-    /// The image of FRR; by default that of upstream's charts.
+    /// The FRR image, or `nil` to use the same image as upstream's charts.
     package var frr: ImageReference?
     package var frrK8s: ImageReference?
-    /// Whether the controller and speaker images are upstream's, if the environment specifies this explicitly.
+    /// The value of `UPSTREAM_IMAGES`, which overrides the detection of upstream's images, or `nil` if it is not set.
     package var upstreamOverride: Bool?
 
     package init(
@@ -72,17 +74,17 @@ package struct OperatorEnvironment: Sendable, Hashable {
       isUpstreamImage(controller, for: ComponentName.controller)
     }
 
-    /// Whether upstream built the image of one component.
+    /// Returns whether a component's image is an upstream image.
     func isUpstreamImage(_ image: ImageReference, for component: String) -> Bool {
       upstreamOverride ?? (image.name == component)
     }
 
-    /// The image of FRR: the configured one, else that of upstream's charts.
+    /// The configured FRR image, or the default image if none is configured.
     var effectiveFRR: String { frr?.description ?? OperatorEnvironment.defaultFRRImage }
     var effectiveFRRK8s: String { frrK8s?.description ?? "quay.io/metallb/frr-k8s:v0.0.25" }
   }
 
-  /// The ports are on the host's network, except for those of the controller.
+  /// The ports that the components listen on. All components except the controller use the host network.
   package struct Ports: Sendable, Hashable {
     package var memberlist = 7946
     package var metrics = 9120
@@ -91,16 +93,16 @@ package struct OperatorEnvironment: Sendable, Hashable {
     package var liveness = 17472
     package var frrK8sMetrics = 9140
     package var frrK8sFRRMetrics = 9141
-    /// The port of frr-k8s, which is fixed.
+    /// The health check port of frr-k8s, which is not configurable.
     let frrK8sHealth = 7572
-    /// The port of the status cleaner, which is fixed.
+    /// The status cleaner's webhook port, which is not configurable.
     let frrK8sWebhook = 19443
 
     package init() {}
 
     /// Returns the pairs of listeners that have the same port.
     ///
-    /// - Parameter others: The listeners on the host in addition to those that the speaker has with every backend.
+    /// - Parameter others: The backend-specific listeners to check in addition to the speaker's standard listeners.
     func conflicts(adding others: [(name: String, port: Int)] = []) -> [(
       first: String, second: String, port: Int
     )] {
@@ -117,7 +119,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     }
   }
 
-  /// The kind of objects that configure Prometheus' targets.
+  /// Selects whether Prometheus discovers its targets through ServiceMonitors, through PodMonitors, or not at all.
   package enum Monitors: Sendable, Hashable {
     case none
     case services
@@ -126,11 +128,11 @@ package struct OperatorEnvironment: Sendable, Hashable {
 
   /// TLS settings, which are passed to the processes as flags. A flag is omitted if its value is empty.
   package struct TLSOptions: Sendable, Hashable {
-    /// IANA names, separated by commas.
+    /// A comma-separated list of IANA cipher suite names.
     package var cipherSuites = ""
-    /// Numbers of the IANA registry, separated by commas.
+    /// A comma-separated list of numbers from the IANA TLS Supported Groups registry.
     package var curvePreferences = ""
-    /// `VersionTLS10` to `VersionTLS13`.
+    /// The minimum TLS version, from `VersionTLS10` to `VersionTLS13`.
     package var minVersion = ""
 
     package init() {}
@@ -157,7 +159,7 @@ package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertibl
     case invalidBoolean(name: String, value: String)
     /// Two settings are mutually exclusive.
     case mutuallyExclusive(String, String)
-    /// Two listeners of one host on the same port.
+    /// Two listeners on the same host use the same port.
     case portConflict(String, String, Int)
   }
 

@@ -12,17 +12,18 @@ extension Roles {
   private var clusterRules: [PolicyRule] {
     let webhooks = FRRK8sWebhook.resource
     var rules: [PolicyRule] = [
-      // Cluster-wide, because an object in the wrong namespace also gets a status.
+      // These rules are cluster-wide, because an object in the wrong namespace also gets a status.
       .allow(Verbs.read, "metallbs", "addresspools", group: metalLBGroup),
       .allow(Verbs.update, "metallbs/status", "addresspools/status", group: metalLBGroup),
       .allow(["update"], "metallbs/finalizers", group: metalLBGroup),
       .allow(["create", "patch"], "events"),
-      // For the platform check: the provider of the nodes, and other controllers that assign addresses to Services.
+      // The platform check looks up the nodes' cloud provider and any other controllers that assign addresses to
+      // Services.
       .allow(["list"], "nodes"),
       .allow(["list"], "daemonsets", "deployments", group: "apps"),
-      // The ports of the API server, for network policies, and the settings of kube-proxy, for strict ARP. They are in
-      // Kubernetes' own namespaces. Roles there would not work, as kustomize would move them to the namespace of the
-      // installation.
+      // The operator reads the API server's ports for its network policies, and the kube-proxy settings to check for
+      // strict ARP. Both objects are in system namespaces. A Role there would not work, because kustomize would move it
+      // to the installation's namespace.
       .allow(["get"], "endpointslices", group: "discovery.k8s.io", named: ["kubernetes"]),
       .allow(["get"], "configmaps", named: ["kube-proxy"]),
       .allow(
@@ -82,7 +83,7 @@ extension Roles {
       .allow(["delete", "get", "list", "watch"], "serviceaccounts"),
       // Pods are only created as a dry run, to find out which priority classes the namespace admits.
       .allow(["create", "delete", "list"], "pods"),
-      // The namespace itself, which owns cluster-scoped objects.
+      // The operator reads its Namespace, which is the owner of the cluster-scoped objects.
       .allow(["get"], "namespaces"),
       .allow(Verbs.readAndWrite, "daemonsets", "deployments", group: "apps"),
       .allow(Verbs.readAndWrite, "networkpolicies", group: "networking.k8s.io"),

@@ -2,7 +2,7 @@ import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// The parts that the Pods of both components have in common.
+/// The Pod settings that the controller and the speaker have in common.
 extension RenderingInput {
   /// Returns the leading flags that the controller and the speaker share.
   func commonArguments(_ generation: ImageGeneration) -> [String] {
@@ -25,7 +25,7 @@ extension RenderingInput {
       + (platform == .openshift ? ["--metrics-cert-dir=\(MountPath.metricsCertificates)"] : [])
   }
 
-  /// The TLS flags of every server.
+  /// The TLS flags that are passed to every server.
   var tlsFlags: [String] {
     let tls = environment.tls.normalizedForServers
     return [
@@ -101,7 +101,7 @@ enum MountPath {
 }
 
 extension SecurityContext {
-  /// No privileges except for the given capabilities.
+  /// Returns a security context that grants no privileges other than the given capabilities.
   static func restricted(adding capabilities: [String] = []) -> SecurityContext {
     var context = SecurityContext()
     context.allowPrivilegeEscalation = false
@@ -155,7 +155,8 @@ extension PodSpec {
 }
 
 extension Toleration {
-  /// Control-plane nodes may have endpoints, and are connected to the network like any other.
+  /// The tolerations for control plane nodes. These nodes can host endpoints and are connected to the network like any
+  /// other node.
   static let controlPlane = ["master", "control-plane"].map {
     Toleration(
       key: "node-role.kubernetes.io/\($0)", operator: .exists, effect: .noSchedule)

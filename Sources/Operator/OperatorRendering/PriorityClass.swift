@@ -4,8 +4,9 @@ import MetalLBAPI
 /// The built-in Kubernetes priority classes for Pods that are critical to a node or a cluster.
 ///
 /// By default, the speakers and the controller have such a class and a CPU request. Without the request, a busy Pod can
-/// starve a speaker of CPU time, so that its addresses neither respond nor fail over. Without the class, the request
-/// can leave a speaker pending on a full node. A Pod therefore never has the default request without the class.
+/// starve a speaker of CPU time, so that it stops answering for its addresses but they do not fail over. Without the
+/// class, the request can leave a speaker pending on a full node. A Pod therefore never has the default request without
+/// the class.
 enum CriticalPriority: String {
   case node = "system-node-critical"
   case cluster = "system-cluster-critical"
@@ -22,7 +23,8 @@ package enum PriorityAdmission: Sendable, Hashable {
   /// Pods run without the class and the request. The API server can be configured to reserve these classes for other
   /// namespaces, and quotas can limit them.
   case classRejected(String)
-  /// The operator cannot check. Pods run without the class and the request, which is better than not running at all.
+  /// The operator cannot determine whether the Pods would be admitted. Pods run without the class and the request,
+  /// which is better than not running at all.
   case unknown
 
   /// The workload annotation that records why its Pods run without the class, so that the result survives a restart of
@@ -31,7 +33,7 @@ package enum PriorityAdmission: Sendable, Hashable {
   /// The workload annotation that records why its Pods run without the default CPU request.
   package static let requestAnnotation = "metallb.io/cpu-request-rejected"
 
-  /// Reads the value that a live workload was rendered with.
+  /// Recovers the admission result from a live workload's annotations and Pod template.
   package init(annotations: [String: String], template: PodTemplateSpec?) {
     if let message = annotations[Self.classAnnotation] {
       self = .classRejected(message)

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// The PrometheusRule `metallb`: alerts with the names of upstream's chart.
+/// Renders the `metallb` PrometheusRule. Alerts that also exist in upstream's chart have the same names.
 enum PrometheusRules {
   static func render(_ input: RenderingInput) -> RenderedObject {
     let alerts = rules.map { $0.value(runbooksURL: input.environment.runbooksURL) }

@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// One object to apply, with exactly the fields that its renderer wants to own.
+/// An object for server-side apply, containing only the fields that the applier should own.
 package struct RenderedObject: Sendable, Hashable {
   package let resource: ResourceKind
   package private(set) var value: JSONValue
@@ -26,7 +26,7 @@ package struct RenderedObject: Sendable, Hashable {
     value = try object.jsonValue()
   }
 
-  /// The namespace is empty for cluster-scoped objects.
+  /// The object's namespace and name. The namespace is empty for cluster-scoped objects.
   package var name: NamespacedName {
     let metadata = value["metadata"]
     return NamespacedName(
@@ -44,12 +44,13 @@ package struct RenderedObject: Sendable, Hashable {
 }
 
 extension RenderedObject: CustomStringConvertible {
-  /// `Deployment metallb-system/controller`
+  /// The kind and name, such as `Deployment metallb-system/controller`.
   package var description: String { "\(resource.kind) \(name)" }
 }
 
 extension JSONValue {
-  /// The value with the members of all objects sorted by key. The order of a Swift dictionary differs between processes.
+  /// The value with the members of all objects sorted by key. Sorting makes the output deterministic, because Swift's
+  /// dictionary order differs between processes.
   package var withSortedKeys: JSONValue {
     if let items = arrayValue { return .array(items.map(\.withSortedKeys)) }
     guard let members = objectValue else { return self }

@@ -7,9 +7,10 @@ package struct RenderingInput: Sendable, Hashable {
   package var environment: OperatorEnvironment
   package var platform: Platform
   package var backend: BGPBackend
-  /// Ports of the API server's endpoints, for network policies.
+  /// The API server ports that network policies must allow.
   package var apiServerPorts: [Int]
-  /// The owner of cluster-scoped objects, which are deleted with it; `nil` when none is readable.
+  /// The owner of cluster-scoped objects, which are garbage-collected with it, or `nil` if the operator cannot read a
+  /// suitable owner.
   package var clusterOwner: OwnerReference?
   /// Whether each workload may have its default priority class and CPU request, keyed by name. The default is
   /// ``PriorityAdmission/admitted``.
@@ -21,7 +22,7 @@ package struct RenderingInput: Sendable, Hashable {
   package var hasAdmissionPolicies = true
   /// Whether to pull the speaker image onto the nodes before the speakers restart.
   package var pullsSpeakerImage = false
-  /// Ports of the endpoints that move floating IPs, for network policies.
+  /// The `floatingIPHook` ports that network policies must allow.
   package var floatingIPPorts: [Int] = []
 
   package init(
@@ -37,7 +38,7 @@ package struct RenderingInput: Sendable, Hashable {
     self.clusterOwner = clusterOwner
   }
 
-  /// The usual API server ports: that of the `kubernetes` Service and that of the servers themselves. Network plugins
+  /// The usual API server ports: the `kubernetes` Service port and the port that the servers listen on. Network plugins
   /// differ in which of the two they match against a policy.
   package static let defaultAPIServerPorts = [443, 6443]
 

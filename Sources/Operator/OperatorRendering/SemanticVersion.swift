@@ -29,7 +29,7 @@ package struct SemanticVersion: Sendable, Hashable, Comparable, CustomStringConv
     description = text
   }
 
-  /// semver.org 2.0.0 §11.
+  /// Compares two versions by precedence (Semantic Versioning 2.0.0 §11).
   package static func < (left: Self, right: Self) -> Bool {
     if left.numbers != right.numbers {
       return left.numbers.lexicographicallyPrecedes(right.numbers)

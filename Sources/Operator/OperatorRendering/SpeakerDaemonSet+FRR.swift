@@ -2,8 +2,8 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension SpeakerDaemonSet {
-  /// Adds FRR to the speaker's Pod, for the backend `frr`. The speaker writes FRR's configuration and signals the
-  /// reloader to apply it.
+  /// Adds FRR to the speaker's Pod, as required by the `frr` backend. The speaker writes FRR's configuration and
+  /// signals the reloader to apply it.
   static func addFRR(to pod: inout PodSpec, _ input: RenderingInput) {
     let parts = FRRContainers(
       input: input, metricsPort: input.environment.ports.frrMetrics,

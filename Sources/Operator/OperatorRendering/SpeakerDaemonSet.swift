@@ -2,7 +2,7 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// The DaemonSet `speaker`, which announces addresses from the nodes' networks.
+/// Renders the `speaker` DaemonSet, which announces Service addresses on each node's host network.
 enum SpeakerDaemonSet {
   static func render(_ input: RenderingInput) -> DaemonSet {
     let configuration = input.spec.speakerConfig

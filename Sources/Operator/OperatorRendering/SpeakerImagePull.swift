@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The DaemonSet `speaker-image`, which pulls a new image onto the nodes before the speakers restart with it.
+/// Renders the `speaker-image` DaemonSet, which pulls a new image onto the nodes before the speakers restart with it.
 ///
 /// While a speaker is down, other speakers answer on its behalf for 30 seconds and routers keep its routes for 15
 /// seconds. Pulling an image can take longer than that. These Pods do nothing and exist only during an upgrade.
@@ -38,7 +38,8 @@ enum SpeakerImagePull {
   }
 }
 
-/// The image that the operator specified for a DaemonSet or its Pods, before an admission policy rewrote it.
+/// The annotation that records which image the operator specified for a DaemonSet or its Pods, because an admission
+/// policy may rewrite the image.
 package enum AppliedImage {
   package static let annotation = "metallb.io/applied-image"
 }

@@ -1,8 +1,8 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The Deployment `statuscleaner` and the objects for its webhook. It validates `FRRConfiguration` objects and removes
-/// the status objects of deleted nodes.
+/// Renders the `statuscleaner` Deployment and its webhook's Secret and Service. The status cleaner validates
+/// `FRRConfiguration` objects and removes the status objects of deleted nodes.
 enum StatusCleaner {
   static func deployment(_ input: RenderingInput) -> Deployment {
     var pod = PodSpec()
@@ -72,7 +72,8 @@ enum StatusCleaner {
     return container
   }
 
-  /// The process writes its certificate into the Secret. On OpenShift, the platform creates the Secret.
+  /// Returns the empty Secret in which the status cleaner stores its certificate, or `nil` on OpenShift, where the
+  /// platform creates the Secret.
   static func secret(_ input: RenderingInput) -> Secret? {
     guard input.platform == .kubernetes else { return nil }
     return Secret(
@@ -98,7 +99,7 @@ enum StatusCleaner {
 
 /// The annotations that request certificates on OpenShift.
 enum OpenShiftAnnotation {
-  /// On a Service: the name of the Secret for its certificate.
+  /// The Service annotation that names the Secret in which OpenShift stores the serving certificate.
   static let servingCertificate = "service.beta.openshift.io/serving-cert-secret-name"
   static let injectCABundle = "service.beta.openshift.io/inject-cabundle"
 }

@@ -1,5 +1,5 @@
-/// The names of TLS versions, ciphers and curves: those of the IANA registries in flags and environment variables, and
-/// those of OpenSSL in OpenShift's profiles.
+/// The names of TLS versions, cipher suites and curves. Flags and environment variables use IANA names, whereas
+/// OpenShift's profiles use OpenSSL names.
 enum TLSNames {
   static let versions = ["VersionTLS10", "VersionTLS11", "VersionTLS12", "VersionTLS13"]
 
@@ -48,8 +48,8 @@ enum TLSNames {
 
 extension OperatorEnvironment.TLSOptions {
   /// The options, restricted to values that the servers accept, because they fail to start otherwise. No server,
-  /// including upstream's, accepts a version before TLS 1.2, or cipher suites with TLS 1.3 only, where the suites are
-  /// fixed.
+  /// including upstream's, accepts a minimum version below TLS 1.2. Servers also reject a cipher suite list if only TLS
+  /// 1.3 is enabled, because its suites are fixed.
   package var normalizedForServers: Self {
     var options = self
     switch minVersion {

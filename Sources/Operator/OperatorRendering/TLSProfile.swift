@@ -11,7 +11,8 @@ package enum TLSProfile {
     isNamespaced: false)
   package static let objectName = "cluster"
 
-  /// The TLS options for servers. Servers choose the curves. An absent or unknown type means `Intermediate`.
+  /// Returns the server TLS options for an `APIServer` object. The choice of curves is left to each server. A missing
+  /// or unknown profile type is treated as `Intermediate`.
   package static func options(_ object: JSONValue) -> OperatorEnvironment.TLSOptions {
     let profile = object[path: ["spec", "tlsSecurityProfile"]]
     switch profile?["type"]?.stringValue {
@@ -51,8 +52,8 @@ package enum TLSProfile {
     ]
 }
 
-/// The ConfigMap `metallb-tls-config`, from which the webhook server takes its TLS settings when it starts. It exists
-/// even when it is empty, as upstream's webhook server does not start without it.
+/// The `metallb-tls-config` ConfigMap, from which the webhook server reads its TLS settings at startup. It is created
+/// even if no option is set, because upstream's webhook server does not start without it.
 package enum TLSSettings {
   /// Renders the ConfigMap, which belongs to the installation rather than to a MetalLB resource.
   ///
@@ -74,7 +75,7 @@ package enum TLSSettings {
   }
 }
 
-/// The Pods, ours or upstream's, that serve admission reviews of pools and peers.
+/// The webhook server Pods that validate pools and peers, whether they run our image or upstream's.
 package enum WebhookServerPods {
   package static let selector = "app=metallb,component=webhook-server"
 }

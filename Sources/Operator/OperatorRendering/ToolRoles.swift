@@ -32,7 +32,7 @@ extension Roles {
     ]
     // Queries to speakers are sent as annotations on these objects.
     let probe = [PolicyRule.allow(["get", "patch"], "configurationstates", group: metalLBGroup)]
-    // Annotations on these objects ask their owners to give up addresses.
+    // `metallb rebalance` annotates these objects to move addresses to other nodes.
     let rebalance = [PolicyRule.allow(["patch"], "servicel2statuses", group: metalLBGroup)]
     return try [
       ("metallb-tools-view", view), ("metallb-tools-probe", probe),

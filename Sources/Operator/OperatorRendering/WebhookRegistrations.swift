@@ -69,8 +69,9 @@ enum WebhookRegistrations {
     return registered
   }
 
-  /// Other versions of the kind are converted before the webhook sees them. The scope is written explicitly although it is
-  /// the default. The rules are owned as a whole, so a client that applies the same rules without it would cause a conflict.
+  /// Returns a webhook's admission rule. The API server converts other versions of the kind before it calls the
+  /// webhook. The default scope is set explicitly, because the rule list is owned atomically and applying it without
+  /// the scope would cause a field manager conflict.
   static func rule(_ webhook: ValidatingWebhookDescriptor) -> JSONValue {
     [
       "apiGroups": [.string(webhook.resource.group)],

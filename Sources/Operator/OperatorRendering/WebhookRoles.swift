@@ -21,7 +21,7 @@ extension Roles {
     }
       + clusterRole(
         "\(namespace):\(account)", accounts: [account],
-        // Selectors of peers and advertisements are checked against the nodes. Services are read to warn about those that would
+        // The webhook checks peer and advertisement selectors against the nodes, and warns about Services that would
         // lose an address.
         [.allow(["list"], "namespaces", "nodes", "services")]
           + PolicyRule.clusterAddressRules(verbs: ["list"]) + PolicyRule.authDelegation)
@@ -32,7 +32,7 @@ extension Roles {
             ["list"], "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers",
             "communities", "ipaddresspools", "l2advertisements", "metallbs", group: metalLBGroup),
           .allow(["list"], "configmaps"),
-          // If the MetalLB resource does not specify a backend, that of the running speakers is used.
+          // If the MetalLB resource does not specify a backend, the webhook uses the backend of the running speakers.
           .allow(["get"], "daemonsets", group: "apps", named: [ComponentName.speaker]),
         ])
   }

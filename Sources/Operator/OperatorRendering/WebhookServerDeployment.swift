@@ -1,11 +1,11 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The Deployment `metallb-operator-webhook-server`, which runs the controller binary only to serve webhooks. It does
-/// not depend on a MetalLB resource, so even the first pools and peers are validated.
+/// Renders the `metallb-operator-webhook-server` Deployment, which runs the controller binary only to serve webhooks.
+/// It does not depend on a MetalLB resource, so even the first pools and peers are validated.
 enum WebhookServerDeployment {
-  /// The labels and selector. They match those of upstream's Deployment with this name, which is taken over, and must
-  /// never change.
+  /// The Pod labels, which also serve as the selector. They must never change, because this Deployment replaces
+  /// upstream's Deployment of the same name and selectors are immutable.
   static let labels = ["app": "metallb", "component": "webhook-server"]
 
   static func render(_ installation: Installation) -> Deployment {
@@ -38,7 +38,8 @@ enum WebhookServerDeployment {
       .init(path: "/healthz", port: 17472), .liveness, initialDelay: 10, period: 10)
     container.readinessProbe = .http(
       .init(path: "/readyz", port: 17472), .readiness, initialDelay: 1, period: 2)
-    // The API server rejects changes if the webhook does not respond in time.
+    // The container needs a CPU request, because the API server rejects changes if the webhook does not respond in
+    // time.
     container.resources = Installation.defaultResources
     container.securityContext = .restricted()
     return container

@@ -5,8 +5,8 @@ import NetworkAddresses
 /// is below its share.
 ///
 /// All speakers compute the same distribution and record their addresses one at a time. Recording an address does not
-/// change the result for the remaining addresses, because the share follows from the total and a hash chooses among the
-/// nodes that have room.
+/// change the result for the remaining addresses, because each node's share depends only on the total, and a hash
+/// selects among the nodes with spare capacity.
 struct AddressDistributor: Sendable {
   private struct NodeQuota {
     var name: String
@@ -25,7 +25,7 @@ struct AddressDistributor: Sendable {
   /// - Parameters:
   ///   - count: The number of addresses to distribute.
   ///   - nodes: The nodes that may receive an address.
-  ///   - loads: The number of addresses that each node already has. Missing nodes have none.
+  ///   - loads: The number of addresses that each node already has. A node without an entry has no addresses.
   init(_ count: Int, to nodes: Set<String>, loads: [String: Int]) {
     let present = nodes.map { loads[$0, default: 0] }.sorted()
     var level = present.first ?? 0

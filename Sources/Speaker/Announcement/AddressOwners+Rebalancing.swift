@@ -85,7 +85,8 @@ extension AddressOwners {
       return false
     }
 
-    /// Whether a node has an address only because no better node was available at the time.
+    /// Returns whether a node is not among the preferred nodes. Such a node owns an address only because no preferred
+    /// node was available when the address was assigned.
     private func isNonPreferred(_ node: String, _ constraints: PlacementConstraints) -> Bool {
       preferredNodes[constraints]?.contains(node) == false
     }

@@ -51,12 +51,12 @@ package struct AddressOwners: Sendable {
 
   /// The properties of a Service that determine which nodes may announce it.
   ///
-  /// Services with equal properties are decided together, so ``Layer2Policy/candidates(_:cluster:observedOwners:rejections:)``
-  /// sees nothing else of a Service.
+  /// Services with equal properties are decided together, so these are the only Service properties that
+  /// ``Layer2Policy/candidates(_:cluster:observedOwners:rejections:)`` receives.
   struct PlacementConstraints: Hashable {
     let pool: String
     let families: Set<AddressFamily>
-    /// The nodes with endpoints, with `externalTrafficPolicy: Local`; otherwise nil.
+    /// The nodes that host an endpoint, or nil unless `externalTrafficPolicy` is `Local`.
     let endpointNodes: Set<String>?
     /// The pool's advertisements that select the Service, regardless of which nodes they select.
     let advertisements: [ConfiguredL2Advertisement]
@@ -103,7 +103,7 @@ package struct AddressOwners: Sendable {
   private var seenMembers: Set<String> = []
   /// Whether every Service has been read. Until then, the address counts of the nodes are incomplete.
   package var hasSynced = false
-  /// Whether something changed since ``assignOwners(_:policy:)``.
+  /// Whether a Service or a record has changed since the last call to ``assignOwners(_:policy:)``.
   package private(set) var needsAssignment = false
   /// Whether recorded ownership is in effect. It requires support from all members.
   private var isActive = false
@@ -142,7 +142,7 @@ package struct AddressOwners: Sendable {
     needsAssignment = true
   }
 
-  /// Updates the records of all nodes about a Service. Returns whether they changed.
+  /// Replaces the ownership records of all nodes for a Service. Returns whether they changed.
   @discardableResult
   package mutating func setRecords(_ new: [Record], for service: NamespacedName) -> Bool {
     let sorted = new.sorted { $0.node < $1.node }
@@ -152,10 +152,10 @@ package struct AddressOwners: Sendable {
     return true
   }
 
-  /// Whether the owners of the Service's addresses are to be recorded, once all speakers support it.
+  /// Returns whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
   package func tracks(_ service: NamespacedName) -> Bool { entries[service] != nil }
 
-  /// Whether the owners of the Service's addresses are recorded.
+  /// Returns whether recorded ownership is currently in effect for the Service.
   package func recordsOwners(_ service: NamespacedName) -> Bool {
     isActive && entries[service] != nil
   }
@@ -220,7 +220,7 @@ package struct AddressOwners: Sendable {
     }
   }
 
-  /// Gives up addresses that other nodes own.
+  /// Drops this node's claims to addresses that other nodes now own.
   mutating func release(_ addresses: some Sequence<IPAddress>) {
     for address in addresses { acquiredTerms[address] = nil }
   }
@@ -353,8 +353,8 @@ package struct AddressOwners: Sendable {
     return extra.suffix(max(0, min(free, extra.count))).map { ($0.address, $0.node) }
   }
 
-  /// Whether to wait for the last owner of an address, because all speakers are starting and the owner's may not have
-  /// joined yet. An owner that joined and then left is not awaited.
+  /// Whether to wait for the last owner of an address, because all speakers are starting and the owner's speaker may
+  /// not have joined yet. An owner that joined and then left is not awaited.
   private func isWaitingForOwner(_ address: IPAddress, _ cluster: ClusterView) -> Bool {
     guard cluster.isStarting, let last = latestRecord(of: address)?.node else { return false }
     return cluster.nodes[last] != nil && !seenMembers.contains(last)
@@ -381,7 +381,7 @@ package struct AddressOwners: Sendable {
 }
 
 extension EligibleService {
-  /// Whether the owners of its addresses are to be recorded, once all speakers support it.
+  /// Returns whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
   ///
   /// Older speakers treat `Balanced` as `Upstream`. While one of them is a member, all speakers must do the same, or two
   /// nodes would announce the same address.

@@ -52,7 +52,7 @@ package struct AdvertisedPeerTracker: Sendable {
     return changed.sorted()
   }
 
-  /// Whether the result may change after ``timeout`` without an event.
+  /// Returns whether a ``timeout`` is still running, in which case the listed peers may change without further input.
   package func isWaiting(now: ContinuousClock.Instant) -> Bool {
     now - start < Self.timeout || downSince.values.contains { now - $0 < Self.timeout }
   }

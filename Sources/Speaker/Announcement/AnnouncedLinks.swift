@@ -23,12 +23,13 @@ package struct AnnouncedLinks: Sendable, Hashable {
     }
   }
 
-  /// One address per link.
+  /// This node's address on each announced link.
   private var links: [Address] = []
 
   package init() {}
 
-  /// Finds the links: the interfaces that an advertisement names, and otherwise those whose subnet overlaps the pool.
+  /// Determines the announced links. These are the interfaces that an advertisement names or, if it names none, the
+  /// interfaces whose subnet overlaps the pool.
   ///
   /// - Parameters:
   ///   - interfaces: The primary addresses of each interface that can announce, by interface name.

@@ -4,7 +4,8 @@ package import NetworkAddresses
 /// An aggregate that a BGPAdvertisement requests but that is not advertised. The node advertises host routes instead.
 package struct SuppressedAggregate: Sendable, Hashable {
   package enum Reason: Sendable, Hashable {
-    /// `externalTrafficPolicy: Local`: routers would also send clients to nodes without an endpoint.
+    /// The Service has `externalTrafficPolicy: Local`, and routers would also send clients to nodes without an
+    /// endpoint.
     case localPolicy
     /// The aggregate contains node addresses and is more specific than the prefix of their link. Routers would send the
     /// traffic for those nodes to the node that advertises it.
@@ -82,7 +83,7 @@ extension BGPAnnouncementPolicy {
     }
   }
 
-  /// The length of the most specific network of this node that contains one of the addresses.
+  /// Returns the prefix length of the most specific local network that contains any of the addresses.
   private func linkPrefixLength(of addresses: [IPAddress]) -> Int? {
     let lengths = (networks ?? []).filter { network in addresses.contains { network.contains($0) } }
       .map(\.prefixLength)

@@ -107,8 +107,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
     isAnnounced(by: cluster.members.subtracting([node]), snapshot, cluster)
   }
 
-  /// Whether no node whose name sorts before this node's announces the Service. The first announcer reports conditions
-  /// that apply to all announcers.
+  /// Returns false if a node whose name sorts before this node's name announces the Service. The first announcer
+  /// reports conditions that apply to all announcers.
   package func isFirstAnnouncer(of snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
     !isAnnounced(by: cluster.members.filter { $0 < node }, snapshot, cluster)
   }

@@ -31,7 +31,7 @@ package struct BGPAnnouncementTracker: Sendable {
     }
   }
 
-  /// A change for one Service.
+  /// The result of reconciling one Service.
   package struct Change: Sendable, Hashable {
     package var outcome: Outcome
     /// The previous outcome, or nil if this is the first decision for the Service.

@@ -17,7 +17,7 @@ package struct BGPAnnouncement: Sendable, Hashable {
   package var addresses: [IPAddress]
   /// The routes, one for each address and advertisement.
   package var routes: [RouteAnnouncement]
-  /// Entries of the status that belong to no pool.
+  /// The Service's ingress entries that belong to no pool.
   package var ignoredEntries: [String]
   /// The aggregates that are not advertised, in the order of the routes.
   package var suppressedAggregates: [SuppressedAggregate] = []
@@ -27,7 +27,8 @@ package struct BGPAnnouncement: Sendable, Hashable {
     routes.filter { $0.peers.contains(peer) }.map(\.prefix)
   }
 
-  /// The last announcement before the routes are withdrawn, which asks routers to prefer other nodes.
+  /// A copy of the announcement whose routes are marked as draining, so that routers prefer other nodes before the
+  /// routes are withdrawn.
   package var draining: BGPAnnouncement {
     var copy = self
     for index in copy.routes.indices { copy.routes[index].attributes.isDraining = true }
@@ -37,7 +38,7 @@ package struct BGPAnnouncement: Sendable, Hashable {
 
 /// Why this node does not announce a Service over BGP, in the order in which the reasons are checked.
 package enum BGPWithholdReason: Error, Hashable {
-  /// No protocol announces the Service.
+  /// The Service is not eligible for announcement over any protocol.
   case ineligible(Ineligibility)
   /// No BGPAdvertisement of the pool selects this node.
   case notOwner

@@ -41,13 +41,13 @@ package struct NodeInfo: Sendable, Hashable {
       } == true
   }
 
-  /// The message of the condition `Ready` while a node shuts down.
+  /// The message of the `Ready` condition while a node is shutting down.
   package static let shutdownMessage = "node is shutting down"
 
   /// The label that excludes a node from external load balancing, regardless of its value.
   package static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
-  /// The types of the conditions that speakers keep in memory.
+  /// The Node condition types that speakers cache.
   package static let relevantConditions = Set(
     NodeRejection.nodeMarkers.map(\.1.name) + DrainTrigger.conditions.map(\.rawValue) + ["Ready"])
 }
@@ -79,7 +79,7 @@ package struct ClusterView: Sendable, Hashable {
   package var nodeAddresses = NodeAddresses()
   /// The tenure of members that are not settled yet.
   package var tenures: [String: SpeakerMetadata.Tenure] = [:]
-  /// The links of the members on which connection handover is active.
+  /// The handover links of each member that has connection handover active, keyed by node name.
   package var handoverLinks: [String: [HandoverLink]] = [:]
 
   /// Applies `drainOn` for any protocol: removes the nodes that are being drained, unless all candidates are.
@@ -94,15 +94,15 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// Returns the nodes that have each of the Service's addresses, omitting addresses that no node has. Only a node that
-  /// is in all sets may announce the Service. The result is usually empty.
+  /// Returns one set of nodes for each Service address that is also a node's own address or is configured on a node.
+  /// Only a node that is in all sets may announce the Service. The result is usually empty.
   func nodesWithAddresses(of service: EligibleService) -> [Set<String>] {
     service.addresses.compactMap { address in
       nodeAddresses[address].map { [$0] } ?? service.info.configuredOnNodes[address]
     }
   }
 
-  /// The same cluster without the members whose speaker is restarting.
+  /// A copy of this view without the members whose speaker is restarting.
   var withoutRestartingMembers: ClusterView {
     var view = self
     view.members.subtract(restartingMembers.keys)

@@ -22,7 +22,7 @@ package struct ElectionCache: Sendable {
     let id: Int
     /// A counter that increases whenever a view changes ``preferred``.
     var revision = 0
-    /// The last view that used the group.
+    /// The generation of the last cluster view in which the group was used.
     var viewGeneration: Int
     var candidates: [Layer2Election.Candidate]
     /// The names of ``candidates``.
@@ -54,7 +54,7 @@ package struct ElectionCache: Sendable {
   private var groups: [AddressOwners.PlacementConstraints: Group] = [:]
   private var leaders: [IPAddress: Leader] = [:]
   private var lastGroupID = 0
-  /// The number of comparisons so far, as a measure of the cost.
+  /// The number of candidates ranked so far, which tests use to measure the cost of elections.
   private(set) var comparisonCount = 0
 
   package init() {}

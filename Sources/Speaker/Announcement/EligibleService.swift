@@ -12,7 +12,7 @@ package struct EligibleService: Sendable, Hashable {
   package var addresses: [IPAddress]
   /// The first of ``addresses``, which determines the election result for all of them.
   package var primaryAddress: IPAddress
-  /// Entries of the status that belong to no pool.
+  /// The Service's ingress entries that belong to no pool.
   package var ignoredEntries: [String] = []
 
   /// Checks that a Service is eligible, and throws the reason if it is not.
@@ -53,7 +53,7 @@ package struct EligibleService: Sendable, Hashable {
     }
     guard let found, let first = addresses.first else { throw .ipNotAllowed }
     if !isOwnClass {
-      // MetalLB's own assignments take precedence. Among other Services, the oldest keeps the address.
+      // Services of MetalLB's own class take precedence. Among other Services, the oldest keeps the address.
       let isInUse = addresses.flatMap(servicesWithAddress).contains { other in
         other.loadBalancerClass == loadBalancerClass
           || other.isAdmitted(by: found) && other.isOlder(than: service)
@@ -69,7 +69,7 @@ package struct EligibleService: Sendable, Hashable {
 }
 
 extension ServiceInfo {
-  /// Returns whether the pool announces its addresses for this Service of another class.
+  /// Returns whether the pool allows this Service to be announced although it has a different `loadBalancerClass`.
   fileprivate func isAdmitted(by pool: ConfiguredPool?) -> Bool {
     pool?.announces(otherClass: loadBalancerClass, namespace: key.namespace, labels: labels)
       ?? false
@@ -89,7 +89,7 @@ package enum Ineligibility: Error, Hashable {
   /// The Service belongs to another implementation.
   case otherLoadBalancerClass
   case noIPAllocated
-  /// No entry of the status is an IP address.
+  /// None of the Service's ingress entries is an IP address.
   case invalidIP
   /// None of the addresses belongs to a pool, or the addresses belong to different pools.
   case ipNotAllowed

@@ -1,8 +1,9 @@
 /// Decides which EndpointSlices a speaker watches: those of the Services that it needs, or all of them.
 ///
-/// Every change of the selection costs the API server one list per speaker. A new Service is added immediately, so that
-/// its announcement is not delayed. If Services arrive in a burst, the speaker watches all EndpointSlices until the burst
-/// is over. Names that are no longer needed are removed only together with another change or in a periodic review.
+/// Every change of the selection costs the API server one list request per speaker. A new Service is added immediately,
+/// so that its announcement is not delayed. If Services arrive in a burst, the speaker watches all EndpointSlices until
+/// the burst is over. Names that are no longer needed are removed only together with another change or during a
+/// periodic reevaluation.
 package struct EndpointSliceWatchPolicy: Sendable {
   package enum Scope: Sendable, Hashable {
     case all
@@ -12,7 +13,8 @@ package struct EndpointSliceWatchPolicy: Sendable {
 
   /// The largest number of names in a selector. The API server compares every change with the names of every speaker.
   package static let nameLimit = 1_000
-  /// The interval of the periodic review, and the time without new Services after which a burst is over.
+  /// The interval between periodic reevaluations. A burst counts as over once no further burst has occurred for this
+  /// long.
   package static let reviewInterval = Duration.seconds(300)
   /// The number of changes within ``burstWindow`` that count as a burst.
   private static let burstSize = 10
@@ -46,7 +48,7 @@ package struct EndpointSliceWatchPolicy: Sendable {
     return true
   }
 
-  /// Chooses the scope at startup and in the periodic review. Returns whether ``scope`` changed.
+  /// Chooses the scope at startup and during each periodic reevaluation. Returns whether ``scope`` changed.
   ///
   /// - Parameters:
   ///   - names: The names of all Services whose EndpointSlices are needed.

@@ -86,7 +86,7 @@ package struct KubeProxyHealth: Sendable {
     (rules.failures, rules.firstFailure) = (0, nil)
   }
 
-  /// Whether a failed connection to the cluster IP has to be compared with direct connections.
+  /// Whether the caller must probe the API servers directly after a connection to the cluster IP has failed.
   package var needsDirectProbes: Bool { rules.hasSucceeded }
 
   /// Records a connection to the cluster IP of the `kubernetes` Service.
@@ -125,7 +125,7 @@ package struct KubeProxyHealth: Sendable {
     }
   }
 
-  /// Records a change of a Service that requires new rules on this node.
+  /// Records a Service change that requires new rules on this node.
   package mutating func recordChange(of service: NamespacedName) {
     if liveness.hasSucceeded { changedServices[service] = 0 }
   }

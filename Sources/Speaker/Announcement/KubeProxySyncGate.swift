@@ -28,7 +28,7 @@ package struct KubeProxySyncGate: Sendable {
   }
 
   private let node: String
-  /// The addresses of each Service for which the node had endpoints at the last call.
+  /// The addresses that had usable endpoints when each Service was last evaluated.
   private var servedAddresses: [NamespacedName: [IPAddress]] = [:]
   private var waits: [NamespacedName: Wait] = [:]
   private var lastStatus: KubeProxySyncStatus?

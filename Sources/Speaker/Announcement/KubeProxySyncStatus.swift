@@ -21,7 +21,7 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     package var lastQueued: Duration?
     /// When the last complete sync finished, or nil before the first sync.
     package var lastSynced: Duration?
-    /// The number of syncs. `totalSyncDuration` is their total duration.
+    /// The number of completed syncs, which together took `totalSyncDuration`.
     package var syncCount = 0
     package var totalSyncDuration = Duration.zero
   }

@@ -4,7 +4,7 @@ package import NetworkAddresses
 /// The current layer 2 announcements of this node. An address that several Services share is announced once, with their
 /// merged settings.
 package struct Layer2AnnouncementTable: Sendable {
-  /// The effect of a change on the links.
+  /// A change that the caller must apply to the links.
   package enum Change: Sendable, Hashable {
     /// Announce the address, or change where or how it is announced.
     case announce(IPAddress, AnnouncementSettings)

@@ -24,7 +24,7 @@ package struct Layer2Announcement: Sendable, Hashable {
 
 /// Why this node does not announce a Service on layer 2, in the order in which the reasons are checked.
 package enum Layer2WithholdReason: Error, Hashable {
-  /// No protocol announces the Service.
+  /// The Service is not eligible for announcement over any protocol.
   case ineligible(Ineligibility)
   /// No endpoint is ready.
   case noUsableEndpoint
@@ -35,11 +35,11 @@ package enum Layer2WithholdReason: Error, Hashable {
   case noMatchingAdvertisement(leader: String?)
   /// No node is eligible to announce the Service.
   case noCandidate
-  /// One of the addresses is the own address of a node that does not announce the Service, and no other node may
-  /// announce it.
+  /// One of the addresses belongs to the given node, which does not announce the Service. No other node may announce
+  /// that address.
   case addressOfNode(String)
   case ownedByOtherNode(String)
-  /// The owners of the addresses are still undecided: not all Services have been read.
+  /// The addresses have no owners yet, because not all Services have been read.
   case ownerUndecided
   /// This node is the leader, but kube-proxy has not programmed rules for the Service on it yet.
   case kubeProxyPending

@@ -10,7 +10,7 @@ package import NetworkAddresses
 package enum Layer2Election {
   package struct Candidate: Sendable, Hashable {
     package var node: String
-    /// The sum of the preferences that the node matches, or 0 if it matches none.
+    /// The total weight of the node preferences that the node matches, or 0 if it matches none.
     package var score: Int
 
     package init(node: String, score: Int = 0) {
@@ -45,7 +45,7 @@ package enum Layer2Election {
     return candidates.filter { $0.score == score }.map(\.node)
   }
 
-  /// All candidates, the leader first.
+  /// Returns all candidates in election order, starting with the leader.
   package static func order(of address: IPAddress, among candidates: [Candidate]) -> [String] {
     let suffix = Rank.suffix(of: address)
     let ranked = candidates.map { candidate -> (node: String, score: Int, rank: SHA256Digest) in

@@ -183,7 +183,7 @@ package struct Layer2Policy: Sendable, Hashable {
   }
 
   /// Returns the address families for which a node has an interface. Unless all members publish their families, every
-  /// interface counts for both.
+  /// interface is assumed to support both IPv4 and IPv6.
   private func families(
     of node: String, _ advertisements: [ConfiguredL2Advertisement], _ cluster: ClusterView
   ) -> Set<AddressFamily> {
@@ -204,7 +204,7 @@ package struct Layer2Policy: Sendable, Hashable {
   }
 }
 
-/// The distribution of a Service's addresses over nodes, as one node sees it.
+/// The owners of a Service's addresses, from the local node's point of view.
 private struct Placement {
   /// The local node if it owns any of the addresses, and otherwise the owner of the first address. Nil if there are no
   /// candidates or the owners are undecided.

@@ -35,7 +35,7 @@ package struct LocalInterfaces: Sendable, Hashable {
     }
   }
 
-  /// The addresses that this node cannot answer for on any of the interfaces, and why; nil when there are none.
+  /// Returns the addresses that no selected interface can answer for, along with the reasons, or nil if there are none.
   package func missingInterfaces(
     for addresses: [IPAddress], on selection: NameSelection
   ) -> MissingInterfaces? {
@@ -63,14 +63,14 @@ package struct LocalInterfaces: Sendable, Hashable {
       addresses: unsupported, isExplicitSelection: isExplicitSelection, problems: problems)
   }
 
-  /// Why an existing interface cannot be used; nil for one that is missing or usable.
+  /// Returns why an existing interface cannot be used, or nil if the interface is usable or does not exist.
   package func problem(with name: String) -> InterfaceProblem? {
     guard case .unusable(let reason, let master) = supportByName[name] else { return nil }
     return .unusable(name, reason, master: master)
   }
 }
 
-/// Why one interface does not answer for an address.
+/// The reason why an interface cannot be used to announce an address.
 package enum InterfaceProblem: Sendable, Hashable {
   /// The interface does not exist on the node, or is excluded by name.
   case missing(String)

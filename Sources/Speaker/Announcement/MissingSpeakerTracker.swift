@@ -9,7 +9,7 @@ package struct MissingSpeakerTracker: Sendable {
   package static let nodeFailureDetectionTime = Duration.seconds(60)
 
   private let nodeFailureDetectionTime: Duration
-  /// The time from which each missing speaker is considered proven alive.
+  /// The time at which each missing speaker counts as confirmed alive.
   private var confirmationTimes: [String: ContinuousClock.Instant] = [:]
 
   package init(nodeFailureDetectionTime: Duration = Self.nodeFailureDetectionTime) {

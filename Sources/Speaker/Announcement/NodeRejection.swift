@@ -15,7 +15,7 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   case networkUnavailable
   /// A label excludes the node from external load balancing.
   case excluded
-  /// `externalTrafficPolicy: Local`, and the node has no ready endpoint.
+  /// The Service has `externalTrafficPolicy: Local`, and the node has no ready endpoint.
   case noLocalEndpoint
   /// kube-proxy does not forward traffic on the node, but it does on other nodes.
   case kubeProxyFailed
@@ -74,7 +74,7 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
 }
 
 extension ClusterView {
-  /// Returns the reasons, taken from a Node's conditions and labels, why it must not announce over any protocol.
+  /// Returns the rejections that follow from a Node's conditions and labels. They apply to every protocol.
   package func rejections(of node: NodeInfo, ignoresExclusionLabel: Bool) -> [NodeRejection] {
     NodeRejection.nodeMarkers.compactMap { rejection, marker in
       guard

@@ -26,7 +26,7 @@ package struct OwnerProbeSchedule: Sendable {
   private struct ScheduledProbe: Sendable {
     var target: ProbeTarget
     var due: ContinuousClock.Instant
-    /// The hosts that answered last time.
+    /// The MAC address that answered the last probe for each IP address.
     var hosts: [IPAddress: MACAddress] = [:]
   }
 
@@ -36,7 +36,8 @@ package struct OwnerProbeSchedule: Sendable {
 
   /// Starts, updates or stops probing a Service.
   ///
-  /// - Parameter target: Nil if another node is next, or if no node announces the Service.
+  /// - Parameter target: The target to probe, or nil if another node is next in the election order or no node announces
+  ///   the Service.
   package mutating func setTarget(
     for service: NamespacedName, to target: ProbeTarget?, now: ContinuousClock.Instant
   ) {

@@ -12,7 +12,7 @@ package enum ProbeResult: Sendable, Hashable {
 
   /// How long to wait for a connection.
   package static let connectTimeout = Duration.milliseconds(500)
-  /// How long to wait for an HTTP response. A node that hangs is suspected after 0.8 seconds at the earliest, so it
-  /// keeps its addresses through a hang of up to 3 seconds.
+  /// How long to wait for an HTTP response. Gossip takes at least 0.8 seconds to suspect an unresponsive node, so a
+  /// node that hangs for up to 3 seconds keeps its addresses.
   package static let responseTimeout = Duration.milliseconds(2500)
 }

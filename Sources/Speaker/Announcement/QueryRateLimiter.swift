@@ -18,7 +18,8 @@ package struct QueryRateLimiter: Sendable {
   package static let limit = 30
   package static let window = Duration.seconds(60)
 
-  /// The times of the queries within the window that were answered. `rejectionTimes` holds those that were rejected.
+  /// The times at which queries were answered within the current window. `rejectionTimes` does the same for rejected
+  /// queries.
   private var responseTimes: [ContinuousClock.Instant] = []
   private var rejectionTimes: [ContinuousClock.Instant] = []
   /// The current query and the time at which it was first seen.

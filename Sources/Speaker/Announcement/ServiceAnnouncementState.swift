@@ -1,4 +1,4 @@
-/// The state of a load balancer Service in the whole cluster.
+/// The cluster-wide announcement state of a LoadBalancer Service.
 package enum ServiceAnnouncementState: String, Sendable, Hashable, CaseIterable {
   /// At least one node announces the Service.
   case announced

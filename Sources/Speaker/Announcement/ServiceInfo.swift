@@ -10,9 +10,9 @@ package struct ServiceInfo: Sendable, Hashable {
   package var creationTimestamp: Timestamp?
   package var isLoadBalancer: Bool
   package var loadBalancerClass: String?
-  /// The addresses in `status.loadBalancer.ingress`, in its order.
+  /// The addresses in `status.loadBalancer.ingress`, in their original order.
   package var addresses: [IPAddress]
-  /// The hostnames or invalid strings of the ingress entries that have no valid address.
+  /// The ingress entries that are not valid IP addresses, such as hostnames.
   package var entriesWithoutAddress: [String]
   /// Whether `externalTrafficPolicy` is `Local`, so that only nodes with a local endpoint receive traffic.
   package var hasLocalTrafficPolicy: Bool
@@ -31,7 +31,7 @@ package struct ServiceInfo: Sendable, Hashable {
     package var tcp: UInt16?
     /// The `healthCheckNodePort`, which exists only with `externalTrafficPolicy: Local`.
     package var healthCheck: UInt16?
-    /// The `loadBalancerSourceRanges`, which may exclude other nodes from the TCP port.
+    /// The `loadBalancerSourceRanges`, which may prevent other nodes from reaching the TCP port.
     package var sourceRanges: [String] = []
 
     package init(tcp: UInt16? = nil, healthCheck: UInt16? = nil) {

@@ -30,7 +30,7 @@ extension ServiceL2Status: ServiceStatusObject {
       interfaces: interfaces, extensions: extensions == Extensions() ? nil : extensions)
   }
 
-  /// The status of a Service whose addresses `node` keeps while they are not announced.
+  /// Returns the status for a Service whose addresses `node` owns but does not currently announce.
   package static func makeStandbyStatus(
     for service: NamespacedName, node: String, terms: [IPAddress: Int64]
   ) -> Status {

@@ -35,7 +35,7 @@ package struct ServiceSnapshot: Sendable {
 }
 
 extension ServiceSnapshot {
-  /// Whether the owners of the Service's addresses are to be recorded, once all speakers support it.
+  /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
   package var recordsOwners: Bool {
     (try? eligibility.get())?.recordsOwners(with: .supported) ?? false
   }

@@ -21,7 +21,7 @@ package import NetworkAddresses
 ///
 /// This type performs no I/O. The caller runs the probes that it returns and passes in the results.
 package struct ServingProbePolicy: Sendable {
-  /// A Service as served by its owner.
+  /// A Service to probe, and the node that currently owns it.
   package struct Target: Sendable, Hashable {
     package let service: NamespacedName
     package let owner: String
@@ -44,7 +44,8 @@ package struct ServingProbePolicy: Sendable {
       hasLocalTrafficPolicy = eligible.info.hasLocalTrafficPolicy
     }
 
-    /// How much the probes reveal. The `Local` policy matters most, because only the owner's own Pods respond.
+    /// How informative it is to probe this target. Services with the `Local` policy rank highest, because only Pods on
+    /// the owner can respond.
     fileprivate var priority: Int {
       (hasLocalTrafficPolicy ? 2 : 0) + (ports.tcp != nil && ports.sourceRanges.isEmpty ? 1 : 0)
     }
@@ -70,7 +71,7 @@ package struct ServingProbePolicy: Sendable {
 
   private struct History {
     var hasSucceeded = false
-    /// The number of consecutive failures since the owner's absence last changed.
+    /// The number of consecutive failures since the owner's absence state last changed.
     var failures = 0
     var firstFailure: ContinuousClock.Instant?
     var lastResult: ProbeResult?
@@ -173,8 +174,8 @@ package struct ServingProbePolicy: Sendable {
     } else {
       history.failures = result == history.lastResult ? history.failures + 1 : 1
       if result != history.lastResult { history.firstFailure = now }
-      // The probe fails although the owner is healthy. One failure is tolerated, because the owner may have just failed
-      // without being reported as absent yet.
+      // Stop trusting a probe that fails while the owner is healthy. One failure is tolerated, because the owner may
+      // have just failed without being reported as absent yet.
       if absences[owner] == nil, history.lastResult != nil, history.lastResult != .success {
         history.hasSucceeded = false
       }

@@ -10,12 +10,12 @@ package struct ServingStatus: Sendable, Hashable {
   package var proxyFailure: KubeProxyFailure?
   /// Whether the speaker has received SIGTERM. Other speakers then start probing its node before it leaves.
   package var isStopping = false
-  /// The hashed names of the nodes that failed this speaker's ``ServingProbePolicy``.
+  /// The hashed names of the nodes that failed this speaker's probes. See ``ServingProbePolicy``.
   private var failedOwners: [UInt32] = []
 
   private static let ownerLimit = 4
   static let maximumSize = 2 + 4 * ownerLimit
-  /// The failures in the order of their codes, which start at 1.
+  /// The kube-proxy failures, ordered by their wire codes, which start at 1.
   private static let failures: [KubeProxyFailure] = [.notResponding, .rulesOutdated, .rulesMissing]
 
   package init() {}

@@ -1,7 +1,7 @@
 package import BGP
 package import KubernetesAPI
 
-/// A field of a BGP session that speakers report, and `metallb peers -o wide` prints.
+/// A BGP session field that speakers report and `metallb peers -o wide` prints.
 package struct SessionDetail: Sendable {
   /// All fields, in column order. To add a session field, add an entry here.
   package static let all: [SessionDetail] = [
@@ -22,7 +22,7 @@ package struct SessionDetail: Sendable {
   /// The key in the details of a speaker's response. Keys may be added but never renamed.
   package let key: String
   package let column: String
-  /// Whether `metallb peers -o json` prints it too, under its key.
+  /// Whether `metallb peers -o json` also prints the field, under ``key``.
   package let isInJSON: Bool
   private let value: @Sendable (PeerStatus) -> JSONValue?
 
@@ -37,7 +37,7 @@ package struct SessionDetail: Sendable {
     self.value = value
   }
 
-  /// An object with the known details of a session, by key.
+  /// Returns a JSON object that maps the key of each known field to its value.
   package static func values(of status: PeerStatus) -> JSONValue {
     .object(JSONObject(all.compactMap { detail in detail.value(status).map { (detail.key, $0) } }))
   }

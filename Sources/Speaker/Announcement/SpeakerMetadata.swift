@@ -15,7 +15,7 @@ package import NetworkAddresses
 ///  | with `connectionHandover`: the ``HandoverStatus``
 /// ```
 ///
-/// Numbers are big-endian, lengths and counts one byte. Later versions may append fields: readers ignore them.
+/// Numbers are big-endian. Lengths and counts take one byte each. Readers ignore any fields that later versions append.
 package struct SpeakerMetadata: Sendable, Hashable {
   /// The speaker's version, for display only.
   package var version: String
@@ -33,7 +33,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
   package var serving = ServingStatus()
   /// The addresses at which other speakers probe this node if gossip cannot reach it. See ``AnnouncedLinks``.
   package var linkAddresses: [IPAddress] = []
-  /// Nil unless connection handover is enabled and works on the node.
+  /// The node's handover status, or nil unless connection handover is enabled and works on the node.
   package var handover: HandoverStatus?
 
   /// The age of a speaker, as a measure of its stability.
@@ -57,13 +57,13 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let interfaceAvailability = Capabilities(rawValue: 1)
     /// Moves addresses away from a node that is being drained.
     package static let draining = Capabilities(rawValue: 2)
-    /// Counts an interface only for the families that it can answer for.
+    /// Considers which address families each interface supports.
     package static let familyAvailability = Capabilities(rawValue: 4)
     /// Publishes its MAC addresses.
     package static let macAddresses = Capabilities(rawValue: 8)
-    /// Counts conditions of the Node as reasons to drain.
+    /// Supports Node conditions as drain triggers.
     package static let drainConditions = Capabilities(rawValue: 32)
-    /// Records owners (``AddressOwners``).
+    /// Records address owners in status objects. See ``AddressOwners``.
     package static let balancedOwnership = Capabilities(rawValue: 64)
 
     /// Marks the presence of ``SpeakerMetadata/linkAddresses``. It is set only in the encoded form.

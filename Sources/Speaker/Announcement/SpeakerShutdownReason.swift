@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// Whether a speaker that is being stopped is expected to return.
+/// The reason why a speaker is being stopped, which determines whether it is expected to return.
 ///
 /// | Node | Speaker Pod | Result |
 /// |---|---|---|
@@ -9,7 +9,8 @@ package import KubernetesAPI
 /// | matches a `DrainTrigger` | has an older revision and is replaced by an update | `restart` |
 /// | any other state | any | `restart` |
 ///
-/// A node that leaves keeps the Services that no other node announces, because it may return sooner than expected.
+/// A node that is being drained keeps announcing the Services that no other node announces, because it may return
+/// sooner than expected.
 package enum SpeakerShutdownReason: Sendable, Hashable {
   case restart
   case nodeDrain

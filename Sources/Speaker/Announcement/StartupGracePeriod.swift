@@ -10,12 +10,13 @@ import Layer2
 /// When only some speakers restart, the remaining members still have the metadata of those that left. The new speaker
 /// then replies on their behalf, as the other members do.
 package struct StartupGracePeriod: Sendable {
-  /// The longest wait. Until it ends, no node replies for the addresses of a speaker that has not started yet.
+  /// The maximum length of the grace period. Until it ends, no node replies for the addresses of a speaker that has not
+  /// started yet.
   package static let timeout = Duration.seconds(5)
 
   /// The nodes whose speaker is starting.
   package let starting: Set<String>
-  /// The time at which the wait ends.
+  /// The time at which the grace period ends.
   package let deadline: ContinuousClock.Instant
 
   /// - Parameter starting: The nodes whose speaker is starting.
@@ -51,7 +52,8 @@ package struct StartupGracePeriod: Sendable {
     }
   }
 
-  /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as this one.
+  /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as the local
+  /// speaker.
   ///
   /// Nothing is added once a member is found that was not restarted, because that member expects this speaker to reply
   /// for the addresses of missing speakers.

@@ -2,14 +2,14 @@ package import KubernetesAPI
 package import MetalLBAPI
 package import NetworkAddresses
 
-/// A Service that moved to this node.
+/// A record of a Service's move from another node to this node.
 package struct Takeover: Sendable, Hashable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
-  /// The node that announced it before.
+  /// The node that previously announced the Service.
   package var previousOwner: String
   package var cause: MoveCause
-  /// When this node began to announce it.
+  /// When this node began to announce the Service.
   package var time: Timestamp
   /// An upper bound for the outage, measured from when the previous node was last seen. Nil if it was never seen.
   package var outage: Duration?

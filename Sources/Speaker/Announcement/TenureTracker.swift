@@ -1,14 +1,14 @@
 /// Tracks the tenure that this speaker publishes, so that a node in a restart loop does not receive addresses after
 /// every restart.
 package struct TenureTracker: Sendable {
-  /// The time after the start in which other speakers may still be starting, too.
+  /// How long after this speaker's start other speakers may still be starting.
   package static let startupPeriod = Duration.seconds(10)
-  /// The time after which a speaker receives addresses like any other.
+  /// How long a speaker counts as new after it joins. After that, it receives addresses like any other speaker.
   package static let probationPeriod = Duration.seconds(60)
 
   private let startTime: ContinuousClock.Instant
   private var lastJoinTime: ContinuousClock.Instant
-  /// Whether there was another member at the last call.
+  /// Whether the cluster had another member at the last update.
   private var hadPeers = false
   private var wasIsolated = false
 

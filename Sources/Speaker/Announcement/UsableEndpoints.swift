@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// The nodes with endpoints that may take traffic of a Service.
+/// The endpoints that can receive a Service's traffic, counted per node.
 package struct UsableEndpoints: Sendable, Hashable {
   /// Whether the Service has a usable endpoint anywhere.
   package var exist: Bool

@@ -42,7 +42,7 @@ import Testing
     var testDescription: String
     var controller: Deployment? = RolloutStateTests.deployment()
     var speaker: DaemonSet? = RolloutStateTests.daemonSet()
-    /// The workload that is not ready.
+    /// The workload that is expected to be reported as not ready, or `nil` if all are ready.
     var waiting: String?
 
     var readiness: RolloutState {
@@ -99,7 +99,7 @@ import Testing
     try expectGolden(lines.joined(), "progress-messages.txt")
   }
 
-  @Test func `Speakers that have no node are not reported as ready`() {
+  @Test func `A speaker DaemonSet that matches no node is not reported as ready`() {
     let speaker = Self.daemonSet(desired: 0, current: 0, ready: 0, updated: nil)
     func readiness(_ controller: Deployment) -> RolloutState {
       RolloutState([.deployment("controller", controller), .daemonSet("speaker", speaker)])

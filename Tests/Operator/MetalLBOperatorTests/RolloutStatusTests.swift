@@ -110,7 +110,7 @@ import Testing
     }
   }
 
-  /// Runs the health check in `samples/`.
+  /// Runs the Argo CD health check from `samples/` against a MetalLB resource.
   private func health(_ metalLB: MetalLB) async throws -> Rollout? {
     let script = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../samples/argocd/health.lua").standardized.path

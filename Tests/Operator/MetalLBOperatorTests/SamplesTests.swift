@@ -7,8 +7,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Checks that the samples are valid, both in the combinations that users may apply and individually for each legacy
-/// format.
+/// Checks that the current samples are valid when applied together, and that each legacy sample is valid on its own.
 @Suite struct SamplesTests {
   private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../samples").standardized

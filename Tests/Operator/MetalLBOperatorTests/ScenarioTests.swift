@@ -9,7 +9,7 @@ import Testing
 
 /// Scenarios from upstream's test suites that fit no other suite. `Scenarios.md` lists where the others are tested.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct ScenarioTests {
-  /// Images that support every backend.
+  /// The environment variables that select upstream's images, which support every backend.
   private static let upstream = [
     "CONTROLLER_IMAGE": "example.org/controller:v0.16.1",
     "SPEAKER_IMAGE": "example.org/speaker:v0.16.1",

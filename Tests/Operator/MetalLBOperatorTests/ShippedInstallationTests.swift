@@ -9,7 +9,7 @@ import OperatorRendering
 import Testing
 import WebhookServer
 
-/// The shipped manifest and the permissions that it grants.
+/// Tests the shipped manifest and the permissions that it grants.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct ShippedInstallationTests {
   /// Applies a manifest like `kubectl apply --server-side`, rejecting unknown fields.
@@ -35,7 +35,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  /// A client with the token of a service account.
+  /// Returns a client that authenticates with the token of a service account.
   func client(
     of account: String, _ fixture: OperatorFixture
   ) async throws -> APIClient {
@@ -292,7 +292,7 @@ struct ShippedInstallationTests {
       }
       for object in objects where !Monitors.kinds.contains(object.resource) {
         var value = object.value
-        // No object has this UID.
+        // Remove the owner references, because the owner does not exist in this cluster.
         value[path: ["metadata", "ownerReferences"]] = nil
         _ = try await fixture.client.apply(
           value, object.resource, fieldManager: "kubectl", force: true)
@@ -317,7 +317,7 @@ struct ShippedInstallationTests {
       for var example in examples {
         let kind = example["kind"]?.stringValue ?? ""
         let versions = (example["apiVersion"]?.stringValue ?? "").split(separator: "/")
-        // Its conversion needs the webhook server.
+        // Skip the v1beta1 BGPPeer, because converting it requires the webhook server.
         if kind == "BGPPeer", versions.last == "v1beta1" { continue }
         let definition = try #require(
           try CustomResourceDefinitions.yaml.map { try JSONValue(yaml: $0.text) }
@@ -348,7 +348,7 @@ struct ShippedInstallationTests {
         try await fixture.cluster.eventually(DaemonSet.self, "speaker") {
           $0?.spec?.template.metadata.annotations["openshift.io/required-scc"] == "metallb-speaker"
         }
-        // Like any other object, it is restored after a manual deletion.
+        // Like any other rendered object, the SCC is restored after a manual deletion.
         try await fixture.client.delete(resource, "metallb-speaker")
         try await fixture.cluster.eventually(resource, "metallb-speaker") { $0 != nil }
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)

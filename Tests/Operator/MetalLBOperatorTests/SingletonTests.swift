@@ -6,7 +6,7 @@ import MetalLBOperator
 import PrometheusMetrics
 import Testing
 
-/// Only one MetalLB resource takes effect, and only one operator is active.
+/// Checks that only one MetalLB resource takes effect and that only one operator is active.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct SingletonTests {
   @Test func `An object with the wrong name gets a status and deploys nothing`() async throws {
     try await withOperatorFixture { fixture in
@@ -32,7 +32,7 @@ import Testing
         let before = try await fixture.client.get(
           MetalLB.self, "metallb", namespace: fixture.namespace)
         try await fixture.client.delete(MetalLB.self, "wrong", namespace: fixture.namespace)
-        // The status of another object shows that the deletion has been processed.
+        // Once an object created later has a status, the operator must have processed the deletion.
         try await fixture.createMetalLB("another")
         try await fixture.eventuallyCondition("Degraded", "True", of: "another")
         let after = try await fixture.client.get(
@@ -88,7 +88,7 @@ import Testing
     }
   }
 
-  @Test func `One of two operators is active, and the other takes over from it`() async throws {
+  @Test func `Only the leader is active, and another operator can take over`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator(identity: "one", isElected: true) {
         try await fixture.cluster.eventually(Lease.self, OperatorOptions.leaseName) {
@@ -103,7 +103,7 @@ import Testing
         }
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
-        // A third one only watches.
+        // A third operator does not get the Lease, so it changes nothing.
         try await fixture.withOperator(
           ["DISABLE_NETWORK_POLICIES": "true"], identity: "three", isElected: true
         ) {

@@ -67,7 +67,8 @@ import Testing
     return pod
   }
 
-  /// Creates a ServiceAccount in a later second than the Pod, because that is the resolution of timestamps.
+  /// Creates a ServiceAccount with a later creation timestamp than the Pod. This can take up to a second, because
+  /// timestamps have a resolution of one second.
   private func createAccount(_ name: String, after pod: Pod, _ fixture: OperatorFixture)
     async throws
   {

@@ -42,7 +42,7 @@ import Testing
         data: ["secretkey": "a2V5"]))
   }
 
-  @Test func `Workloads stay unchanged until the MetalLB resource keeps their settings`()
+  @Test func `A takeover is blocked until the MetalLB resource preserves all settings`()
     async throws
   {
     try await withOperatorFixture { fixture in

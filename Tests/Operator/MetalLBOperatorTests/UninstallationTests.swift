@@ -4,7 +4,8 @@ import KubernetesTesting
 import OperatorRendering
 import Testing
 
-/// The operator's own objects are deleted with its Deployment, because uninstalling removes its permissions first.
+/// Checks that the operator's Lease and TLS settings are garbage-collected with its Deployment. The operator cannot
+/// delete them itself, because uninstalling removes its permissions first.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct UninstallationTests {
   @Test func `The Lease and the TLS settings are deleted with the operator`() async throws {
     try await withOperatorFixture { fixture in
@@ -23,7 +24,7 @@ import Testing
           ],
         ], Deployment.resource)
       let uid = deployment[path: ["metadata", "uid"]]?.stringValue
-      // A Lease of an older version, which has no owner.
+      // Simulate a Lease that an older operator version created without an owner reference.
       _ = try await fixture.client.create(
         Lease(
           metadata: ObjectMeta(

@@ -4,7 +4,7 @@ import KubernetesTesting
 import MetalLBAPI
 import Testing
 
-/// The TLS settings that the operator passes to the webhook server.
+/// Tests the TLS settings that the operator passes to the webhook server.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct WebhookServerSettingsTests {
   private static let name = "metallb-tls-config"
 

@@ -4,14 +4,14 @@ import OperatorRendering
 import Testing
 
 @Suite struct BGPBackendTests {
-  @Test(arguments: BGPBackend.allCases) func `The object's backend wins`(backend: BGPBackend) throws
+  @Test(arguments: BGPBackend.allCases) func `The spec sets the backend`(backend: BGPBackend) throws
   {
     let metalLB = WorkloadsTests.metalLB { $0.bgpBackend = backend.rawValue }
     let environment = try WorkloadsTests.environment()
     #expect(BGPBackend.effective(for: metalLB, environment: environment, speaker: nil) == backend)
   }
 
-  @Test func `Native is the default, unless OpenShift's network operator has frr-k8s`() throws {
+  @Test func `Native is the default unless OpenShift's network operator runs frr-k8s`() throws {
     var environment = try WorkloadsTests.environment()
     let metalLB = WorkloadsTests.metalLB { $0.bgpBackend = "" }
     #expect(BGPBackend.effective(for: metalLB, environment: environment, speaker: nil) == .native)

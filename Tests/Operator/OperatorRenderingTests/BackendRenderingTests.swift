@@ -5,7 +5,7 @@ import OperatorRendering
 import GoldenFiles
 import Testing
 
-/// The complete rendered output for each backend on each platform.
+/// Tests the complete rendered output for each backend on each platform.
 @Suite struct BackendRenderingTests {
   struct Combination: Sendable, CustomTestStringConvertible {
     var backend: BGPBackend

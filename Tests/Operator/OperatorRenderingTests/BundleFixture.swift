@@ -21,7 +21,7 @@ struct BundleFixture {
     try JSONValue(yaml: try #require(files.first { $0.path == path }, "\(path)").text)
   }
 
-  /// All documents of `manifests/`.
+  /// All documents in `manifests/`.
   var manifests: [JSONValue] {
     get throws {
       try files.filter { $0.path.hasPrefix("manifests/") }.map { try JSONValue(yaml: $0.text) }

@@ -5,14 +5,14 @@ import Testing
 
 @testable import OperatorRendering
 
-/// The schema that Helm uses to validate values. `Tests/EndToEndTests/chart.py` tests it with Helm itself.
+/// Tests the schema that Helm uses to validate values. `Tests/EndToEndTests/chart.py` tests it with Helm itself.
 @Suite struct ChartSchemaTests {
   private static func schema() throws -> JSONValue {
     let file = try #require(HelmChart.files().first { $0.path == "values.schema.json" })
     return try JSONValue(parsing: Array(file.text.utf8))
   }
 
-  @Test func `Every value of upstream's chart that has an effect has a type`() throws {
+  @Test func `Every supported upstream chart value has a type`() throws {
     let schema = try Self.schema()
     for value in DocumentedValue.all {
       let path = value.path.split(separator: ".").flatMap { ["properties", String($0)] }

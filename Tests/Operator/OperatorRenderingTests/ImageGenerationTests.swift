@@ -3,12 +3,12 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// The operator adapts its output to the configured images. The flags of each upstream release come from that release's
-/// manifests.
+/// Checks that the operator adapts its output to the configured images. The flags of each upstream release come from
+/// that release's manifests.
 @Suite struct ImageGenerationTests {
   struct Row: CustomTestStringConvertible {
     var image: String
-    /// Flags of the controller and the speaker.
+    /// The expected flags of the controller and of the speaker, in that order.
     var arguments: [[String]]
     var probe: String
     var scheme = "http"
@@ -42,7 +42,7 @@ import Testing
     Row(
       image: "quay.io/metallb/COMPONENT:main", arguments: current, probe: "17472/healthz",
       scheme: "https"),
-    // Our image, regardless of its tag.
+    // Our image always gets the current flags, regardless of its tag.
     Row(
       image: "registry.local/metallb:v0.9.0", arguments: current, probe: "17472/healthz",
       scheme: "https"),

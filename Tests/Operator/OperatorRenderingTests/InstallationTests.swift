@@ -165,7 +165,7 @@ import Testing
 
   /// The API server's port is not known yet, and network plugins may match before or after the Service's DNAT.
   @Test(arguments: Platform.allCases)
-  func `Operator and webhook server reach the API server on any port`(platform: Platform) throws {
+  func `The installed Pods can reach the API server on any port`(platform: Platform) throws {
     var installation = try Self.installation(platform)
     let names = ["metallb-operator", "webhook-service"]
     let policies = try Self.policies(installation).filter { names.contains($0.metadata.name) }

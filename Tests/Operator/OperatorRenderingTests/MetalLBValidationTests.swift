@@ -61,7 +61,7 @@ import Testing
       ])
   }
 
-  @Test(arguments: [0, 1, 100, 101, -1]) func `Weights are 1 to 100`(weight: Int) throws {
+  @Test(arguments: [0, 1, 100, 101, -1]) func `Weights must be from 1 to 100`(weight: Int) throws {
     let term: JSONValue = ["weight": .integer(Int64(weight))]
     for kind in ["nodeAffinity", "podAffinity", "podAntiAffinity"] {
       let addressProblems = try problems { spec in

@@ -5,9 +5,9 @@ import Testing
 
 @testable import MetalLBAPI
 
-/// Every feature that makes a connection is allowed by the network policy of its Pod.
+/// Checks that the network policies allow every connection that MetalLB's features need.
 @Suite struct NetworkPolicyTests {
-  /// One connection of one process.
+  /// A connection that a Pod opens or accepts.
   struct Connection: Sendable, CustomTestStringConvertible {
     var pod: [String: String]
     var transport = PortProtocol.tcp
@@ -54,7 +54,7 @@ import Testing
     Connection(manager, 9443, "webhooks of MetalLB objects"),
   ]
 
-  /// Returns all policies and Pods in the namespace, with endpoints that move floating IPs.
+  /// Returns all policies and Pods in the namespace, with several `floatingIPHook` endpoints configured.
   private static func policies(
     _ platform: Platform
   ) throws -> (policies: [NetworkPolicy], pods: [PodTemplateSpec]) {
@@ -81,8 +81,8 @@ import Testing
     )
   }
 
-  /// Evaluates policies as `networking.k8s.io/v1` defines: a selected Pod is allowed whatever any of its policies
-  /// allows.
+  /// Evaluates policies according to `networking.k8s.io/v1`: a connection is allowed if any policy that selects the Pod
+  /// allows it.
   private static func allows(
     _ connection: Connection, _ policies: [NetworkPolicy], _ pods: [PodTemplateSpec],
     _ rules: (NetworkPolicy.Spec) -> [NetworkPolicy.Rule]?
@@ -138,13 +138,13 @@ import Testing
   }
 
   /// The source files that open connections in processes covered by network policies, each with its purpose. Add new
-  /// ones here and to `Destination`.
+  /// ones here and to `EgressDestination`.
   private static let clients = [
     "Controller/MetalLBController/FloatingIPs/HTTPFloatingIPClient.swift": "a floatingIPHook",
     "Kubernetes/KubernetesClient/Transport.swift": "the API server by its Service",
   ]
 
-  @Test func `No process opens connections that are missing from the list of clients`() throws {
+  @Test func `Every source file that opens connections is in the list of clients`() throws {
     let sources = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../Sources").standardized
     var found: Set<String> = []

@@ -2,7 +2,7 @@ import KubernetesAPI
 import OperatorRendering
 import Testing
 
-/// The settings that are read from an OpenShift cluster.
+/// Tests the settings that are read from an OpenShift cluster.
 @Suite struct OpenShiftTests {
   private static func profile(_ value: JSONValue) -> OperatorEnvironment.TLSOptions {
     TLSProfile.options(["spec": ["tlsSecurityProfile": value]])
@@ -19,7 +19,7 @@ import Testing
     #expect(names.count == 9)
   }
 
-  @Test func `Modern is TLS 1.3 with its suites`() {
+  @Test func `The Modern profile requires TLS 1.3 and uses its cipher suites`() {
     let options = Self.profile(["type": "Modern"])
     #expect(options.minVersion == "VersionTLS13")
     #expect(
@@ -27,13 +27,13 @@ import Testing
         == "TLS_AES_128_GCM_SHA256,TLS_AES_256_GCM_SHA384,TLS_CHACHA20_POLY1305_SHA256")
   }
 
-  @Test func `Old reaches down to TLS 1.0`() {
+  @Test func `The Old profile allows TLS 1.0`() {
     let options = Self.profile(["type": "Old"])
     #expect(options.minVersion == "VersionTLS10")
     #expect(options.cipherSuites.hasSuffix("TLS_RSA_WITH_3DES_EDE_CBC_SHA"))
   }
 
-  @Test func `A custom profile is translated, without the suites that no server of ours has`() {
+  @Test func `A custom profile is translated, omitting unsupported cipher suites`() {
     let options = Self.profile([
       "type": "Custom",
       "custom": [
@@ -156,7 +156,7 @@ import Testing
     #expect(NetworkOperator.enableFRRPatch(for: network) == nil)
   }
 
-  /// semver.org 2.0.0 §11, from low to high.
+  /// The versions are listed in ascending order of precedence (Semantic Versioning 2.0.0 §11).
   @Test func `Versions are ordered by semantic versioning rules`() throws {
     let texts = [
       "1.0.0-alpha", "1.0.0-alpha.1", "1.0.0-alpha.beta", "1.0.0-beta", "1.0.0-beta.2",

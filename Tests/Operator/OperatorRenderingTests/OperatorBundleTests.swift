@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// The rules for `registry+v1` bundles and the ClusterServiceVersion, as OLM's validators enforce them.
+/// Checks the bundle and its ClusterServiceVersion against the `registry+v1` rules that OLM's validators enforce.
 @Suite struct OperatorBundleTests {
   private let bundle: BundleFixture
   private var version: JSONValue { bundle.version }
@@ -20,7 +20,7 @@ import Testing
     #expect(text.wholeMatch(of: pattern) != nil)
     #expect(text == ProductVersion.current)
     #expect(version[path: ["metadata", "name"]]?.stringValue == "metallb-operator.v\(text)")
-    // The second range has the builds of upstream's operator for OpenShift. It must not include this version.
+    // The second range covers the OpenShift builds of upstream's operator. It must not include this version.
     let skipped = version[path: ["metadata", "annotations", "olm.skipRange"]]?.stringValue
     #expect(skipped == "<\(text) || >=4.8.0 <6.0.0")
     #expect(try #require(Int(text.prefix { $0 != "." })) < 4)
@@ -101,7 +101,7 @@ import Testing
 
   // MARK: Kinds
 
-  @Test func `Every served version of every CRD is owned, once`() throws {
+  @Test func `Every served CRD version is listed as owned exactly once`() throws {
     let served = try bundle.definitions.flatMap { definition in
       let names = definition[path: ["spec", "names"]]
       let group = definition[path: ["spec", "group"]]?.stringValue ?? ""
@@ -305,7 +305,7 @@ import Testing
     #expect(converted == converting)
   }
 
-  @Test func `Certificates are left to the lifecycle manager`() throws {
+  @Test func `The bundle relies on OLM for its webhook certificates`() throws {
     for (name, deployment) in try bundle.deployments {
       let container = try #require(deployment.spec?.template.spec.containers?.first)
       #expect(container.args?.contains("--disable-cert-rotation") == true, "\(name)")
@@ -407,7 +407,7 @@ import Testing
 }
 
 private enum XMLDocumentCheck {
-  /// Whether every element that is opened is closed.
+  /// Returns whether the text is an SVG document in which every opening tag has a matching closing tag.
   static func isWellFormed(_ text: String) throws -> Bool {
     var open: [Substring] = []
     for match in text.matches(

@@ -67,7 +67,7 @@ import Testing
     #expect(environment.apiServerPorts(discovered: [8443]) == [443, 8443, 16443])
   }
 
-  @Test func `Takes the namespace from the variable of older manifests`() throws {
+  @Test func `Falls back to WATCH_NAMESPACE, which older manifests set`() throws {
     var variables = Self.minimal
     variables["OPERATOR_NAMESPACE"] = nil
     variables["WATCH_NAMESPACE"] = "metallb"

@@ -3,7 +3,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Which Pods take precedence over others on a busy node.
+/// Tests the priority classes and CPU requests that protect MetalLB's Pods on a busy node.
 @Suite struct PriorityClassTests {
   /// The priority class of a workload's Pods, and the CPU requests of its containers.
   struct Precedence: Sendable, Hashable {
@@ -99,7 +99,7 @@ import Testing
     PriorityAdmission.admitted, .requestRejected("minimum cpu"), .classRejected("exceeded quota"),
     .unknown,
   ])
-  func `A admission can be read back from the workload`(admission: PriorityAdmission) throws {
+  func `The admission result can be read from the workload`(admission: PriorityAdmission) throws {
     var input = try WorkloadsTests.input()
     input.backend = .frrK8s
     let workloads = [

@@ -2,7 +2,7 @@ import KubernetesAPI
 import OperatorRendering
 import Testing
 
-/// The kubelet probes of all rendered workloads.
+/// Tests the kubelet probes of all rendered workloads.
 @Suite struct ProbeTests {
   /// Returns the containers of all workloads, each with a descriptive name.
   static func containers(_ platform: Platform) throws -> [(name: String, container: Container)] {
@@ -40,7 +40,7 @@ import Testing
     #expect(count > 20)
   }
 
-  /// FRR's sidecars are idle most of the time.
+  /// FRR's sidecars have neither a liveness probe nor a CPU request, because they are idle most of the time.
   @Test(arguments: Platform.allCases)
   func `Every container with a liveness probe has a CPU request`(platform: Platform) throws {
     for (name, container) in try Self.containers(platform) where container.livenessProbe != nil {

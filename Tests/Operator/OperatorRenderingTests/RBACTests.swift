@@ -3,20 +3,21 @@ import KubernetesAPI
 import OperatorRendering
 import Testing
 
-/// No service account has unneeded permissions. Every RBAC rule is either used somewhere in the sources or needed when
-/// upstream's image replaces ours.
+/// Checks that no service account has unneeded permissions. Every RBAC rule is either used somewhere in the sources or
+/// needed when upstream's image replaces ours.
 @Suite struct RBACTests {
-  /// What needs a permission.
+  /// The reason why a permission is granted.
   enum User {
-    /// A file under `Sources/`, and a string that it contains.
+    /// A file under `Sources/` uses the permission. The values are the file's path and a string that it must contain.
     case source(String, String)
-    /// Upstream's controller or speaker (the roles of its manifests).
+    /// Upstream's controller or speaker needs the permission, according to the roles in upstream's manifests.
     case upstream
-    /// Nothing uses it yet. The value is what it is reserved for.
+    /// Nothing uses the permission yet. The value names the feature that it is reserved for.
     case reserved(String)
   }
 
-  /// The users, keyed by account and resource. Resources of the core group have no group suffix.
+  /// The justification for each permission, keyed by service account and resource. Resources of the core group have no
+  /// group suffix.
   static let users: [String: User] = [
     "manager-account metallbs.metallb.io": .source(
       "Operator/MetalLBOperator/Operator+Reconcilers.swift", "informer: Informer("),

@@ -56,7 +56,7 @@ private func text(_ value: JSONValue) -> String {
   }
 }
 
-/// The members of an object, or of a list of named objects.
+/// Returns the members of an object, or the items of a list of named objects keyed by name.
 private func members(_ value: JSONValue) -> [String: JSONValue]? {
   if let object = value.objectValue {
     return Dictionary(object.map { ($0.key, $0.value) }, uniquingKeysWith: { $1 })

@@ -43,7 +43,7 @@ import Testing
     for record in records {
       let scenario = record["case"]?.stringValue ?? ""
       let comment: Comment = "\(scenario) \(record["name"]?.stringValue ?? "")"
-      // The recorded SCC is that of the default configuration.
+      // Only the default configuration's SCC was recorded, so render the SCC for the other scenarios.
       let cluster =
         switch scenario {
         case "hostrules": try self.cluster(with: Self.input(.native, [.hostRules, .realTimeBFD]))
@@ -254,7 +254,7 @@ import Testing
     "allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]],
   ]
 
-  /// Returns a recorded Pod as it was submitted, without the fields that no template had.
+  /// Returns a recorded Pod as it was submitted, without the fields that admission added.
   private static func submitted(_ recorded: PodSpec, _ record: JSONValue) -> PodTemplateSpec {
     var pod = recorded
     pod.securityContext = PodSecurityContext(runAsNonRoot: recorded.securityContext?.runAsNonRoot)

@@ -3,7 +3,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Each setting changes only the fields that it is documented to change.
+/// Checks that each setting changes only the fields that it is documented to change.
 @Suite struct SettingEffectTests {
   struct Setting: Sendable, CustomTestStringConvertible {
     var name: String
@@ -24,7 +24,7 @@ import Testing
       self.changes = changes
     }
 
-    /// A field of `spec`.
+    /// Returns a test case that changes a field of the MetalLB spec.
     static func spec(
       _ name: String, _ backend: BGPBackend = .native, changes: Set<String>,
       apply: @escaping @Sendable (inout MetalLB.Spec) -> Void

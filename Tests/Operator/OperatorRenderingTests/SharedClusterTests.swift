@@ -4,7 +4,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// An installation does not affect other applications in its namespace or cluster.
+/// Checks that an installation does not affect other applications in its namespace or cluster.
 @Suite struct SharedClusterTests {
   private static let genericSelector = ["control-plane": "controller-manager"]
 

@@ -4,7 +4,7 @@ import OperatorRendering
 import GoldenFiles
 import Testing
 
-/// `bundle/` is the output of `metallb render`.
+/// Checks that `bundle/` matches the output of `metallb render`.
 @Suite struct ShippedFilesTests {
   private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../bundle").standardized
@@ -15,7 +15,7 @@ import Testing
     var files: [String: String] = [:]
     for platform in Platform.allCases {
       for file in try OperatorBundle.files(Installation(platform: platform, image: image)) {
-        // The bundle for plain Kubernetes, which fits most clusters, is at the same path as upstream's bundle.
+        // The bundle for plain Kubernetes, which suits most clusters, is at the same path as upstream's bundle.
         let directory = platform == .kubernetes ? "" : "\(platform.rawValue)/"
         files[directory + file.path] = file.text
       }

@@ -15,7 +15,7 @@ import Testing
     }
   }
 
-  /// A chart release with prefixed names, few explicit namespaces, CRDs and a pool.
+  /// The input is a Helm release that has prefixed names, omits most namespaces, and includes a CRD and a pool.
   @Test func `Lists unused objects, with webhooks first`() throws {
     let release = """
       apiVersion: v1

@@ -144,7 +144,7 @@ import Testing
       "{extensions: {excludedInterfaces: ['^wg']}}"
     ),
   ])
-  func `The preserving spec keeps a setting that has a field`(change: Customization, spec: String)
+  func `The suggested spec preserves each supported setting`(change: Customization, spec: String)
     throws
   {
     let blocked = try takeover(change)
@@ -160,7 +160,7 @@ import Testing
     #expect(try takeover(change, by: spec).lostSettings == [])
   }
 
-  @Test func `Settings without a field are named, without values that could be secret`() throws {
+  @Test func `Settings with no spec field are reported without revealing secrets`() throws {
     let changes = [
       Customization(args: ["--ml-bindport=9122"]), Customization(args: ["--ml-wan-config"]),
       Customization(args: ["--ml-bindaddr="]), Customization(args: ["--ml-secret-key-path="]),

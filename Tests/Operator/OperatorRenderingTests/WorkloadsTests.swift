@@ -44,15 +44,15 @@ import Testing
     try Workloads.render(input).map(\.value).yamlDocuments()
   }
 
-  @Test func `Renders the default on Kubernetes`() throws {
+  @Test func `Renders the default configuration on Kubernetes`() throws {
     try expectGolden(try text(Self.input()), "kubernetes.yaml")
   }
 
-  @Test func `Renders the default on OpenShift`() throws {
+  @Test func `Renders the default configuration on OpenShift`() throws {
     try expectGolden(try text(Self.input(.openshift)), "openshift.yaml")
   }
 
-  @Test func `Renders every field of the object`() throws {
+  @Test func `Renders a MetalLB resource that sets every field`() throws {
     let input = try Self.input { spec in
       spec.image = "without/effect"
       spec.nodeSelector = ["kubernetes.io/os": "windows", "metallb": "speaker"]
@@ -131,7 +131,7 @@ import Testing
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
   }
 
-  @Test func `Renders the settings of the operator`() throws {
+  @Test func `Applies the settings from the operator's environment`() throws {
     var input = try Self.input()
     input.environment.ports.memberlist = 9122
     input.environment.ports.metrics = 29150

@@ -35,7 +35,8 @@ import Testing
     #expect(nodes.map { after[$0, default: 0] }.max() == most)
   }
 
-  /// Each node records its addresses at its own pace, and other nodes recompute the remainder in between.
+  /// Each node records its addresses at its own pace, and other nodes recompute the remaining assignments in the
+  /// meantime.
   @Test(arguments: 1...40)
   func `The remaining assignments are stable after some are recorded`(count: Int) {
     let nodes: Set = ["a", "b", "c", "d"]

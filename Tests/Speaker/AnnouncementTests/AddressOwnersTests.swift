@@ -77,7 +77,7 @@ import Testing
     #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
   }
 
-  @Test func `All speakers follow upstream's order if one does not record owners`() throws {
+  @Test func `Upstream's order applies if any speaker cannot record owners`() throws {
     var cluster = Cluster()
     cluster.view.extensions.remove(.balancedOwnership)
     _ = cluster.ownership.assignOwners(cluster.view)
@@ -122,7 +122,7 @@ import Testing
         == .standby([addresses[0]: 3]))
   }
 
-  @Test func `Recorded owners outlive the process`() throws {
+  @Test func `Ownership records are kept when the speaker shuts down`() throws {
     var cluster = Cluster()
     _ = try cluster.reconcile(at: key, [addresses[0]], records: [record("node1", [3])], now: now)
     _ = cluster.ownership.beginShutdown(within: .zero)

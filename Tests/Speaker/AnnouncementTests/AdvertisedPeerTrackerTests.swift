@@ -6,7 +6,8 @@ import Testing
   private let start = ContinuousClock.now
   private let web = NamespacedName(namespace: "ns", name: "web")
 
-  /// Updates `reach` at `time` seconds, with these peers having the Service's routes, and returns the changed Services.
+  /// Records that `peers` have the Service's routes `time` seconds after the start, and returns the Services whose
+  /// status changed.
   private func update(
     _ reach: inout AdvertisedPeerTracker, after time: Int, _ peers: Set<String>
   ) -> [NamespacedName] {

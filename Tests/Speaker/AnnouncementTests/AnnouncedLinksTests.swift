@@ -25,7 +25,7 @@ import Testing
       gossipAddress: try #require(IPAddress("10.0.0.1")))
   }
 
-  @Test func `The links are the named interfaces or those in the subnet of the pool`() throws {
+  @Test func `Links come from the named interfaces or from the pool's subnet`() throws {
     #expect(try links([("192.0.2.128/25", [])]).addresses == addresses("192.0.2.1"))
     #expect(
       try links([("203.0.113.0/24", ["public", "storage", "missing"])]).addresses

@@ -292,7 +292,7 @@ extension ConfiguredBGPAdvertisement {
     }
   }
 
-  @Test func `The next node takes the place of one that is drained`() {
+  @Test func `The next node replaces a drained node`() {
     let announcing = ["node1", "node2", "node3"].filter { node in
       let scenario = BGPScenario("", .announce([])) {
         $0.policy.node = node
@@ -344,7 +344,7 @@ extension ConfiguredBGPAdvertisement {
         })
   }
 
-  @Test func `A declined aggregate is reported with its reason`() throws {
+  @Test func `A suppressed aggregate is reported with its reason`() throws {
     let scenario = BGPScenario("", .announce([])) {
       $0.service?.hasLocalTrafficPolicy = true
       $0.advertisements = [.length(26)]
@@ -363,7 +363,7 @@ extension ConfiguredBGPAdvertisement {
   }
 
   @Test
-  func `Detects whether a Service is announced by another node as well or only by the local node`()
+  func `Detects whether another node also announces a Service`()
   {
     var scenario = BGPScenario("", .announce([]))
     #expect(scenario.isAnnouncedElsewhere)

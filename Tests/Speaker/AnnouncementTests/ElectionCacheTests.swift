@@ -117,7 +117,7 @@ import Testing
 
   /// Nodes join and leave while Services are reconciled, first with provisional leaders and then with exact ones.
   @Test(arguments: 0..<3 as Range<UInt64>)
-  func `A large cluster finds its own addresses first and other owners later (long)`(
+  func `In a large cluster, a node finds its own addresses before other owners (long)`(
     seed: UInt64
   ) throws {
     var generator = SeededGenerator(seed: seed)

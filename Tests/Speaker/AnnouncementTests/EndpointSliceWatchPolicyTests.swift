@@ -27,7 +27,7 @@ import Testing
   }
 
   @Test
-  func `1000 new Services in a minute cause ten changes, and the selector returns afterwards`() {
+  func `A burst of 1000 Services causes ten scope changes, then the selector is restored`() {
     var selection = EndpointSliceWatchPolicy()
     _ = selection.review([], total: 10_000, now: start)
     let changes = (0..<1_000).count { selection.add("s\($0)", now: start + .milliseconds(60 * $0)) }

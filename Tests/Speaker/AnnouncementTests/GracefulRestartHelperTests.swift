@@ -138,7 +138,7 @@ import Testing
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
-  /// The absent node never owned the address.
+  /// The absent node never owned the address, so there is no reason to answer on its behalf.
   @Test func `A node keeps an address that would move to an absent node`() throws {
     var ownership = ownership()
     _ = try reconcile(&ownership, members: ["node1", "node2"])
@@ -172,7 +172,7 @@ import Testing
     #expect(ownership.stop().commands == [.withdraw(address)])
   }
 
-  @Test func `Absent members without MAC addresses or shutting down are removed`() {
+  @Test func `An absent member is removed if it has no MAC addresses or is shutting down`() {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
     let silent = metadata.encoded

@@ -65,14 +65,14 @@ import Testing
     #expect(chain(members + [99]).policy(of: member(1)) == nil)
   }
 
-  @Test func `A silent node comes last, and the packet is not reset without it`() {
+  @Test func `A silent node comes last, and skipping it never resets the connection`() {
     #expect(trip(from: 2, in: chain([2], silent: [1])).nodes == [2, 1])
     #expect(trip(from: 2, in: chain([1, 2, 3], silent: [4])).nodes == [2, 1, 3, 4])
     #expect(trip(from: 1, in: chain([1, 4], silent: [2, 3])) == Trip(nodes: [1, 4], end: .drop))
     #expect(chain([1, 4], silent: [2]).nodes == ["node1001", "node1004", "node1002"])
   }
 
-  @Test func `A client that chooses a tag as its TTL gets at most one trip`() {
+  @Test func `A packet whose client sets a tag as its TTL visits no node twice`() {
     let chain = chain([1, 2, 3, 4])
     for tag in HandoverPolicy.tags {
       for origin in 1...4 {
@@ -84,7 +84,7 @@ import Testing
 
   /// Each node may consider each node absent, alive or silent. The test follows every view of every node on the path.
   @Test(arguments: 1...4)
-  func `No node is visited twice however the nodes disagree`(origin: Int) {
+  func `No node is visited twice even if the nodes disagree`(origin: Int) {
     let hosts = Array(1...4)
     let views = (0..<81).map { code in
       let states = [1, 3, 9, 27].map { code / $0 % 3 }

@@ -75,7 +75,7 @@ import Testing
 
   // MARK: Gossip
 
-  @Test func `The status survives encoding, even next to many interfaces`() throws {
+  @Test func `The status round-trips even if the metadata has many interfaces`() throws {
     var metadata = SpeakerMetadata(version: "1.1.0", capabilities: .supported)
     let status = HandoverStatus(
       links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
@@ -98,7 +98,7 @@ import Testing
     #expect(block.filter { bitmap.contains($0) } == held)
   }
 
-  @Test func `Lost nodes are silent for a while, each with its own timer`() {
+  @Test func `Each lost node stays in the chain as silent until its own timeout`() {
     var peers = HandoverPeers()
     let (first, second) = (status("10.0.0.2"), status("10.0.0.3"))
     peers.update(members: ["a": first, "b": second], hasSuspects: true, now: start)
@@ -154,7 +154,7 @@ import Testing
   // MARK: Policies
 
   @Test(arguments: [false, true])
-  func `A node forwards exactly while another node on its subnet holds the address`(
+  func `A node forwards only while another node on its subnet holds the address`(
     holdsAddress: Bool
   ) {
     func action(_ peer: HandoverStatus) -> HandoverPolicy.Action? {
@@ -190,7 +190,7 @@ import Testing
 
   // MARK: Coverage
 
-  @Test func `Coverage names the chain or the limitation`() throws {
+  @Test func `Coverage reports the chain, or why a Service is not covered`() throws {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     let planner = planner(holdsAddress: true, peers: ["node2": other])
     let web = try snapshot().eligibility.get()

@@ -77,7 +77,7 @@ import Testing
   }
 
   @Test(arguments: [ProbeResult.refused, .stalled])
-  func `A dead kube-proxy moves addresses only after a changed Service has failed`(
+  func `If kube-proxy is dead, addresses move only after a changed Service fails`(
     liveness: ProbeResult
   ) {
     var node = healthyNode()

@@ -136,7 +136,7 @@ private struct FakeKubeProxy {
       ])
   }
 
-  @Test func `No address waits if kube-proxy has never responded`() {
+  @Test func `No address is delayed if kube-proxy has never responded`() {
     var waits = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
     _ = Self.delayedAddresses(&waits, web)
@@ -149,7 +149,7 @@ private struct FakeKubeProxy {
     #expect(Self.handleReport(&waits, nil, at: .seconds(4)) == [web.key])
   }
 
-  @Test func `Only new addresses wait`() {
+  @Test func `Only new addresses are delayed`() {
     var waits = KubeProxySyncGate(node: "node1")
     // Addresses that predate this process already have rules, as do addresses that another node announced until now.
     #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"]), isOld: true).isEmpty)
@@ -157,7 +157,7 @@ private struct FakeKubeProxy {
     #expect(
       Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1", "2001:db8::1"]))
         == Set(["2001:db8::1"].compactMap { IPAddress($0) }))
-    // An address that the Service loses while it waits is forgotten.
+    // The wait ends if the address is removed from the Service.
     #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"])).isEmpty)
     #expect(waits.isEmpty)
   }

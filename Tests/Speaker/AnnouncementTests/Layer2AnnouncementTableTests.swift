@@ -32,7 +32,7 @@ import Testing
         interfaces: interfaces, refreshInterval: interval, detectsDuplicates: detectsDuplicates))
   }
 
-  @Test mutating func `Announces and withdraws`() {
+  @Test mutating func `Announces and withdraws a Service's addresses`() {
     #expect(
       table.set(announcement(five, six), for: web)
         == [announce(five), announce(six)])

@@ -6,7 +6,8 @@ import Testing
 @Suite struct Layer2ElectionTests {
   private static let nodes = ["node1", "node2", "node3"].map { Layer2Election.Candidate(node: $0) }
 
-  /// SHA-256 of `node#address`, as upstream's election computes it.
+  /// The reference values are the leading bytes of the SHA-256 digest of `node#address`, which upstream's election
+  /// uses.
   @Test(arguments: [
     ("node1", "192.168.1.240", "bee60cd4c62ee63e"), ("node2", "192.168.1.240", "f27dcda68d291b1e"),
     ("node3", "192.168.1.240", "44a477ea062df3e9"),
@@ -26,7 +27,7 @@ import Testing
     ("fc00:f853:ccd:e799::1", ["node2", "node3", "node1"]),
     ("FC00:F853:0CCD:E799:0::1", ["node2", "node3", "node1"]),
   ])
-  func `Orders by digest`(address: String, expected: [String]) throws {
+  func `Orders candidates by digest`(address: String, expected: [String]) throws {
     let address = try #require(IPAddress(address))
     #expect(Layer2Election.order(of: address, among: Self.nodes) == expected)
     #expect(Layer2Election.leader(of: address, among: Self.nodes) == expected.first)

@@ -439,7 +439,7 @@ extension ServiceInfo {
     },
   ]
 
-  @Test func `The announcement terms are merged from all advertisements`() {
+  @Test func `The announcement settings are merged from all advertisements`() {
     var quick = ConfiguredL2Advertisement.everywhere
     quick.refreshInterval = .seconds(30)
     var slow = quick

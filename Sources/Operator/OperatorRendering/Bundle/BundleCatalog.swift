@@ -1,7 +1,7 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// A file-based catalog that offers one bundle in the channel `stable`.
+/// A file-based catalog that offers a single bundle in the `stable` channel.
 ///
 /// See https://olm.operatorframework.io/docs/reference/file-based-catalogs/.
 enum BundleCatalog {
@@ -46,7 +46,7 @@ enum BundleCatalog {
       var value: JSONValue = ["group": .string(String(group))]
       for key in ["kind", "version"] { value[key] = kind[key] }
       properties.append(["type": "olm.gvk", "value": value])
-      // Consoles read the descriptors from the installed ClusterServiceVersion.
+      // Omit the descriptors, because web consoles read them from the installed ClusterServiceVersion.
       for key in ["resources", "specDescriptors", "statusDescriptors"] { kind[key] = nil }
       owned.append(kind)
     }

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// One example of each kind that users write, which consoles offer as a template (`alm-examples`).
+/// One example for each kind that users create. Web consoles offer these examples as templates (`alm-examples`).
 enum BundleExamples {
   static func all(namespace: String) -> JSONValue {
     .array(

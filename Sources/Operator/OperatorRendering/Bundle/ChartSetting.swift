@@ -5,7 +5,7 @@ import KubernetesAPI
 struct ChartSetting {
   var name: String
   var description: String
-  /// The default. Nil for a group of values.
+  /// The default value, or `nil` if the setting is a group of values.
   var defaultValue: JSONValue?
   /// The JSON Schema that the value must satisfy.
   var schema: JSONValue = [:]
@@ -80,7 +80,7 @@ struct ChartSetting {
     ]
   }
 
-  /// Returns the group of values for the placement and the resources of one workload.
+  /// Returns the group of values that configures a workload's placement and resources.
   private static func podSettings(_ name: String, _ workload: String) -> ChartSetting {
     func member(_ name: String, _ description: String, schema: JSONValue) -> ChartSetting {
       ChartSetting(
@@ -113,24 +113,24 @@ struct ChartSetting {
       ])
   }
 
-  /// Its own path and those of its members.
+  /// The dotted paths of this setting and all its members.
   var paths: [String] { [name] + members.flatMap(\.paths).map { "\(name).\($0)" } }
 
-  /// The lines of `values.yaml`.
+  /// Returns the `values.yaml` lines for this setting and its members.
   func valuesLines(indent: String = "") -> [String] {
     let value = defaultValue.map { " \($0.jsonText)" } ?? ""
     return ["\(indent)# \(description)", "\(indent)\(name):\(value)"]
       + members.flatMap { $0.valuesLines(indent: "\(indent)  ") }
   }
 
-  /// The rows of a table: path, default and description.
+  /// Returns the README table rows (path, default and description) for this setting and its members.
   func readmeRows(prefix: String = "") -> [String] {
     let value = defaultValue.map { "`\($0.jsonText)`" } ?? ""
     return ["| `\(prefix)\(name)` | \(value) | \(description) |"]
       + members.flatMap { $0.readmeRows(prefix: "\(prefix)\(name).") }
   }
 
-  /// The setting with its members as JSON Schema.
+  /// The JSON Schema for this setting, including its members.
   var completeSchema: JSONValue {
     var result = schema
     result["description"] = .string(description)

@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The main object of the bundle: a description of the operator, its needs, and its installation
+/// The main object of the bundle, which describes the operator, its requirements and how to install it
 /// (`operators.coreos.com/v1alpha1 ClusterServiceVersion`).
 struct ClusterServiceVersion {
   let installation: Installation
@@ -10,8 +10,8 @@ struct ClusterServiceVersion {
 
   static var name: String { "\(package).v\(ProductVersion.current)" }
 
-  /// The versions that this version can replace: earlier versions of this operator and of upstream's, and the builds of
-  /// upstream's operator that are numbered after OpenShift releases, such as `4.18.0-202502260503`.
+  /// The versions that this version can replace: earlier versions of this operator and of upstream's, and upstream
+  /// builds that use OpenShift version numbers, such as `4.18.0-202502260503`.
   static let skipRange = "<\(ProductVersion.current) || >=4.8.0 <6.0.0"
 
   func render() throws -> JSONValue {
@@ -35,7 +35,7 @@ struct ClusterServiceVersion {
         "keywords": ["metallb", "loadbalancer", "bgp", "arp", "bare-metal"],
         "links": [["name": "Source code and documentation", "url": .string(Project.url)]],
         "icon": [["base64data": .string(Self.icon), "mediatype": "image/svg+xml"]],
-        // Conversion webhooks allow no other mode.
+        // OLM supports conversion webhooks only in the AllNamespaces mode.
         "installModes": [
           ["type": "OwnNamespace", "supported": false],
           ["type": "SingleNamespace", "supported": false],
@@ -175,7 +175,7 @@ struct ClusterServiceVersion {
     maintain or support it.
     """
 
-  /// The logo: a star of lines between nodes.
+  /// The logo as a Base64-encoded SVG image, which shows nodes connected in a star.
   private static let icon = """
     PHN2ZyB4bWxucz0iaHR0cDovL3d3dy53My5vcmcvMjAwMC9zdmciIHZpZXdCb3g9IjAgMCA2NCA2NCI+PGcgc3Ryb2tlPSIjMzI2Y2U1IiBz\
     dHJva2Utd2lkdGg9IjQiIGZpbGw9IiMzMjZjZTUiPjxwYXRoIGQ9Ik0zMiAzMkwxMiAxNk0zMiAzMkw1MiAxNk0zMiAzMkwxMiA1Mk0zMiAz\

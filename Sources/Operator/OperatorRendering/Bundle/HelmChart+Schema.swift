@@ -9,7 +9,7 @@ import MetalLBAPI
 /// The schema of the MetalLB resource comes from its CRD. Upstream chart values that map to fields of that resource
 /// refer to this schema.
 extension HelmChart {
-  /// A string. Integers are also accepted, because `--set image.tag=7` produces one.
+  /// The schema for a string value. Integers are also accepted, because `--set image.tag=7` produces one.
   static let stringSchema: JSONValue = ["type": ["string", "integer", "null"]]
   static let booleanSchema: JSONValue = ["type": ["boolean", "null"]]
   private static let labelsSchema: JSONValue = [
@@ -84,8 +84,8 @@ extension HelmChart {
     return ["type": ["string", "null"], "pattern": .string("^$|\(pattern)")]
   }
 
-  /// Turns every group into an object that allows only known keys. The subchart's values stay open, because upstream's
-  /// chart passes them through and they have no effect here.
+  /// Turns every group into an object that allows only known keys. The frr-k8s subchart's values may still contain
+  /// unknown keys, because upstream's chart passes them through and they have no effect here.
   private static func rejectingUnknownKeys(_ schema: JSONValue, isOpen: Bool) -> JSONValue {
     guard let members = schema["properties"]?.objectValue, schema["type"] == nil else {
       return schema

@@ -4,14 +4,14 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The Helm chart, which contains the same installation plus a `MetalLB` resource built from values. It supports the
-/// upstream chart values that have an equivalent here.
+/// Generates the Helm chart, which contains the same objects as the manifest plus a `MetalLB` resource built from
+/// values. It supports the upstream chart values that have an equivalent here.
 ///
 /// Helm installs the files in `crds/` once and never updates or deletes them. A Job therefore applies the CRDs of each
 /// version (`metallb install-crds`). It adds the annotation that prevents Helm from deleting CRDs that belong to a
 /// release of upstream's chart.
 package enum HelmChart {
-  /// All files, by path.
+  /// Returns all files of the chart, sorted by path.
   package static func files() throws -> [OperatorBundle.File] {
     let definitions = CustomResourceDefinitions.packaged(namespace: Installation.defaultNamespace)
     let names = try CustomResourceDefinitions.yaml.map {
@@ -96,7 +96,8 @@ package enum HelmChart {
     return fields
   }()
 
-  /// The known values, for the notes after an installation. A path without a reason has an effect.
+  /// Returns the known values, keyed by path, for use in the post-install notes. An entry has a `reason` only if the
+  /// value is ignored.
   private static func knownValues(settings: [ChartSetting]) -> JSONValue {
     var known = JSONObject()
     for value in DocumentedValue.all {
@@ -104,7 +105,7 @@ package enum HelmChart {
         value.ignored.map { ["default": $0.defaultValue, "reason": .string($0.reason)] }
         ?? .object([:])
     }
-    // A group can also have members from upstream's chart, so list its own members individually.
+    // A group can also have members from upstream's chart, so list the members that this chart adds individually.
     for setting in settings {
       for path in setting.members.isEmpty ? setting.paths : Array(setting.paths.dropFirst()) {
         known[path] = .object([:])
@@ -121,7 +122,8 @@ package enum HelmChart {
 
   // MARK: Objects
 
-  /// All objects except the namespace, with expressions for the values of a release.
+  /// Returns the Helm template for all objects except the Namespace, with template expressions in place of
+  /// release-specific values.
   private static func operatorTemplate() throws -> String {
     let (namespace, image, replicas) = ("chart-namespace", "chart.image/metallb:0", 7777)
     var installation = Installation(
@@ -171,7 +173,7 @@ package enum HelmChart {
     return value
   }
 
-  /// The template blocks around an object that depends on values.
+  /// Adds the conditional template blocks that an object needs if it depends on chart values.
   private static func wrapped(_ text: String, _ object: RenderedObject) -> String {
     switch object.resource {
     case ServiceAccount.resource:

@@ -9,7 +9,7 @@ import KubernetesYAML
 package enum Kustomization {
   private static let referencesFileName = "kustomize-references.yaml"
 
-  /// All files, by path.
+  /// Returns `kustomization.yaml` and the file that declares the references.
   package static func files() throws -> [OperatorBundle.File] {
     let base: JSONValue = [
       "apiVersion": "kustomize.config.k8s.io/v1beta1", "kind": "Kustomization",

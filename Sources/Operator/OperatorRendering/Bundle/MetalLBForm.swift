@@ -14,7 +14,7 @@ enum MetalLBForm {
       path.contains(".") ? [String(path.prefix { $0 != "." }), path] : [path]
     }
     var common = visible.compactMap { path in fields.first { $0.path == path } }
-    // The CRD has no enum for this field, like upstream's CRD.
+    // Supply the choices here, because the CRD, like upstream's, declares no enum for this field.
     for index in common.indices where common[index].path == "bgpBackend" {
       common[index].enumValues = BGPBackend.allCases.map(\.rawValue)
     }

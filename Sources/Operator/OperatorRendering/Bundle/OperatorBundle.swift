@@ -2,10 +2,11 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The installation, packaged as a `registry+v1` bundle for Operator Lifecycle Manager (OLM), with the same images.
+/// Packages an installation as a `registry+v1` bundle for Operator Lifecycle Manager (OLM). The bundle uses the same
+/// images as the manifest.
 ///
-/// There is one bundle for each of the two catalogs. On OpenShift, the cluster chooses the user that a Pod runs as.
-/// Elsewhere the bundle must specify the user, because the image runs as root, which speakers need for NET_RAW.
+/// There is one bundle for Kubernetes and one for OpenShift. On OpenShift, the cluster chooses the user that a Pod runs
+/// as. Elsewhere the bundle must specify the user, because the image runs as root, which speakers need for NET_RAW.
 /// OpenShift nodes also have different ports available.
 package enum OperatorBundle {
   /// One file of the bundle.
@@ -15,7 +16,7 @@ package enum OperatorBundle {
     package var text: String
   }
 
-  /// All files, by path.
+  /// Returns all files of the bundle, sorted by path.
   package static func files(_ installation: Installation) throws -> [File] {
     var installation = installation
     installation.packaging = .lifecycleManager

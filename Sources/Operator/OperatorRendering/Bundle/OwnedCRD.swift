@@ -2,7 +2,8 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// The description of one CRD in the ClusterServiceVersion, for consoles and the lifecycle manager.
+/// The description of one CRD in the ClusterServiceVersion, for use by web consoles and Operator Lifecycle Manager
+/// (OLM).
 struct OwnedCRD {
   let definition: JSONValue
 
@@ -12,7 +13,7 @@ struct OwnedCRD {
     }
   }
 
-  /// `bgppeers.metallb.io`
+  /// The name of the CRD, such as `bgppeers.metallb.io`.
   var name: String { definition[path: ["metadata", "name"]]?.stringValue ?? "" }
   private var kind: String {
     definition[path: ["spec", "names", "kind"]]?.stringValue ?? ""
@@ -20,7 +21,7 @@ struct OwnedCRD {
 
   private var versions: [JSONValue] { definition[path: ["spec", "versions"]]?.arrayValue ?? [] }
 
-  /// One entry for each version that is served.
+  /// The entries for `customresourcedefinitions.owned`, one for each served version.
   var descriptions: [JSONValue] {
     versions.filter { $0["served"] == true }.map { version in
       let schema = version[path: ["schema", "openAPIV3Schema"]] ?? [:]

@@ -1,15 +1,15 @@
 import KubernetesAPI
 
-/// One field of a custom resource as its schema describes it.
+/// A field of a custom resource, as described by the CRD schema.
 struct SchemaField: Sendable, Hashable {
   /// The path relative to `spec` or `status`. A list item is written as `peers[0]`.
   var path: String
   var description: String?
-  /// `string`, `object` …; `nil` if the schema allows several.
+  /// The schema type, such as `string` or `object`, or `nil` if the schema allows several types.
   var type: String?
-  /// Values of an enumeration.
+  /// The allowed values if the field is an enum, and otherwise empty.
   var enumValues: [String]
-  /// How a console's form shows the field; `nil` to always show it.
+  /// The field's visibility in a web console's form, or `nil` if it is always shown.
   var visibility: Visibility?
 
   enum Visibility: String {
@@ -50,7 +50,7 @@ struct SchemaField: Sendable, Hashable {
     }.joined(separator: " ")
   }
 
-  /// The controls with which a console shows the field.
+  /// The OLM descriptors that select the UI controls for the field in a web console.
   var xDescriptors: [String] {
     if path == "conditions" { return ["urn:alm:descriptor:io.kubernetes.conditions"] }
     return (widgets + [visibility?.rawValue].compactMap(\.self)).map {

@@ -26,7 +26,7 @@ package struct ExistingWorkload: Sendable {
     "METALLB_BGP_DEBOUNCE_TIMEOUT": "--bgp-debounce-timeout",
   ]
 
-  /// The value of a variable that comes from a ConfigMap or a Secret.
+  /// The placeholder value for a variable that comes from a ConfigMap or a Secret.
   static let unresolvedValue = "(valueFrom)"
 
   /// Returns `nil` if the object has no container for the component, and therefore does not belong to MetalLB.
@@ -53,7 +53,7 @@ package struct ExistingWorkload: Sendable {
     volume(at: MountPath.excludedInterfaces)?.configMap?.name
   }
 
-  /// The Secret and the data key from which the speakers read the gossip key.
+  /// The name of the Secret that holds the speakers' gossip key, and the entry within that Secret.
   package var gossipKey: (secret: String, key: String)? {
     if let source = options["--ml-secret-key-path"].flatMap({ volume(at: $0) })?.secret,
       let name = source.secretName

@@ -42,7 +42,7 @@ package struct WorkloadTakeover: Sendable {
   }
 
   package private(set) var lostSettings: [LostSetting] = []
-  /// The spec of the MetalLB resource with the fields added that keep the lost settings.
+  /// The spec of the MetalLB resource extended with the fields that would preserve the lost settings.
   package private(set) var preservingSpec: MetalLB.Spec
 
   private let input: RenderingInput
@@ -73,7 +73,8 @@ package struct WorkloadTakeover: Sendable {
 
   // MARK: Flags and variables
 
-  /// Options that only connect the components, that differ between upstream's releases, or that have no effect here.
+  /// Options that only wire the components together, that differ between upstream's releases, or that have no effect
+  /// here.
   private static let ignoredOptions: Set = [
     "--pod-name", "--host", "--deployment", "--ml-secret-name", "--ml-secret-key-path",
     "--ml-labels", "METALLB_ML_SECRET_KEY", "--webhook-mode", "--webhook-secret", "--webhook-http2",

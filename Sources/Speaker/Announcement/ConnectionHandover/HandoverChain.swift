@@ -15,8 +15,8 @@ package import NetworkAddresses
 /// ```
 ///
 /// Because names only increase, a packet cannot loop or reach a node twice, even if the nodes disagree about the chain.
-/// The origin is identified by a tag in the TTL, which is derived from its address. Only if two nodes of a chain derive
-/// the same tag does the result depend on the chain, so that a disagreement can return a packet to its origin once.
+/// The origin is identified by a tag in the TTL, which is derived from its address. A tag depends on the chain only if
+/// two of its nodes derive the same tag. In that case, a disagreement can return a packet to its origin once.
 package struct HandoverChain: Sendable, Hashable {
   package struct Member: Sendable, Hashable {
     package var node: String
@@ -35,7 +35,7 @@ package struct HandoverChain: Sendable, Hashable {
   /// The maximum number of members. Each one needs a tag.
   package static let memberLimit = 64
 
-  /// Sorted by node name.
+  /// The members, sorted by node name.
   package let members: [Member]
 
   package init(_ members: [Member]) {
@@ -73,11 +73,13 @@ package struct HandoverChain: Sendable, Hashable {
     if let next = ahead.first(where: { !$0.isSilent }) ?? ahead.first {
       return .forward(to: next.address)
     }
-    // A silent node with a lower name may have had the packet already, from a node that considers it alive.
+    // Do not forward to a silent node with a lower name. It may already have received the packet from a node that
+    // considers it alive.
     return candidates.contains(where: \.isSilent) ? .drop : .accept
   }
 
-  /// Assigns a distinct tag to each node. If a node's own tag is taken, it gets the next free one.
+  /// Assigns a distinct tag to each node. If the tag derived from a node's address is taken, the node gets the next
+  /// free tag.
   private static func tags(of nodes: [Member]) -> [String: UInt8] {
     let all = Array(HandoverPolicy.tags)
     var owners: [Int: String] = [:]
@@ -115,11 +117,11 @@ package struct HandoverPolicy: Sendable, Hashable {
   /// because raising their TTL could keep them in a routing loop forever.
   package static let expiredTags: ClosedRange<UInt8> = 129...139
 
-  /// The TTL with which the node sends the packets of which it is the origin.
+  /// The TTL that this node sets when it forwards a packet that came directly from a client.
   package var tag: UInt8
   /// The action for a packet without a tag.
   package var fromClient: Action
-  /// The action for a packet with a tag, which is kept.
+  /// The action for a tagged packet. The packet keeps its tag when it is forwarded.
   package var fromNode: Action
   /// The actions that replace ``fromNode`` for certain tags.
   package var exceptions: [UInt8: Action] = [:]

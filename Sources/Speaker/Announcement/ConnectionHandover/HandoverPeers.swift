@@ -14,7 +14,7 @@ package struct HandoverPeers: Sendable, Hashable {
 
   private struct Record: Hashable {
     var peer: Peer
-    /// The time since which no speaker has renewed the node's rules.
+    /// When the node's speaker went down and stopped renewing its rules.
     var speakerDownSince: ContinuousClock.Instant?
     var lostSince: ContinuousClock.Instant?
   }
@@ -31,11 +31,11 @@ package struct HandoverPeers: Sendable, Hashable {
   private var firstUpdate: ContinuousClock.Instant?
   /// When a node was last suspected or silent.
   private var lastOutage: ContinuousClock.Instant?
-  /// The number of times that a silent node has returned. It has missed the updates of the local node's status.
+  /// The number of times that a silent node has returned. Such a node has missed the local node's status updates.
   package private(set) var returnCount: UInt8 = 0
 
-  /// Whether the peers may hold addresses that are not known yet, because there has just been an outage. If the local
-  /// node was the one that was cut off, they have taken over its addresses.
+  /// Whether the peers' address sets may be stale because of a recent outage. If the local node was the one that was
+  /// cut off, the peers have taken over its addresses.
   package var mayBeOutdated: Bool { lastOutage != nil }
 
   /// Whether a node that may hold connections has not published its status since the local speaker started.

@@ -2,7 +2,8 @@ import ClusterConfiguration
 package import MetalLBAPI
 package import NetworkAddresses
 
-/// Decides, for one node, where the packets of unknown connections go and which Services are covered.
+/// Decides, for one node, where to forward packets that have no conntrack entry, and which Services connection handover
+/// covers.
 ///
 /// ```
 /// announcements, conntrack ─▶ HeldAddresses ─▶ HandoverStatus ─▶ gossip

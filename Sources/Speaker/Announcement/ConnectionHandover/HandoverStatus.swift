@@ -13,7 +13,7 @@ package struct HandoverStatus: Sendable, Hashable {
   package var links: [HandoverLink]
   /// The addresses that the node announces or holds connections for. Nil while the speaker is starting.
   package var addresses: AddressBitmap?
-  /// A number whose only purpose is to make gossip send the status again when it changes.
+  /// A counter that is changed only to force gossip to broadcast the status again.
   package var revision: UInt8
 
   package init(links: [HandoverLink] = [], addresses: AddressBitmap? = nil, revision: UInt8 = 0) {
@@ -76,7 +76,7 @@ extension [HandoverLink] {
   }
 }
 
-/// A set of IP addresses in a fixed number of bytes, which may report addresses that were not inserted.
+/// A fixed-size set of IP addresses whose lookups can return false positives.
 ///
 /// Addresses in the same aligned block of 1,024 never share a bit, so the set is exact for a typical pool. A false
 /// positive only adds a node to a ``HandoverChain``.

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The addresses for which this node may hold connections, and for which it therefore has to be in the chain.
+/// The addresses for which this node may hold connections, which requires it to be in their handover chains.
 package struct HeldAddresses: Sendable, Hashable {
   /// How long new connections may still arrive after a withdrawal, until routers and neighbor caches have caught up.
   package static let convergenceTime = Duration.seconds(10)
@@ -25,7 +25,7 @@ package struct HeldAddresses: Sendable, Hashable {
 
   /// Sets the addresses that have open connections.
   ///
-  /// - Parameter time: When reading the conntrack table started.
+  /// - Parameter time: The time at which the conntrack dump started.
   package mutating func setConnected(_ addresses: Set<IPAddress>, at time: ContinuousClock.Instant)
   {
     connected = addresses

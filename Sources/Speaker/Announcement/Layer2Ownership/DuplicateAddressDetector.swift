@@ -17,14 +17,14 @@ package struct DuplicateAddressDetector: Sendable {
   package static let conflictLifetime = Duration.seconds(600)
   /// How long a conflict must be quiet before a different conflicting host is reported in a new event.
   private static let quietPeriod = Duration.seconds(60)
-  /// The time for which a newly assigned address is worth probing.
+  /// How long an address counts as new after it is assigned. Only new addresses are probed.
   package static let newAddressLifetime = Duration.seconds(600)
 
   /// The number of Services that have each address.
   private var serviceCounts: [IPAddress: Int] = [:]
-  /// When each address that no node has announced yet was assigned.
+  /// The assignment time of each address that no node has announced yet.
   private var assignmentTimes: [IPAddress: ContinuousClock.Instant] = [:]
-  /// Addresses that are probed before they are announced.
+  /// The addresses that are currently being probed and are not announced yet.
   package private(set) var probingAddresses: Set<IPAddress> = []
   private var conflicts: [IPAddress: Conflict] = [:]
 
@@ -32,8 +32,8 @@ package struct DuplicateAddressDetector: Sendable {
 
   // MARK: Newly assigned addresses
 
-  /// Records that a Service has the addresses. An address that was just assigned counts as new, because no node has
-  /// announced it yet, unless another Service shares it.
+  /// Records that a Service has the addresses. A recently assigned address counts as new, meaning that no node has
+  /// announced it yet, unless another Service already uses it.
   package mutating func recordAssignment(
     of addresses: some Sequence<IPAddress>, isRecent: Bool, now: ContinuousClock.Instant
   ) {

@@ -9,7 +9,7 @@ import NetworkAddresses
 /// same order, so exactly one node assists. That node takes over the address instead if:
 ///
 /// - it announced the address itself until now, or the last owner was a third node, so the absent node never owned it;
-/// - it has no interface on a link for which it has the owner's MAC address.
+/// - the owner's MAC address is unknown on every link that this node can answer on.
 ///
 /// If the owner fails, is absent for too long or becomes ineligible, it stops being a candidate and the election
 /// chooses a new owner.
@@ -17,14 +17,14 @@ package struct GracefulRestartHelper: Sendable {
   typealias Command = Layer2Ownership.Command
   typealias Outcome = Layer2Ownership.Outcome
 
-  /// How to answer for the address of another node.
+  /// The settings for answering on behalf of an address's owner.
   struct Assistance: Sendable, Hashable {
     var owner: String
     var macAddresses: NodeMACAddresses
     var interfaces: NameSelection
   }
 
-  /// What this node does about the absent owners of a Service.
+  /// This node's role for a Service whose owner's speaker is down.
   enum Role {
     case uninvolved
     /// This node answers for the addresses on behalf of their owners.

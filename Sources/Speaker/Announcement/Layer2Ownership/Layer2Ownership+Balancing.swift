@@ -16,8 +16,8 @@ extension Layer2Ownership {
     isShuttingDown ? [] : owners.assignOwners(cluster, policy: policy)
   }
 
-  /// Records which addresses this node gains and loses. While a Service is not announced, its addresses keep their
-  /// owners.
+  /// Records which addresses this node has acquired or released. While a Service is not announced, its addresses keep
+  /// their owners.
   ///
   /// - Returns: Whether owner recording was turned on or off for the Service since the last call.
   mutating func recordOwnership(_ outcome: Outcome, of snapshot: ServiceSnapshot) -> Bool {
@@ -72,7 +72,7 @@ extension Layer2Ownership {
       return .standby(terms)
     case nil:
       guard exists else { return .absent }
-      // Recorded owners outlive this process.
+      // During shutdown, keep objects that record ownership, because ownership must survive a restart.
       return isShuttingDown && terms == nil ? .absent : .unchanged
     }
   }

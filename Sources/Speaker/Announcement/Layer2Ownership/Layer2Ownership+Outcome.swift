@@ -70,7 +70,7 @@ extension Layer2Ownership {
     /// Whether this node is waiting for the reply of an assisting node. If so, reconcile the Service again after
     /// ``GracefulRestartHelper/replyTimeout``.
     package var isVerifyingReplies = false
-    /// Whether the replies of an assisting node failed to arrive.
+    /// Whether the wait for the assisting node's reply timed out.
     package var repliesWereLost = false
 
     /// Whether the outcome or the addresses differ from the previous ones.

@@ -43,7 +43,7 @@ package struct Layer2Ownership: Sendable {
   var activeAddresses: [NamespacedName: [IPAddress]] = [:]
 
   var electionCache = ElectionCache()
-  /// The owner of each address, where owners are recorded.
+  /// The address owners of the Services that use recorded ownership.
   package internal(set) var owners: AddressOwners
   /// The Services whose owners were recorded at the last decision.
   var recordedServices: Set<NamespacedName> = []
@@ -72,7 +72,7 @@ package struct Layer2Ownership: Sendable {
   /// The addresses for which this node answers on behalf of other nodes, with the names of their owners.
   package var assistedAddresses: [IPAddress: String] { restartHelper.owners }
 
-  /// Records a change of a Service's addresses. Only addresses that are assigned while this process is running count as
+  /// Records a change to a Service's addresses. Only addresses that are assigned while this process is running count as
   /// new to the network.
   ///
   /// - Parameter old: The previous addresses, or nil if this process sees the Service for the first time.
