@@ -1,7 +1,7 @@
 /// An action that ``BFDStateMachine`` asks its caller to perform, in order. Sessions are identified by local
 /// discriminator.
 package enum Action: Hashable, Sendable {
-  /// Send a packet to the peer, on the port for the given kind of session.
+  /// Send a Control packet to the peer's single-hop or multihop port, according to `kind`.
   case send(ControlPacket, session: UInt32, kind: SessionKind)
   /// Send an echo packet, which the peer loops back. See ``EchoFrame``.
   case sendEcho(session: UInt32)

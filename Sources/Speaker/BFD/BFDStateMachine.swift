@@ -10,9 +10,9 @@ package import NetworkAddresses
 /// state machine, and this type dispatches packets to sessions.
 ///
 /// Interoperating with real routers requires three additions to the RFCs (see `Session` and `SessionTiming`): a shorter
-/// interval applies to a running timer immediately, the peer gets extra time to do the same, and a session that is down
-/// adopts the kind of its peer. Authentication, multipoint and local demand mode are not implemented. The peer's demand
-/// mode is honored.
+/// interval applies to a running timer immediately, the peer gets extra time to apply a shorter interval, and a session
+/// that is down switches between single-hop and multihop to match its peer. Authentication, multipoint and local demand
+/// mode are not implemented. The peer's demand mode is honored.
 package struct BFDStateMachine: Sendable {
   package typealias Instant = ContinuousClock.Instant
 
@@ -32,7 +32,7 @@ package struct BFDStateMachine: Sendable {
   private struct Entry {
     var session: Session
     var lastDrop: SessionStatus.Drop?
-    /// The interface on which the last packet of the peer arrived.
+    /// The index of the interface on which the peer's last packet arrived.
     var interface: Int32?
   }
 
@@ -44,7 +44,7 @@ package struct BFDStateMachine: Sendable {
     package var kind: SessionKind
     /// The index of the interface.
     package var interface: Int32
-    /// TTL or hop limit; -1 when it is unknown.
+    /// The TTL or hop limit, or -1 if it is unknown.
     package var timeToLive: Int32
     package var vrf: String?
 
@@ -213,7 +213,7 @@ package struct BFDStateMachine: Sendable {
     defer { sessions[slot] = entry }
     let minimumTTL =
       switch metadata.kind {
-      // RFC 5881 §5: GTSM, as there is no authentication.
+      // RFC 5881 §5: GTSM is required because the session is not authenticated.
       case .singleHop: 255 as Int32
       case .multihop: Int32(entry.session.settings.minimumTimeToLive ?? 0)
       }
@@ -235,7 +235,7 @@ package struct BFDStateMachine: Sendable {
 
   // MARK: Echoes
 
-  /// Records that an echo packet of a session returned.
+  /// Records that the peer looped back one of a session's echo packets.
   package mutating func receivedEcho(session discriminator: UInt32, now: Instant) {
     guard let slot = slotsByDiscriminator[discriminator] else { return }
     sessions[slot]?.session.receivedEcho(now: now)
@@ -266,7 +266,7 @@ package struct BFDStateMachine: Sendable {
     slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.session.settings.key }
   }
 
-  /// The index of the interface on which the last packet of the peer arrived.
+  /// Returns the index of the interface on which the peer's last packet arrived.
   package func interface(of discriminator: UInt32) -> Int32? {
     slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.interface }
   }

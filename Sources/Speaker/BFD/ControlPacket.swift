@@ -12,20 +12,20 @@
 package struct ControlPacket: Hashable, Sendable {
   package var diagnostic = Diagnostic.none
   package var state: BFDSessionState
-  /// Asks the peer for a packet with ``isFinal``.
+  /// The Poll bit, which asks the peer to respond with ``isFinal`` set.
   package var isPoll = false
   package var isFinal = false
   /// Whether BFD keeps running while the control plane restarts.
   package var isControlPlaneIndependent = false
-  /// Asks the peer to stop periodic packets and only respond to polls.
+  /// The Demand bit, which asks the peer to stop sending periodic packets and only respond to polls.
   package var isDemand = false
   package var detectMult: UInt8 = 3
   package var myDiscr: UInt32
   package var yourDiscr: UInt32
   package var desiredMinTxInterval: UInt32 = 1_000_000
-  /// 0 asks for no periodic packets.
+  /// A value of 0 asks the peer not to send periodic packets.
   package var requiredMinRxInterval: UInt32 = 1_000_000
-  /// 0 means no support for echo packets.
+  /// A value of 0 means that the sender does not loop back echo packets.
   package var requiredMinEchoRxInterval: UInt32 = 0
 
   package static let length = 24
@@ -75,7 +75,7 @@ extension ControlPacket {
     UInt32(bigEndian: bytes.unsafeLoadUnaligned(fromByteOffset: index * 4, as: UInt32.self))
   }
 
-  /// Appends the 24 bytes.
+  /// Appends the 24-byte encoding of the packet to `bytes`.
   package func encode(into bytes: inout [UInt8]) {
     let flags =
       state.rawValue << 6 | (isPoll ? Flag.poll : 0) | (isFinal ? Flag.final : 0)

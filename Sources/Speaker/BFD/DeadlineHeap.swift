@@ -1,9 +1,9 @@
-/// A binary min-heap of the next deadline of each slot. Each slot appears at most once.
+/// A binary min-heap that holds each slot's next deadline. Each slot appears at most once.
 struct DeadlineHeap: Sendable {
   typealias Instant = ContinuousClock.Instant
 
   private var entries: [(due: Instant, slot: Int)] = []
-  /// The position of each slot in `entries`, -1 for a slot without a deadline.
+  /// The position of each slot in `entries`, or -1 for a slot without a deadline.
   private var positions: [Int] = []
 
   var first: (due: Instant, slot: Int)? { entries.first }

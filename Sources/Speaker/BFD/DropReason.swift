@@ -2,7 +2,7 @@
 ///
 /// The raw values are used as metric label values.
 package enum DropReason: String, Error, Hashable, Sendable, CaseIterable {
-  /// Shorter than 24 bytes.
+  /// The packet is shorter than 24 bytes.
   case truncated
   case version
   /// The length field does not match the packet.

@@ -54,7 +54,7 @@ package struct EchoFrame: Hashable, Sendable {
     self.timeToLive = timeToLive
   }
 
-  /// An echo packet to the sender of `received`.
+  /// Creates an echo frame that is sent to the MAC address from which `received` came.
   package init(toSenderOf received: EchoFrame, session: UInt32) {
     destinationMAC = received.sourceMAC
     sourceMAC = received.destinationMAC

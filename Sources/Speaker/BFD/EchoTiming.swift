@@ -7,10 +7,10 @@ struct EchoTiming: Hashable, Sendable {
 
   private(set) var nextTransmission: Instant?
   private(set) var deadline: Instant?
-  /// In microseconds.
+  /// The interval between echo packets in microseconds, or nil if none are sent.
   private var interval: UInt32?
 
-  /// Starts, changes or stops (nil) the echoes.
+  /// Starts sending echo packets or changes their interval. A nil interval stops them.
   mutating func reschedule(interval: UInt32?, now: Instant) {
     guard interval != self.interval else { return }
     self.interval = interval

@@ -12,11 +12,11 @@ struct Session: Sendable {
 
   let localDiscr: UInt32
   private(set) var settings: SessionSettings
-  /// The current kind, which is either the configured one or the one adopted from the peer.
+  /// Whether the session is currently single-hop or multihop, either as configured or as adopted from the peer.
   private(set) var kind: SessionKind
   private(set) var sessionState = BFDSessionState.down
   private(set) var localDiag = Diagnostic.none
-  /// When `sessionState` changed last.
+  /// When `sessionState` last changed.
   private(set) var stateChangedAt: Instant
   private(set) var remote = Remote()
   var timing: SessionTiming
@@ -24,7 +24,7 @@ struct Session: Sendable {
   var counters = SessionCounters()
 
   private var detectionDeadline: Instant?
-  /// The number of packets of the other kind since the last one of this kind.
+  /// The number of consecutive received packets whose kind did not match `kind`.
   private var otherKindPacketCount = 0
   /// The number of AdminDown packets that remain to be sent before the session is removed.
   private var remainingAdminDownPackets = 0
@@ -54,7 +54,7 @@ struct Session: Sendable {
     }
   }
 
-  /// The interval between repeated AdminDown packets: three within 100 ms.
+  /// The interval between repeated AdminDown packets, chosen so that all three are sent within 100 ms.
   private static let adminDownInterval = Duration.milliseconds(40)
   private static let adminDownCount = 3
 
@@ -107,7 +107,7 @@ struct Session: Sendable {
     return true
   }
 
-  /// Handles a packet of this session (§6.8.6).
+  /// Handles a Control packet received for this session (§6.8.6).
   mutating func receive(
     _ packet: ControlPacket, now: Instant, using generator: inout some RandomNumberGenerator,
     into actions: inout [Action]
@@ -132,7 +132,7 @@ struct Session: Sendable {
     if let event { report(event, into: &actions) }
   }
 
-  /// The state machine of §6.8.6.
+  /// Applies the state transitions of §6.8.6 and returns the event to report, if any.
   private mutating func transition(
     onRemoteState received: BFDSessionState, now: Instant
   ) -> SessionTransition.Event? {
@@ -205,7 +205,7 @@ struct Session: Sendable {
     if oldState != .down { enter(.down, diagnostic: diagnostic, now: now) }
     reschedule(now: now, using: &generator)
     guard oldState != .down else { return }
-    // The peer may still receive packets.
+    // Notify the peer, because the path to it may still work.
     if timing.nextTransmission != nil { transmit(now: now, using: &generator, into: &actions) }
     if oldState == .up { report(.down(reason), into: &actions) }
   }
@@ -244,8 +244,8 @@ struct Session: Sendable {
   private mutating func reschedule(
     now: Instant, using generator: inout some RandomNumberGenerator
   ) {
-    // §6.8.7: no periodic packets are sent by a passive end without a peer, if the peer's Required Min RX Interval is
-    // 0, or in demand mode once both ends are up.
+    // §6.8.7: periodic packets stop if this end is passive and has no peer, if the peer's Required Min RX Interval is
+    // 0, or if the peer is in demand mode and both ends are up.
     let isSilent =
       settings.isPassive && remote.discr == 0 || remote.minRxInterval == 0
       || remote.demandMode && sessionState == .up && remote.state == .up && !timing.isPolling
@@ -270,7 +270,7 @@ struct Session: Sendable {
 
   // MARK: Echoes
 
-  /// Handles an echo packet that returned.
+  /// Handles an echo packet that the peer looped back.
   mutating func receivedEcho(now: Instant) {
     counters.echoPacketsReceived += 1
     echo.recordReception(now: now, multiplier: settings.detectMultiplier)

@@ -7,7 +7,7 @@ package enum SessionKind: Hashable, Sendable, CaseIterable {
   /// Multihop BFD (RFC 5883).
   case multihop
 
-  /// The destination port of Control packets, over UDP.
+  /// The UDP destination port for Control packets.
   package var port: UInt16 {
     switch self {
     case .singleHop: 3784
@@ -54,8 +54,8 @@ package struct SessionSettings: Hashable, Sendable {
   package var loopsBackEchoes = true
   /// Whether to wait for the peer to send the first packet.
   package var isPassive = false
-  /// The minimum TTL of multihop packets, where 255 allows only the same link. Nil accepts any TTL, since BIRD sends
-  /// 64.
+  /// The minimum TTL of multihop packets, where 255 allows only the same link. If nil, any TTL is accepted. That is the
+  /// default because BIRD sends with TTL 64.
   package var minimumTimeToLive: UInt8?
 
   package init(_ key: SessionKey, kind: SessionKind = .singleHop) {

@@ -6,13 +6,13 @@ package struct SessionCounters: Hashable, Sendable {
   package var echoPacketsSent = 0
   package var upEvents = 0
   package var downEvents = 0
-  /// Packets of the peer that were dropped.
+  /// The number of packets from the peer that were dropped.
   package var dropped = 0
 
   package init() {}
 }
 
-/// The state of a session at one moment.
+/// A snapshot of a session's state.
 package struct SessionStatus: Hashable, Sendable {
   package var key: SessionKey
   /// The kind of the session, which may have been adopted from the peer.
@@ -21,10 +21,10 @@ package struct SessionStatus: Hashable, Sendable {
   package var stateChangedAt: ContinuousClock.Instant
   /// The reason why the session last went down, or `none` while it is up.
   package var diagnostic: Diagnostic
-  /// Nil while the peer is unknown.
+  /// The negotiated detection time, or nil while the peer is unknown.
   package var detectionTime: Duration?
   package var counters: SessionCounters
-  /// The last dropped packet of the peer.
+  /// The most recently dropped packet from the peer.
   package var lastDrop: Drop?
   /// A human-readable reason why this end cannot send or listen.
   package var socketError: String?

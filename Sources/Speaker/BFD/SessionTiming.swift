@@ -113,7 +113,8 @@ struct SessionTiming: Hashable, Sendable {
 }
 
 extension Duration {
-  /// The duration in microseconds for a packet. It is at least 1 ms, so that the sender always pauses between packets.
+  /// The duration in microseconds, as encoded in a Control packet. It is at least 1 ms, so that the sender always
+  /// pauses between packets.
   var wholeMicroseconds: UInt32 {
     let (seconds, attoseconds) = components
     guard seconds < 4_000 else { return 4_000_000_000 }

@@ -16,7 +16,7 @@ package enum DownReason: String, Hashable, Sendable, CaseIterable {
   case echoFailed
   /// The peer reports a path failure, usually because it receives no packets from this end.
   case neighborSignaledDown
-  /// The peer is down without reporting a path failure. Its session restarted, and packets still arrive.
+  /// The peer sent Down without reporting a path failure. Its session restarted, but the path still works.
   case neighborRestarted
   /// The peer's administrator disabled BFD. This implies nothing about the path (RFC 5882 §4.2), so BGP stays up.
   case neighborAdministrativelyDown

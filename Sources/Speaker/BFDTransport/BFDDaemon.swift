@@ -56,10 +56,10 @@ package final class BFDDaemon: Service {
   /// The stream supports one consumer and finishes when ``run()`` returns.
   package let socketErrorChanges: AsyncStream<Void>
 
-  /// The transitions of sessions that came up or went down.
+  /// Yields a transition whenever a session comes up or goes down.
   ///
   /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest transitions if the
-  /// consumer falls thousands behind. ``statuses`` always has the current state.
+  /// consumer falls more than 4096 transitions behind. ``statuses`` always has the current state.
   package let transitions: AsyncStream<SessionTransition>
 
   /// Creates the daemon. Throws if the process is out of file descriptors.

@@ -89,7 +89,8 @@ final class BFDEventLoop {
     return settings
   }
 
-  /// Opens missing sockets, as interfaces and ports may appear late, and publishes the states.
+  /// Opens any missing sockets, because interfaces and ports may become available later, and publishes the session
+  /// statuses.
   private func performMaintenance(now: ContinuousClock.Instant) {
     nextMaintenance = now + Self.maintenanceInterval
     var interfaces: [String: Int32] = [:]
@@ -171,7 +172,7 @@ final class BFDEventLoop {
     }
     actions.removeAll(keepingCapacity: true)
     guard !transitions.isEmpty else { return }
-    // The states are published first, so that they match the transitions.
+    // Publish the statuses first, so that they are up to date when a consumer receives a transition.
     publishStatuses()
     for transition in transitions {
       daemon.transitionContinuation.yield(transition)

@@ -11,7 +11,7 @@ enum BFDEvent: Sendable {
   case realTimeUnavailable(String)
 }
 
-/// Writes logs and metrics outside of the real-time thread.
+/// Writes logs and metrics outside the real-time thread.
 struct BFDEventRecorder {
   private let logger: Logger
   private let factory: any MetricsFactory
@@ -103,7 +103,7 @@ private struct SessionSeries {
     isUp.record(status.state == .up ? 1 : 0)
     for (counter, value) in counters {
       let (old, new) = (value(last), value(status.counters))
-      // A recreated session counts from 0.
+      // The counters of a recreated session restart at 0.
       counter.increment(by: new >= old ? new - old : new)
     }
     last = status.counters

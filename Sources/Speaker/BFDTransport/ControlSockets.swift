@@ -40,7 +40,7 @@ struct ControlSockets {
   /// Why a listener could not be opened.
   private struct ListenFailure {
     var error: LinuxError
-    /// The time since which the port has been free again.
+    /// When the port was first found to be free again.
     var freeSince: ContinuousClock.Instant?
   }
 
@@ -53,8 +53,8 @@ struct ControlSockets {
 
   // MARK: Listening
 
-  /// Opens the listeners that the sessions need and closes all others. Both kinds are opened, since a peer may use
-  /// either.
+  /// Opens the listeners that the sessions need and closes all others. Both the single-hop and the multihop port are
+  /// opened, because a peer may use either.
   ///
   /// - Parameter portReuseDelay: How long a port that another process was using must stay free before it is bound. A
   ///   routing daemon that restarts needs its port back.
@@ -147,7 +147,7 @@ private final class Sender {
 
   private final class SocketBox {
     let socket: DatagramSocket
-    /// The interface of a link-local peer.
+    /// The scope ID (interface index) used to reach a link-local peer.
     let scope: Int32
 
     init(_ socket: consuming DatagramSocket, scope: Int32) {
@@ -156,7 +156,7 @@ private final class Sender {
     }
   }
 
-  /// RFC 5881 §4.
+  /// The source ports that RFC 5881 §4 allows.
   private static let portRange: ClosedRange<UInt16> = 49_152...65_535
 
   init(_ key: SessionKey) {

@@ -22,7 +22,7 @@ struct AdjRIBOut: Sendable {
   /// The index of the first entry in ``dirtySlots`` that has not been handled.
   private var nextDirtyIndex = 0
   private(set) var announcedCount = 0
-  /// Whether each selection contains the peer.
+  /// Whether each peer selection includes this peer, indexed by selection ID.
   private var matchingSelections: [Bool] = []
   /// The families whose routes should be advertised to the peer but have no next hop.
   private(set) var unreachableFamilies: Set<AddressFamily> = []
@@ -31,7 +31,7 @@ struct AdjRIBOut: Sendable {
 
   var pendingCount: Int { dirtySlots.count - nextDirtyIndex }
 
-  /// Whether the peer has the prefix.
+  /// Returns whether the prefix is currently advertised to the peer.
   func isAdvertised(_ slot: Slot) -> Bool {
     Int(slot) < prefixStates.count && prefixStates[Int(slot)].sent != 0
   }
@@ -119,7 +119,7 @@ struct AdjRIBOut: Sendable {
         groupIndex = announced.count
         announced.append(Group(attributes: attributes, family: prefix.family))
         groupIndices[key] = groupIndex
-        // The header and attributes of one more message.
+        // Account for the header and attributes of an additional message.
         size += 80
       }
       lastGroup = (key, groupIndex)

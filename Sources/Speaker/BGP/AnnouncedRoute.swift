@@ -5,7 +5,7 @@ package import NetworkAddresses
 package struct AnnouncedRoute: Sendable, Hashable {
   package var prefix: CIDRBlock
   package var nextHop: IPAddress?
-  /// Only on iBGP sessions.
+  /// The LOCAL_PREF, which is set only on iBGP sessions.
   package var localPref: UInt32?
   package var communities: [BGPCommunity]
   /// The Services that the route belongs to, sorted.

@@ -59,7 +59,7 @@ package struct BGPStateMachine: Sendable {
   /// Returns the names of the peers to which at least one route of the source is advertised.
   package func peers(announcing source: RouteSource) -> Set<String> {
     let slots = routes.slots(of: source)
-    // By index, as copying a peer is expensive.
+    // Iterate by index, because copying a peer is expensive.
     let peerIndices = peers.indices.filter { index in
       slots.contains { peers[index].rib.isAdvertised($0) }
     }
@@ -85,7 +85,7 @@ package struct BGPStateMachine: Sendable {
 
   // MARK: Lifecycle
 
-  /// Starts to connect to peers.
+  /// Starts connecting to peers.
   package mutating func start(now: ContinuousClock.Instant) -> [Action] {
     guard phase == .notStarted else { return [] }
     phase = .running
@@ -151,8 +151,8 @@ package struct BGPStateMachine: Sendable {
 
   /// Pairs new settings with existing peers, and returns the settings that belong to new peers separately.
   ///
-  /// The router takes precedence over the name. Names change when one definition of a router replaces another, and when
-  /// an entry is inserted into the legacy ConfigMap, whose peers are named by position.
+  /// Matching by router address takes precedence over matching by name. Names change when one definition of a router
+  /// replaces another, and when an entry is inserted into the legacy ConfigMap, whose peers are named by position.
   private func matchPeers(
     to settings: [PeerSettings]
   ) -> (updated: [PeerID: PeerSettings], added: [PeerSettings]) {

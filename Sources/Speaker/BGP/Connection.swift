@@ -34,7 +34,7 @@ struct Connection: Sendable {
   var establishedAt: ContinuousClock.Instant?
   var addresses: ConnectionAddresses?
   var stream = MessageStream()
-  /// Both OPEN messages, for monitoring stations.
+  /// The sent and received OPEN messages, kept for BMP stations.
   var sentOpen: [UInt8] = []
   var receivedOpen: [UInt8] = []
   var lastReceived: ContinuousClock.Instant

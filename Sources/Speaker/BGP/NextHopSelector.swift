@@ -49,7 +49,7 @@ package struct PeerLink: Sendable, Hashable {
     /// The peer runs on this node.
     case sameNode
     case onLink
-    /// Behind other routers.
+    /// The peer is reached through other routers.
     case remote
   }
 
@@ -114,7 +114,7 @@ package struct NextHopSelector: Sendable {
         ? (interfaceOrder, subnetOrder, addressOrder, isNew, candidate.address)
         : (addressOrder, interfaceOrder, 0, isNew, candidate.address)
     }
-    // The peer can reach the address of the session, so it is the last resort.
+    // Fall back to the session's local address, which the peer can always reach.
     return ranked.min { $0 < $1 }?.4
       ?? (family == local.family && !local.isLoopback ? local : nil)
   }

@@ -1,7 +1,7 @@
 import BGPMessages
 import NetworkAddresses
 
-/// Building the OPEN message and negotiating the session parameters.
+/// Builds the OPEN message and negotiates the session parameters.
 extension PeerSettings {
   /// Returns the OPEN message to send.
   ///

@@ -175,7 +175,8 @@ extension Peer {
     status.failingSince = status.failingSince ?? context.now
     if case .notification(let message) = failure { status.lastNotification = message }
     if failure != .rejected { status.wasUnresponsive = failure == .noResponse }
-    // The process that sent the last NOTIFICATION has exited, so that reason no longer applies.
+    // A refused connection means that the process that sent the last NOTIFICATION has exited, so its reason no longer
+    // applies.
     if failure == .notConnected(.refused) { status.lastNotification = nil }
   }
 

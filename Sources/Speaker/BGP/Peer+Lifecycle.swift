@@ -67,8 +67,8 @@ extension Peer {
 extension PeerSettings {
   /// Whether the new settings require a session reset.
   ///
-  /// A changed hold time or password takes effect on the next connection. The router's password is changed at a
-  /// different time, and the router resets the session then.
+  /// A changed hold time or password takes effect on the next connection. The password is not changed on both sides at
+  /// the same moment, and the router resets the session when its side changes.
   fileprivate func requiresSessionReset(from old: PeerSettings, _ negotiated: NegotiatedParameters?)
     -> Bool
   {

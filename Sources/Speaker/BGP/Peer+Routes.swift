@@ -8,7 +8,7 @@ extension Peer {
   /// The approximate size of a batch in bytes.
   private static let batchSize = 64 << 10
 
-  /// Writes pending routes, as fast as the peer reads.
+  /// Writes pending routes, applying backpressure if the peer reads slowly.
   ///
   /// - Parameter isComplete: Whether the routes of every source are known, so that End-of-RIB can follow.
   mutating func flush(_ table: inout RouteTable, isComplete: Bool, _ context: inout BGPEventContext)

@@ -41,7 +41,7 @@ struct Peer: Sendable {
   var hasSentEndOfRIB = false
   /// Whether messages were written since the last ``PeerReport/Event/synchronized``.
   var hasUnreportedUpdates = false
-  /// Whether the peer may still have routes of the previous process.
+  /// Whether the peer may still have routes that the previous speaker process advertised.
   var isRestarting = true
   /// The last reported failure, which is not reported again.
   var reportedFailure: SessionFailure?

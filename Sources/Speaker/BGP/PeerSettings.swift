@@ -6,7 +6,7 @@ package import NetworkAddresses
 /// case the session is reset immediately, and with graceful restart the peer retains the routes in the meantime. A new
 /// hold time takes effect with the next session.
 package struct PeerSettings: Sendable, Hashable {
-  /// Which AS the peer may be in.
+  /// The AS that the peer is expected to be in.
   package enum RemoteAS: Sendable, Hashable {
     case number(ASNumber)
     /// The AS of this node.
@@ -35,7 +35,7 @@ package struct PeerSettings: Sendable, Hashable {
   package var families: Set<AddressFamily>
   /// The proposed hold time: 3 s to 65535 s, or 0 to disable the hold timer. The lower of the two proposals is used.
   package var holdTime = Duration.seconds(90)
-  /// The interval between KEEPALIVEs. The default and the maximum is a third of the hold time.
+  /// The interval between KEEPALIVEs. It defaults to a third of the hold time, which is also the maximum.
   package var keepaliveInterval: Duration?
   /// The delay between connection attempts. The default is 0.5 s to 1 s.
   package var connectRetryTime: Duration?
@@ -47,11 +47,11 @@ package struct PeerSettings: Sendable, Hashable {
 
   /// The settings of the TCP connection.
   package struct ConnectionSettings: Sendable, Hashable {
-    /// An address of this node; nil leaves the choice to the kernel.
+    /// The local address to connect from. If nil, the kernel chooses it.
     package var sourceAddress: IPAddress?
     /// The VRF or interface that the connection has to use.
     package var device: String?
-    /// The key of TCP MD5 signatures (RFC 2385), at most 80 bytes.
+    /// The key for TCP MD5 signatures (RFC 2385), at most 80 bytes.
     package var password: BGPPassword?
     /// The maximum distance to the peer in hops, 1 to 254 (GTSM, RFC 5082). Nil disables the check.
     package var ttlSecurityHops: Int?

@@ -99,7 +99,7 @@ package struct PeerReport: Sendable, Hashable {
     case lost(SessionFailure)
     /// A connection attempt failed for a different reason than the previous attempt.
     case failed(SessionFailure)
-    /// Routes of a family are not announced: this node has no next hop for them.
+    /// The routes of a family are withheld because this node has no next hop for that family.
     case noNextHop(AddressFamily)
     /// All pending announcements and withdrawals have been sent to the peer.
     case synchronized

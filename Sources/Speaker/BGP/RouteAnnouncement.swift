@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The source of routes: a Service.
+/// Identifies the Service that a route belongs to.
 package struct RouteSource: Sendable, Hashable, Comparable {
   package var namespace: String
   package var name: String
@@ -46,8 +46,8 @@ package struct AnnouncementAttributes: Sendable, Hashable {
   package private(set) var communities: [BGPCommunity]
   /// The extended communities, sorted and without duplicates.
   package private(set) var extendedCommunities: [BGPExtendedCommunity]
-  /// The relative capacity of this node: the number of ready endpoints, greater than 0. Either all nodes or none must
-  /// send it, because routers ignore all weights if one next hop has no weight.
+  /// The relative capacity of this node: the number of ready endpoints, greater than 0. It must be sent by all nodes or
+  /// by none, because routers ignore all weights if one next hop has no weight.
   package var linkBandwidth: Int?
   /// Whether to lower the route's preference before it is withdrawn. This adds GRACEFUL_SHUTDOWN (RFC 8326), prepends
   /// the ASN once more on eBGP, and sets the lowest LOCAL_PREF on iBGP, because not every router honors each mechanism.

@@ -17,7 +17,7 @@ struct RouteTable: Sendable {
   }
 
   private struct Entry: Sendable {
-    /// Nearly all prefixes have one claim.
+    /// The first claim is stored inline, because nearly all prefixes have only one.
     var first: Claim?
     var others: [Claim] = []
 
@@ -54,7 +54,7 @@ struct RouteTable: Sendable {
   /// Whether all routes are advertised with a lower preference, so that routers prefer other nodes.
   var isDraining = false
 
-  /// The number of slots, free ones included.
+  /// The number of slots, including free ones.
   var slotCount: Int { entries.count }
 
   func prefix(of slot: Slot) -> CIDRBlock? { entries[Int(slot)] == nil ? nil : prefixes[Int(slot)] }

@@ -1,7 +1,7 @@
 package import BGPMessages
 package import NetworkAddresses
 
-/// Why there is no session, or why it ended.
+/// The reason why a session could not be established or was closed.
 package enum SessionFailure: Error, Sendable, Hashable {
   /// The TCP connection failed.
   case notConnected(ConnectionError)
@@ -27,7 +27,7 @@ package enum SessionFailure: Error, Sendable, Hashable {
   /// The peer is in our AS and has our BGP identifier.
   case duplicateRouterID(IPv4Address)
   case holdTimerExpired
-  /// The peer has not read what we sent (RFC 9687).
+  /// The peer stopped reading from the connection (RFC 9687).
   case sendHoldTimerExpired
   case bfdDown
   /// The peer has restarted and lost this session.

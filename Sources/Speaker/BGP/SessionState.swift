@@ -13,7 +13,8 @@ package import NetworkAddresses
 ///                Established            routes are sent; any error returns to Active
 /// ```
 package enum SessionState: String, Sendable, Hashable, CaseIterable {
-  /// No connection is attempted, because the speaker is shutting down or another speaker on this node has the sessions.
+  /// No connection is attempted, because the speaker is shutting down or another speaker on this node owns the
+  /// sessions.
   case idle = "Idle"
   case connect = "Connect"
   case active = "Active"

@@ -49,7 +49,7 @@ extension ASPath {
     }
   }
 
-  /// Whether the path has a number that needs four octets.
+  /// Whether the path contains an AS number that does not fit in two octets.
   var needsFourOctets: Bool {
     segments.contains { $0.numbers.contains { $0.rawValue > UInt16.max } }
   }

@@ -20,8 +20,8 @@ package enum AttributeType: UInt8, Sendable, Hashable, CaseIterable {
   case largeCommunities = 32
 }
 
-/// How an error in an UPDATE is handled, from least to most severe (RFC 7606 §2). With several errors, the most severe
-/// applies.
+/// How an error in an UPDATE is handled, from least to most severe (RFC 7606 §2). If there are several errors, the most
+/// severe handling applies.
 ///
 /// "AFI/SAFI disable" is not implemented, because it cannot be signaled to the router and our sessions carry few
 /// families.

@@ -46,7 +46,7 @@ package enum BGPMessage: Sendable, Hashable {
 package struct MessageFormat: Sendable, Hashable {
   /// Whether AS_PATH and AGGREGATOR use four-octet AS numbers (RFC 6793 §4.1).
   package var hasFourOctetASNumbers: Bool
-  /// UPDATE, NOTIFICATION and ROUTE-REFRESH may be longer than 4096 bytes (RFC 8654 §4).
+  /// Whether UPDATE, NOTIFICATION and ROUTE-REFRESH messages may be longer than 4096 bytes (RFC 8654 §4).
   package var hasExtendedMessages: Bool
   /// Whether both sides are in the same AS.
   package var isInternal: Bool

@@ -18,7 +18,7 @@ package enum BMPMessage: Sendable, Hashable {
     package var asNumber: ASNumber
     package var identifier: IPv4Address
     package var hasFourOctetASNumbers: Bool
-    /// The time of the event, counted from 1970-01-01T00:00:00Z.
+    /// The time of the event, measured from the Unix epoch.
     package var time: Duration
 
     package init(
@@ -141,7 +141,7 @@ extension BMPMessage.PerPeerHeader {
     let flags: UInt8 =
       (address.family == .ipv6 ? 0x80 : 0) | (isAdjRIBOut ? 0x50 : 0)
       | (hasFourOctetASNumbers ? 0 : 0x20)
-    // A peer of the global instance, which has no distinguisher.
+    // Peer type 0 is a global instance peer, which has no distinguisher.
     bytes += [0, flags]
     bytes.append(bigEndian: UInt64(0))
     bytes.append(paddedAddress: address)
@@ -154,7 +154,7 @@ extension BMPMessage.PerPeerHeader {
 }
 
 extension [UInt8] {
-  /// An IPv4 address fills the last four bytes.
+  /// Appends an address as 16 bytes. An IPv4 address is padded with leading zeros.
   fileprivate mutating func append(paddedAddress address: IPAddress) {
     switch address {
     case .v4(let address):

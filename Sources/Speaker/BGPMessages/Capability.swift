@@ -1,8 +1,8 @@
 package import NetworkAddresses
 
-/// A capability in an OPEN (RFC 5492): code, length, value.
+/// A capability in an OPEN message (RFC 5492), encoded as a code, a length and a value.
 package enum Capability: Sendable, Hashable {
-  /// Routes of a family (RFC 4760 §8).
+  /// Support for the given address family (RFC 4760 §8).
   case multiprotocol(RouteFamily)
   /// RFC 2918.
   case routeRefresh
@@ -31,13 +31,13 @@ package enum Capability: Sendable, Hashable {
     package var isRestarting: Bool
     /// The N bit: routes are also kept after a NOTIFICATION (RFC 8538 §2).
     package var supportsNotification: Bool
-    /// In seconds, at most 4095.
+    /// The restart time in seconds, at most 4095.
     package var restartTime: UInt16
     package var families: [Family]
 
     package struct Family: Sendable, Hashable {
       package var family: RouteFamily
-      /// The F bit: packets were forwarded during the restart.
+      /// The F bit: forwarding state was preserved during the restart.
       package var preservesForwarding: Bool
 
       package init(_ family: RouteFamily, preservesForwarding: Bool) {
@@ -67,7 +67,7 @@ package enum Capability: Sendable, Hashable {
     static let additionalPaths: UInt8 = 69
   }
 
-  /// NLRI AFI 1, SAFI 1 in two bytes, next hop AFI 2.
+  /// The extended next hop entry for IPv4 over IPv6: NLRI AFI 1, SAFI 1 and next hop AFI 2, in two bytes each.
   private static let ipv4OverIPv6: [UInt8] = [0, 1, 0, 1, 0, 2]
 }
 

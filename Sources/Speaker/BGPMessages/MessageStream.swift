@@ -43,7 +43,7 @@ package struct RawMessage: Sendable, Hashable {
   }
 }
 
-/// Splits the bytes of a connection into messages. It holds at most one unfinished message.
+/// Splits a connection's byte stream into messages. It buffers at most one incomplete message.
 package struct MessageStream: Sendable {
   private var buffer: [UInt8] = []
   private var start = 0

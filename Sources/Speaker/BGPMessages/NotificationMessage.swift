@@ -16,7 +16,7 @@ package struct NotificationMessage: Error, Sendable, Hashable {
 
   init(decoding body: ArraySlice<UInt8>) {
     var reader = ByteReader(body)
-    // The length of the body was checked with the header.
+    // The body length was already validated when the header was parsed.
     self.init(code: reader.readUInt8() ?? 0, subcode: reader.readUInt8() ?? 0, data: [])
     data = Array(reader.readRemainingBytes())
   }
@@ -79,7 +79,7 @@ extension NotificationMessage {
 // MARK: - Cease
 
 extension NotificationMessage {
-  /// RFC 4486, RFC 8538, RFC 9384.
+  /// The subcodes of a Cease NOTIFICATION (RFC 4486, RFC 8538, RFC 9384).
   package enum Cease: UInt8, Sendable, Hashable, CaseIterable {
     case maximumPrefixes = 1
     case administrativeShutdown = 2

@@ -4,9 +4,9 @@ package import NetworkAddresses
 package struct OpenMessage: Sendable, Hashable {
   /// The two-octet My Autonomous System field. Use ``asNumber`` for the full AS number.
   package var twoOctetASNumber: UInt16
-  /// In seconds: 0 for no hold timer, or at least 3.
+  /// The proposed hold time in seconds. It is either 0, which disables the hold timer, or at least 3.
   package var holdTime: UInt16
-  /// The BGP identifier, any number but 0 (RFC 6286 §2.1).
+  /// The BGP identifier, which can be any nonzero number (RFC 6286 §2.1).
   package var identifier: IPv4Address
   package var capabilities: [Capability]
 
@@ -84,8 +84,8 @@ extension OpenMessage {
 // MARK: - Encoding
 
 extension OpenMessage {
-  /// Encodes the message with all capabilities in one parameter. A capability that would exceed its 253 bytes is
-  /// omitted.
+  /// Encodes the message with all capabilities in one parameter. Capabilities that do not fit in the parameter's 253
+  /// bytes are omitted.
   package func encode(into bytes: inout [UInt8]) {
     var encoded: [UInt8] = []
     for capability in capabilities {

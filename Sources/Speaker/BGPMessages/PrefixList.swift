@@ -68,7 +68,7 @@ extension PrefixList: Sequence {
       let width = list.family.bitWidth
       let length = Int(list.bytes[position])
       let octets = (length + 7) / 8
-      // Length and address were checked when the list was made.
+      // The length and address were validated when the list was created.
       let number = list.bytes[position + 1..<position + 1 + octets].reduce(0 as UInt128) {
         $0 << 8 | UInt128($1)
       }

@@ -55,7 +55,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
           ? reader.readUInt16().map(Int.init) : reader.readUInt8().map(Int.init),
         let value = reader.readBytes(count: length)
       else {
-        // RFC 7606 §4: the attributes so far cannot be trusted.
+        // RFC 7606 §4: the attributes parsed so far cannot be trusted.
         return recordError(nil, .treatAsWithdraw)
       }
       let attribute = attributes[start..<value.endIndex]
@@ -119,7 +119,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
     return message.unreachable != nil
   }
 
-  /// RFC 7606 §3 d
+  /// Records an error for each mandatory attribute that is missing (RFC 7606 §3 d).
   private mutating func checkMandatoryAttributes(_ format: MessageFormat) {
     let attributes = message.attributes
     guard !message.announced.isEmpty || message.reachable != nil, !isTreatedAsWithdraw else {

@@ -12,7 +12,7 @@ package struct RouteRefreshMessage: Sendable, Hashable {
 
   init(decoding body: ArraySlice<UInt8>) {
     var reader = ByteReader(body)
-    // The length of the body was checked with the header.
+    // The body length was already validated when the header was parsed.
     let (afi, subtype, safi) = (reader.readUInt16(), reader.readUInt8(), reader.readUInt8())
     self.init(family: RouteFamily(afi: afi ?? 0, safi: safi ?? 0), subtype: subtype ?? 0)
   }

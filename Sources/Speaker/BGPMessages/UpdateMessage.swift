@@ -12,7 +12,7 @@ package struct UpdateMessage: Sendable, Hashable {
   package var reachable: Reachable?
   package var announced = PrefixList(.ipv4)
 
-  /// MP_REACH_NLRI.
+  /// The contents of the MP_REACH_NLRI attribute.
   package struct Reachable: Sendable, Hashable {
     package var nextHop: NextHop
     package var prefixes: PrefixList
@@ -78,7 +78,7 @@ extension UpdateMessage {
 extension UpdateMessage.Reachable {
   var encodedLength: Int { 5 + nextHop.encodedLength + prefixes.bytes.count }
 
-  /// AFI, SAFI, length of the next hop, next hop, a reserved byte, prefixes.
+  /// Encodes the AFI, the SAFI, the next hop's length, the next hop, a reserved byte and the prefixes.
   func encode(into bytes: inout [UInt8]) {
     bytes.append(RouteFamily(prefixes.family))
     bytes.append(UInt8(nextHop.encodedLength))

@@ -67,7 +67,7 @@ package struct UpdatePacker: Sendable {
     write(.endOfRIB(family), attributes: [])
   }
 
-  /// Writes as many messages with the same encoded attributes as the prefixes need.
+  /// Splits the prefixes across as many messages as needed, all with the same encoded attributes.
   ///
   /// - Parameter fill: Puts the prefixes into a message.
   private mutating func pack(

@@ -22,7 +22,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   package struct Configuration: Sendable {
     /// The port on which to listen while any peer is allowed to connect. Nil disables listening.
     package var listeningPort: UInt16? = 179
-    /// The network namespace of all sockets; nil for the process's own.
+    /// The network namespace for all sockets, or nil to use the namespace of the process.
     package var namespace: NetworkNamespace?
     /// The name of a lock that keeps two daemons from running at once, since they would reset each other's sessions.
     package var lockName: String? = "metallb-bgp"
@@ -39,7 +39,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     var routes: [(source: RouteSource, announcements: [RouteAnnouncement])] = []
     var hasAllRoutes = false
     var pathChanges: [(peer: String, change: PathChange)] = []
-    /// The delay with which applying the changes was scheduled, or nil if it is not scheduled.
+    /// The delay of the scheduled task that applies the changes, or nil if no task is scheduled.
     var delay: TimeAmount?
     var loop: BGPEventLoop?
     /// True until ``completeInitialRoutes()`` is called.
@@ -68,7 +68,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     (reports, reportContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1024))
   }
 
-  /// All peers, sorted by name. States are up to date, counters may be a quarter of a second old.
+  /// All peers, sorted by name. Session states are current, but counters may be up to 250 ms old.
   package var peers: [PeerStatus] { statuses.withLock { $0 } }
 
   // MARK: Desired state
@@ -79,7 +79,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     updateDesiredState { $0.peers = peers }
   }
 
-  /// Sets which addresses belong to this node and which may move, for the choice of next hops.
+  /// Sets the node's addresses and the pool ranges, which are used to select next hops.
   package func setAddressOwnership(_ ownership: AddressOwnership) {
     updateDesiredState { $0.ownership = ownership }
   }
@@ -97,8 +97,8 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     updateDesiredState { ($0.hasAllRoutes, $0.isStarting) = (true, false) }
   }
 
-  /// Handles a BFD state change. Down closes the BGP session, and up triggers an immediate connection attempt. A BFD
-  /// session that the peer disabled (AdminDown) does not count as down.
+  /// Handles a BFD state change. `down` closes the BGP session, and `up` triggers an immediate connection attempt. A
+  /// BFD session that the peer disabled (AdminDown) does not count as down.
   package func bfdChanged(peer: String, to change: PathChange) {
     updateDesiredState { $0.pathChanges.append((peer, change)) }
   }
@@ -167,8 +167,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   // MARK: Lifecycle
 
-  /// Runs the sessions until graceful shutdown, then closes any that ``shutDown(_:within:)`` has not closed, as for a
-  /// restart.
+  /// Runs the sessions until graceful shutdown, then closes any that are still open, using ``BGPShutdownMode/restart``.
   ///
   /// Throws when the network namespace cannot be entered.
   package func run() async throws {

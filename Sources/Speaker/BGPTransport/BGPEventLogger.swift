@@ -34,7 +34,7 @@ struct BGPEventLogger {
         "cannot advertise routes: this node has no next-hop address in their IP family",
         metadata: metadata)
     case .synchronized: logger.debug("BGP peer is up to date", metadata: metadata)
-    // ``recordListenFailure(on:reason:)`` logs it once for all peers.
+    // ``recordListenFailure(on:reason:)`` logs this failure once for all peers.
     case .cannotAccept: break
     }
   }

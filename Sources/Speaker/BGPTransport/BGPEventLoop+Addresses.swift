@@ -4,7 +4,7 @@ import Logging
 import NIOCore
 import NetworkAddresses
 
-/// Tracking this node's addresses, from which next hops are selected.
+/// Tracks this node's addresses, from which next hops are selected.
 extension BGPEventLoop {
   /// Updates which addresses belong to this node.
   func setAddressOwnership(_ ownership: AddressOwnership) {
@@ -51,7 +51,7 @@ extension BGPEventLoop {
     dispatch { $0.addressesChanged(of: id, to: new, now: $1) }
   }
 
-  /// The addresses of both ends, and the next hops for the peer. Nil when the connection is gone.
+  /// Returns the addresses of both ends and the next hops for the peer, or nil if the connection has closed.
   ///
   /// - Parameters:
   ///   - settings: The settings of the peer; nil while the peer is unknown.

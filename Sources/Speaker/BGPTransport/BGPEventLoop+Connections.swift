@@ -56,7 +56,7 @@ extension BGPEventLoop {
     dispatch { stateMachine, now in
       let accepted = stateMachine.accept(addresses, interface: interface, device: device, now: now)
       guard let accepted else { return [] }
-      // Registered before any message is sent on it.
+      // Register the channel before any message is sent on it.
       connections.add(accepted.connection, channel)
       connection = accepted.connection
       let settings = stateMachine.settings(of: accepted.connection.peer)?.connection
@@ -97,7 +97,7 @@ extension BGPEventLoop {
   }
 }
 
-/// Passes the bytes of a connection to the loop.
+/// Forwards a connection's inbound bytes and lifecycle events to the loop.
 final class ConnectionHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 

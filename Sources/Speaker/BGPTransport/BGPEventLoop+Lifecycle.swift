@@ -81,7 +81,7 @@ extension BGPEventLoop {
     for device in new { listen(on: device) }
   }
 
-  /// Tries to listen, without retrying. The port may belong to a routing daemon that would lose it during a restart.
+  /// Makes a single attempt to listen. Retrying could take the port from a routing daemon while that daemon restarts.
   private func listen(on device: String?, at host: String = "::") {
     guard let port = configuration?.listeningPort else { return }
     ServerBootstrap(group: eventLoop)
@@ -113,7 +113,7 @@ extension BGPEventLoop {
           case .success(let channel):
             // The last peer in the VRF may have been removed in the meantime.
             if loop.listeners[device]?.channel !== channel { channel.close(promise: nil) }
-          // A kernel without IPv6.
+          // Fall back to IPv4 if the kernel does not support IPv6.
           case .failure(let error as IOError) where error.errnoCode == EAFNOSUPPORT && host == "::":
             loop.listen(on: device, at: "0.0.0.0")
           case .failure(let error): loop.failedToListen(on: device, error, port: port)
@@ -135,7 +135,7 @@ extension BGPEventLoop {
         .map { PeerReport(peer: $0.name, event: .cannotAccept) })
   }
 
-  /// Why a peer cannot connect although its settings allow it.
+  /// Returns why a peer cannot connect even though its settings allow it, or nil if there is no error.
   func listenError(of peer: PeerSettings) -> String? {
     guard peer.acceptsConnections else { return nil }
     return listeners[acceptsFromAllVRFs ? nil : peer.connection.device]?.listenError

@@ -29,10 +29,10 @@ actor BGPEventLoop {
   private let observer: Observer
   private var shutdownWaiters: [CheckedContinuation<Void, Never>] = []
   var connections = ConnectionTable()
-  /// Nil until ``start(with:)``.
+  /// The configuration, or nil until ``start(with:)`` is called.
   var configuration: BGPDaemon.Configuration?
   var lock: NamespaceLock?
-  /// The next attempt to get the lock.
+  /// The scheduled next attempt to acquire the lock.
   var lockRetryTask: Scheduled<Void>?
   /// Whether the loop connects to peers, which requires that peers exist and that this speaker holds the lock.
   var isActive = false

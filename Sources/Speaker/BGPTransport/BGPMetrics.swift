@@ -5,11 +5,11 @@ import LinuxNetwork
 /// The session metrics, with the names that upstream uses in native and FRR mode. Use only on the event loop.
 struct BGPMetrics {
   private struct Series {
-    /// The label `peer`: `ADDRESS:PORT`.
+    /// The value of the `peer` label, in the form `ADDRESS:PORT`.
     let peer: String
     let gauges: [Gauge]
     let counters: [Counter]
-    /// The values of the counters.
+    /// The last recorded value of each counter.
     var lastValues: [Int]
   }
 
@@ -26,7 +26,7 @@ struct BGPMetrics {
     for status in statuses {
       labels[status.name] = status.address.map { "\(TransportAddress($0, port: status.port))" }
     }
-    // Delete before creating, because a renamed peer takes over the label of the series with its old name.
+    // Delete before creating, because the new series of a renamed peer has the same label as its old series.
     for (name, series) in peers where labels[name] != series.peer { remove(name) }
     for status in statuses {
       guard let label = labels[status.name] else { continue }

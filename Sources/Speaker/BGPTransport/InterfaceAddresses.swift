@@ -5,7 +5,7 @@ import NetworkAddresses
 
 /// Looks up interfaces by address or name.
 enum InterfaceAddresses {
-  /// The name of the interface that has an address; nil when there is none.
+  /// Returns the name of the interface that has the given address, or nil if there is none.
   static func interface(of address: IPAddress) -> String? {
     (try? System.enumerateDevices())?.first { $0.address?.ip == address }?.name
   }

@@ -42,7 +42,7 @@ extension AnnouncementAttributes {
     return lines
   }
 
-  /// The communities in order, with GRACEFUL_SHUTDOWN (RFC 8326) while draining.
+  /// The sorted communities, including GRACEFUL_SHUTDOWN (RFC 8326) while draining.
   var announcedCommunities: [BGPCommunity] {
     guard isDraining else { return communities }
     return Set(communities + [.standard(65_535, 0)]).sorted()

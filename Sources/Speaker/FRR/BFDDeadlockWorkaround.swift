@@ -18,12 +18,12 @@ package struct BFDDeadlockWorkaround: Sendable {
     case bfdDisabled(since: Int64)
   }
 
-  /// Keyed by VRF and neighbor name.
+  /// The phase of each session, keyed by VRF and neighbor name.
   private var phases: [[String]: Phase] = [:]
 
   package init() {}
 
-  /// Whether a release of FRR has the problem.
+  /// Returns whether the given FRR release is affected by the deadlock.
   ///
   /// - Parameter version: The output of `show version`: `FRRouting 10.3 (worker-1) on Linux…`.
   package static func isNeeded(forVersion version: String) -> Bool {

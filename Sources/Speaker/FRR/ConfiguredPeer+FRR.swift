@@ -5,7 +5,7 @@ extension ConfiguredPeer {
   /// The name prefix of the neighbor's route maps in FRR: the address or interface, followed by the VRF.
   var frrIdentifier: String { vrf.isEmpty ? frrName : "\(frrName)-\(vrf)" }
 
-  /// The name in `neighbor` lines.
+  /// The name that identifies the peer in FRR's `neighbor` lines.
   var frrName: String {
     switch endpoint {
     case .address(let address): address.description
@@ -21,8 +21,8 @@ extension ConfiguredPeer {
     }
   }
 
-  /// The error if the peer has settings that other backends support but FRR does not. FRR would reject the whole file
-  /// or misinterpret a line.
+  /// An error for a setting that other backends support but FRR does not, or nil if there is none. FRR would reject the
+  /// whole file or misinterpret a line.
   var frrError: FieldError? { localASNError ?? bfdProfileError }
 
   private var localASNError: FieldError? {
@@ -50,7 +50,7 @@ extension ConfiguredPeer {
     )
   }
 
-  /// Returns the error if FRR cannot run this peer on the same node as the other peers.
+  /// Returns an error if FRR cannot run this peer on the same node as the other peers.
   func frrConflict(with others: [ConfiguredPeer]) -> FieldError? {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {

@@ -1,4 +1,4 @@
-/// The daemons of FRR that MetalLB depends on.
+/// The FRR daemons that MetalLB depends on.
 package enum FRRDaemons {
   /// The daemons that must all be running.
   package static let requiredNames: Set<String> = ["bfdd", "bgpd", "staticd", "watchfrr", "zebra"]

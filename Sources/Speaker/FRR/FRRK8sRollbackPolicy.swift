@@ -2,8 +2,8 @@ package import MetalLBAPI
 
 /// Chooses the spec of a node's `FRRConfiguration`, and rolls back if frr-k8s rejects the desired spec.
 ///
-/// While any object for its node is invalid, frr-k8s keeps its current routes but has none after a restart. A spec that
-/// turns out to be invalid is therefore replaced with the last good spec.
+/// While any `FRRConfiguration` for its node is invalid, frr-k8s keeps advertising its current routes, but it loses
+/// them if it restarts. A spec that turns out to be invalid is therefore replaced with the last good spec.
 ///
 /// ```
 /// good ──desired spec changes──▶ on trial ──5 s without an error──▶ good

@@ -72,7 +72,7 @@ extension FRRSessionTracker.Entry {
     if case .address(let address) = peer.endpoint { status.address = address }
     status.isPathUp = session.isPathUp
     status.lastFailure = session.lastReset.map { SessionFailure(frr: $0) }
-    // FRR keeps reporting the reason why it had to wait before the first session.
+    // Even after the session is up, FRR keeps reporting why it initially could not connect.
     if state == .established, case .notConnected = status.lastFailure { status.lastFailure = nil }
     if state != .established {
       status.failingSince = before?.status.failingSince ?? now

@@ -1,7 +1,7 @@
 internal import KubernetesAPI
 package import MetalLBAPI
 
-/// The sessions of bgpd and bfdd, from the JSON of `vtysh`.
+/// The bgpd and bfdd sessions, parsed from the JSON output of `vtysh`.
 package struct FRRSessions: Sendable, Hashable {
   package struct BGPSession: Sendable, Hashable {
     /// `ADDRESS:PORT`, or the name of an interface.
@@ -52,7 +52,8 @@ package struct FRRSessions: Sendable, Hashable {
     text.allSatisfy(\.isWhitespace) ? nil : try JSONValue(parsing: text)
   }
 
-  /// The document has one object for each VRF. Its members that are objects with a state are neighbors.
+  /// Extracts the sessions from a document that has one object per VRF. Within a VRF, each member with a `bgpState`
+  /// field is a neighbor.
   private static func bgpSessions(_ document: JSONValue) -> [BGPSession] {
     (document.objectValue ?? [:]).flatMap { vrf, members in
       (members.objectValue ?? [:]).compactMap { name, neighbor in
@@ -66,7 +67,7 @@ package struct FRRSessions: Sendable, Hashable {
   ) -> BGPSession {
     let families = neighbor["addressFamilyInfo"]?.objectValue ?? [:]
     let statistics = neighbor["messageStats"]
-    // FRR reports -1 without a connection.
+    // FRR reports port -1 while there is no connection.
     let port = neighbor["portForeign"]?.integerValue.flatMap { $0 > 0 ? $0 : nil } ?? 179
     // The name of an unnumbered neighbor is its interface, without a port.
     let isAddress = name.contains(".") || name.contains(":")

@@ -4,7 +4,7 @@ import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// Where frr-k8s finds the passwords of sessions.
+/// Where frr-k8s reads session passwords from.
 package enum FRRK8sPasswordSource: Sendable, Hashable {
   /// In Secrets in the given namespace, which is the namespace of frr-k8s.
   case secrets(namespace: String)
@@ -57,7 +57,7 @@ extension BGPInstance.Neighbor {
       guard let attributes = attributes[route.tag] else { continue }
       let prefix = route.prefix.description
       allowed.append(prefix)
-      // frr-k8s reads zero as unset.
+      // Drain with a local preference of 1, because frr-k8s treats 0 as unset.
       if let preference = attributes.isDraining ? 1 : attributes.localPref, peer.isInternal {
         preferences[preference, default: []].append(prefix)
       }
@@ -81,7 +81,7 @@ extension BGPInstance.Neighbor {
 }
 
 extension ConfiguredPeer {
-  /// The error if the peer has settings that FRR accepts but frr-k8s rejects.
+  /// An error for a setting that FRR accepts but frr-k8s rejects, or nil if there is none.
   var frrK8sError: FieldError? {
     if port > 16_384 {
       return FieldError(

@@ -2,7 +2,7 @@ package import BGP
 package import ClusterConfiguration
 package import NetworkAddresses
 
-/// The whole configuration of FRR on one node: the contents of its `frr.conf`.
+/// The complete FRR configuration for one node, from which its `frr.conf` is generated.
 ///
 /// ```
 /// peers of the node ──────┐
@@ -29,13 +29,13 @@ package struct IntegratedConfiguration: Sendable, Hashable {
 
   package let hostname: String
   package let logLevel: LogLevel
-  /// Sorted by VRF, the default one first.
+  /// The BGP instances, sorted by VRF with the default VRF first.
   let routers: [BGPInstance]
   /// Sorted by name.
   let bfdProfiles: [ConfiguredBFDProfile]
   /// Extra configuration from the user, included verbatim.
   let extras: String
-  /// The peers that are left out, with the reason.
+  /// The problems that caused peers to be excluded from the configuration.
   package let problems: [ConfigurationProblem]
 
   /// Builds the configuration for a node.
@@ -88,11 +88,11 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   }
 }
 
-/// A BGP instance of FRR: one for each VRF.
+/// An FRR BGP instance (a `router bgp` block). There is one per VRF.
 struct BGPInstance: Sendable, Hashable {
   struct Route: Sendable, Hashable {
     var prefix: CIDRBlock
-    /// The number of its class.
+    /// The tag of the route's ``RouteClass``.
     var tag: Int
   }
 

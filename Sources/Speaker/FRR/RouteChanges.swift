@@ -40,13 +40,13 @@ package struct RouteChanges: Sendable, Hashable {
     commands += removed
   }
 
-  /// The parts of a configuration's text.
+  /// A configuration's text, split into routes, route maps and all other lines.
   private struct ParsedConfiguration {
     /// The routes of one address family in one VRF.
     struct Family {
       var router: Substring
       var name: Substring
-      /// The rest of each route's line, by prefix.
+      /// The text that follows the prefix on each `network` line, keyed by prefix.
       var routes: [Substring: Substring] = [:]
 
       func lines(since old: Family) -> [String] {
@@ -57,7 +57,7 @@ package struct RouteChanges: Sendable, Hashable {
       }
     }
 
-    /// All other lines.
+    /// The lines that are neither routes nor part of a route map.
     var otherLines: [Substring] = []
     /// The lines of each route map entry, keyed by its first line.
     var routeMaps: [Substring: [Substring]] = [:]

@@ -4,10 +4,10 @@ import NetworkAddresses
 
 /// The attributes shared by prefixes that are announced in the same way.
 ///
-/// Each class has a number, derived from a hash of its contents, with which its routes are tagged in FRR. A number
-/// therefore keeps its meaning, and a changed Service moves to another class in a single step.
+/// In FRR, the routes of a class are tagged with a number derived from a hash of the class. A tag therefore keeps its
+/// meaning across configurations, and a changed Service moves to another class in a single step.
 struct RouteClass: Hashable {
-  /// The announcement of one source to some peers.
+  /// The attributes that one source announces, and the peers that receive them.
   struct Term: Hashable {
     var peers: NameSelection
     var attributes: AnnouncementAttributes

@@ -16,7 +16,7 @@ struct DaemonSocket: Sendable {
 
   let path: String
 
-  /// - Parameter directory: The directory of the daemons' sockets.
+  /// - Parameter directory: The directory that contains the daemons' sockets.
   init(_ daemon: String, in directory: String) { path = "\(directory)/\(daemon).vty" }
 
   /// Runs commands in order and returns the output of the last command.

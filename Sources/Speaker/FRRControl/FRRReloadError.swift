@@ -1,9 +1,9 @@
 /// An error indicating that FRR's reload tool could not apply a configuration.
 package struct FRRReloadError: Error, Hashable, CustomStringConvertible {
-  /// The reason in FRR's output, without passwords.
+  /// The reason extracted from FRR's output, with passwords redacted.
   package let description: String
 
-  /// The message for when no FRR daemon responds, which means that the configuration was not actually rejected.
+  /// The message used when no FRR daemon responds. In that case, the configuration was not actually rejected.
   static let notRunningMessage = "FRR is not running: check the logs of the frr container"
 
   package init(output: String) {

@@ -3,7 +3,7 @@ internal import FRR
 internal import FoundationEssentials
 internal import Subprocess
 
-/// Applies the configurations written by the speaker to FRR, and writes the result to files that the speaker reads.
+/// Applies the speaker's configuration file to FRR, and writes the result to files that the speaker reads.
 ///
 /// ```
 /// frr.conf ──▶ only routes changed ────────────▶ a few commands to bgpd

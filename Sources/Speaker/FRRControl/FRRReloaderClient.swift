@@ -14,7 +14,7 @@ package struct FRRReloaderClient: Sendable {
   }
 
   private let configuration: String
-  /// The directory of the configuration and of the reloader's files.
+  /// The directory that contains the configuration file and the reloader's result files.
   package let directory: String
   private let pidFile: String
   /// How long to wait for the result. FRR's reload tool takes a second for a small change, and longer for a large
@@ -35,7 +35,7 @@ package struct FRRReloaderClient: Sendable {
     self.timeout = timeout
   }
 
-  /// Hands over a configuration and waits for the reloader's result. Calls must not overlap, because a result does not
+  /// Submits a configuration and waits for the reloader's result. Calls must not overlap, because a result does not
   /// identify its configuration.
   package func apply(_ text: String) async throws(CancellationError) -> Outcome {
     let before = FileStamp(directory + "/.status")

@@ -15,13 +15,13 @@ package struct FRRSessionStateFile: Sendable {
   private let startupFile: String
   private var lastWrite: (text: String, time: Int64)?
   private var deadlockWorkaround = BFDDeadlockWorkaround()
-  /// Whether FRR's release needs `BFDDeadlockWorkaround`; nil until the release is known.
+  /// Whether the running FRR version needs `BFDDeadlockWorkaround`, or nil until the version is known.
   private var needsDeadlockWorkaround: Bool?
 
   /// - Parameters:
   ///   - directory: The directory that the speaker and the reloader share.
   ///   - startupFile: The file with FRR's configuration.
-  ///   - sockets: The directory of the daemons' sockets.
+  ///   - sockets: The directory that contains the daemons' sockets.
   package init(
     directory: String, startupFile: String = "/etc/frr/frr.conf", sockets: String = "/var/run/frr"
   ) {

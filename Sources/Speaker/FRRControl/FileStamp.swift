@@ -7,7 +7,7 @@ struct FileStamp: Equatable {
   let seconds: Int
   private let nanoseconds: Int
 
-  /// Nil when there is no such file.
+  /// Reads the stamp of a file. Returns nil if the file does not exist.
   init?(_ path: String) {
     var status = stat()
     guard stat(path, &status) == 0 else { return nil }

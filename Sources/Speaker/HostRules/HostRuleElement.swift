@@ -20,7 +20,7 @@ package enum HostRuleElement: Hashable, Sendable {
     }
   }
 
-  /// Whether the element lets clients get a response.
+  /// Whether the element allows traffic that would otherwise be rejected or go unanswered.
   var allowsResponse: Bool {
     switch self {
     case .echo, .port: true
@@ -34,7 +34,7 @@ package struct HostRuleChange: Hashable, Sendable {
   /// Whether the table must be rewritten from scratch with the added elements.
   package var replacesTable = false
   package var removed: Set<HostRuleElement> = []
-  /// The elements to add. Those that are also in ``removed`` get a new timeout.
+  /// The elements to add. An element that is also in ``removed`` has its timeout renewed.
   package var added: Set<HostRuleElement> = []
 
   package init(

@@ -3,7 +3,8 @@ package import NetworkAddresses
 
 /// The contents of a node's nftables table, which makes announced addresses behave like hosts.
 ///
-/// An address replies to ping while a Service behind it works, and rejects connections to ports that no Service uses.
+/// An address replies to ping while a Service behind it has a usable endpoint, and rejects connections to ports that no
+/// Service uses.
 ///
 /// Rejection is based on the ports that the Services at an address declare. A declared port is rejected only after its
 /// Service has had no ready endpoint on any node for 2 s. It is never rejected if the Service restricts its clients,
@@ -24,16 +25,17 @@ package struct HostRules: Sendable {
   /// The interval at which to call ``nextChange(now:)`` when nothing else has changed.
   package static let updateInterval = Duration.milliseconds(500)
   private static let renewalInterval = Duration.seconds(20)
-  /// The search is repeated, because kube-proxy may write its rules after the speaker does.
+  /// The delays after which the conntrack table is scanned. The scan is repeated because kube-proxy may write its rules
+  /// after the speaker does.
   private static let conntrackScanDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
   private static let conntrackScanInterval = Duration.seconds(1)
-  /// The divisor that limits the share of addresses renewed per call, so that no call takes long.
+  /// Limits each call to renewing about 1/`renewalDivisor` of the addresses, so that no single call takes long.
   private static let renewalDivisor = 40
   private static let minimumRenewals = 100
 
   private struct Record {
     var service: HostedService
-    /// The time since which no endpoint has been ready.
+    /// When the Service was first seen without a ready endpoint, or nil if it has one.
     var idleSince: ContinuousClock.Instant?
   }
 
@@ -58,7 +60,7 @@ package struct HostRules: Sendable {
   private var oldestRenewal: ContinuousClock.Instant?
   /// Whether the kernel's table matches ``entries``.
   private var isWritten = false
-  /// The times at which to search for connections that started before they could get a response, in ascending order.
+  /// When to scan the conntrack table for connections that started before their element was added, in ascending order.
   private var conntrackScanTimes: [ContinuousClock.Instant] = []
   private var lastConntrackScan: ContinuousClock.Instant?
 
@@ -95,7 +97,8 @@ package struct HostRules: Sendable {
   /// Marks the table for a complete rewrite, because it was deleted or a transaction failed.
   package mutating func invalidate() { isWritten = false }
 
-  /// Returns whether it is time to search for connections that started before their element was added.
+  /// Returns whether it is time to scan the conntrack table for connections that started before their element was
+  /// added.
   ///
   /// The kernel decides on address translation at the first packet, so a running `ping` would otherwise never get a
   /// reply.

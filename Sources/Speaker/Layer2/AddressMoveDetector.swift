@@ -5,7 +5,7 @@ package import NetworkAddresses
 /// A switch delivers replies only to the client. Other hosts see only gratuitous ARP and requests, which a client
 /// repeats every second until it gets a reply.
 package struct AddressMoveDetector: Sendable {
-  /// An announcement by a different host than before, or one that clients were waiting for.
+  /// An announcement that changes the owner of an address or ends an outage.
   package struct Move: Hashable, Sendable {
     package var address: IPv4Address
     /// The previous owner, or nil if no announcement was seen before.

@@ -1,9 +1,9 @@
 import NetworkAddresses
 
-/// A request for the owner of an address: an ARP request, by default a probe that updates no neighbor cache (RFC 5227
-/// §1.1), or a neighbor solicitation.
+/// An ARP request or neighbor solicitation that asks which host owns an address. By default, the ARP request is a
+/// probe, which updates no neighbor cache (RFC 5227 §1.1).
 struct AddressRequest {
-  /// The whole frame.
+  /// The complete Ethernet frame.
   let frame: [UInt8]
 
   /// Builds the frame.

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The Ethernet II header (RFC 894): destination 6 bytes, source 6, EtherType 2. The kernel handles VLAN tags.
+/// The Ethernet II header (RFC 894): destination (6 bytes), source (6) and EtherType (2). The kernel handles VLAN tags.
 package struct EthernetHeader: Hashable, Sendable {
   package var destination: MACAddress
   package var source: MACAddress

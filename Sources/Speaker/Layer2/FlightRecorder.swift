@@ -31,17 +31,17 @@ package struct FlightRecorder: Sendable {
   }
 
   private var ring: [Frame] = []
-  /// The index of the next frame, once the ring is full.
+  /// The index in ``ring`` that the next frame overwrites once the ring is full.
   private var nextIndex = 0
   private var recordings: [IPAddress: Recording] = [:]
-  /// The addresses of ``recordings``, the oldest first.
+  /// The keys of ``recordings``, oldest first.
   private var order: [IPAddress] = []
   /// The end of the latest recording.
   private var recordingDeadline: ContinuousClock.Instant?
 
   package init() {}
 
-  /// The recorded frames around the last move of the address, in order of time.
+  /// Returns the frames recorded around the address's last move, in chronological order.
   package func frames(about address: IPAddress) -> [Frame] { recordings[address]?.frames ?? [] }
 
   /// Starts a recording for an address that this node starts to announce.

@@ -1,6 +1,6 @@
 import NetworkAddresses
 
-/// Bounds-checked reads in network byte order: nil past the end.
+/// Bounds-checked reads in network byte order. Each returns nil if it would read past the end.
 extension RawSpan {
   func byte(at offset: Int) -> UInt8? {
     guard offset >= 0, offset < byteCount else { return nil }

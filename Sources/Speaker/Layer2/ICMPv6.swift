@@ -1,7 +1,7 @@
 package import NetworkAddresses
 
-/// The IPv6 header (RFC 8200 §3) of an ICMPv6 message that follows it directly, 40 bytes:
-/// version and flow 4, payload length 2, next header 1 (58), hop limit 1, source 16, destination 16.
+/// The 40-byte IPv6 header (RFC 8200 §3) that directly precedes an ICMPv6 message: version and flow label (4 bytes),
+/// payload length (2), next header (1, always 58), hop limit (1), source (16) and destination (16).
 struct ICMPv6Header: Hashable, Sendable {
   var hopLimit: UInt8
   var source: IPv6Address
@@ -26,7 +26,8 @@ struct ICMPv6Header: Hashable, Sendable {
     )
   }
 
-  /// Appends the header and then the message that `body` appends, with the checksum in its bytes 2 and 3.
+  /// Appends the header, calls `body` to append the message, and then writes the checksum to bytes 2 and 3 of the
+  /// message.
   func encode(into bytes: inout [UInt8], _ body: (inout [UInt8]) -> Void) {
     let start = bytes.count
     bytes.append(network: 0x6000_0000 as UInt32)
@@ -52,9 +53,9 @@ struct ICMPv6Header: Hashable, Sendable {
 /// The reason why a packet is not a valid neighbor discovery message (RFC 4861 §7.1).
 package enum NeighborDiscoveryError: Error, Hashable, Sendable {
   case truncated(actual: Int)
-  /// Not IPv6, not ICMPv6, or an ICMPv6 message of another type.
+  /// The packet is not IPv6 or not ICMPv6, or it is an ICMPv6 message of another type.
   case notNeighborDiscovery
-  /// It was forwarded by a router, so it does not come from this link.
+  /// The hop limit is not 255, which means that a router forwarded the packet from another link.
   case hopLimit(UInt8)
   case checksum
   case code(UInt8)
@@ -72,7 +73,8 @@ extension IPv6Address {
   /// ff02::1, all nodes on the link (RFC 4291 §2.7.1).
   package static let allNodes = IPv6Address(rawValue: 0xff02 << 112 | 1)
 
-  /// The multicast group for solicitations of this address: ff02::1:ffXX:XXXX with its low 24 bits (RFC 4291 §2.7.1).
+  /// The solicited-node multicast group of this address: ff02::1:ffXX:XXXX, where XX:XXXX is the address's low 24 bits
+  /// (RFC 4291 §2.7.1).
   package var solicitedNodeGroup: IPv6Address {
     IPv6Address(rawValue: 0xff02 << 112 | 0x1_ff00_0000 | rawValue & 0xff_ffff)
   }

@@ -1,10 +1,10 @@
 /// The reason why a frame gets no reply.
 package enum IgnoredFrame: String, Error, Hashable, Sendable, CaseIterable {
-  /// It arrived on an interface that is not used, or not used for this family.
+  /// The frame arrived on an interface that the responder does not use, or does not use for this address family.
   case unusedInterface
   /// The frame is too short for its type.
   case truncated
-  /// Neither ARP nor IPv6.
+  /// The frame is neither ARP nor IPv6.
   case otherEtherType
   /// The ARP packet is for another hardware type or protocol.
   case notEthernetIPv4

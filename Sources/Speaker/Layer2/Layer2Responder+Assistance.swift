@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// Replying on behalf of a node whose speaker is temporarily down.
+/// Sends replies on behalf of a node whose speaker is temporarily down.
 ///
 /// That node still forwards traffic, so the replies contain its MAC address. The Ethernet source is the local node's
 /// address, because switches would otherwise send the other node's traffic here. No gratuitous frames are sent.

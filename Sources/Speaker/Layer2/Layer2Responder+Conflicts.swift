@@ -1,7 +1,7 @@
 package import NetworkAddresses
 import Timekeeping
 
-/// Handling of other hosts that claim the same address.
+/// Handles other hosts that claim the same address.
 ///
 /// | Delay | Length | Source |
 /// |---|---|---|
@@ -65,7 +65,8 @@ extension Layer2Responder {
     setTimer(address, due: deadline)
   }
 
-  /// Stops replying for an address and requests its owner every second. Replies are reported as claims.
+  /// Stops replying for an address and sends an ARP request or neighbor solicitation for it every second. Replies are
+  /// reported as claims.
   package mutating func watch(
     _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
   ) {
@@ -88,7 +89,7 @@ extension Layer2Responder {
 
   // MARK: Claims
 
-  /// Handles a frame by which a host claims an address.
+  /// Handles a frame in which a host claims an address.
   mutating func handleClaim(
     by sender: MACAddress, to address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
@@ -183,7 +184,7 @@ extension Layer2Responder {
     let (due, isNew) = reservePeerQuerySlot(on: interface, now: now)
     // A query that is already scheduled also covers this claim.
     guard isNew else { return due }
-    // Sorted, so that replays have the same order.
+    // Sort the keys, so that simulations are deterministic.
     for address in peers.peers.addresses.keys.sorted() {
       let query = Timer.probe(Target(address: address, interface: interface))
       // Send the request twice, because frames can be lost.

@@ -1,6 +1,6 @@
 import NetworkAddresses
 
-/// The handling of received frames.
+/// Handles received frames.
 extension Layer2Responder {
   /// Handles a received frame and appends the reply, if any. Peers' MAC addresses are learned from every frame.
   package mutating func handleFrame(

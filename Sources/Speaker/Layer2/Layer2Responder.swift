@@ -36,7 +36,7 @@ package struct Layer2Responder: Sendable {
     package var host: MACAddress?
   }
 
-  /// The result of a received frame.
+  /// The result of handling a received frame.
   package enum Outcome: Hashable, Sendable {
     /// A reply for this address was appended.
     case replied(IPAddress)
@@ -73,7 +73,7 @@ package struct Layer2Responder: Sendable {
     case probing(sent: Int)
     /// Probing found an unknown host. The address is probed again after ``UnknownClaimants/confirmationDelay``.
     case confirmingConflict
-    /// The same host was found again.
+    /// The same host claimed the address again, which confirms the conflict.
     case inUse
     case handingOver
     case watched
@@ -104,7 +104,7 @@ package struct Layer2Responder: Sendable {
   private var groups = SolicitedNodeGroups()
 
   enum Timer {
-    /// The next step of an address.
+    /// Advances an address to the next step of its stage, such as sending the next probe or ending a handover.
     case step(IPAddress, generation: UInt64)
     /// Send a request for a peer's address, or a probe that tests whether a host is a proxy.
     case probe(Target)
@@ -121,7 +121,7 @@ package struct Layer2Responder: Sendable {
 
   package func owns(_ address: IPAddress) -> Bool { entries[address]?.isOwned ?? false }
 
-  /// The events since the last call, in order.
+  /// Returns the events since the last call, in order.
   package mutating func takeEvents() -> [AddressEvent] { exchange(&pendingEvents, with: []) }
 
   // MARK: Addresses
@@ -259,7 +259,7 @@ package struct Layer2Responder: Sendable {
     if case .v6(let address) = address { groups.leave(address, on: interface.index) }
   }
 
-  /// The group memberships to change since the last call, in order.
+  /// Returns the multicast group joins and leaves that have accumulated since the last call, in order.
   package mutating func takeGroupChanges() -> [SolicitedNodeGroups.Change] {
     groups.takeChanges()
   }
@@ -268,7 +268,7 @@ package struct Layer2Responder: Sendable {
 
   /// Returns the targets whose round is due. See ``GratuitousSchedule/takeDueRounds(now:)``.
   package mutating func takeDueRounds(now: ContinuousClock.Instant) -> [Target] {
-    // Sorted, so that replays have the same order.
+    // Sort the keys, so that simulations are deterministic.
     var targets: [Target] = []
     for interface in schedules.keys.sorted() {
       let addresses = schedules[interface]?.takeDueRounds(now: now) ?? []

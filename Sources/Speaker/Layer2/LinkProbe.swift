@@ -2,10 +2,11 @@ package import NetworkAddresses
 
 /// Finds the hosts that reply for addresses on a link, and checks their TCP ports as an external client would.
 ///
-/// Each address is requested three times on every interface, 100 ms apart, and all replies within half a second are
-/// recorded. The first host to reply is sent a SYN for each port, with one retransmission. A connection that is
-/// accepted is reset immediately. ARP probes (RFC 5227 §1.1) and solicitations do not update neighbor caches. An ordinary
-/// connection would prove nothing, because kube-proxy redirects it before any frame leaves the node.
+/// Three ARP requests or neighbor solicitations are sent for each address on every interface, 100 ms apart, and all
+/// replies within half a second are recorded. The first host to reply is sent a SYN for each port, with one
+/// retransmission. A connection that is accepted is reset immediately. ARP probes (RFC 5227 §1.1) and solicitations do
+/// not update neighbor caches. An ordinary connection would prove nothing, because kube-proxy redirects it before any
+/// frame leaves the node.
 ///
 /// This value type does no I/O. The caller passes in frames and the current time, and sends the returned frames.
 package struct LinkProbe: Sendable {
@@ -80,9 +81,9 @@ package struct LinkProbe: Sendable {
   private let ports: [UInt16]
   /// The host to try first for each address. Requests for other addresses go to all hosts.
   private let hosts: [IPAddress: MACAddress]
-  /// Whether to stop requesting an address after the first reply.
+  /// Whether to stop sending requests for an address after the first reply.
   private let stopsAtFirstReply: Bool
-  /// Whether the ports are checked at a given node, without address resolution.
+  /// Whether the SYNs are sent directly to a given node, without address resolution.
   private let skipsAddressResolution: Bool
   private let sequence: UInt32
   private let start: ContinuousClock.Instant
@@ -92,7 +93,7 @@ package struct LinkProbe: Sendable {
   package private(set) var replies: [Reply] = []
   private var portChecks: [PortCheck] = []
 
-  /// The check of one port of one address, at the first host that replied for the address.
+  /// The state of a check for one address and port. The SYNs are sent to the first host that replied for the address.
   private struct PortCheck {
     var address: IPAddress
     var port: UInt16
@@ -109,8 +110,8 @@ package struct LinkProbe: Sendable {
   ///   - links: The links on which to send requests. There must be at least one.
   ///   - hosts: The known host of each address. For such an address, only the last request goes to all hosts.
   ///   - stopsAtFirstReply: Whether to finish early, once each address has one reply.
-  ///   - node: The MAC addresses of a node. If set, no address is requested, and the ports are checked at that node on
-  ///     every link. The link probe then finishes at the first response.
+  ///   - node: The MAC addresses of a node. If set, address resolution is skipped, and the SYNs are sent to that node
+  ///     on every link. The link probe then finishes at the first response.
   ///   - generator: Chooses the source port and the sequence number.
   package init(
     _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
@@ -162,7 +163,7 @@ package struct LinkProbe: Sendable {
   package private(set) var isFinished = false
   private var isResolutionFinished = false
 
-  /// The frames to send now.
+  /// Returns the frames that are due to be sent.
   package mutating func takeFrames(now: ContinuousClock.Instant) -> [Frame] {
     var frames: [Frame] = []
     if requestsSent < Self.requestCount, now >= start + Self.requestInterval * requestsSent {

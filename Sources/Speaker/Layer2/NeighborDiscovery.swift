@@ -1,7 +1,7 @@
 package import NetworkAddresses
 
-/// The format shared by solicitations and advertisements, with sizes in bytes: 24 bytes of ICMPv6 (type 1, code 1,
-/// checksum 2, flags 4, target 16), followed by options (type 1, length 1 in units of 8 bytes, value).
+/// The format shared by solicitations and advertisements, with sizes in bytes: type (1), code (1), checksum (2), flags
+/// (4) and target (16), followed by options. Each option has a type (1), a length in units of 8 bytes (1) and a value.
 enum NeighborDiscovery {
   /// The ICMPv6 type of a message.
   enum Kind: UInt8 {
@@ -86,7 +86,8 @@ extension NeighborSolicitation {
       source: message.header.source, destination: message.header.destination,
       target: message.target, sourceLinkLayerAddress: message.linkLayerAddress)
     if source == .unspecified {
-      // RFC 4861 §7.1.1: it must go to a solicited-node group and have no source link-layer address.
+      // RFC 4861 §7.1.1: a solicitation from the unspecified address must go to a solicited-node group and have no
+      // source link-layer address.
       guard destination == destination.solicitedNodeGroup, sourceLinkLayerAddress == nil else {
         throw .unspecifiedSource
       }
@@ -108,9 +109,9 @@ package struct NeighborAdvertisement: Hashable, Sendable {
   package var source: IPv6Address
   package var destination: IPv6Address
   package var isRouter = false
-  /// Whether it is a reply to a solicitation, which confirms that the sender is reachable.
+  /// Whether the advertisement is a reply to a solicitation, which confirms that the sender is reachable.
   package var isSolicited: Bool
-  /// Whether it replaces the receiver's cache entry.
+  /// Whether the advertisement overrides the receiver's existing cache entry.
   package var isOverride: Bool
   package var target: IPv6Address
   package var targetLinkLayerAddress: MACAddress?
@@ -139,7 +140,7 @@ extension NeighborAdvertisement {
       as: .advertisement, into: &bytes)
   }
 
-  /// Appends a whole frame.
+  /// Appends a complete Ethernet frame.
   package func encodeFrame(
     from source: MACAddress, to destination: MACAddress, into bytes: inout [UInt8]
   ) {
@@ -158,7 +159,7 @@ struct RouterSolicitation {
   /// ff02::2, all routers on the link (RFC 4291 §2.7.1).
   private static let allRouters = IPv6Address(rawValue: 0xff02 << 112 | 2)
 
-  /// The whole frame.
+  /// The complete Ethernet frame.
   var frame: [UInt8] {
     var frame: [UInt8] = []
     EthernetHeader(

@@ -6,7 +6,7 @@ package struct NodeMACAddresses: Hashable, Sendable {
 
   package init(_ interfaces: [String: MACAddress] = [:]) { self.interfaces = interfaces }
 
-  /// Returns the node's MAC address on the link to which another node's interface with this name is attached.
+  /// Returns the node's MAC address on the link that the caller reaches through its local interface named `interface`.
   ///
   /// This assumes that nodes use the same interface name on a link, or that the node has only one MAC address apart
   /// from VRRP addresses. Returns nil if neither applies.

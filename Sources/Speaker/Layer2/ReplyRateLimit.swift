@@ -21,9 +21,9 @@ package struct ReplyRateLimit: Hashable, Sendable {
 struct ReplyRateLimiter: Sendable {
   private static let slotCount = 1024
 
-  /// The limiter with which each requester starts.
+  /// The initial limiter state for a new requester.
   private let initial: RateLimiter
-  /// Empty before the first requester.
+  /// The hash table of requesters, which is allocated when the first request arrives.
   private var slots: [(requester: MACAddress, limiter: RateLimiter)] = []
 
   init(_ limit: ReplyRateLimit) {

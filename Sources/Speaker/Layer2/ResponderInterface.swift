@@ -53,11 +53,11 @@ package struct ResponderInterface: Hashable, Sendable {
 
 /// Why an interface that is not excluded by name cannot be used.
 package enum UnusableInterface: String, Error, Hashable, Sendable {
-  /// Administratively down.
+  /// The interface is administratively down.
   case isDown
   /// The interface is a member of a bridge, bond or VRF, which receives its frames.
   case hasMaster
-  /// The kernel flag NOARP: this link has no address resolution.
+  /// The interface has the NOARP flag, so its link has no address resolution.
   case hasNoAddressResolution
   case hasNoHardwareAddress
   /// The interface has neither broadcast for ARP nor a link-local address for neighbor discovery.

@@ -27,6 +27,6 @@ package struct SolicitedNodeGroups: Sendable {
     if count == 1 { changes.append(.leave(membership)) }
   }
 
-  /// The changes since the last call, in order.
+  /// Returns the changes since the last call, in order.
   mutating func takeChanges() -> [Change] { exchange(&changes, with: []) }
 }

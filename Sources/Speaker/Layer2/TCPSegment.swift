@@ -1,6 +1,7 @@
 import NetworkAddresses
 
-/// A TCP segment without data (RFC 9293 §3.1) in an IP packet in an Ethernet frame: enough to check whether a port is open.
+/// A TCP segment without data (RFC 9293 §3.1), with its IP and Ethernet headers. It is used to check whether a port is
+/// open.
 ///
 /// | Bytes of the segment | Field |
 /// |---|---|
@@ -34,7 +35,7 @@ struct TCPSegment: Hashable, Sendable {
 extension TCPSegment {
   /// Decodes a complete frame, or returns nil unless it is TCP over IP.
   ///
-  /// Checksums are ignored, because frames from the same machine often have none yet.
+  /// Checksums are ignored, because checksum offload often leaves them unset in frames from the same machine.
   init?(decodingFrame frame: RawSpan) {
     guard let header = EthernetHeader(decoding: frame) else { return nil }
     let packet = frame.extracting(EthernetHeader.length..<frame.byteCount)
@@ -71,7 +72,7 @@ extension TCPSegment {
     self.flags = Flags(rawValue: flags)
   }
 
-  /// Appends a whole frame; both addresses must be of one family.
+  /// Appends a complete Ethernet frame. The source and destination must be in the same address family.
   func encodeFrame(from sender: MACAddress, to receiver: MACAddress, into bytes: inout [UInt8]) {
     let isIPv4 = destination.family == .ipv4
     EthernetHeader(
@@ -81,7 +82,7 @@ extension TCPSegment {
     let packet = bytes.count
     if isIPv4 {
       bytes.append(network: 0x4500_0000 | UInt32(Self.ipv4HeaderLength + Self.length))
-      // Do not fragment.
+      // Set the Don't Fragment flag.
       bytes.append(network: 0x0000_4000 as UInt32)
       bytes += [64, Self.protocolNumber, 0, 0]
       bytes += source.bytes + destination.bytes

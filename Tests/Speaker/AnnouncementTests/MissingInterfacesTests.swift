@@ -23,7 +23,7 @@ struct MissingInterfacesTests {
     try expectGolden(shortages.map { "\($0)\n" }.joined(), "interface-shortages.txt")
   }
 
-  @Test func `A VRRP interface counts only if it is named`() {
+  @Test func `A VRRP interface is used only if it is selected by name`() {
     var interfaces = LocalInterfaces(["vrrp.51": .usable([.ipv4])])
     interfaces.requiringExplicitSelection = ["vrrp.51"]
     #expect(!interfaces.supports(.ipv4, on: .all))

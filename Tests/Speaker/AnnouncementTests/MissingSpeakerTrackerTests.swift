@@ -4,7 +4,7 @@ import Testing
 @Suite struct MissingSpeakerTrackerTests {
   private let start = ContinuousClock.now
 
-  @Test func `A speaker that is missing from gossip is proven alive after the API server timeout`()
+  @Test func `A running speaker missing from gossip counts as alive after the API server timeout`()
   {
     var lost = MissingSpeakerTracker()
     lost.update(running: ["a", "b"], members: ["a", "b"], now: start)

@@ -14,7 +14,7 @@ import Testing
     OwnerProbeSchedule.ProbeTarget(owner: owner, addresses: [address], interfaces: .all)
   }
 
-  @Test func `Probes all hosts after an owner change and then only the owner at a long interval`() {
+  @Test func `Probes all hosts after an owner change, then only the owner at long intervals`() {
     var watch = OwnerProbeSchedule()
     let subject = subject("worker-1")
     watch.setTarget(for: Self.web, to: subject, now: start)
@@ -23,7 +23,7 @@ import Testing
       watch.recordReplies([address: host], for: Self.web, target: subject, now: start).isEmpty)
     #expect(watch.dueProbes(limit: 32, now: start + .seconds(299)).isEmpty)
     #expect(watch.nextDeadline == start + .seconds(300))
-    // Repeating the same subject changes nothing.
+    // Setting the same target again changes nothing.
     watch.setTarget(for: Self.web, to: subject, now: start + .seconds(10))
     #expect(watch.nextDeadline == start + .seconds(300))
     #expect(
@@ -43,7 +43,7 @@ import Testing
     #expect(watch.nextDeadline == nil)
   }
 
-  @Test func `A batch uses the same interfaces and respects the size limit`() {
+  @Test func `A batch is limited in size and to probes on the same interfaces`() {
     var watch = OwnerProbeSchedule()
     for number in 0..<10 {
       watch.setTarget(

@@ -48,7 +48,7 @@ import Testing
     #expect(peers(cache) == Layer2Peers())
   }
 
-  @Test func `The peers are incomplete while a running speaker is missing from gossip`() {
+  @Test func `The peer list is incomplete while a running speaker is missing from gossip`() {
     var cache = PeerMetadataCache()
     cache.update(["node1": metadata(first)], nodes: nodes, running: nodes)
     #expect(!peers(cache).isComplete)

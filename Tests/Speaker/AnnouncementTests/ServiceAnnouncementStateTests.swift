@@ -27,7 +27,7 @@ import Testing
       reason: UnannouncedReason(snapshot, cluster: cluster, cache: &cache))
   }
 
-  @Test func `Every handled Service has one state and other Services have none`() {
+  @Test func `Only Services that the speaker handles have an announcement state`() {
     #expect(presence() == .announced)
     #expect(presence([]) == .waiting)
     #expect(presence(endpoints: .none) == .idle)

@@ -24,14 +24,14 @@ import Testing
           key: NamespacedName(namespace: "ns", name: "web"), labels: ["app": "web"]))
   }
 
-  @Test func `Reads addresses in their order`() {
+  @Test func `Preserves the order of the addresses`() {
     let info = service {
       $0.status = status([.init(ip: "fc00::1"), .init(ip: "::ffff:10.0.0.5")])
     }
     #expect(info.addresses.map(\.description) == ["fc00::1", "10.0.0.5"])
   }
 
-  @Test func `Separates entries that have no valid address`() {
+  @Test func `Lists ingress entries without a valid address separately`() {
     let info = service {
       $0.status = status([
         .init(hostname: "lb.example"), .init(ip: "10.0.0.5", hostname: "web.example"),
@@ -63,7 +63,7 @@ import Testing
     #expect(!cluster.hasLocalTrafficPolicy)
   }
 
-  @Test func `Reads nodes`() {
+  @Test func `Reads the labels and conditions of a Node`() {
     var node = Node(metadata: ObjectMeta(name: "node1", labels: ["zone": "a"]))
     #expect(NodeInfo(node) == NodeInfo(labels: ["zone": "a"]))
     var status = Node.Status()

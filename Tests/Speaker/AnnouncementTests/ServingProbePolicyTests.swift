@@ -32,7 +32,8 @@ import Testing
       active = probes.setTarget(target, of: target.service)
     }
 
-    /// Runs rounds of probes, and returns the number of the first round after which the owner has failed.
+    /// Runs rounds of probes. Returns the first round after which the owner is considered failed, or nil if there is
+    /// none.
     @discardableResult
     mutating func run(_ rounds: Int, syn: ProbeResult, health: ProbeResult) -> Int? {
       for round in 1...rounds {
@@ -53,7 +54,7 @@ import Testing
     var tcp: UInt16? = 80
     var syn = ProbeResult.success
     var health = ProbeResult.success
-    /// The round after which the owner has failed, or nil if it never does.
+    /// The round after which the owner is considered failed, or nil if that never happens.
     var round: Int?
   }
 
@@ -73,7 +74,7 @@ import Testing
   ]
 
   @Test(arguments: rows)
-  func `The outcome depends on the absence and on the results`(row: Row) throws {
+  func `The verdict depends on the kind of absence and on the probe results`(row: Row) throws {
     var prober = Prober()
     prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
     prober.run(1, syn: .success, health: .success)
@@ -102,7 +103,7 @@ import Testing
     #expect(prober.run(60, syn: .timedOut, health: .success) == nil)
   }
 
-  @Test func `Only a sample of an owner's Services is probed, preferably with the Local policy`()
+  @Test func `Only a sample of an owner's Services is probed, preferring the Local policy`()
     throws
   {
     var probes = ServingProbePolicy()

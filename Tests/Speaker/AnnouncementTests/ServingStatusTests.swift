@@ -25,7 +25,7 @@ import Testing
     #expect(SpeakerMetadata(decoding: metadata { $0.serving = status })?.serving == status)
   }
 
-  @Test func `A reported node stops being a member only while its speaker is absent`() {
+  @Test func `A node reported as failed loses membership only while its speaker is absent`() {
     var all = ["a": metadata(), "b": metadata { $0.serving.setFailedOwners(["a"]) }]
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["a", "b"])
     #expect(ClusterView(nodes: nodes, metadata: all, suspects: ["a"]).members == ["b"])
@@ -35,7 +35,7 @@ import Testing
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["b"])
   }
 
-  @Test func `Reports do not affect the election while an older speaker is a member`() {
+  @Test func `Failure reports do not affect the election while an older speaker is a member`() {
     var all = [
       "a": metadata { $0.serving.proxyFailure = .rulesMissing },
       "b": metadata {

@@ -23,7 +23,7 @@ import Testing
     return pod
   }
 
-  @Test func `Counts ready Nodes with a ready speaker`() {
+  @Test func `A ready Node with a ready speaker is a member`() {
     let members = SpeakerMembership.members(
       nodes: [
         node("good"), node("down", ready: "Unknown"), node("new", ready: nil), node("starting"),
@@ -37,13 +37,13 @@ import Testing
     #expect(members == ["good"])
   }
 
-  @Test func `Counts a node that has both an old and a new speaker`() {
+  @Test func `A node with both a terminating and a new speaker is a member`() {
     let members = SpeakerMembership.members(
       nodes: [node("n")], speakers: [speaker(on: "n", ending: true), speaker(on: "n")])
     #expect(members == ["n"])
   }
 
-  @Test func `Without a selector every ready Node counts`() {
+  @Test func `Without a speaker selector, every ready Node is a member`() {
     let members = SpeakerMembership.members(
       nodes: [node("a"), node("b", ready: "False")], speakers: nil)
     #expect(members == ["a"])

@@ -18,7 +18,7 @@ struct SpeakerMetadataTests {
         + Self.second.bytes + [0, 0, 0, 0])
   }
 
-  @Test func `Decodes metadata from older speakers with both families for each interface`() {
+  @Test func `Interfaces in an older speaker's metadata are assumed to have both families`() {
     // The encoding used by version 0.1.
     let bytes =
       Array("MLB".utf8) + [1, 0, 0, 0, 3, 3] + Array("0.1".utf8) + [2, 3] + Array("br0".utf8) + [4]
@@ -86,8 +86,8 @@ struct SpeakerMetadataTests {
     #expect(read.macAddresses == [Self.first])
   }
 
-  /// The names have the kernel's maximum length of 15 bytes, so at some count the names just fit but the following
-  /// fields do not.
+  /// The interface names have the kernel's maximum length of 15 bytes. For some value of `count`, the names just fit
+  /// but the fields after them do not.
   @Test(arguments: 0...300)
   func `Never exceeds the size limit and flags omitted fields`(count: Int) throws {
     let names = (0..<count).map { ("interface-\(100_00 + $0)", Set<AddressFamily>([.ipv4])) }

@@ -15,7 +15,7 @@ import Testing
     #expect(after.isEmpty)
   }
 
-  @Test func `A gap between frames starts a new period`() {
+  @Test func `A gap between frames resets how long a node has been answering`() {
     var resolver = SplitBrainResolver()
     let durations = [0, 2, 6].map {
       resolver.recordFrame(from: "a", for: address, now: start + .seconds($0))

@@ -35,7 +35,7 @@ import Testing
       isDrained: { _ in isDrained })
   }
 
-  @Test func `The cause of a move follows from the previous owner's state`() throws {
+  @Test func `The cause of a move is derived from the previous owner's state`() throws {
     let led = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
     var history = TakeoverHistory(startTime: wallClockTime)
     let death = try #require(

@@ -9,7 +9,7 @@ import Testing
 /// which the Service is announced.
 struct ReasonCase: CustomTestStringConvertible {
   var testDescription: String
-  /// What the description must contain, or nil if the Service is announced.
+  /// The text that the description must contain, or nil if no reason is expected.
   var expected: String?
   var service = ServiceInfo.web
   var endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])

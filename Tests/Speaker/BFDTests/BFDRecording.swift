@@ -2,7 +2,7 @@ import Foundation
 import NetworkAddresses
 import Testing
 
-/// Control packets of real routers, from `Fixtures/`.
+/// Control packets captured from real routers and stored in `Fixtures/`.
 struct BFDRecording {
   struct Datagram {
     var time: Duration

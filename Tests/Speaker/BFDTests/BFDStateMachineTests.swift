@@ -4,7 +4,7 @@ import Testing
 
 @testable import BFD
 
-/// A session table with a manual clock.
+/// A state machine with a manual clock.
 private struct Harness {
   var now = ContinuousClock.now
   var table = BFDStateMachine()
@@ -65,7 +65,7 @@ struct BFDStateMachineTests {
 
   // MARK: Session lookup
 
-  @Test func `A first packet finds its session by address, later ones by discriminator`() throws {
+  @Test func `The first packet is matched by address and later ones by discriminator`() throws {
     var harness = Harness()
     _ = harness.set(Self.settings)
     let localAddress = try #require(harness.advance().sent.first?.myDiscr)

@@ -5,7 +5,7 @@ import Testing
 
 struct ControlPacketTests {
   @Test(arguments: BFDRecording.all)
-  func `Packets of real routers decode, and encode to the same bytes`(recording: String) throws {
+  func `Packets captured from real routers round-trip unchanged`(recording: String) throws {
     for datagram in try BFDRecording(recording).datagrams {
       let packet = try ControlPacket(decoding: datagram.payload.span.bytes)
       var bytes: [UInt8] = []
@@ -35,7 +35,7 @@ struct ControlPacketTests {
     #expect(try ControlPacket(decoding: bytes.span.bytes) == packet)
   }
 
-  /// Each breaks one rule of RFC 5880 §6.8.6.
+  /// Each test case violates one rule of RFC 5880 §6.8.6.
   @Test(
     arguments: [
       ([0: 0x00], DropReason.version), ([0: 0x40], .version), ([3: 23], .length),
@@ -72,7 +72,7 @@ struct ControlPacketTests {
     for _ in 0..<100_000 {
       let count = Int.random(in: 0...40, using: &generator)
       var bytes = (0..<count).map { _ in UInt8.random(in: 0...255, using: &generator) }
-      // Fix the version and length so that more packets pass the first checks.
+      // Use a valid version and length so that more packets pass the first checks.
       if count > 3 { (bytes[0], bytes[3]) = (bytes[0] & 0x1f | 0x20, 24) }
       guard let packet = try? ControlPacket(decoding: bytes.span.bytes) else { continue }
       var again: [UInt8] = []

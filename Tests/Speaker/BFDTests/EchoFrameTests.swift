@@ -20,7 +20,7 @@ struct EchoFrameTests {
     return frame
   }
 
-  /// An echo packet of FRR 8.4.4 that its peer's kernel has returned.
+  /// An echo packet sent by FRR 8.4.4 and looped back by the peer's kernel.
   private static let returned =
     "12d79b6ea9b00a53ca08630c080045c00034e0810000fe11aeb50a600c010a600c010ec90ec9"
     + "0020608701180000585a78520000000000000eaf000000000002745d"
@@ -41,7 +41,7 @@ struct EchoFrameTests {
     #expect(frame.content == .echo(session: 0x585a_7852))
   }
 
-  /// The expected bytes come from an implementation of the checksums in another language.
+  /// The expected checksums were computed by an independent implementation in another language.
   @Test(arguments: [
     (
       "10.96.12.2", "10.96.12.1",

@@ -336,7 +336,7 @@ struct SessionTests {
     #expect(harness.advance().events == [.down(.detectionTimeExpired)])
   }
 
-  // MARK: Leaving
+  // MARK: Shutdown
 
   @Test func `AdminDown is sent three times within 100 ms`() {
     var harness = Harness.up()

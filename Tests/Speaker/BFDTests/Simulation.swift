@@ -3,11 +3,11 @@ import SeededRandomness
 
 @testable import BFD
 
-/// Two ends connected by a path, on a virtual clock. The seed determines the whole run.
+/// Simulates two BFD endpoints and the path between them on a virtual clock. A run is deterministic for a given seed.
 struct Simulation {
   typealias Instant = ContinuousClock.Instant
 
-  /// One end: a table with one session, and the state of its process.
+  /// One end of the path: a state machine with a single session, and the state of its process.
   struct Endpoint {
     var address: IPAddress
     var settings: SessionSettings
@@ -63,7 +63,7 @@ struct Simulation {
     for index in 0...1 { apply(index) }
   }
 
-  /// Applies the current settings of an end to its table.
+  /// Applies an endpoint's current settings to its state machine.
   private mutating func apply(_ index: Int) {
     var actions: [Action] = []
     ends[index].table.setSessions(

@@ -3,7 +3,7 @@ import Testing
 
 @testable import BFD
 
-/// Two sessions connected to each other, with many seeds.
+/// Tests a pair of connected sessions in simulations with many random seeds.
 struct SimulationTests {
   private static func randomize(
     _ settings: inout SessionSettings, _ generator: inout SeededGenerator
@@ -23,7 +23,7 @@ struct SimulationTests {
     }
   }
 
-  @Test func `No change of settings takes a session down`() {
+  @Test func `Changing the settings never takes a session down`() {
     for seed in 0..<500 as Range<UInt64> {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       for _ in 0..<20 {
@@ -149,7 +149,7 @@ struct ReplayTests {
     return events
   }
 
-  @Test func `The peer sends AdminDown and comes back`() throws {
+  @Test func `The session recovers after the peer sends AdminDown`() throws {
     let events = try replay("frr-single-hop", to: "10.96.12.2", from: 2.6, until: 24) {
       $0.receiveInterval = .seconds(1)
     }
@@ -158,7 +158,7 @@ struct ReplayTests {
     #expect(zip(events.map(\.seconds), [3.06, 15.2, 20.2]).allSatisfy { abs($0 - $1) < 0.1 })
   }
 
-  @Test func `The peer is killed, and comes back with another discriminator`() throws {
+  @Test func `The session recovers after the peer restarts with a new discriminator`() throws {
     let events = try replay("frr-single-hop", to: "10.96.12.1", from: 19.5, until: 33) {
       $0.receiveInterval = .milliseconds(150)
     }
@@ -167,7 +167,7 @@ struct ReplayTests {
     #expect(zip(events.map(\.seconds), [20.23, 25.64, 30.27]).allSatisfy { abs($0 - $1) < 0.1 })
   }
 
-  @Test func `BIRD uses multihop on a shared link`() throws {
+  @Test func `The session comes up with BIRD, which uses multihop on a shared link`() throws {
     let events = try replay("bird-multihop", to: "10.77.0.1", from: 5.5, until: 8.5)
     #expect(events.map(\.event) == [.up])
   }

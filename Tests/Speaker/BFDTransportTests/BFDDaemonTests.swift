@@ -115,7 +115,7 @@ struct BFDDaemonNamespaceTests {
     }
   }
 
-  @Test func `A process that restarts can bind its port again`() async throws {
+  @Test func `Another process can reclaim the BFD port after it restarts`() async throws {
     try await BFDLink.with { link in
       try await withSpeakerWithoutPort(link, portReuseDelay: .seconds(60)) { _ in
         // The daemon checks the port once per second.

@@ -59,13 +59,13 @@ struct RunningSpeaker {
     }
   }
 
-  /// Waits for the next report.
+  /// Waits for the next session transition.
   func next() async -> SessionTransition.Event? {
     for await report in speaker.transitions { return report.event }
     return nil
   }
 
-  /// Polls the session states until a condition holds.
+  /// Polls the session statuses until a condition holds.
   func waitUntil(_ description: String, _ condition: ([SessionStatus]) -> Bool) async throws {
     try await TestProcess.waitUntil(description) { condition(speaker.statuses) }
   }
@@ -78,7 +78,7 @@ struct RunningSpeaker {
 }
 
 extension RunningSpeaker {
-  /// How many packets have been dropped for a reason.
+  /// Returns the number of packets that were dropped for the given reason.
   func dropped(_ reason: String) throws -> Int64 {
     try metrics.expectCounter(
       "metallb_bfd_packets_dropped_total", [("reason", reason)]
@@ -86,7 +86,7 @@ extension RunningSpeaker {
   }
 }
 
-/// Settings for a session to an address, fast unless changed.
+/// Returns the settings for a session with `peer`. The intervals default to 100 ms.
 func session(
   _ peer: String = "192.0.2.2", local: String? = nil, interface: String? = nil,
   kind: SessionKind = .singleHop, _ change: (inout SessionSettings) -> Void = { _ in }
@@ -106,7 +106,7 @@ struct Router {
   /// Runs a command in the router's CLI and returns the output.
   let cliCommand: @Sendable (String) async throws -> String
 
-  /// FRR's `bfdd`, with the lines that follow `bfd` in its configuration.
+  /// Runs FRR's `bfdd` while `body` runs. `configuration` is the content of the `bfd` section.
   static func frr(
     in namespace: TestNamespace, _ configuration: String,
     _ body: @Sendable @escaping (Router) async throws -> Void
@@ -145,7 +145,7 @@ struct Router {
     }
   }
 
-  /// BIRD, with the content of its `protocol bfd`.
+  /// Runs BIRD while `body` runs. `configuration` is the content of the `protocol bfd` block.
   static func bird(
     in namespace: TestNamespace, _ configuration: String,
     _ body: @Sendable @escaping (Router) async throws -> Void

@@ -3,7 +3,7 @@ import BFDTransport
 import NamespaceTesting
 import Testing
 
-/// Peers in a VRF of the node, which has a separate routing table.
+/// Tests sessions with peers in one of the node's VRFs, each of which has its own routing table.
 @Suite(.tags(.namespaces), .needsNamespaces, .needsVRFs, .timeLimit(.minutes(2)))
 struct BFDVRFTests {
   @Test func `Peers in a VRF work alongside peers outside it`() async throws {

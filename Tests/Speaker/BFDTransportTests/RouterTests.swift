@@ -4,7 +4,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// The speaker against real routers.
+/// Tests interoperability with real routers.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterNamespaceTests {
   private static let fast = "receive-interval 50\n transmit-interval 50\n detect-multiplier 3"
@@ -38,7 +38,7 @@ struct RouterNamespaceTests {
   }
 
   @Test(arguments: [true, false])
-  func `FRR: one end is passive`(isSpeaker: Bool) async throws {
+  func `FRR: the session comes up when one end is passive`(isSpeaker: Bool) async throws {
     try await BFDLink.with { link in
       let settings = try session { $0.isPassive = isSpeaker }
       try await RunningSpeaker.with(in: link.node, [settings]) { node in
@@ -50,7 +50,7 @@ struct RouterNamespaceTests {
     }
   }
 
-  @Test func `FRR: both ends echo`() async throws {
+  @Test func `FRR: both ends send echo packets`() async throws {
     try await BFDLink.with { link in
       // Three echoes take 150 ms, and a busy machine can stall either end for that long.
       let settings = try session { ($0.isEchoEnabled, $0.detectMultiplier) = (true, 30) }
@@ -92,7 +92,7 @@ struct RouterNamespaceTests {
     }
   }
 
-  @Test func `FRR: multihop through a router`() async throws {
+  @Test func `FRR: a multihop session works across a router`() async throws {
     try await BFDLink.with { link in
       try await TestNamespace.with { far in
         try await TestNamespace.connect(
@@ -146,7 +146,7 @@ struct RouterNamespaceTests {
             }
           }
           try await RunningSpeaker.with(in: link.node, sessions) { node in
-            // The bug took a session down 0.9 s, or three packets, after it came up.
+            // A late packet would take a session down 0.9 s (three intervals) after it came up.
             try await node.waitUntil("all sessions are up for a while") { states in
               states.allSatisfy {
                 $0.counters.upEvents > 0 && $0.counters.controlPacketsReceived > 12

@@ -57,7 +57,7 @@ import Testing
     BMPMessage.encodeRouteMonitoring(for: peer, messages: update + keepalive + update, into: &bytes)
     let one = [3, 0, 0, 0, 71, 0] + header(0x50) + update
     #expect(bytes == one + one)
-    // A truncated message.
+    // A truncated message is skipped.
     bytes = []
     BMPMessage.encodeRouteMonitoring(for: peer, messages: Array(update.dropLast()), into: &bytes)
     #expect(bytes.isEmpty)

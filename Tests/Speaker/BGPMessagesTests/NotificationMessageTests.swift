@@ -14,7 +14,8 @@ struct NotificationMessageTests {
     // GoBGP sends this in response to a route of a family that was not negotiated.
     ("00 00", "unknown error (0/0)"),
     ("06 63", "Cease (6/99)"),
-    // A text with the wrong length, a text in a subcode that allows none, and a text with a terminal escape sequence.
+    // Shutdown communications that have the wrong length, use a subcode that allows none, or contain a terminal escape
+    // sequence.
     ("06 02 06 68656c6c6f", "Cease: Administrative Shutdown (6/2)"),
     ("06 03 05 68656c6c6f", "Cease: Peer De-configured (6/3)"),
     ("06 02 04 1b5b326a", "Cease: Administrative Shutdown (6/2): \"?[2j\""),
@@ -32,7 +33,7 @@ struct NotificationMessageTests {
     #expect(decoded.encoded(MessageFormat()) == bytes)
   }
 
-  @Test func `A Cease carries a text only where RFC 9003 allows it`() {
+  @Test func `A Cease carries a shutdown communication only where RFC 9003 allows it`() {
     #expect(
       NotificationMessage.cease(.administrativeShutdown, text: "bye").shutdownCommunication == "bye"
     )

@@ -3,7 +3,7 @@ import Testing
 
 @testable import BGPMessages
 
-/// A message of `Fixtures/recorded-messages.txt`.
+/// A message from `Fixtures/recorded-messages.txt`.
 struct RecordedMessage: Sendable, CustomTestStringConvertible {
   var recording: String
   var time: String
@@ -67,7 +67,7 @@ func decode(
 }
 
 extension BGPMessage {
-  /// Nil for an UPDATE with errors.
+  /// Returns the encoded message, or nil for an UPDATE with errors.
   func encoded(_ format: MessageFormat) -> [UInt8]? {
     var bytes: [UInt8] = []
     switch self {

@@ -39,7 +39,7 @@ struct UpdateErrorTests {
   }
 
   @Test(arguments: [
-    // §7.1 and on: length, value, flags
+    // §7.1 onward: invalid lengths, values and flags
     Row("ORIGIN", "40010103", .treatAsWithdraw), Row("ORIGIN", "4001020000", .treatAsWithdraw),
     Row("ORIGIN", "400100", .treatAsWithdraw), Row("ORIGIN flags", "c0010100", .treatAsWithdraw),
     Row("AS_PATH segment type", "400206 0901 0000fc00", .treatAsWithdraw),
@@ -88,7 +88,7 @@ struct UpdateErrorTests {
   @Test(
     arguments: [
       ("", "20 cb007101", []),
-      // unknown and optional, transitive or not
+      // Unknown optional attributes, both transitive and non-transitive
       ("c0c8020000 80c9020000", "20 cb007101", []),
       // §3 g: the first occurrence is kept
       ("40010100", "20 cb007101", [AttributeError(type: 1, handling: .attributeDiscard)]),
@@ -130,20 +130,20 @@ struct UpdateErrorTests {
 
   @Test(
     arguments: [
-      // §3 b: lengths beyond the end
+      // §3 b: lengths that run past the end of the message
       ("0001 0000", .malformedAttributeList), ("0000 0001", .malformedAttributeList),
       ("0005 0000", .malformedAttributeList),
       // §5.3
       ("0000 0000 21 cb00710100", .invalidNetworkField),
       ("0000 0000 20 cb0071", .invalidNetworkField),
       ("0002 2101 0000", .invalidNetworkField),
-      // RFC 4271 §6.3: unknown and well-known
+      // RFC 4271 §6.3: an unrecognized well-known attribute
       ("0000 0004 40630100", .unrecognizedWellKnownAttribute(hex("40630100"))),
       // §3 g
       ("0000 000c 800f03 000201 800f03 000201", .malformedAttributeList),
       // §5.2: an error in a message that announces no routes
       ("0000 0004 40010103", .malformedAttributeList),
-      // §7.11, §7.12: the length of the next hop, prefixes, missing fields
+      // §7.11, §7.12: invalid next hop lengths, invalid prefixes and missing fields
       (
         "0000 000f 800e0c 0002 01 07 00000000000000 00",
         .optionalAttributeError(hex("800e0c 0002 01 07 00000000000000 00"))
@@ -163,7 +163,7 @@ struct UpdateErrorTests {
   }
 
   @Test func `Routes of unsupported families are skipped`() throws {
-    // VPN routes, and EVPN
+    // VPNv4 and EVPN routes
     let list = hex("800e06 0001 80 00 00 00 800f04 0019 46 ff")
     guard case .update(let update)? = try decode(message(2, [0, 0, 0, UInt8(list.count)] + list))
     else {

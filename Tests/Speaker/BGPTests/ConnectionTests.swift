@@ -87,7 +87,7 @@ struct ConnectionTests {
     #expect(session.status.state == .established)
   }
 
-  // MARK: Passive opening
+  // MARK: Passive open
 
   @Test func `An incoming connection is accepted while waiting to retry`() {
     var session = TestSession()
@@ -240,7 +240,7 @@ struct ConnectionTests {
     #expect(session.takeActions() == ["6/7", "close"])
     session.receiveKeepalive(on: old)
     #expect(session.status.state == .established)
-    // A connection on which the peer never sends anything.
+    // The peer opens another connection but never sends anything on it.
     session.accept()
     _ = session.takeActions()
     session.fire(.openDelay(session.connection))
@@ -293,7 +293,7 @@ struct ConnectionTests {
 
   // MARK: Diagnosing silent failures
 
-  @Test func `Connections closed after a plain Cease are reported as rejected since that Cease`() {
+  @Test func `Rejections that follow a plain Cease are reported together with that Cease`() {
     var session = TestSession()
     session.establish()
     session.receive(.cease(.administrativeShutdown))

@@ -4,7 +4,7 @@ import Testing
 
 @testable import BGP
 
-/// A session over IPv4 that carries both families, on a node whose addresses change.
+/// Tests how a dual-stack session over IPv4 handles changes to the node's addresses.
 struct NextHopChangeTests {
   private static let first = IPv6Address("2001:db8::1") ?? .unspecified
   private static let second = IPv6Address("2001:db8::2") ?? .unspecified

@@ -2,14 +2,14 @@ import BGP
 import NetworkAddresses
 import Testing
 
-/// A node with an interface to the router, `eth0`, and a loopback interface.
+/// Tests next-hop selection on a node that has a loopback interface and reaches the router through `eth0`.
 struct NextHopSelectorTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var testDescription: String
     var local = "10.0.0.5"
     var distance = PeerLink.Distance.onLink
-    /// Addresses with prefix lengths. Loopback addresses start with `lo `, and others may end with a word for their
-    /// state.
+    /// The node's addresses in CIDR notation. The prefix `lo ` puts an address on the loopback interface, and an
+    /// optional suffix (`unusable`, `secondary` or `leased`) sets its state.
     var addresses: [String]
     var localAddresses: [String] = []
     var isSourceAddressConfigured = false

@@ -3,9 +3,9 @@ import BGPSimulation
 import Foundation
 import Testing
 
-/// Speakers and a model router on a virtual clock.
+/// Tests speakers against a simulated router on a virtual clock.
 struct PeeringSimulationTests {
-  /// Returns a simulation with one node whose only route the router has learned.
+  /// Returns a single-node simulation in which the router has already learned the node's only route.
   private func simulation(
     _ behavior: BGPSimulation.Behavior,
     watch: @escaping (inout BGPSimulation) throws -> Void = { _ in }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import BGP
 
-/// Which routes are sent to a peer, and when.
+/// Tests which routes are sent to a peer, and when.
 struct RouteAdvertisementTests {
   private func prefixes(_ texts: String...) -> PrefixList {
     PrefixList(.ipv4, texts.compactMap { CIDRBlock($0) })

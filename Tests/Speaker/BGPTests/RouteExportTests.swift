@@ -94,7 +94,7 @@ struct RouteExportTests {
           extendedCommunities: [.linkBandwidth(375_000, of: 64512)]))
   }
 
-  @Test func `iBGP routes have an empty path and always a LOCAL_PREF`() throws {
+  @Test func `iBGP routes always have an empty AS path and a LOCAL_PREF`() throws {
     let export = try export(isInternal: true)
     let plain = export.pathAttributes(AnnouncementAttributes(asPathPrepend: 2))
     #expect(plain == PathAttributes(localPref: 100))

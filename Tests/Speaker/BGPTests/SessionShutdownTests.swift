@@ -4,9 +4,9 @@ import Testing
 
 @testable import BGP
 
-/// Sessions that the speaker closes itself, at shutdown or because settings changed.
+/// Tests how the speaker closes sessions at shutdown and after a settings change.
 struct SessionShutdownTests {
-  /// Returns an established session with a peer that does or does not support graceful restart.
+  /// Returns an established session. `retainsRoutes` determines whether the peer supports graceful restart.
   private func session(retainsRoutes: Bool = true, _ settings: PeerSettings = TestSession.settings)
     -> TestSession
   {
@@ -22,7 +22,7 @@ struct SessionShutdownTests {
       capabilities: TestSession.capabilities + (retainsRoutes ? [TestSession.gracefulRestart] : []))
   }
 
-  // MARK: All sessions
+  // MARK: Shutdown
 
   @Test
   func `A restart closes the connection without a NOTIFICATION so that routers retain the routes`()
@@ -85,7 +85,7 @@ struct SessionShutdownTests {
     #expect(session.takeActions().isEmpty)
   }
 
-  /// FRR may do this to dynamic neighbors from a listen range while it retains their routes.
+  /// FRR may reject connections from a dynamic neighbor in a listen range while it retains that neighbor's routes.
   @Test func `A restart is still graceful after the peer rejected earlier connections`() {
     var session = TestSession()
     session.start()
@@ -167,7 +167,7 @@ struct SessionShutdownTests {
     #expect(session.takeActions() == ["6/6", "close", "connect"])
   }
 
-  @Test func `Sessions stay up when the names of peers shift to other routers`() {
+  @Test func `Sessions stay up when peer names are reassigned to other routers`() {
     var session = session()
     var renamed = TestSession.settings
     renamed.name = "second"
@@ -201,7 +201,7 @@ struct SessionShutdownTests {
     #expect(session.takeActions() == ["6/3", "close"])
     #expect(session.stateMachine.statuses.isEmpty)
     #expect(session.timers.isEmpty)
-    // Events that were already in flight.
+    // Deliver events that were already in flight when the peer was removed.
     session.receiveKeepalive()
     session.closed()
     session.connected()

@@ -4,7 +4,7 @@ import Testing
 
 @testable import BGP
 
-/// The state machine of RFC 4271 §8.2.2: each event in each state.
+/// Tests every combination of state and event in the RFC 4271 §8.2.2 state machine.
 struct SessionStateTests {
   private enum Event: String, CaseIterable {
     case start = "start"
@@ -50,7 +50,7 @@ struct SessionStateTests {
     BFD down          | Idle -          | Connect -                  | Active -           | OpenSent -                 | OpenConfirm -              | Active 6/10 close
     """
 
-  /// A session in a state, with one route to announce.
+  /// Returns a session that is in the given state and has one route to announce.
   private func session(in state: SessionState) -> TestSession {
     var session = TestSession()
     session.announce("203.0.113.1/32")

@@ -10,7 +10,7 @@ struct TestSession {
   var now = ContinuousClock.now
   /// The last connection that the state machine initiated or accepted.
   private(set) var connection = ConnectionID(peer: PeerID(number: 1), number: 0)
-  /// The actions since they were last taken.
+  /// The actions recorded since the last call to `takeActions` or `takeUpdates`.
   private(set) var actions: [BGPStateMachine.Action] = []
   /// The delays of the pending timers.
   private(set) var timers: [BGPStateMachine.Timer: ClosedRange<Duration>] = [:]
@@ -21,7 +21,7 @@ struct TestSession {
   static let addresses = ConnectionAddresses(
     local: .v4(localAddress), remote: .v4(router), ipv4: localAddress)
 
-  /// eBGP between 64512 and 64513; either side may connect.
+  /// The settings for an eBGP session between AS 64512 and AS 64513, in which either side may connect.
   static let settings = {
     var settings = PeerSettings(
       name: "router", endpoint: .address(.v4(router)), localAS: 64512, remoteAS: .number(64513),
@@ -187,7 +187,7 @@ struct TestSession {
     return messages
   }
 
-  /// The UPDATEs since the last call.
+  /// Returns the recorded UPDATEs and clears all recorded actions.
   mutating func takeUpdates(_ format: MessageFormat = MessageFormat()) -> [UpdateMessage] {
     defer { actions = [] }
     return actions.flatMap { action -> [BGPMessage] in

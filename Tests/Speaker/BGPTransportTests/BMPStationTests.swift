@@ -5,7 +5,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Exporting routes to a BMP station.
+/// Tests the export of routes to a BMP station.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct BMPStationTests {
   /// A station that writes everything it receives to a file.

@@ -4,7 +4,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Misbehaving routers alongside a well-behaved router.
+/// Tests that misbehaving routers do not affect a well-behaved router.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct HostileRouterTests {
   /// Two routers on separate ports. One stops reading once its session is up, and the other announces routes endlessly.

@@ -4,7 +4,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// The node resources that the speaker uses and that other processes may also need.
+/// Tests how the speaker shares the BGP port and the session lock with other processes on the node.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct ListeningTests {
   private static let prefix = "203.0.113.1/32"
@@ -70,7 +70,7 @@ struct ListeningTests {
   }
 
   @Test(arguments: [Router.Implementation.bird, .frr])
-  func `Only one session results when the router also initiates connections`(
+  func `Exactly one session is established when the router also initiates connections`(
     implementation: Router.Implementation
   ) async throws {
     let router = Router(implementation: implementation)

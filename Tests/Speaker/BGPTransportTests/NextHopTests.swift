@@ -4,7 +4,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// The next hops that routers receive from a node whose addresses change.
+/// Tests the next hops that routers receive as the node's addresses change.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct NextHopTests {
   private static let prefix = "2001:db8:1::1/128"

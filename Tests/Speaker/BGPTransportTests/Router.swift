@@ -2,7 +2,7 @@ import Foundation
 import NamespaceTesting
 import Testing
 
-/// A BGP daemon from Debian at the other end of a link, with methods to configure and query it.
+/// A Debian-packaged BGP daemon at the other end of a link, with methods to configure and query it.
 struct Router: Sendable, CustomTestStringConvertible {
   enum Implementation: String, Sendable, CaseIterable {
     case bird = "BIRD"

@@ -6,7 +6,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// A node and a router on one link, in namespaces of their own.
+/// A node and a router on one link, each in its own network namespace.
 ///
 /// | | node, `eth0` | router, `r0` |
 /// |---|---|---|
@@ -39,7 +39,7 @@ struct RouterLink: Sendable {
     }
   }
 
-  /// The speaker's side of a session with a router.
+  /// Returns the speaker's settings for a session with `router`.
   static func settings(_ router: Router) throws -> PeerSettings {
     let endpoint: PeerSettings.Endpoint =
       router.peer == nil

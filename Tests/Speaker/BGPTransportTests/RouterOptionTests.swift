@@ -26,7 +26,7 @@ struct RouterOptionTests {
   }
 
   @Test(arguments: Router.all)
-  func `With TCP MD5 only the right password connects`(router: Router) async throws {
+  func `TCP MD5 requires the correct password`(router: Router) async throws {
     var router = router
     router.password = "right"
     // OpenBGPD 7 on Linux does not accept signed connections, so it has to initiate the connection.

@@ -4,7 +4,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Sessions with the BGP daemons of Debian.
+/// Tests interoperability with the BGP daemons that Debian packages.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterTests {
   private static let ipv4 = "203.0.113.1/32"
@@ -14,7 +14,7 @@ struct RouterTests {
     multiExitDiscriminator: 7, asPathPrepend: 1,
     communities: [.standard(65001, 100), .large(64512, 1, 2)], linkBandwidth: 2)
 
-  /// Returns the strings with which each router prints the attributes above.
+  /// Returns the strings that a router prints for `attributes`.
   private static func texts(_ implementation: Router.Implementation) -> [String] {
     switch implementation {
     case .bird:

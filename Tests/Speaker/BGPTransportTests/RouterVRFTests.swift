@@ -2,7 +2,7 @@ import BGP
 import NamespaceTesting
 import Testing
 
-/// Routers that the node reaches through a VRF.
+/// Tests sessions with routers that the node reaches through a VRF.
 @Suite(.tags(.namespaces), .needsNamespaces, .needsVRFs, .timeLimit(.minutes(3)))
 struct RouterVRFTests {
   private static let prefix = "203.0.113.1/32"

@@ -6,7 +6,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// What a router does with the routes when the speaker shuts down.
+/// Tests what a router does with the routes when the speaker shuts down.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct SpeakerShutdownTests {
   private static let prefix = "203.0.113.1/32"
@@ -130,7 +130,7 @@ struct SpeakerShutdownTests {
               try await second.waitForPeer("its turn") { $0.state == .established }
             }
           }
-          // Its first log entry reports that it waits for the lock.
+          // The second speaker's first log entry reports that it is waiting for the lock.
           try await TestProcess.waitUntil("the second speaker to start") { !log.entries.isEmpty }
           try await link.flush(first, marker: "203.0.113.2/32")
           #expect(log.entries.count == 1, "\(log.entries)")

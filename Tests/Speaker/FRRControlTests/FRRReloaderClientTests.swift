@@ -4,7 +4,7 @@ import Testing
 
 @testable import FRRControl
 
-/// Tests that use a script that emulates upstream's reloader.
+/// Tests the client against a script that emulates upstream's reloader.
 @Suite(.timeLimit(.minutes(3))) struct FRRReloaderClientTests {
   private func withReloader(
     response: String = "success", _ body: (URL, FRRReloaderClient) async throws -> Void
@@ -40,7 +40,7 @@ import Testing
       pidFile: directory.appending(path: "reloader.pid").path, timeout: timeout)
   }
 
-  @Test func `Each handover waits for its own result even if the status text is unchanged`()
+  @Test func `Each call waits for a new result, even if the status text is unchanged`()
     async throws
   {
     try await withReloader { directory, handover in

@@ -5,7 +5,7 @@ import Testing
 @testable import FRR
 @testable import FRRControl
 
-/// The commands that are run against FRR, with scripts standing in for its binaries.
+/// Tests which commands the reloader runs, using scripts in place of FRR's binaries.
 @Suite(.timeLimit(.minutes(3))) struct FRRReloaderTests {
   /// Fake binaries that record their arguments and fail if a file named `refuse COMMAND` exists.
   private struct Fixture {

@@ -3,7 +3,7 @@ import Testing
 
 @testable import FRRControl
 
-/// JSON output from `vtysh`, reduced to the fields that are parsed and a few others.
+/// Tests the parsing of `vtysh` JSON output. The fixtures contain the parsed fields and only a few others.
 @Suite struct FRRSessionsTests {
   private static let bgp = """
     {"default": {"vrfId": 0, "vrfName": "default",
@@ -24,7 +24,7 @@ import Testing
     [{"peer": "192.0.2.254", "vrf": "default", "control-packet-input": 11, "session-down": 1}]
     """
 
-  @Test func `Reads sessions of every VRF`() throws {
+  @Test func `Parses the sessions of every VRF`() throws {
     let sessions = try FRRSessions(bgp: Self.bgp, bfd: Self.bfd, bfdCounters: Self.counters)
     let bgp = sessions.bgp.sorted { $0.peer < $1.peer }
     #expect(bgp.map(\.peer) == ["192.0.2.254:1179", "[2001:db8::1]:179", "eth1"])

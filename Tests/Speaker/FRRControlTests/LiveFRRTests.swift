@@ -10,7 +10,7 @@ import Testing
 
 @testable import FRRControl
 
-/// Configuration changes against a real FRR sidecar that peers with an FRR router.
+/// Tests configuration changes against a real FRR sidecar that peers with an FRR router.
 @Suite(
   .serialized, .timeLimit(.minutes(3)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),

@@ -7,7 +7,7 @@ import Testing
 @testable import FRR
 @testable import MetalLBAPI
 
-/// A feature that users can configure, whose expected output is in `Golden/NAME.conf`.
+/// A test case for one configurable feature. Its expected output is in `Golden/NAME.conf`.
 struct Feature: Sendable, CustomTestStringConvertible {
   var name: String
   var peers: [BGPPeer]

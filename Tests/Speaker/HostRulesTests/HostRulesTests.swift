@@ -90,7 +90,7 @@ import Testing
     let idle = HostedService(addresses: [address], hasEndpoints: false, hasUsableEndpoint: false)
     rules.update(idle, of: key, now: start)
     #expect(rules.nextChange(now: start + .seconds(3)) == HostRuleChange(replacesTable: true))
-    // Here, the previous speaker process announced the address.
+    // An idle Service does get rules if the previous speaker process announced its address.
     var successor = HostRules()
     successor.adopt([address])
     successor.update(idle, of: key, now: start)
@@ -170,7 +170,7 @@ import Testing
     #expect(most <= 500)
   }
 
-  @Test func `A newly enabled port or ping triggers searches for older connections`() {
+  @Test func `Enabling a port or ping triggers conntrack scans for older connections`() {
     var rules = rules(with: service(on: address))
     #expect(rules.contains(.echo(address)))
     #expect(!rules.contains(.echo(other)))
@@ -183,9 +183,9 @@ import Testing
         return rules.takeDueConntrackScan(now: start + $0)
       }
     }
-    // Renewals trigger no further searches.
+    // Renewals trigger no further scans.
     #expect(searches(until: .seconds(100)) == [.zero, .seconds(1), .seconds(4)])
-    // Removing an element triggers no search either.
+    // Removing an element does not trigger a scan either.
     rules.update(service(on: address, ports: []), of: key, now: start)
     #expect(searches(until: .seconds(10)).isEmpty)
   }

@@ -33,7 +33,7 @@ import Testing
     #expect(try ARPPacket(decoding: bytes.span.bytes) == packet)
   }
 
-  @Test func `Every shorter packet is truncated`() {
+  @Test func `A packet shorter than 28 bytes is rejected as truncated`() {
     let bytes = Array(WireRecording.arp[0].bytes[14..<42])
     for length in 0..<ARPPacket.length {
       #expect(throws: ARPPacket.DecodingError.truncated(actual: length)) {

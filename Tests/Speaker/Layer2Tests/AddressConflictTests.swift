@@ -37,7 +37,7 @@ import Testing
     return frame
   }
 
-  /// Feeds a frame and returns what was reported.
+  /// Passes a frame to the responder and returns the resulting events.
   private func receive(
     _ frame: [UInt8], _ responder: inout Layer2Responder, at time: Duration = .zero
   ) -> [AddressEvent] {
@@ -190,7 +190,7 @@ import Testing
     #expect(claim.peer == "node3")
   }
 
-  /// An interface that is added to several nodes appears on one node after another.
+  /// When an interface is added to several nodes, it appears on each node at a different time.
   @Test func `A claim by a new host triggers another peer query`()
     throws
   {
@@ -339,14 +339,14 @@ import Testing
   }
 
   @Test(arguments: ["10.98.0.15", "fd98::100"])
-  func `A host keeps its addresses regardless of how many it has`(prefix: String) throws {
+  func `A host with many addresses is not mistaken for a proxy`(prefix: String) throws {
     var responder = try responder()
     let held = (0...9).map { "\(prefix)\($0)" }
     #expect(try probe(held, &responder, repliesFor: held.contains) == [])
   }
 
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
-  func `A host that replies for every address is ignored from the first address on`(
+  func `A host that replies for every address is immediately treated as a proxy`(
     text: String
   ) throws {
     var responder = try responder()
@@ -599,7 +599,7 @@ import Testing
 
   // MARK: Watching
 
-  @Test func `A watched address is requested every second and gets no replies`() throws {
+  @Test func `A watched address is probed every second and requests for it get no reply`() throws {
     var responder = try responder()
     let address = try address("fd98::1000")
     responder.announce(address, on: .all, now: start)

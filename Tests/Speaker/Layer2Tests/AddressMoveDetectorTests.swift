@@ -2,7 +2,7 @@ import Layer2
 import NetworkAddresses
 import Testing
 
-/// What a passive listener can infer about the owners of addresses.
+/// Tests what a passive listener can infer about address ownership.
 @Suite struct AddressMoveDetectorTests {
   private let start = ContinuousClock.now
   private let target = IPv4Address(rawValue: 0x0a62_0096)
@@ -21,7 +21,7 @@ import Testing
       targetProtocolAddress: target)
   }
 
-  /// Feeds packets, each with the seconds at which it comes, and returns the last move.
+  /// Passes packets to a new detector, each at the given time in seconds, and returns the result for the last packet.
   private func move(_ packets: [(Double, ARPPacket)]) -> AddressMoveDetector.Move? {
     var owners = AddressMoveDetector()
     return packets.map { owners.receive($1, now: start + .seconds($0)) }.last ?? nil

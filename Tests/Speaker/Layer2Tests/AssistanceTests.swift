@@ -3,7 +3,7 @@ import Testing
 
 @testable import Layer2
 
-/// Replies on behalf of a node whose speaker is temporarily down.
+/// Tests replying on behalf of a node whose speaker is temporarily down.
 @Suite struct AssistanceTests {
   private let start = ContinuousClock.now
   private let ipv4Address = IPAddress("10.98.0.150") ?? .v4(.unspecified)

@@ -52,7 +52,7 @@ import Testing
     #expect(recorder.frames(about: .v6(six)).map(\.bytes) == [frame])
   }
 
-  @Test func `The numbers of frames and recordings are limited`() {
+  @Test func `Both the frames per recording and the number of recordings are limited`() {
     var recorder = FlightRecorder()
     recorder.startRecording(.v4(address), now: start)
     for _ in 0..<5000 { recorder.record(request(for: address), on: 1, now: start) }
@@ -67,7 +67,7 @@ import Testing
     }
     #expect(!recorder.frames(about: many[0]).isEmpty)
     #expect(recorder.frames(about: many[499]).isEmpty)
-    // Later there is room again.
+    // Once the earlier recordings have finished, a new one can start.
     recorder.startRecording(many[499], now: start + .seconds(3))
     recorder.record(
       request(for: IPv4Address(rawValue: 0x0a00_01f3)), on: 1, now: start + .seconds(3))

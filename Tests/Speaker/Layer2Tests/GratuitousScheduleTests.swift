@@ -34,7 +34,7 @@ import Testing
     #expect(schedule.nextDeadline(now: start) == nil)
   }
 
-  @Test func `Nothing is sent before its time`() {
+  @Test func `No round is sent before it is due`() {
     var schedule = GratuitousSchedule<Int>()
     schedule.start(1, now: start)
     #expect(schedule.takeDueRounds(now: start) == [1])
