@@ -14,7 +14,7 @@ package final class ARPMonitor: Sendable {
     socket = try PacketSocket(interface: index, filter: .arpIncludingOutgoing)
   }
 
-  /// Calls `body` for each move of an address, until the task is canceled.
+  /// Calls `body` each time an address moves to another host, until the task is canceled.
   package func watchMoves(_ body: (AddressMoveDetector.Move) -> Void) async throws {
     var detector = AddressMoveDetector()
     var batch = ReceivedFrames()

@@ -2,11 +2,11 @@ package import Layer2
 import LinuxNetwork
 import NetworkAddresses
 
-/// An interface that is not excluded by its name, and whether addresses are announced on it.
+/// The status of a non-excluded interface, including whether addresses can be announced on it.
 package struct InterfaceStatus: Hashable, Sendable {
   package var index: Int32
   package var name: String
-  /// The name of the bridge, bond or VRF that it belongs to.
+  /// The name of the bridge, bond or VRF that the interface belongs to.
   package var master: String?
   package var usability: Usability
 
@@ -22,7 +22,7 @@ package struct InterfaceStatus: Hashable, Sendable {
     self.usability = usability
   }
 
-  /// The interface for the responder, or nil if it cannot be used.
+  /// The responder's description of the interface, or nil if the interface is unusable.
   package var responderInterface: ResponderInterface? {
     switch usability {
     case .usable(let interface): interface
@@ -32,7 +32,7 @@ package struct InterfaceStatus: Hashable, Sendable {
 }
 
 extension InterfaceStatus.Usability {
-  /// Determines whether addresses can be announced on an interface. It does not need an IPv4 address.
+  /// Determines whether addresses can be announced on an interface. The interface does not need an IPv4 address.
   static func of(_ interface: NetworkInterface) -> Self {
     let (flags, linkLocalAddress) = (interface.flags, interface.linkLocalAddress)
     guard flags.contains(.up) else { return .unusable(.isDown) }

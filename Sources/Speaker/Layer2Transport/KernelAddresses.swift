@@ -8,13 +8,14 @@ package import NetworkAddresses
 /// `kube-dummy-if`), every node therefore replies for them, not only the announcing node. For IPv6, the kernel replies
 /// only for addresses of the interface that receives the request.
 package struct KernelAddresses: Sendable, Hashable {
-  /// The interface that has each address.
+  /// The name of the interface that each address is assigned to.
   private var interfaceNames: [IPv4Address: String] = [:]
-  /// The effective `arp_ignore` of each link: the larger of its own and that of `all` (ip-sysctl of the kernel).
+  /// The effective `arp_ignore` of each link: the larger of the per-interface value and the `all` value (see the
+  /// kernel's ip-sysctl documentation).
   private var arpIgnore: [String: Int] = [:]
-  /// The networks of each interface, by its name.
+  /// The networks of each interface, keyed by interface name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
-  /// The node's own addresses, without loopback and link-local addresses and without those of service proxies.
+  /// The node's own addresses, excluding loopback addresses, link-local addresses and those added by service proxies.
   package var configured: Set<IPAddress> = []
 
   /// The interfaces to which service proxies assign the addresses of Services.
@@ -26,7 +27,7 @@ package struct KernelAddresses: Sendable, Hashable {
       && arpIgnore.values.contains { $0 == 0 || $0 == 3 }
   }
 
-  /// A link on which the kernel replies, and the interface that has the address.
+  /// A link on which the kernel replies for an address, and the interface that the address is assigned to.
   package struct Exposure: Sendable, Hashable {
     package var interface: String
     package var link: String

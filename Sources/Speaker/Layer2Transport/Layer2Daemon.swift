@@ -15,7 +15,7 @@ import Synchronization
 /// work in the process delays a reply. The lock is held for at most one batch of frames.
 package final class Layer2Daemon: Sendable {
   package struct Configuration: Sendable {
-    /// Regular expressions; an interface whose name matches one is ignored.
+    /// Regular expressions for the names of interfaces to ignore.
     package var excludedInterfaces = InterfaceExclusion.defaultPatterns
     /// The network namespace of the links. Defaults to the namespace of the process.
     package var namespace: NetworkNamespace?
@@ -34,7 +34,7 @@ package final class Layer2Daemon: Sendable {
     var recorder = FlightRecorder()
   }
 
-  /// The thread holds this lock while it sends.
+  /// The state shared with the event loop thread, which holds this lock while it sends frames.
   let state: Mutex<State>
   /// The interfaces, sorted by name. They have a separate lock, because every decision about a Service reads them.
   let knownInterfaces = Mutex<[InterfaceStatus]>([])
@@ -44,8 +44,8 @@ package final class Layer2Daemon: Sendable {
   let metricsFactory: any MetricsFactory
   let interfaceContinuation: AsyncStream<[InterfaceStatus]>.Continuation
 
-  /// The interfaces, sorted by name: first when they have been read and replying starts, then after each change of the
-  /// interfaces or of the addresses on the node.
+  /// Yields the interfaces, sorted by name. The first value arrives when the daemon has read them and starts replying.
+  /// Another follows whenever the node's interfaces or addresses change.
   ///
   /// The stream supports one consumer, keeps only the newest state, and finishes when ``run()`` returns.
   package let interfaceChanges: AsyncStream<[InterfaceStatus]>
@@ -177,8 +177,8 @@ package final class Layer2Daemon: Sendable {
   /// The interfaces that are not excluded, sorted by name, with their usability. Empty until ``run()`` has read them.
   package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
-  /// The addresses of the kernel. ``KernelAddresses/configured`` is always current, and the rest is updated at each
-  /// resynchronization of interfaces.
+  /// The addresses configured in the kernel. ``KernelAddresses/configured`` is always current. The other properties are
+  /// updated whenever the interfaces are resynchronized.
   package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
 
   /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.

@@ -3,12 +3,12 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// Runs link probes alongside announcing.
+/// Runs link probes while the event loop continues to announce addresses.
 extension Layer2EventLoop {
-  /// The base of the poller tokens for link probes, above all tokens of interface sockets.
+  /// The lowest poller token for link probe sockets. It is higher than any interface socket's token.
   static let linkProbeTokenBase: UInt64 = 1 << 40
 
-  /// Starts, continues or finishes a link probe. Returns when this method must be called next.
+  /// Starts, continues or finishes a link probe. Returns the time at which this method must be called again.
   func advanceLinkProbe(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
     let now = ContinuousClock.now
     if activeLinkProbe == nil { startNextLinkProbe(now: now) }

@@ -131,7 +131,7 @@ final class Layer2EventLoop {
       changes + monitor.interfaces.map { .updated($0) }
         + removedIndexes.map { .removed(index: $0) },
       publishes: isFirst)
-    // Missing sockets are tried again.
+    // Retry opening any missing sockets.
     for status in daemon.interfaces { try openSockets(for: status) }
     let links = daemon.interfaces.filter { $0.responderInterface != nil }.map(\.name)
     let kernelAddresses = KernelAddresses(monitor.interfaces, links: links)
@@ -176,7 +176,7 @@ final class Layer2EventLoop {
     if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
   }
 
-  /// Returns whether the interface changed in a relevant way.
+  /// Applies an interface's status to the sockets and the responder. Returns whether the status changed.
   private func update(_ status: InterfaceStatus) throws(LinuxError) -> Bool {
     // Open the sockets first, because hosts send requests in response to gratuitous frames.
     try openSockets(for: status)
@@ -203,7 +203,7 @@ final class Layer2EventLoop {
     return true
   }
 
-  /// Replaces or removes the status of an interface for other threads, and returns the previous one.
+  /// Publishes an interface's status to other threads, or removes it if `status` is nil. Returns the previous status.
   private func publish(_ status: InterfaceStatus?, at index: Int32) -> InterfaceStatus? {
     daemon.knownInterfaces.withLock { known in
       let old = known.firstIndex { $0.index == index }.map { known.remove(at: $0) }
@@ -233,7 +233,8 @@ final class Layer2EventLoop {
 
   // MARK: Sockets
 
-  /// Opens the missing sockets of an interface. Throws if the process lacks the privilege at startup.
+  /// Opens the missing sockets of an interface. Throws only at startup, if the process is not permitted to open packet
+  /// sockets.
   private func openSockets(for status: InterfaceStatus) throws(LinuxError) {
     guard let interface = status.responderInterface else { return }
     for family in AddressFamily.allCases where interface.supports(family) {
@@ -268,8 +269,8 @@ final class Layer2EventLoop {
     poller.remove(box.socket.descriptor)
   }
 
-  /// Applies the responder's multicast group changes. Without a membership, the interface still receives whatever its
-  /// filter and the switch let through.
+  /// Applies the responder's multicast group changes. If joining a group fails, the interface still receives whatever
+  /// its filter and the switch let through.
   private func applyGroupChanges() {
     for change in daemon.state.withLock({ $0.responder.takeGroupChanges() }) {
       switch change {
@@ -301,7 +302,7 @@ final class Layer2EventLoop {
       do throws(LinuxError) {
         try box.socket.receive(into: &buffers.received)
       } catch {
-        // ENETDOWN: the socket reports it once when the interface goes down. Netlink reports the change, too.
+        // The socket reports ENETDOWN once when the interface goes down. Netlink reports the change, too.
         logger.debug(
           "cannot receive frames",
           metadata: ["interface": "\(box.interfaceName)", "error": "\(error)"])
@@ -394,7 +395,7 @@ final class Layer2EventLoop {
     }
   }
 
-  /// Sends requests for the addresses that are probed or watched.
+  /// Sends ARP requests and neighbor solicitations for the addresses that are being probed or watched.
   private func sendProbes(_ buffers: inout FrameBuffers) {
     let now = ContinuousClock.now
     let targets = daemon.state.withLock { $0.responder.takeDueProbes(now: now) }
@@ -468,20 +469,20 @@ final class Layer2EventLoop {
   }
 }
 
-/// Memory that is reused from batch to batch.
+/// Buffers that are reused for every batch of frames.
 struct FrameBuffers: ~Copyable {
   var received = ReceivedFrames()
   var outgoing = OutgoingFrames()
-  /// One for each received frame.
+  /// The outcome of each received frame.
   var outcomes: [Layer2Responder.Outcome] = []
 }
 
-/// One packet socket of one interface.
+/// Identifies a packet socket by its interface and address family.
 struct SocketKey: Hashable {
   var interface: Int32
   var family: AddressFamily
 
-  /// The interface's index and one bit for the family.
+  /// The poller token, which consists of the interface index and one bit for the family.
   var token: UInt64 {
     UInt64(UInt32(bitPattern: interface)) << 1 | (family == .ipv6 ? 1 : 0)
   }
@@ -506,7 +507,7 @@ final class SocketBox {
 }
 
 extension [UInt8] {
-  /// Copies a frame, whose buffer is reused for the next batch.
+  /// Copies a frame out of the receive buffer, which is reused for the next batch.
   fileprivate init(_ frame: RawSpan) {
     self = frame.withUnsafeBytes { [UInt8]($0) }
   }

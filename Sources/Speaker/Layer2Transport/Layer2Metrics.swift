@@ -5,7 +5,7 @@ import Synchronization
 
 /// Counts frames per address, using upstream's metric names. Only one thread uses this type.
 struct Layer2Metrics {
-  /// Each counter is created with its first frame. Most addresses of a large cluster get no requests.
+  /// The counters of one address. They are created lazily, because most addresses in a large cluster get no requests.
   private struct Counters {
     var requestsReceived: Counter?
     var responsesSent: Counter?
@@ -21,7 +21,7 @@ struct Layer2Metrics {
 
   /// Creates the metrics.
   ///
-  /// - Parameter sent: The counts that other threads read.
+  /// - Parameter sent: The counts of sent frames, which are shared with other threads.
   init(factory: any MetricsFactory, sent: SentFrameCounters) {
     self.factory = factory
     self.sent = sent
@@ -71,7 +71,7 @@ struct Layer2Metrics {
 }
 
 extension Counter? {
-  /// Creates the counter on first use.
+  /// Increments the counter, creating it on first use.
   fileprivate mutating func add(
     _ amount: Int, to name: String, _ address: IPAddress, _ factory: any MetricsFactory
   ) {

@@ -41,7 +41,7 @@ final class LinkProbeQueue: Sendable {
 final class ActiveLinkProbe {
   var probe: LinkProbe
   private let continuation: LinkProbeQueue.Continuation
-  /// The sockets by poller token, one per interface and family. They are closed with the link probe.
+  /// The sockets by poller token, one per interface and family. They are closed when the link probe ends.
   private(set) var sockets: [UInt64: SocketBox] = [:]
   private var isCompleted = false
 

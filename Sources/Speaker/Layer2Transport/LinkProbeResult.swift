@@ -6,11 +6,11 @@ package struct LinkProbeRequest: Sendable, Hashable {
   package var addresses: [IPAddress]
   package var ports: [UInt16]
   package var interfaces: NameSelection
-  /// The known host of each address, which is tried first.
+  /// The last known MAC address for each IP address. Requests are sent there first.
   package var hosts: [IPAddress: MACAddress] = [:]
-  /// Whether to stop requesting an address after the first reply.
+  /// Whether to stop sending requests for an address after the first reply.
   package var stopsAtFirstReply = false
-  /// The MAC addresses of a node at which to check the ports, instead of resolving the addresses.
+  /// The MAC addresses of a specific node. If set, the ports are checked on that node without resolving the addresses.
   package var node: NodeMACAddresses?
 
   package init(addresses: [IPAddress], ports: [UInt16], interfaces: NameSelection) {

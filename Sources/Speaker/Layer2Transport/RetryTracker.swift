@@ -6,7 +6,7 @@ import Timekeeping
 struct RetryTracker {
   private let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(60))
   private var generator = SystemRandomNumberGenerator()
-  /// The failures since the last complete success.
+  /// The failures that have been logged since the last fully successful attempt.
   private var loggedFailures: Set<String> = []
   private var failedAttempts = 0
   private var hasFailed = false
@@ -21,10 +21,10 @@ struct RetryTracker {
     return (loggedFailures.insert(failure).inserted, now + delay)
   }
 
-  /// Starts another attempt for all operations.
+  /// Marks the start of an attempt to retry all operations.
   mutating func beginAttempt() { hasFailed = false }
 
-  /// Ends the attempt.
+  /// Ends the attempt, and resets the backoff if no operation failed.
   mutating func endAttempt() {
     guard !hasFailed else { return }
     (loggedFailures, failedAttempts) = ([], 0)

@@ -1,7 +1,8 @@
 import NetworkAddresses
 import Synchronization
 
-/// The number of frames sent for each address since startup. One thread counts, and others read.
+/// The number of frames sent for each address since startup. One thread updates the counts, and other threads read
+/// them.
 final class SentFrameCounters: Sendable {
   final class Tally: Sendable {
     let replies = Atomic(0)
@@ -10,7 +11,7 @@ final class SentFrameCounters: Sendable {
 
   private let tallies = Mutex<[IPAddress: Tally]>([:])
 
-  /// The counter of an address, for the thread that counts.
+  /// Returns the counters of an address for the event loop thread to update, creating them if needed.
   func tally(_ address: IPAddress) -> Tally {
     tallies.withLock { tallies in
       if let existing = tallies[address] { return existing }

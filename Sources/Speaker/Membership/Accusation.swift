@@ -1,6 +1,6 @@
 /// The body of a `suspect` or `dead` message, in which one member reports that another is unresponsive.
 ///
-/// A member that reports itself as dead is leaving gracefully. Map: `From`, `Incarnation`, `Node`.
+/// A member that reports itself as dead is leaving gracefully. MessagePack keys: `From`, `Incarnation`, `Node`.
 package struct Accusation: Hashable, Sendable {
   package var incarnation: UInt32
   package var node: String

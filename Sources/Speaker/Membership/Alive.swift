@@ -1,11 +1,12 @@
 /// The message in which a member announces itself. All other members forward it.
 ///
-/// Map: `Addr`, `Incarnation`, `Meta`, `Node`, `Port`, `Vsn`.
+/// MessagePack keys: `Addr`, `Incarnation`, `Meta`, `Node`, `Port`, `Vsn`.
 package struct Alive: Hashable, Sendable {
   package var incarnation: UInt32
   package var node: String
   package var address: MemberAddress
-  /// At most ``Limits/maximumMetadataSize`` bytes. Without metadata, some members send nil, others zero bytes.
+  /// The member's metadata, at most ``Limits/maximumMetadataSize`` bytes. A member without metadata may send either nil
+  /// or an empty value.
   package var metadata: [UInt8]?
   package var versions: ProtocolVersions?
 }

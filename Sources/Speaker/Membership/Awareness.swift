@@ -5,7 +5,7 @@ struct Awareness: Hashable, Sendable {
   private let maximumScore: Int
   private(set) var score = 0
 
-  /// Scores stay below `maxMultiplier`.
+  /// Creates a score that starts at 0 and always stays below `maxMultiplier`.
   init(maxMultiplier: Int) {
     maximumScore = max(0, maxMultiplier - 1)
   }

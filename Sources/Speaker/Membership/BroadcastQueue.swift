@@ -22,7 +22,7 @@ struct BroadcastQueue: Sendable {
     var message: [UInt8]
   }
 
-  /// Sorted by rank.
+  /// The queued broadcasts, sorted by rank.
   private var broadcasts: [Broadcast] = []
   private var ranks: [String: Rank] = [:]
   private var lastSequenceNumber: UInt64 = 0
@@ -30,7 +30,7 @@ struct BroadcastQueue: Sendable {
   var isEmpty: Bool { broadcasts.isEmpty }
   var count: Int { broadcasts.count }
 
-  /// Whether a broadcast about a member is still waiting.
+  /// Returns whether a broadcast about a member is still queued.
   func contains(_ name: String) -> Bool { ranks[name] != nil }
 
   mutating func add(_ message: [UInt8], about name: String) {

@@ -1,4 +1,4 @@
-/// Returns how often a broadcast is transmitted: `multiplier` times the number of decimal digits in `memberCount`.
+/// Returns how many times a broadcast is transmitted: `multiplier` times the number of decimal digits in `memberCount`.
 func retransmitLimit(multiplier: Int, memberCount: Int) -> Int {
   var (digits, power) = (0, 1)
   while power < memberCount + 1 {

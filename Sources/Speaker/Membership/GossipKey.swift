@@ -4,7 +4,7 @@ import Cryptography
 package struct GossipKey: Sendable, Equatable {
   let bytes: [UInt8]
 
-  /// Creates a key, or returns nil unless there are 16, 24 or 32 bytes.
+  /// Creates a key. Returns nil if `bytes` is not 16, 24 or 32 bytes long.
   package init?(bytes: [UInt8]) {
     guard [16, 24, 32].contains(bytes.count) else { return nil }
     self.bytes = bytes

@@ -1,7 +1,8 @@
-/// LZW as in GIF: codes are packed from the lowest bit on, literals have 8 bits, codes grow from 9 to 12 bits.
+/// The GIF variant of LZW compression: codes are packed least significant bit first, literals have 8 bits, and codes
+/// grow from 9 to 12 bits.
 ///
-/// Code 256 clears the table, 257 ends. The writer begins with a clear, and clears again when code 4095 would be next,
-/// so that its output equals that of memberlist's writer byte for byte.
+/// Code 256 clears the table, and code 257 ends the data. The encoder starts with a clear code and emits another when
+/// it would assign code 4095, so that its output matches memberlist's byte for byte.
 enum LZW {
   private static let clearCode: UInt32 = 256
   private static let endCode: UInt32 = 257
@@ -156,7 +157,7 @@ enum LZW {
       guard output.count + chain.count <= limit else { throw .tooLarge(limit: limit) }
       output.append(contentsOf: chain.reversed())
 
-      // Once full, the table stays as it is until the next clear.
+      // Once full, the table stays unchanged until the next clear code.
       guard next <= maximumCode else { continue }
       if let last {
         prefixes[Int(next)] = UInt16(last)

@@ -19,11 +19,11 @@ package enum Limits {
   static let maximumConcurrentJoins = 16
   /// The maximum number of concurrent pings on behalf of other members.
   static let maximumRelayedPings = 1024
-  /// The maximum number of members that receive a member's own updates directly. Gossip reaches the rest.
+  /// The maximum number of members to which this member sends updates about itself directly. Gossip reaches the rest.
   static let maximumDirectRecipients = 32
   /// The maximum time to wait for the leave message to spread.
   static let leaveTimeout = Duration.seconds(1)
-  /// The smallest increase of an incarnation that is treated as forged. A refutation normally increases it by one.
+  /// The smallest incarnation jump that is treated as forged. A refutation normally increases the incarnation by one.
   static let forgedIncarnationThreshold: UInt32 = 1 << 30
   /// The maximum size of the member table. New members are ignored while the table is full.
   static let maximumMembers = 10_000

@@ -1,4 +1,4 @@
-/// The local member as it describes itself to others. Only a member itself increases its incarnation.
+/// The local member as it describes itself to others. Only the member itself can increase its incarnation.
 struct LocalMember: Sendable {
   let name: String
   let address: MemberAddress

@@ -11,7 +11,7 @@ package struct MemberAddress: Sendable {
   private static let ipv4MappedPrefix = UInt128(0xffff) << 32
   private var isIPv4: Bool { number >> 32 == 0xffff }
 
-  /// Whether a socket at one of the two addresses can send to the other.
+  /// Returns whether both addresses are in the same IP family, so that one can send to the other.
   package func isOfSameFamily(as other: MemberAddress) -> Bool { isIPv4 == other.isIPv4 }
 
   /// Creates an address from 4 or 16 bytes in network byte order. Returns nil for any other length.
@@ -52,7 +52,7 @@ extension MemberAddress: Hashable {
 }
 
 extension MemberAddress: CustomStringConvertible {
-  /// `10.0.0.1:7946`, `[fd00:0:0:0:0:0:0:1]:7946`
+  /// The address and port, such as `10.0.0.1:7946` or `[fd00:0:0:0:0:0:0:1]:7946`.
   package var description: String {
     let bytes = unmappedBytes
     guard bytes.count == 16 else {

@@ -7,7 +7,7 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var streamTimeout: Duration
   /// The number of members that are asked to ping an unresponsive member.
   package var indirectChecks: Int
-  /// The number of transmissions of a broadcast, for each decimal digit of the number of members.
+  /// How many times a broadcast is transmitted per decimal digit of the member count.
   package var retransmitMultiplier: Int
   /// The minimum suspicion timeout, in probe intervals. It is scaled up in clusters with more than 10 members.
   package var suspicionMultiplier: Int
@@ -79,8 +79,8 @@ package struct MemberlistParameters: Hashable, Sendable {
   ///
   /// With three nodes, the two survivors each probe the crashed node every 300 ms, so the first failing probe starts
   /// 0–300 ms after the crash and lasts 150 ms. The suspicion lasts 450 ms if the other node confirms it, and 1.8 s
-  /// otherwise. The total is 0.6–0.9 s. In exchange, a node that stalls for longer is considered dead until it refutes
-  /// that, and each node sends about 7 pings per second.
+  /// otherwise. The total is 0.6–0.9 s. In exchange, a node that stalls for longer is considered dead until it sends a
+  /// refutation, and each node sends about 7 pings per second.
   package static let fast = {
     var parameters = lan
     parameters.streamTimeout = .seconds(2)

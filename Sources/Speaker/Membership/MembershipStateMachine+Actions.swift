@@ -1,9 +1,9 @@
-/// Identifies a TCP connection between the state machine and its transport.
+/// The identifier that the state machine and its transport use for a TCP connection.
 package struct StreamID: Hashable, Sendable {
   let number: UInt64
 }
 
-/// Identifies a kernel probe between the state machine and its transport.
+/// The identifier that the state machine and its transport use for a kernel probe.
 package struct KernelProbeID: Hashable, Sendable {
   let number: UInt32
   /// The link address that is probed, or nil for the gossip address.
@@ -17,7 +17,7 @@ extension MembershipStateMachine {
     case send([UInt8], to: MemberAddress)
     /// Connect, and send the bytes once connected. Report any failure or close with ``streamClosed(_:now:using:)``.
     case openStream(StreamID, to: MemberAddress, sending: [UInt8])
-    /// Send bytes, then close.
+    /// Send the bytes, then close the stream.
     case finishStream(StreamID, sending: [UInt8])
     /// Close the stream immediately, without reporting the close back.
     case closeStream(StreamID)

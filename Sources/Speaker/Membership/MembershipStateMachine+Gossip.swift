@@ -88,7 +88,7 @@ extension MembershipStateMachine {
     send([encoded] + broadcasts, to: address, knownAs: nil, &context)
   }
 
-  /// Sends messages in one datagram, with a checksum for receivers that are known to understand it.
+  /// Sends messages in one datagram. Adds a checksum if the receiver is known to support checksums.
   mutating func send(
     _ messages: [[UInt8]], to address: MemberAddress, knownAs receiver: Member?,
     _ context: inout EventContext<some RandomNumberGenerator>

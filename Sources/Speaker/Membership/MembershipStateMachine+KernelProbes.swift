@@ -1,11 +1,12 @@
 // Probing the nodes of unresponsive members. See ``NodeFailureDetector``.
 extension MembershipStateMachine {
-  /// The health of nodes by member name, for members whose gossip state it overrides.
+  /// The node health, keyed by member name. It lists only members whose node health overrides their gossip state.
   package var nodeHealth: [String: NodeHealth] { failureDetector.nodeHealth }
 
   /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up.
   ///
-  /// Enable them only if every member does. Other members would treat the accusations as failures of their own.
+  /// Enable them only if every member does. A member without kernel probes would treat the resulting accusations as a
+  /// sign that it is unhealthy itself.
   package mutating func setKernelProbesEnabled(
     _ isEnabled: Bool, now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
@@ -18,7 +19,7 @@ extension MembershipStateMachine {
 
   /// Sets the addresses at which unresponsive members are probed in addition to their gossip addresses.
   ///
-  /// - Parameter addresses: Each member's addresses on the links that it announces on, by member name.
+  /// - Parameter addresses: Each member's addresses on the links where it announces, keyed by member name.
   package mutating func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
     failureDetector.linkAddresses = addresses
   }

@@ -1,4 +1,4 @@
-// Failure detection: direct pings, indirect pings, pings over TCP.
+// Failure detection with direct, indirect and TCP pings.
 extension MembershipStateMachine {
   /// The probe in progress. Only one probe runs at a time.
   struct Probe: Sendable {
@@ -34,7 +34,7 @@ extension MembershipStateMachine {
     let ping = Message.ping(
       Ping(sequenceNumber: sequenceNumber, node: target.name, origin: origin))
     if target.state == .suspect {
-      // The target gets the suspicion, too, so that it can refute it.
+      // Include the suspicion so that the target can refute it.
       let suspect = Message.suspect(
         Accusation(incarnation: target.incarnation, node: target.name, from: name))
       send([ping.encoded, suspect.encoded], to: target.address, knownAs: target, &context)
@@ -61,7 +61,8 @@ extension MembershipStateMachine {
     self.probe?.stream = stream
   }
 
-  /// Asks some other members to ping the target. Returns how many of them send a nack if it does not respond.
+  /// Asks some other members to ping the target. Returns how many of them will send a nack if the target does not
+  /// respond.
   @discardableResult
   mutating func requestIndirectPings(
     of target: Member, _ sequenceNumber: UInt32,

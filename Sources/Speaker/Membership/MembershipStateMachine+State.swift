@@ -95,7 +95,7 @@ extension MembershipStateMachine {
     accept(alive, &context)
   }
 
-  /// The incarnation of a message compared with the known one.
+  /// How the incarnation in a message compares with the member's known incarnation.
   private enum IncarnationOrder {
     case newer
     case same
@@ -194,7 +194,8 @@ extension MembershipStateMachine {
 
   // MARK: Suspect
 
-  /// The accused member; nil when it is unknown or has already refuted the accusation.
+  /// Returns the accused member's record, or nil if the member is unknown or the accusation's incarnation is outdated
+  /// or invalid.
   private mutating func accusedRecord(
     for accusation: Accusation, from source: MemberAddress?,
     _ context: inout EventContext<some RandomNumberGenerator>
@@ -306,7 +307,7 @@ extension MembershipStateMachine {
     guard accusation.node != name, let member = table[accusation.node]?.member else { return }
     failureDetector.handleDeparture(of: member, now: context.now)
     context.report(.left(member))
-    // Gossip does not reach members that left, so the member gets this message directly, in case it did not leave.
+    // Members that left receive no gossip, so send the message directly. If it is false, the member can refute it.
     if member.state == .left, source != member.address {
       send([Message.dead(accusation).encoded], to: member.address, knownAs: member, &context)
     }
@@ -314,7 +315,8 @@ extension MembershipStateMachine {
 
   // MARK: Push/pull
 
-  /// Merges the table of another member. Members that it lists as dead only become suspect, so that they can refute it.
+  /// Merges the table of another member. Members listed as dead only become suspect, which gives them a chance to
+  /// refute the report.
   ///
   /// - Parameter source: The address of the other member, if known.
   mutating func merge(

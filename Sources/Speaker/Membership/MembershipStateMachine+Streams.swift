@@ -12,13 +12,13 @@ extension MembershipStateMachine {
 
     var role: Role
     var decoder: StreamDecoder
-    /// The format at the start of the stream, as keys may change during it.
+    /// The wire format that was in effect when the stream opened, because the keys may change while it is open.
     let format: WireFormat
   }
 
   // MARK: Peers
 
-  /// Sets the addresses that should be members.
+  /// Sets the addresses of the peers that are expected to be members.
   ///
   /// A push/pull exchange with each missing peer starts immediately and is retried every
   /// ``MemberlistParameters/rejoinInterval``. Each attempt results in ``Event/peerJoined(_:)`` or
@@ -135,8 +135,8 @@ extension MembershipStateMachine {
 
   // MARK: Events
 
-  /// Accepts an inbound connection. If the returned ID is nil, the caller must close the connection, because there are
-  /// too many or the member has not started.
+  /// Accepts an inbound connection. If the returned ID is nil, the caller must close the connection, because too many
+  /// streams are open or the member has not started.
   package mutating func acceptStream(
     now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
   ) -> (id: StreamID?, actions: [Action]) {
@@ -194,7 +194,7 @@ extension MembershipStateMachine {
   ) {
     switch (role, message) {
     case (.inbound, .pushPull(let table)):
-      // Respond with the table from before the merge, because the peer already has the rest.
+      // Respond before merging, because the peer does not need its own rows back.
       finish(id, pushPullMessage(isJoin: table.isJoin), &context)
       if let conflict = versionConflict(with: table.rows) {
         context.report(.ignored(.invalidVersions(conflict.name), from: nil))

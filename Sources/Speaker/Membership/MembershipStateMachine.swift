@@ -16,7 +16,7 @@
 ///        └──────────────────────────────────────────────────────┘ it leaves
 /// ```
 ///
-/// Only a member itself increases its incarnation, so the message with the higher incarnation is newer. If the
+/// A member's incarnation is increased only by that member, so the message with the higher incarnation is newer. If the
 /// incarnations are equal, the worse state wins. Broadcasts are piggybacked on pings and acks, and sent in gossip
 /// datagrams. Periodically, and when joining, two members exchange their complete tables over a stream ("push/pull").
 ///
@@ -30,7 +30,7 @@
 /// - The probe order is stable, so each member is probed once per round.
 /// - A leaving member notifies other members directly.
 /// - Missing peers are retried indefinitely.
-/// - A name can move immediately to its expected new address.
+/// - A member name can be reused immediately at its expected new address.
 /// - A stall of this process is detected and does not make other members suspect.
 ///
 /// If all members support it, they also probe the kernels of unresponsive nodes (``NodeFailureDetector``). User
@@ -128,7 +128,7 @@ package struct MembershipStateMachine: Sendable {
   /// Returns whether the named member is alive and not suspected.
   package func isAlive(_ name: String) -> Bool { table[name]?.member.state == .alive }
 
-  /// 0 when this node seems healthy, higher when its own probes fail.
+  /// The local health score. It is 0 when this node appears healthy, and rises when the probes that it sends fail.
   package var healthScore: Int { awareness.score }
 
   // MARK: Lifecycle

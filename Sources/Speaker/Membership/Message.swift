@@ -2,9 +2,9 @@
 package enum Message: Hashable, Sendable {
   case ping(Ping)
   case indirectPing(IndirectPing)
-  /// The response to a ping. Map: `Payload`, `SeqNo`.
+  /// The response to a ping. MessagePack keys: `Payload`, `SeqNo`.
   case ack(sequenceNumber: UInt32, payload: [UInt8]?)
-  /// The response to an indirect ping whose target did not respond. Map: `SeqNo`.
+  /// The response to an indirect ping whose target did not respond. MessagePack keys: `SeqNo`.
   case nack(sequenceNumber: UInt32)
   case suspect(Accusation)
   case alive(Alive)
@@ -63,7 +63,7 @@ package enum Message: Hashable, Sendable {
     }
   }
 
-  /// The type byte and the body.
+  /// The encoded message, which consists of the type byte and the body.
   var encoded: [UInt8] {
     var bytes = [type.rawValue]
     switch self {
@@ -87,7 +87,7 @@ package enum Message: Hashable, Sendable {
   }
 }
 
-/// A message in a compressed wrapper. Map: `Algo` (0, LZW), `Buf`.
+/// A message in a compressed wrapper. MessagePack keys: `Algo` (0, LZW), `Buf`.
 enum CompressedMessage {
   static func encode(_ message: [UInt8]) -> [UInt8] {
     let buffer = LZW.compress(message)
@@ -125,9 +125,10 @@ enum CompressedMessage {
   }
 }
 
-/// Several messages in one: type, number of parts (u8), their lengths (u16 each), the parts.
+/// A container for several messages. It consists of the type byte, the number of parts (u8), the length of each part
+/// (u16), and then the parts.
 enum CompoundMessage {
-  /// The overhead of each part, and that of the frame.
+  /// The overhead in bytes per part and per compound message.
   static let partOverhead = 2
   static let frameOverhead = 2
 

@@ -1,4 +1,4 @@
-/// Probing kernels and handling the results.
+/// Sends kernel probes and handles their results.
 extension NodeFailureDetector {
   mutating func startProbe(of name: String, isRoutine: Bool, now: ContinuousClock.Instant) {
     // If the kernel is not known to respond, a timeout proves nothing and would cause a false accusation.
@@ -79,10 +79,11 @@ extension NodeFailureDetector {
     }
   }
 
-  /// Handles a missed heartbeat of a member whose kernel accepts connections.
+  /// Handles a missed heartbeat from a member whose kernel accepts connections.
   ///
-  /// The node may hang, and other members check whether it still serves traffic only once it is suspected. Gossip alone
-  /// can take several seconds to suspect it. A member that merely sends its heartbeats elsewhere responds to the ping.
+  /// The node may be hung, but other members do not check whether it still serves traffic until it is suspected. With
+  /// gossip alone, that can take several seconds. A member that merely sends its heartbeats elsewhere responds to the
+  /// ping.
   private mutating func recordMissedHeartbeat(of node: Node) {
     let count = node.missedHeartbeats + 1
     nodes[node.member.name]?.missedHeartbeats = count
@@ -109,7 +110,7 @@ extension NodeFailureDetector {
     commands.append(.probeKernel(probe.number, node.member.address))
     guard probe.attempts > 1, !probe.isRoutine else { return }
     let links = linkAddresses[name, default: []].subtracting(probe.respondingLinks)
-    // Sorted, so that replays have the same order.
+    // Sort to keep simulations deterministic.
     commands += links.sorted { "\($0)" < "\($1)" }.map { .probeLink(probe.number, $0) }
     escalateProbe(of: name, now: now)
   }
@@ -121,7 +122,7 @@ extension NodeFailureDetector {
     unreachableSince + unreachableTimeout + Self.attemptInterval
   }
 
-  /// Accuses the member and probes two other nodes, after the first attempt has timed out.
+  /// Raises a suspicion about the member and probes two other nodes, after the first attempt has timed out.
   private mutating func escalateProbe(of name: String, now: ContinuousClock.Instant) {
     guard let node = nodes[name], node.probe?.isEscalated == false else { return }
     nodes[name]?.probe?.isEscalated = true
@@ -145,7 +146,7 @@ extension NodeFailureDetector {
     guard !probe.isRoutine else { return }
     nodes[name]?.nextProbeTime = now + Self.retryInterval
     if case .speakerDown = node.state, !node.isProbeReliable {
-      // A failure of that node could not be detected.
+      // Probes of this node are unreliable, so a later node failure would go undetected.
       return transition(name, to: .speakerGone(since: now), now: now)
     }
     guard node.lastHeartbeat < probe.start, node.isProbeReliable else { return }

@@ -1,4 +1,4 @@
-/// Heartbeats, routine probes and timeouts.
+/// Sends heartbeats and routine probes, and handles timeouts.
 extension NodeFailureDetector {
   /// The time at which ``advance(now:)`` must be called next.
   var nextDeadline: ContinuousClock.Instant? {
@@ -37,7 +37,7 @@ extension NodeFailureDetector {
     if let heartbeatDeadline, heartbeatDeadline <= now, let watched {
       startProbe(of: watched.name, isRoutine: false, now: now)
     }
-    // Sorted, so that replays have the same order.
+    // Sort to keep simulations deterministic.
     for name in nodes.filter({ Self.nextDeadline(of: $0.value).map { $0 <= now } ?? false }).keys
       .sorted()
     {

@@ -27,8 +27,8 @@
 /// because otherwise the local node may be the isolated one, and the decision is left to gossip. In a cluster of two
 /// there is no other member to check.
 ///
-/// If a node announces addresses on other links than the one that carries gossip, it is also probed on those links. A
-/// node that responds on all of them is partitioned and not dead.
+/// If a node announces addresses on links other than the one that carries gossip, it is also probed on those links. A
+/// node that responds on all of them is considered partitioned rather than dead.
 ///
 /// Members do not have to agree on whether kernel probes are enabled. A member that receives no heartbeats probes the
 /// kernel instead.
@@ -61,7 +61,7 @@ struct NodeFailureDetector: Sendable {
     case ping(Member)
     /// Probe a node's kernel at one of its link addresses.
     case probeLink(UInt32, MemberAddress)
-    /// Send a member the suspicion about it, so that it can refute it.
+    /// Resend the suspicion to the suspected member, so that the member can refute it.
     case resendSuspicion(Member)
     /// Notify all members that a node is unresponsive, and ask some of them to ping it.
     case raiseSuspicion(String)
@@ -97,15 +97,16 @@ struct NodeFailureDetector: Sendable {
     var lastHeartbeat: ContinuousClock.Instant
     var lastProbeResponse: ContinuousClock.Instant?
     var probe: KernelProbeState?
-    /// When to probe its kernel again.
+    /// When to probe the node's kernel again.
     var nextProbeTime: ContinuousClock.Instant?
     var lastRoutineProbe: ContinuousClock.Instant?
-    /// Whether its kernel accepted a connection while the member was healthy.
+    /// Whether the node's kernel accepted a connection while the member was healthy.
     var isProbeReliable = false
     var didTimeOut = false
     /// The number of consecutive heartbeats that the member missed while its kernel accepted connections.
     var missedHeartbeats = 0
-    /// When the current series of timed-out probes began. Set while the silence is tolerated.
+    /// When the current series of timed-out probes began. Set while the detector waits for `unreachableTimeout` to
+    /// expire.
     var unreachableSince: ContinuousClock.Instant?
     /// The number of false alarms since the kernel last accepted a connection. In a false alarm, a probe timed out or
     /// was refused although the speaker was running.
@@ -139,14 +140,14 @@ struct NodeFailureDetector: Sendable {
   static let initialRoutineInterval = Duration.milliseconds(100)
   /// The delay of the routine probe after a false alarm, which lets a short outage pass.
   private static let recheckDelay = Duration.seconds(5)
-  /// The time without contact to any other member after which the local node is considered isolated.
+  /// The time without contact with any other member after which the local node is considered isolated.
   static let isolationTimeout = Duration.seconds(1)
   /// How long a node without a speaker is remembered.
   static let retentionPeriod = Duration.seconds(600)
 
   let localName: String
   var unreachableTimeout: Duration
-  /// The addresses of each member on the links that it announces on, if gossip does not use those links.
+  /// Each member's addresses on the links where it announces, excluding links that carry gossip.
   var linkAddresses: [String: Set<MemberAddress>] = [:]
   private(set) var isEnabled = false
   var nodes: [String: Node] = [:]
@@ -155,7 +156,7 @@ struct NodeFailureDetector: Sendable {
   var lastProbeNumber: UInt32 = 0
   var nextHeartbeat: ContinuousClock.Instant?
   var nextRoutineProbe: ContinuousClock.Instant?
-  /// The member before this one in the ring.
+  /// The preceding member in the ring, whose heartbeats this member monitors.
   var watched: (name: String, since: ContinuousClock.Instant)?
   var commands: [Command] = []
   /// Whether ``nextDeadline`` may be earlier than at the last call of ``takeTimerUpdate()``.
@@ -179,7 +180,7 @@ struct NodeFailureDetector: Sendable {
     return nextDeadline
   }
 
-  /// The health of nodes by member name, for members whose gossip state it overrides.
+  /// The node health, keyed by member name. It lists only members whose node health overrides their gossip state.
   var nodeHealth: [String: NodeHealth] { nodes.compactMapValues(\.state.health) }
 
   /// The members that count as part of the cluster although gossip has declared them dead.
@@ -228,7 +229,7 @@ struct NodeFailureDetector: Sendable {
     transition(member.name, to: .present, now: now)
   }
 
-  /// Records that a datagram with a valid key arrived from an address.
+  /// Records that an authenticated datagram arrived from an address.
   mutating func recordDatagram(from address: MemberAddress, now: ContinuousClock.Instant) {
     guard isEnabled, let name = names[address], let node = nodes[name] else { return }
     switch node.state {
@@ -263,7 +264,8 @@ struct NodeFailureDetector: Sendable {
     recordFalseAlarm(for: name, now: now)
   }
 
-  /// Records a false alarm. A single one may be a coincidence, so only the second one revokes trust in the probes.
+  /// Records a false alarm. A single one may be a coincidence, so the node's probes are marked as unreliable only after
+  /// the second.
   private mutating func recordFalseAlarm(for name: String, now: ContinuousClock.Instant) {
     nodes[name]?.falseAlarms += 1
     guard let count = nodes[name]?.falseAlarms else { return }

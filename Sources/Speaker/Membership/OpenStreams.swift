@@ -16,7 +16,7 @@ struct OpenStreams: Sendable {
     streams.removeValue(forKey: id)
   }
 
-  /// Reads bytes of a stream; returns a message once it is complete.
+  /// Passes received bytes to a stream's decoder. Returns the message once it is complete.
   mutating func receive(
     _ bytes: [UInt8], on id: StreamID
   ) throws(WireError) -> StreamMessage? { try streams[id]?.decoder.receive(bytes) }

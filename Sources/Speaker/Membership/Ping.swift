@@ -6,8 +6,8 @@ package struct Origin: Hashable, Sendable {
 
 /// Asks a member for an ``Message/ack(sequenceNumber:payload:)``.
 ///
-/// Map: `Node` (the receiver; a member with another name drops the ping, unless the field is empty), `SeqNo`, and from
-/// newer members `SourceAddr`, `SourceNode`, `SourcePort`.
+/// The MessagePack keys are `Node` and `SeqNo`. Newer members add `SourceAddr`, `SourceNode` and `SourcePort`. `Node`
+/// names the receiver. Unless it is empty, a member with a different name drops the ping.
 package struct Ping: Hashable, Sendable {
   package var sequenceNumber: UInt32
   package var node: String
@@ -40,8 +40,8 @@ extension Ping {
 
 /// Asks a third member to ping a target that did not respond to a direct ping.
 ///
-/// Map: `Nack` (whether to send a ``Message/nack(sequenceNumber:)`` if the target does not respond), `Node`, `Port` (0
-/// means the receiver's own port), `SeqNo`, the three source fields of ``Ping``, and `Target`.
+/// MessagePack keys: `Nack` (whether to send a ``Message/nack(sequenceNumber:)`` if the target does not respond),
+/// `Node`, `Port` (0 means the receiver's own port), `SeqNo`, the three source fields of ``Ping``, and `Target`.
 package struct IndirectPing: Hashable, Sendable {
   package var sequenceNumber: UInt32
   package var target: MemberAddress
@@ -101,7 +101,7 @@ extension Origin {
   }
 }
 
-/// The source fields while a map is being read.
+/// Collects the `Source…` fields while a message is being decoded.
 private struct OriginFields {
   private var address: [UInt8] = []
   private var port: UInt16 = 0

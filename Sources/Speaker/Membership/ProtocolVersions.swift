@@ -1,4 +1,4 @@
-/// The supported range and the current version of a member, for both the protocol and the application's delegate.
+/// A member's minimum, maximum and current versions, for both the protocol and the application's delegate.
 ///
 /// On the wire (`Vsn`) these are six bytes, in the order of the properties.
 package struct ProtocolVersions: Hashable, Sendable {
@@ -20,7 +20,7 @@ package struct ProtocolVersions: Hashable, Sendable {
     (delegateMin, delegateMax, delegateCurrent) = (bytes[3], bytes[4], bytes[5])
   }
 
-  /// Reads `Vsn`. Returns nil if it is empty, as it is from old members.
+  /// Reads `Vsn`. Returns nil if the field is empty, which is what older members send.
   init?(reading reader: inout MessagePackReader) throws(WireError) {
     guard let raw = try reader.readRaw(limit: 64), !raw.isEmpty else { return nil }
     guard raw.count >= 6 else { throw .malformed }
@@ -33,7 +33,7 @@ package struct ProtocolVersions: Hashable, Sendable {
     ]
   }
 
-  /// False when the range of protocol versions is empty.
+  /// Whether the range of protocol versions is nonempty and excludes version 0.
   var isValid: Bool {
     protocolMin > 0 && protocolMax > 0 && protocolMin <= protocolMax
   }

@@ -8,7 +8,7 @@ package struct PushPull: Hashable, Sendable {
   package var rows: [Row]
   package var userState: [UInt8] = []
 
-  /// One member and its state. Map: `Addr`, `Incarnation`, `Meta`, `Name`, `Port`, `State`, `Vsn`.
+  /// One member and its state. MessagePack keys: `Addr`, `Incarnation`, `Meta`, `Name`, `Port`, `State`, `Vsn`.
   package struct Row: Hashable, Sendable {
     package var alive: Alive
     package var state: MemberState

@@ -2,7 +2,7 @@
 ///
 /// All pings that this member sends take their sequence numbers from here.
 struct RelayedPings: Sendable {
-  /// A ping for another member.
+  /// A ping sent on behalf of another member.
   struct Relay: Sendable {
     var sequenceNumber: UInt32
     var requester: MemberAddress
@@ -19,7 +19,7 @@ struct RelayedPings: Sendable {
     return lastSequenceNumber
   }
 
-  /// Returns the sequence number for the ping.
+  /// Registers a relayed ping and returns the local sequence number to send it with.
   mutating func add(_ relay: Relay) -> UInt32 {
     let sequenceNumber = nextSequenceNumber()
     relays[sequenceNumber] = relay

@@ -1,4 +1,4 @@
-/// The addresses that should be members, according to a source other than gossip.
+/// The peers that are expected to be members, according to a source other than gossip.
 struct SeedPeers: Sendable {
   var addresses: Set<MemberAddress> = []
   /// The expected address of each member name.
@@ -6,9 +6,9 @@ struct SeedPeers: Sendable {
   /// The peers that the current join round has not tried yet, in reverse order.
   private(set) var pending: [MemberAddress] = []
 
-  /// Starts a round of joining.
+  /// Starts a round of join attempts.
   mutating func beginRound(_ nonMembers: Set<MemberAddress>) {
-    // Sorted, so that replays have the same order.
+    // Sort to keep simulations deterministic.
     pending = nonMembers.sorted { "\($0)" > "\($1)" }
   }
 

@@ -3,9 +3,10 @@ enum StreamMessage: Hashable, Sendable {
   case ping(Ping)
   case ack(sequenceNumber: UInt32)
   case pushPull(PushPull)
-  /// An application-defined message, which is read and discarded. Map: `UserMsgLen`, followed by that many bytes.
+  /// An application-defined message, which is read and discarded. It consists of a map with the key `UserMsgLen`,
+  /// followed by that many bytes.
   case user
-  /// The reason why the peer rejected a message. Map: `Error`.
+  /// The reason why the peer rejected a message. MessagePack key: `Error`.
   case error(String)
 
   /// The type byte and the body. The result is empty for a user message, because those are never sent.
@@ -35,13 +36,13 @@ enum StreamMessage: Hashable, Sendable {
 /// any other message is buffered until it is complete.
 struct StreamDecoder {
   private enum State {
-    /// The label, if the peer opened the connection.
+    /// Expecting the label, which is sent only if the peer opened the connection.
     case label
-    /// The first byte of the message, and the header of an encrypted one.
+    /// Expecting the message's type byte and, for an encrypted message, its header.
     case start
     case pushPull(PushPullReader)
     case user(remaining: Int)
-    /// The unencrypted body of any other kind of message.
+    /// Expecting the unencrypted body of any other kind of message.
     case message(MessageType)
     case finished
   }

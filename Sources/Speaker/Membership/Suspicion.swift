@@ -6,7 +6,7 @@ struct Suspicion: Hashable, Sendable {
   private var startTime: ContinuousClock.Instant
   private var accusers: Set<String>
 
-  /// The first accuser does not count as a confirmation.
+  /// Creates a suspicion. The first accuser does not count as a confirmation.
   init(
     by accuser: String, expectedConfirmations: Int, minimum: Duration, maximum: Duration,
     now: ContinuousClock.Instant

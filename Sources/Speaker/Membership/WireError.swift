@@ -2,8 +2,8 @@
 package enum WireError: Error, Hashable, Sendable {
   /// The bytes end in the middle of a value. On a stream, this only means that more bytes are needed.
   case truncated
-  /// Not the wire format: an unknown encoding, a value of the wrong type, a number out of range, or text that is not
-  /// UTF-8.
+  /// The bytes violate the wire format. They contain an unknown encoding, a value of the wrong type, a number out of
+  /// range, or text that is not UTF-8.
   case malformed
   /// The type byte is not valid in this position.
   case unexpectedType(UInt8)

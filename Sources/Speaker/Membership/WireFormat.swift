@@ -22,7 +22,7 @@ struct WireFormat: Sendable {
       ? [] : [MessageType.label.rawValue, UInt8(truncatingIfNeeded: label.count)] + label
   }
 
-  /// The largest overhead of a datagram without the checksum, which peers do not count either.
+  /// The maximum framing overhead of a datagram, in bytes. As in memberlist, it excludes the checksum.
   var datagramOverhead: Int {
     labelHeader.count + (sendingCipher == nil ? 0 : GossipCipher.overhead(.unpadded))
   }
@@ -43,7 +43,7 @@ struct WireFormat: Sendable {
 
   // MARK: Datagrams
 
-  /// Wraps one message, or a compound. A checksum is only for receivers that understand it.
+  /// Frames a single or compound message as a datagram. Request a checksum only if the receiver supports it.
   func datagram(
     _ message: [UInt8], withChecksum: Bool, using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {

@@ -6,13 +6,13 @@ import Membership
 /// rare, but each member is probed by some other member about once per interval. A member that becomes suspect was
 /// therefore alive a few intervals earlier.
 struct LastSeenTracker {
-  /// The number of intervals that may pass without a probe of a member.
+  /// The maximum number of probe intervals that a member is assumed to go without being probed.
   private static let maximumUnprobedIntervals = 5
 
   private let probeInterval: Duration
   /// The time of the last datagram from each address. Only members are tracked, because any host can send datagrams.
   private var lastDatagram: [MemberAddress: ContinuousClock.Instant] = [:]
-  /// The last suspicion of each member, by name.
+  /// The time at which each member was last suspected, keyed by member name.
   private var lastSuspicion: [String: ContinuousClock.Instant] = [:]
 
   init(probeInterval: Duration) { self.probeInterval = probeInterval }

@@ -44,7 +44,7 @@ package struct MembershipConfiguration: Sendable {
 
 /// An error that prevents a member from starting or from accepting a connection.
 package enum MembershipError: Error, Sendable {
-  /// UDP or TCP cannot be bound.
+  /// The UDP or TCP socket cannot be bound.
   case bindFailed(address: IPAddress, port: UInt16, cause: any Error)
   /// The bind address is unspecified, and no interface has an address to advertise.
   case noAddressToAdvertise
@@ -70,7 +70,7 @@ extension MembershipError: CustomStringConvertible {
 package struct MembershipView: Sendable, Hashable {
   /// All members in the table, including this one, sorted by name.
   package var members: [Member] = []
-  /// The health of nodes by member name, for members whose gossip state it overrides.
+  /// The node health, keyed by member name. It lists only members whose node health overrides their gossip state.
   package var nodeHealth: [String: NodeHealth] = [:]
   /// The time at which each departed member was last known to be alive, by name.
   package var lastSeen: [String: ContinuousClock.Instant] = [:]
@@ -81,12 +81,13 @@ package struct MembershipView: Sendable, Hashable {
   package var earlierDepartures: [String: [UInt8]] = [:]
   /// Whether the initial join has finished. A peer that is still missing at that point was not running.
   package var isInitialJoinComplete = false
-  /// 0 when this member is healthy, higher when its own probes fail.
+  /// The local health score. It is 0 when this member is healthy, and rises when the probes that it sends fail.
   package var healthScore = 0
 
   package init() {}
 
-  /// The effective members: those that are alive or suspect unless their node is dead, and those expected back soon.
+  /// The members that count as part of the cluster: alive or suspect members whose node is not dead, and members that
+  /// are expected back soon.
   package var present: [Member] {
     members.filter { nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent }
   }
@@ -96,7 +97,8 @@ package struct MembershipView: Sendable, Hashable {
     Set(nodeHealth.filter(\.value.isPresent).keys).subtracting(partitioned)
   }
 
-  /// The names of members that gossip cannot reach, but whose kernels respond on the links that they announce on.
+  /// The names of members that gossip cannot reach, but whose kernels respond on the links where they announce
+  /// addresses.
   package var partitioned: Set<String> { Set(nodeHealth.filter { $0.value == .partitioned }.keys) }
 
   /// The names of the members that have missed a probe and have not refuted the suspicion yet.

@@ -51,7 +51,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     self.observer = observer
   }
 
-  /// Sets the addresses that should be members. This member does not join before the first call.
+  /// Sets the addresses of the peers that are expected to be members. This member does not join before the first call.
   ///
   /// - Parameter names: The expected address of each member name. A name that appears at its new address is accepted
   ///   immediately.
@@ -85,7 +85,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     updateDesiredState { $0.hasFastFailover = isEnabled }
   }
 
-  /// Sets each member's addresses on the links that it announces on, at which its kernel is also probed.
+  /// Sets each member's addresses on the links where it announces. Kernel probes are also sent to these addresses.
   package func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
     guard desiredState.withLock({ $0.linkAddresses }) != addresses else { return }
     updateDesiredState { $0.linkAddresses = addresses }

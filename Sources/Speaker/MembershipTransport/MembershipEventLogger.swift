@@ -7,7 +7,8 @@ import Timekeeping
 struct MembershipEventLogger {
   /// The minimum interval between two messages of the same kind about the same subject.
   static let suppressionInterval = Duration.seconds(60)
-  /// The maximum number of rate-limit keys. Only an attacker causes more, and those messages are not logged.
+  /// The maximum number of rate-limit keys. Only an attack exceeds this limit. Messages that would need another key are
+  /// not logged.
   private static let maximumKeys = 256
 
   private struct RateLimitState {
@@ -179,7 +180,7 @@ extension MembershipStateMachine.IgnoredReason {
     }
   }
 
-  /// Whether this also occurs in normal operation.
+  /// Whether messages are also ignored for this reason in normal operation.
   fileprivate var isExpected: Bool {
     switch self {
     case .wrongRecipient, .userMessage, .otherFamily: true

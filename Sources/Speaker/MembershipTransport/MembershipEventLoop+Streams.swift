@@ -16,7 +16,7 @@ extension MembershipEventLoop {
     return addHandler(for: id, to: channel)
   }
 
-  /// Connects, and sends the first bytes.
+  /// Opens an outbound connection and sends the initial bytes.
   func open(_ id: StreamID, to address: MemberAddress, sending bytes: [UInt8]) {
     guard let target = address.socketAddress else {
       return eventLoop.execute { self.assumeIsolated { $0.streamEnded(id) } }

@@ -13,7 +13,7 @@ import Timekeeping
 ///
 /// The actor's executor is the event loop, so channel handlers and timers can call it synchronously.
 actor MembershipEventLoop {
-  /// Receives the events since the last call.
+  /// A callback that receives the current view and the events since its previous call.
   typealias Observer = @Sendable (MembershipView, [MembershipStateMachine.Event]) -> Void
 
   nonisolated let eventLoop: any EventLoop
@@ -22,7 +22,7 @@ actor MembershipEventLoop {
   }
 
   private var stateMachine: MembershipStateMachine?
-  /// The system's generator, which is safe for nonces.
+  /// The system random number generator, which is secure enough for nonces.
   private var generator = SystemRandomNumberGenerator()
   private var sockets: MembershipSockets?
   /// The advertised address, which is kept while the sockets are closed.
@@ -106,7 +106,7 @@ actor MembershipEventLoop {
       if let sockets {
         try? await sockets.closeFuture.get()
         guard !isClosed else { return }
-        // The remaining socket would block the port.
+        // Close the remaining socket, which would otherwise keep the port in use.
         sockets.close()
         self.sockets = nil
         failures = 1

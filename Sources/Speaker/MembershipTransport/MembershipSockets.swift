@@ -117,7 +117,7 @@ struct MembershipSockets: Sendable {
   private static func defaultSourceAddress(
     _ family: AddressFamily, on eventLoop: any EventLoop
   ) async -> IPAddress? {
-    // RFC 5737, RFC 3849
+    // These addresses are reserved for documentation (RFC 5737, RFC 3849).
     let remoteAddress = family == .ipv4 ? "192.0.2.1" : "2001:db8::1"
     guard
       let channel = try? await DatagramBootstrap(group: eventLoop)
@@ -166,7 +166,7 @@ extension IPAddress {
 extension MemberAddress {
   /// Converts a socket address. Returns nil if it is not an IP address.
   init?(_ address: SocketAddress) {
-    // sockaddr_in: family, port, address; sockaddr_in6: family, port, flow, address.
+    // The address follows the family and port in `sockaddr_in`, and also the flow information in `sockaddr_in6`.
     let addressRange: Range<Int>
     switch address {
     case .v4: addressRange = 4..<8

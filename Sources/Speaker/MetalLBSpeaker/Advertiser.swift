@@ -30,7 +30,7 @@ protocol Advertiser: Reconciler {
   /// Returns once addresses can be announced. Throws `CancellationError`.
   func waitUntilBackendIsReady() async throws
 
-  /// Records a change of a Service without blocking. The Service is queued afterward.
+  /// Records a change to a Service without blocking. The Service is queued afterward.
   func prepare(for change: Change<KubernetesAPI.Service>)
 
   /// Applies a new view without blocking. All Services are queued afterward.
@@ -54,7 +54,7 @@ protocol Advertiser: Reconciler {
   ) -> [ConfigurationWarning]
 
   /// The parts of a valid configuration that are not applied on this node. Call
-  /// ``SpeakerViewStore/scheduleConfigurationCheck()`` when they or the warnings change.
+  /// ``SpeakerViewStore/scheduleConfigurationCheck()`` when these problems or the warnings change.
   var problems: [ConfigurationProblem] { get }
 
   /// Adds this protocol's information to the response to a user's query. This may send packets.
@@ -68,7 +68,7 @@ protocol Advertiser: Reconciler {
   /// Stops making new announcements because the process is shutting down. Does not block.
   ///
   /// - Parameters:
-  ///   - timeout: How long other speakers have to take over. Zero if there are none.
+  ///   - timeout: How long other speakers have to take over. Zero if there are no other speakers.
   ///   - cause: Why the process is shutting down, which determines whether other speakers take over.
   func beginShutdown(within timeout: Duration, cause: ShutdownCause)
 
@@ -90,7 +90,7 @@ enum AnnouncementResult: Sendable, Hashable {
     case layer2(Layer2WithholdReason)
     /// This node was elected for layer 2, but has no suitable interface.
     case interfacesMissing
-    /// A node that is missing from gossip answers for the addresses on layer 2.
+    /// A node that is missing from gossip is replying to ARP or NDP requests for the addresses.
     case splitBrain
     case bgp(BGPWithholdReason)
     case shuttingDown

@@ -47,7 +47,8 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
 
   private func shutDown() async {
     tracker.stop()
-    // The node may be shutting down, and finding the cause takes seconds if the API server is unreachable.
+    // Publish this first: the node may be shutting down, and determining the cause takes seconds if the API server is
+    // unreachable.
     gossip.updateMetadata { $0.serving.isStopping = true }
     let cause = await shutdown.cause(clusterView.store.current)
     let timeout = clusterView.store.current?.hasOtherMembers == true ? Self.handoverTimeout : .zero

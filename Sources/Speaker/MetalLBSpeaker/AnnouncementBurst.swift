@@ -1,5 +1,5 @@
-/// Tracks when this node starts or stops announcing Services, so that backlogs of status writes and events can yield to
-/// those changes.
+/// Tracks when this node starts or stops announcing Services, so that backlogged status writes and events can be paused
+/// while announcements change.
 ///
 /// Such changes come in bursts, for example during a rollout or a drain, and each must pass through the API server
 /// before it reaches the speaker.

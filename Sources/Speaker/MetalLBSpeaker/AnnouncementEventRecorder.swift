@@ -38,7 +38,7 @@ struct AnnouncementEventRecorder: Sendable {
       on: service)
   }
 
-  /// Reports status entries from other controllers that belong to no pool.
+  /// Reports ingress entries that another controller wrote to the Service's status and that are outside all pools.
   func recordIgnored(
     _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
@@ -56,7 +56,7 @@ struct AnnouncementEventRecorder: Sendable {
   ///
   /// - Parameter addresses: The addresses that this node announced until now.
   func logWithdrawal(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
-    // A Service that was never announced here matters only for debugging.
+    // Log at debug level if this node was not announcing the Service.
     logger.log(
       level: addresses.isEmpty ? .debug : .info,
       addresses.isEmpty ? "service not announced" : "service withdrawn",
@@ -66,7 +66,7 @@ struct AnnouncementEventRecorder: Sendable {
       ])
   }
 
-  /// Logs that other nodes take over the Service, which this node still announces for a moment.
+  /// Logs that other nodes are taking over the Service while this node briefly keeps announcing it.
   func logHandover(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
     logger.info(
       "handing over the Service to other nodes",

@@ -12,11 +12,11 @@ import Timekeeping
 final class AnnouncementTracker: Sendable {
   private struct State {
     var advertisers: [any Advertiser] = []
-    /// The advertisers whose initial sync has started. The others do not need changes to be queued.
+    /// The advertisers whose initial sync has started. Changes are queued only for these advertisers.
     var activeAdvertisers: [any Advertiser] = []
     /// The names of the protocols whose initial sync is complete.
     var syncedProtocols: Set<String> = []
-    /// The last results, keyed by protocol name.
+    /// The last result for each Service, grouped by protocol name.
     var results: [String: [NamespacedName: AnnouncementResult]] = [:]
     var burst = AnnouncementBurst()
     var isStopped = false

@@ -8,13 +8,13 @@ import Timekeeping
 extension ClusterViewReconciler {
   /// The inputs and the state of ``Key/configurationCheck``.
   struct ConfigurationCheck {
-    /// Returns the warnings of components other than advertisers, which log them separately.
+    /// Returns the warnings from components other than advertisers. Those components log their warnings themselves.
     let otherWarnings: @Sendable () -> [ConfigurationWarning]
     /// Receives every assessment of the configuration, including this node's findings.
     let stateWriter: ConfigurationStateWriter
     var isEnabled = false
     var delayedWarnings = DelayedWarnings()
-    /// The last reported problems of advertisers.
+    /// The advertiser problems that were last reported.
     var problems: [ConfigurationProblem] = []
   }
 

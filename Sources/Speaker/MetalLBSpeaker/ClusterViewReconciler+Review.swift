@@ -46,7 +46,7 @@ extension ClusterViewReconciler {
     }
   }
 
-  /// Reports why no node announces a Service if the report is due, and schedules the next review.
+  /// Reports why no node announces a Service if the report is due, and schedules the next check.
   private func reportWhenDue(_ reason: UnannouncedReason, of key: NamespacedName) {
     let now = time.now
     let scheduled = reviews.unannounced[key].flatMap { $0.reason == reason ? $0.due : nil }

@@ -16,7 +16,7 @@ import Timekeeping
 /// When a source changes, the affected part of the view is rebuilt. If the view has changed, every Service is reconciled
 /// again. While the API server is unreachable, the informers' caches and all announcements stay unchanged.
 ///
-/// Failover depends on this reconciler, so none of its keys performs I/O.
+/// Failover depends on this reconciler, so it never performs I/O while reconciling.
 actor ClusterViewReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     /// Rebuilds the configuration.
@@ -25,7 +25,7 @@ actor ClusterViewReconciler: Reconciler {
     case cluster
     /// Reports the parts of the configuration that this node cannot satisfy.
     case configurationCheck
-    /// Counts a Service, and reports it if no node announces it.
+    /// Updates the Service count metrics, and reports the Service if no node announces it.
     case review(NamespacedName)
   }
 
@@ -43,7 +43,7 @@ actor ClusterViewReconciler: Reconciler {
   private nonisolated let gossip: SpeakerGossip
   private var cluster: ClusterView?
   private var peerMetadata = PeerMetadataCache()
-  /// Nil until the first join attempt has finished.
+  /// The startup grace period, or nil until the first attempt to join the gossip cluster has finished.
   private var startupGracePeriod: StartupGracePeriod?
   private var addresses: [String: [IPAddress]] = [:]
   private var nodesWithoutSpeaker: Set<String> = []
@@ -119,7 +119,7 @@ actor ClusterViewReconciler: Reconciler {
     for service in informers.services.store.keys { store.scheduleReview(of: service) }
   }
 
-  /// Returns whether the configuration has changed.
+  /// Reloads the configuration and reports its problems. Returns whether the configuration has changed.
   private func loadConfiguration() -> Bool {
     let labels = informers.node(named: options.nodeName)?.metadata.labels
     let update = configuration.update(for: .speaker(nodeLabels: labels ?? [:]))
@@ -128,7 +128,7 @@ actor ClusterViewReconciler: Reconciler {
     store.scheduleConfigurationCheck()
     // The controller reports these problems in events, once for all nodes.
     for problem in update.newProblems {
-      // The documentation of MetalLB mentions this text.
+      // Keep this exact message, because MetalLB's documentation quotes it.
       logger.error(
         "failed to parse the configuration", metadata: [LogKey.problem: "\(problem)"])
       // The controller does not read passwords, so the speaker reports problems with Secrets.
@@ -147,7 +147,7 @@ actor ClusterViewReconciler: Reconciler {
     return update.hasChanged
   }
 
-  /// Returns whether the parts of the view other than the configuration have changed.
+  /// Rebuilds every part of the view except the configuration. Returns whether any of them has changed.
   private func loadCluster() -> Bool {
     let nodes = informers.nodes.store.values
     let speakers = informers.speakers?.all
@@ -196,7 +196,7 @@ actor ClusterViewReconciler: Reconciler {
       }
       // A kernel that responds does not prove that the speaker runs or that the node still reaches the API server.
       for name in partitioned.subtracting(ready) { metadata[name] = nil }
-      // Without the Pods, the running speakers are unknown.
+      // If the speaker Pods are not tracked, it is unknown which speakers are running.
       let running = speakers == nil ? [] : ready
       peerMetadata.update(metadata, nodes: Set(info.keys), running: running, absentees: absentees)
       let aliveNonMembers = store.withMissingSpeakers { missing in
@@ -262,7 +262,7 @@ extension ValidatedConfiguration {
   }
 }
 
-/// The parts of a Node that change the view.
+/// The parts of a Node that affect the view.
 private struct NodeState: Equatable {
   var info: NodeInfo
   var isReady: Bool

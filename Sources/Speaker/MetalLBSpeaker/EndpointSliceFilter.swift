@@ -13,7 +13,8 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
   private let filterChosen: Latch
   private let client: APIClient
   private let time: TimeSource
-  /// Nil until the first review, so that the initial list does not count as a burst.
+  /// The watch policy. It is nil until the filter is first evaluated, so that the initial list of Services does not
+  /// count as a burst of changes.
   private let policy = Mutex<EndpointSliceWatchPolicy?>(nil)
 
   /// - Parameter filterChosen: The latch that starts `slices`. It opens when the first filter has been chosen.
@@ -36,7 +37,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
   }
 
   func run() async {
-    // The review throws only when it is canceled.
+    // The loop throws only when it is canceled.
     try? await cancelWhenGracefulShutdown { try await self.reviewPeriodically() }
   }
 

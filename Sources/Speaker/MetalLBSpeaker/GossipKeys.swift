@@ -1,7 +1,7 @@
 import FoundationEssentials
 import Membership
 
-/// Reads the gossip keys from the source given in the options.
+/// Reads the gossip keys from the source specified in the options.
 ///
 /// A key directory contains `secretkey`, which this node uses for encryption, and optionally `secretkey.1` and so on,
 /// which are used only for decryption. To rotate a key without interruption, add the new key as `secretkey.1`, swap the

@@ -13,7 +13,7 @@ package struct GossipOptions: Sendable, Hashable {
     case fast
   }
 
-  /// `--ml-bindaddr`, `METALLB_ML_BIND_ADDR`.
+  /// `--ml-bindaddr`, `METALLB_ML_BIND_ADDR`: the address on which gossip listens.
   package var bindAddress: IPAddress
   /// `--ml-bindport`, `METALLB_ML_BIND_PORT`: the gossip port, which must be the same for all speakers.
   package var bindPort = MembershipConfiguration.defaultPort
@@ -23,7 +23,7 @@ package struct GossipOptions: Sendable, Hashable {
   /// `METALLB_ML_SECRET_KEY`: the secret itself, as used by legacy ConfigMap-based releases. Ignored if a directory is
   /// set.
   package var secret = ""
-  /// `--ml-profile`, `METALLB_ML_PROFILE`.
+  /// `--ml-profile`, `METALLB_ML_PROFILE`: the failure detection profile.
   package var profile = Profile.upstream
   /// Whether this speaker probes the kernels of silent nodes and answers on behalf of restarting speakers. This takes
   /// effect once all speakers enable it.

@@ -3,7 +3,7 @@ import FoundationEssentials
 
 /// The error thrown when a configuration file cannot be read or is invalid.
 struct InvalidFileError: Error, CustomStringConvertible {
-  /// Empty until ``parseFile(at:with:)`` adds it.
+  /// The file's path. It is empty until ``parseFile(at:with:)`` sets it.
   var path = ""
   var reason: String
 

@@ -20,7 +20,7 @@ struct KernelConnections: Sendable, Hashable {
       for line in table.split(separator: "\n").dropFirst() {
         let columns = line.split(separator: " ")
         guard columns.count > 3 else { continue }
-        // TCP_LISTEN, TCP_ESTABLISHED
+        // State 0A is TCP_LISTEN, and state 01 is TCP_ESTABLISHED.
         if columns[3] == "0A", let port = columns[1].split(separator: ":").last {
           listeningPorts.formUnion([UInt16(port, radix: 16)].compactMap(\.self))
         }

@@ -15,7 +15,7 @@ struct KubeProxyClient: Sendable {
     return HTTPClient(eventLoopGroupProvider: .singleton, configuration: options)
   }()
 
-  /// `--metrics-bind-address` and `--healthz-bind-address`, at their defaults for nodes of either family.
+  /// The URLs for kube-proxy's default `--metrics-bind-address` and `--healthz-bind-address`, on IPv4 and IPv6 nodes.
   var metricsURLs = ["http://127.0.0.1:10249/metrics", "http://[::1]:10249/metrics"]
   var healthURL = "http://127.0.0.1:10256/healthz"
 

@@ -30,7 +30,7 @@ final class KubeProxyProber: Sendable {
   private let fetchSyncStatus: @Sendable () async -> KubeProxySyncStatus?
   private let runProbe: TCPProbe.Runner
   private let time: TimeSource
-  /// Opens with the first health check. Earlier changes of Services, such as the initial list, are irrelevant.
+  /// Opens with the first health check. Earlier Service changes, such as the initial list, are irrelevant.
   private let healthChecksStarted = Latch()
   private let state: Mutex<State>
 
@@ -148,8 +148,8 @@ final class KubeProxyProber: Sendable {
     }
   }
 
-  /// Returns a probe that succeeds if a Service works on this node, for example because another implementation has
-  /// replaced kube-proxy.
+  /// Returns a probe that checks whether a Service works on this node. It may work without kube-proxy, for example if
+  /// another service proxy has replaced kube-proxy.
   private func probe(of key: NamespacedName) -> TCPProbe? {
     guard let service = informers.services.store[key] else { return nil }
     guard let port = ServiceInfo(service).ports.healthCheck else { return service.clusterIPProbe }

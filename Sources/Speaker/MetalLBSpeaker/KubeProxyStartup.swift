@@ -28,7 +28,7 @@ struct KubeProxyStartup: Sendable {
 
   var time: TimeSource
   var logger: Logger
-  /// The time since the boot; nil when unknown.
+  /// The time since the node booted, or nil if it is unknown.
   var uptime: Duration? = .sinceBoot
   var connections: @Sendable () -> KernelConnections = { .current }
   var runProbe: TCPProbe.Runner = { await $0.run() }
@@ -65,7 +65,7 @@ extension SpeakerInformers {
 }
 
 extension Duration {
-  /// `/proc/uptime` begins with the seconds since the boot.
+  /// The time since the node booted, read from the first field of `/proc/uptime`.
   fileprivate static var sinceBoot: Duration? {
     guard let text = try? String(contentsOfFile: "/proc/uptime", encoding: .utf8),
       let seconds = text.split(separator: ".").first.flatMap({ Int($0) })

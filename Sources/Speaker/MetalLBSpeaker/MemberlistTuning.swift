@@ -8,7 +8,8 @@ import Membership
 /// The file is a JSON object whose keys are memberlist's field names. As in upstream, durations are strings such as
 /// `500ms` and are required, and a missing number or Boolean is treated as 0 or false.
 enum MemberlistTuning {
-  /// Returns the parameters of a speaker. With `nodeFailure: Fast`, no silence is tolerated, whatever the profile.
+  /// Returns the parameters of a speaker. With `nodeFailure: Fast`, `unreachableTimeout` is zero regardless of the
+  /// profile.
   ///
   /// - Parameter gossip: The gossip options, or nil if gossip is off.
   static func parameters(
@@ -100,6 +101,6 @@ enum MemberlistTuning {
 }
 
 extension GossipOptions {
-  /// Whether there is a file with parameters.
+  /// Whether the memberlist tuning file exists.
   var hasTuningFile: Bool { FileManager.default.fileExists(atPath: tuningPath) }
 }

@@ -27,11 +27,11 @@ package import Timekeeping
 package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   /// The conditions for readiness.
   package enum Check: String, Sendable, Hashable, CaseIterable {
-    /// All needed objects have been read.
+    /// All required objects have been read.
     case caches
     /// A configuration has been applied.
     case configuration
-    /// The interfaces are known, and sockets are open on those that can be used.
+    /// The interfaces are known, and sockets are open on the usable ones.
     case sockets
   }
 
@@ -79,7 +79,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     try await makeManager().run()
   }
 
-  /// Builds the components. Those on which others depend are added first, so that they stop last.
+  /// Builds the components. Dependencies are added before their dependents, so that they stop last.
   private func makeManager() throws -> Manager {
     let manager = Manager(time: time, logger: logger)
     let recorder = EventRecorder(

@@ -15,7 +15,7 @@ import Timekeeping
 /// Every key has its own worker, so a slow request or probe never delays another key.
 actor NodeStateReconciler: Reconciler {
   enum Key: Hashable, Sendable, CaseIterable {
-    /// Creates the object and writes the result of the configuration check.
+    /// Creates the `ConfigurationState` and writes the result of the configuration check.
     case configurationStatus
     /// Writes `status.extensions.deadNodes`.
     case deadNodes
@@ -35,7 +35,8 @@ actor NodeStateReconciler: Reconciler {
 
   /// The maximum number of node addresses that the CRD accepts.
   private static let maximumNodeAddresses = 1024
-  /// The timeout for reporting a failure, which may have affected the connection to the API server, too.
+  /// The request timeout for reporting a failure. It is short because the same failure may also have broken the
+  /// connection to the API server.
   private static let reportTimeout = Duration.seconds(4)
 
   nonisolated let queue: WorkQueue<Key>
@@ -132,7 +133,7 @@ actor NodeStateReconciler: Reconciler {
     }
   }
 
-  /// Runs `body`, and limits the backoff of the key if it fails.
+  /// Runs `body`. If it throws, the key is retried within `limit`, even if its backoff is longer.
   private func retrying(
     _ key: Key, within limit: Duration, _ body: () async throws -> Void
   ) async throws {

@@ -7,7 +7,7 @@ import Timekeeping
 
 /// A cache of the status objects of one kind.
 struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
-  /// The nodes whose objects are read.
+  /// Which nodes' objects are cached.
   enum Scope: Sendable {
     /// Only this node's objects, for kinds in which every node reports independently.
     case ownNode
@@ -36,7 +36,7 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
       isOptional: true, time: time, logger: logger)
   }
 
-  /// The objects about a subject.
+  /// Returns the cached objects for a subject.
   func objects(about subject: Object.Subject) -> [Object] {
     informer.store.values(index: Self.index, key: "\(subject)")
   }

@@ -14,11 +14,11 @@ protocol NodeStatusSource<Object>: Sendable {
   associatedtype Object: NodeStatusObject
 
   func desiredStatus(of subject: Object.Subject) -> NodeStatusWriter<Object>.DesiredStatus
-  /// Whether one more object may exist. Called before each creation.
+  /// Returns whether another object may be created. Called before each creation.
   func mayCreate() async throws -> Bool
   /// Whether the object for a subject outlives this process's Pod. If not, it is deleted with the Pod.
   func outlivesPod(_ subject: Object.Subject) -> Bool
-  /// Decides what to do with another node's object for a subject for which this node also has an object.
+  /// Decides what to do with another node's object when this node has an object for the same subject.
   func disposition(
     of object: Object, about subject: Object.Subject
   ) -> NodeStatusWriter<Object>.Disposition
@@ -58,7 +58,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// A queue of subjects that has its own workers.
   enum Lane: Hashable, Sendable {
     case immediate
-    /// Pauses while announcements change.
+    /// The lane for bulk writes, which pauses while announcements are changing.
     case backlog
   }
 
@@ -129,7 +129,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private static var recreationDelay: Duration { .seconds(5) }
   /// The interval for rechecking an object that may have to be deleted later.
   private static var recheckInterval: Duration { .seconds(30) }
-  /// The delays between the attempts for a subject that keeps failing.
+  /// The retry backoff for a subject whose writes keep failing.
   private static var backoff: Backoff {
     Backoff(initial: .milliseconds(5), cap: .seconds(120), jitter: 0)
   }
@@ -270,7 +270,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   ) async throws -> ReconcileResult {
     let owner = try await owner(outlivesPod: source.outlivesPod(subject))
     let (own, others) = objects(about: subject)
-    // Kubernetes deletes the object of an earlier Pod with that Pod.
+    // Do not reuse an object owned by an earlier Pod, because Kubernetes garbage-collects it with that Pod.
     let usable = own.filter { object in
       owner == nil || object.metadata.ownerReferences.contains { $0.uid == owner?.uid }
     }
@@ -308,7 +308,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     return controller
   }
 
-  /// The latest known objects of this node about a subject, and those of other nodes.
+  /// Returns the latest known objects for a subject, split into this node's objects and those of other nodes.
   private func objects(about subject: Object.Subject) -> (own: [Object], others: [Object]) {
     state.withLock { state in
       let pending = state.pending

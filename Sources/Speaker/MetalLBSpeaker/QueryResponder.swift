@@ -72,7 +72,7 @@ actor QueryResponder {
         SpeakerResponse(id: query.id, version: options.version, error: .busy), to: object)
     case .respond(let query):
       let last = annotations[SpeakerResponse.annotation].flatMap { SpeakerResponse(annotation: $0) }
-      // The previous process has already responded.
+      // Skip the query if the previous speaker process has already responded to it.
       guard last?.id != query.id else { break }
       try await write(makeResponse(to: query, view), to: object)
     }
@@ -105,7 +105,8 @@ actor QueryResponder {
     return response
   }
 
-  /// Returns nil unless the Service exists and is eligible for announcement by this installation.
+  /// Returns the Service that a query refers to, or nil unless it exists and is eligible for announcement by this
+  /// installation.
   private func target(
     of query: SpeakerQuery, _ view: SpeakerView
   ) async throws -> QueryTarget? {

@@ -23,15 +23,15 @@ import Timekeeping
 /// alone. If gossip is disabled or its key is missing, membership follows the readiness of Nodes and Pods. Readiness is
 /// also used for speakers that gossip cannot reach because their address is in the other IP family.
 final class SpeakerGossip: ServiceLifecycle.Service {
-  /// The source of members.
+  /// The current membership, or the reason why gossip does not provide it.
   enum MembershipState: Sendable {
     /// Membership follows the readiness reported by the API server.
     case useReadiness
     /// The first join attempt has not finished. No decisions change until it has.
     case joining
     /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
-    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitioned` respond only on the
-    /// links that they announce on.
+    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitioned` respond only on
+    /// the links where they announce addresses.
     case members(
       [String: [UInt8]], absentees: Set<String>, unreachablePeers: Set<String>,
       partitioned: Set<String>)
@@ -67,7 +67,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Fires when other nodes may have considered this node dead and announced its addresses.
   let possibleSplitBrains = EventSource<Void>()
 
-  /// Throws ``InvalidFileError`` if the memberlist configuration file is unreadable or invalid.
+  /// Creates the service. Throws ``InvalidFileError`` if the memberlist configuration file is unreadable or invalid.
   init(
     options: SpeakerOptions, informers: SpeakerInformers, metrics factory: any MetricsFactory,
     time: TimeSource, logger: Logger
@@ -108,7 +108,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// The nodes whose speaker is lost and whose kernel does not respond, with the time at which each was last seen. See
+  /// The nodes on which neither the speaker nor the kernel responds, with the time at which each was last seen. See
   /// ``MembershipView/deadNodes``.
   var deadNodes: [String: ContinuousClock.Instant] { state.withLock { $0.view?.deadNodes ?? [:] } }
 
@@ -118,7 +118,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// The last metadata of the speakers that left before this speaker joined, by node name.
   var earlierDepartures: [String: [UInt8]] { state.withLock { $0.view }?.earlierDepartures ?? [:] }
 
-  /// What the members report about nodes that do not serve traffic, or nil without gossip.
+  /// A summary of the members' reports about nodes that do not serve traffic, or nil if gossip is not running.
   var servingSummary: ServingSummary? {
     guard let view = state.withLock({ $0.view }) else { return nil }
     let members = view.present.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
@@ -142,7 +142,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     state.withLock { $0.daemon }?.setFastFailover(isEnabled)
   }
 
-  /// Publishes this node's addresses on the links that it announces on, and probes silent nodes on those links.
+  /// Publishes this node's addresses on the links where it announces, and probes silent nodes on those links.
   func setAnnouncedLinks(_ links: AnnouncedLinks) {
     state.withLock { $0.announcedLinks = links }
     updateMetadata { $0.linkAddresses = links.addresses }
@@ -173,7 +173,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// Waits until the source of membership in ``membership`` is determined. Throws `CancellationError`.
+  /// Waits until ``membership`` either lists the gossip members or falls back to readiness. Throws `CancellationError`.
   func waitForMembership() async throws { try await membershipKnown.wait() }
 
   /// Changes the metadata of this speaker.
@@ -258,7 +258,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// Reloads the keys periodically. A file that is missing for a moment changes nothing.
+  /// Reloads the keys periodically. If the key file is temporarily missing, the current keys stay in use.
   private func watchKeys(_ source: GossipKeys.Source, from first: [GossipKey]) async throws {
     guard case .directory = source else { return }
     var keyring = GossipKeyring(first)
@@ -290,7 +290,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private func readPeers() {
     guard let port = options?.bindPort, let speakers, speakers.hasSynced, let pods = speakers.all
     else { return }
-    // The old Pod of a replaced machine may still exist, so the latest Pod of each node counts.
+    // The old Pod of a replaced machine may still exist, so use the newest Pod on each node.
     let known = pods.sorted { $0.precedence < $1.precedence }.compactMap {
       pod -> (String, MemberAddress)? in
       guard let name = pod.spec?.nodeName, name != nodeName, let text = pod.status?.podIP,
@@ -323,7 +323,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 }
 
 extension Pod {
-  /// The order of Pods: those that are being deleted first, then the older ones.
+  /// A sort key that puts terminating Pods first, and otherwise orders Pods from oldest to newest.
   fileprivate var precedence: (Int, Int64) {
     (metadata.deletionTimestamp == nil ? 1 : 0, metadata.creationTimestamp?.microseconds ?? 0)
   }

@@ -90,7 +90,7 @@ import Testing
     #expect(replies == 8)
   }
 
-  @Test func `Recorded solicitations get the recorded advertisements, with override set`() throws {
+  @Test func `Recorded solicitations get the recorded advertisements with Override set`() throws {
     // Replay node2's role until node3 is killed. Upstream omits the Override flag, which RFC 4861 §7.2.4 calls for.
     var responder = Layer2Responder()
     responder.update(
@@ -112,7 +112,7 @@ import Testing
       // Skip multicast replies to duplicate address detection, which upstream does not send.
       if let first = bytes.first, first & 1 == 0 { replies.append(bytes) }
     }
-    // Upstream's last advertisement replies to an invalid solicitation with hop limit 64.
+    // Upstream sent one extra advertisement, in reply to a solicitation with an invalid hop limit of 64.
     #expect(recorded.count == 6)
     #expect(replies.count == 5)
     for (ours, theirs) in zip(replies, recorded) {
@@ -126,7 +126,7 @@ import Testing
     }
   }
 
-  @Test func `Gratuitous frames equal the recorded burst, byte for byte`() throws {
+  @Test func `Gratuitous frames match the recorded burst, byte for byte`() throws {
     let node1 = ResponderInterface(
       index: 4, name: "eth0", macAddress: mac(0x0b),
       linkLocalAddress: try ipv6("fe80::ff:fe00:b"))
@@ -170,7 +170,7 @@ import Testing
 
   // MARK: Replies
 
-  @Test func `A broadcast, a unicast and a probing request are answered`() throws {
+  @Test func `Broadcast requests, unicast requests and ARP probes get replies`() throws {
     let responder = try responder(["10.98.0.150"])
     var probe = Self.request()
     probe.replaceSubrange(28..<32, with: [0, 0, 0, 0])
@@ -228,7 +228,7 @@ import Testing
   ]
 
   @Test(arguments: ignoredRequests)
-  func `An ignored ARP request reports the reason`(row: Ignored) throws {
+  func `The reason for ignoring an ARP request is reported`(row: Ignored) throws {
     let (outcome, bytes) = reply(try responder(["10.98.0.150"]), row.frame)
     #expect(outcome == .ignored(row.reason))
     #expect(bytes.isEmpty)
@@ -247,7 +247,7 @@ import Testing
     #expect(reply(withdrawn, Self.request()).outcome == .ignored(.notAnnounced))
   }
 
-  @Test func `An interface without broadcast or link-local address does not answer that family`()
+  @Test func `An interface needs broadcast for ARP and a link-local address for NDP replies`()
     throws
   {
     var responder = Layer2Responder()
@@ -282,7 +282,7 @@ import Testing
     }
   }
 
-  @Test func `Duplicate address detection gets a reply to all nodes`() throws {
+  @Test func `The reply to duplicate address detection is sent to all nodes`() throws {
     let frame = try Self.solicitation(
       to: try ipv6("fd98::1000").solicitedNodeGroup.multicastMACAddress, source: "::",
       option: nil)
@@ -296,7 +296,7 @@ import Testing
     #expect(!advertisement.isSolicited && advertisement.isOverride)
   }
 
-  @Test func `An ignored solicitation reports the reason`() throws {
+  @Test func `The reason for ignoring a solicitation is reported`() throws {
     let responder = try responder(["fd98::1000"])
     let outcome = { (frame: [UInt8]) in reply(responder, frame).outcome }
     #expect(outcome(try Self.solicitation(option: nil)) == .ignored(.noSourceLinkLayerAddress))
@@ -347,7 +347,7 @@ import Testing
 
   // MARK: Bursts
 
-  /// The targets of one round that is due now.
+  /// Takes the gratuitous rounds that are due at `time` and returns their targets.
   private func rounds(_ responder: inout Layer2Responder, at time: Duration = .zero)
     -> Set<Layer2Responder.Target>
   {

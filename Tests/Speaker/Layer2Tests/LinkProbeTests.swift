@@ -53,7 +53,7 @@ import Testing
     return bytes
   }
 
-  @Test func `A link probe at a given node sends the SYN without resolving the address`() throws {
+  @Test func `A link probe of a specific node skips address resolution`() throws {
     var generator = SeededGenerator(seed: 7)
     var direct = LinkProbe(
       [target], ports: [80], on: linkProbe().links, node: NodeMACAddresses(["eth0": owner]),
@@ -84,7 +84,7 @@ import Testing
   }
 
   @Test
-  func `A link probe for a known owner tries the known host first and stops at the first reply`() {
+  func `A link probe tries the known owner first and can stop at the first reply`() {
     var generator = SeededGenerator(seed: 7)
     let link = LinkProbe.Link(
       interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC))
@@ -103,7 +103,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `A port is checked at the first host that replied and then reset`(isOpen: Bool) throws {
+  func `The first host to reply gets a SYN, then a RST if it accepts`(isOpen: Bool) throws {
     var linkProbe = linkProbe()
     _ = linkProbe.takeFrames(now: start)
     let replyTime = start + .microseconds(210)
@@ -143,7 +143,7 @@ import Testing
     #expect(now == start + .milliseconds(600))
   }
 
-  @Test func `Every host that replies is reported except the local node`() {
+  @Test func `Every replying host except the local node is reported`() {
     var linkProbe = linkProbe(ports: [])
     _ = linkProbe.takeFrames(now: start)
     let other = MACAddress(number: 0x0200_5e10_0001) ?? .zero

@@ -8,7 +8,7 @@ import Testing
     Array(frame.withoutFlowLabel.dropFirst(14))
   }
 
-  /// One solicitation with its option, from the recording.
+  /// A recorded solicitation that includes the source link-layer address option.
   private var solicitation: [UInt8] {
     WireRecording.neighborDiscovery(type: 135).map(packet).first { $0.count == 72 } ?? []
   }
@@ -75,7 +75,7 @@ import Testing
     }
   }
 
-  @Test func `Every shorter packet is truncated`() {
+  @Test func `Every incomplete packet is rejected as truncated`() {
     for length in 0..<solicitation.count {
       #expect(throws: NeighborDiscoveryError.truncated(actual: length)) {
         try decode(Array(solicitation.prefix(length)))
@@ -108,7 +108,7 @@ import Testing
     #expect(throws: rule.error) { try decode(corrected(bytes)) }
   }
 
-  @Test func `Any single wrong bit of the message breaks the checksum`() {
+  @Test func `Any single-bit error in the message is detected`() {
     for bit in 0..<32 * 8 {
       var bytes = solicitation
       bytes[40 + bit / 8] ^= 1 << UInt8(bit % 8)
@@ -145,7 +145,7 @@ import Testing
     }
   }
 
-  @Test func `Unknown options are skipped, and the first known one counts`() throws {
+  @Test func `Unknown options are skipped, and the first known option is used`() throws {
     let options: [UInt8] = [14, 1, 1, 2, 3, 4, 5, 6] + [1, 1, 2, 0, 0, 0, 0, 7]
     var bytes = Array(solicitation.prefix(64)) + options + [1, 1, 2, 0, 0, 0, 0, 8]
     bytes[5] = UInt8(bytes.count - 40)

@@ -15,7 +15,7 @@ import Testing
     return frame
   }
 
-  /// How many of `count` requests are answered at one moment.
+  /// Sends `count` simultaneous requests and returns how many of them get a reply.
   private func replyCount(
     _ responder: inout Layer2Responder, to sender: MACAddress, _ count: Int, at time: Duration
   ) -> Int {

@@ -15,7 +15,7 @@ import Testing
     .init(group: try ipv6(group), interfaceIndex: index)
   }
 
-  @Test func `A shared group is joined once and left with its last address`() throws {
+  @Test func `A shared group is joined once and left when its last address is withdrawn`() throws {
     var responder = Layer2Responder()
     responder.update(try interface(1), now: start)
     responder.announce(try address("fd98::12:3456"), on: .all, now: start)

@@ -13,7 +13,8 @@ enum WireRecording {
     var source: [UInt8] { Array(bytes[6..<12]) }
     var etherType: UInt16 { UInt16(bytes[12]) << 8 | UInt16(bytes[13]) }
 
-    /// The frame with its flow label cleared. Linux generates one for each IPv6 flow (RFC 6437), but we send 0.
+    /// The frame with its flow label cleared. Linux generates a label for each IPv6 flow (RFC 6437), but the responder
+    /// sends 0.
     var withoutFlowLabel: [UInt8] {
       guard etherType == EthernetHeader.ipv6 else { return bytes }
       var bytes = bytes

@@ -18,8 +18,8 @@ final class ARPClient {
     try poller.add(socket.descriptor, token: 0)
   }
 
-  /// Requests every address with up to `outstanding` requests in flight, and returns the number of replies. Gives up
-  /// after five seconds without a reply.
+  /// Sends a request for every address, with up to `outstanding` requests in flight, and returns the number of replies.
+  /// Gives up after five seconds without a reply.
   func sendRequests(_ addresses: [IPv4Address], outstanding: Int) throws -> Int {
     var next = 0
     var replyCount = 0

@@ -6,7 +6,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// The client acts as the conflicting host: its kernel has the address or announces it.
+/// Tests address conflicts. The client acts as the conflicting host by configuring or announcing the address.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct AddressConflictNamespaceTests {
   private static let clientMAC = MACAddress(Layer2Link.clientMAC)
@@ -72,7 +72,7 @@ struct AddressConflictNamespaceTests {
         link.daemon.announce(
           try address("10.98.0.150"), interfaces: .all, options: .init(probesFirst: true))
         for _ in 0..<3 {
-          // From 0.0.0.0, to the address.
+          // A probe has the sender address 0.0.0.0 and targets the announced address.
           let frame = try #require(await frames.next())
           #expect(frame[28..<32] == [0, 0, 0, 0])
           #expect(frame[38..<42] == [10, 98, 0, 150])
@@ -112,7 +112,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A kernel that checks for duplicates finds the announced IPv6 address`() async throws {
+  @Test func `The kernel's DAD probe gets a reply for an announced IPv6 address`() async throws {
     try await Layer2Link.with(rounds: 0) { link in
       link.daemon.announce(try address("fd98::1000"), interfaces: .all)
       try await link.client.run("sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/c0/accept_dad")
@@ -128,8 +128,8 @@ struct AddressConflictNamespaceTests {
     try await Layer2Link.with(rounds: 0) { link in
       link.daemon.announce(try address("fd98::1000"), interfaces: .all)
       try await link.capture(EthernetHeader.ipv6) { frames in
-        // ndisc6 fails, because it accepts replies only from the requested address, as kernels send them. Speakers
-        // reply from their link-local address.
+        // ndisc6 fails, because it accepts only replies whose source is the requested address, which is how kernels
+        // reply. Speakers reply from their link-local address.
         try await link.client.run("sh", "-c", "ndisc6 -1 -r 1 -w 100 fd98::1000 c0 || true")
         let answer = try #require(await frames.advertisement(for: "fd98::1000"))
         #expect(answer.isSolicited && answer.isOverride)

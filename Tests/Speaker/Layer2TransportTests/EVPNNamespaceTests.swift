@@ -7,7 +7,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Tests in an EVPN fabric with ARP and ND suppression, which consists of two leaves that run FRR.
+/// Tests the daemon in an EVPN fabric of two FRR leaves with ARP and ND suppression.
 ///
 /// ```
 ///  host, client ── leaf 1 ══ VXLAN ══ leaf 2 ── node

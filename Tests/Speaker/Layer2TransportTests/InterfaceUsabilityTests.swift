@@ -24,7 +24,7 @@ import Testing
     Rule(testDescription: "zero MAC", reason: .hasNoHardwareAddress) { $0.macAddress = .zero },
     Rule(testDescription: "no family", reason: .answersNoFamily) { $0.flags.remove(.broadcast) },
   ])
-  func `An unusable interface reports the reason`(rule: Rule) {
+  func `The reason why an interface is unusable is reported`(rule: Rule) {
     var interface = Self.usable
     rule.change(&interface)
     #expect(InterfaceStatus.Usability.of(interface) == .unusable(rule.reason))

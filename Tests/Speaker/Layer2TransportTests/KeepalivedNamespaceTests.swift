@@ -5,7 +5,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Tests with keepalived on another host and on the node itself.
+/// Tests coexistence with keepalived, both on another host and on the node itself.
 @Suite(
   .tags(.namespaces), .needsNamespaces,
   .enabled(if: TestProcess.isInstalled("keepalived"), "needs keepalived"), .timeLimit(.minutes(3)))
@@ -50,7 +50,7 @@ struct KeepalivedNamespaceTests {
     }
   }
 
-  @Test func `No address is taken from a router that has many`() async throws {
+  @Test func `A VRRP router with many addresses keeps all of them`() async throws {
     let addresses = (150...157).map { "10.98.0.\($0)" }
     try await Layer2Link.with { link in
       try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
@@ -93,7 +93,7 @@ struct KeepalivedNamespaceTests {
     }
   }
 
-  @Test func `A backup router sends nothing from its VRRP interface unless that is named`()
+  @Test func `A backup router's VRRP interface is used only if it is selected by name`()
     async throws
   {
     let virtual = ["10.98.0.200"]

@@ -15,7 +15,7 @@ struct Layer2DaemonNamespaceTests {
 
   // MARK: Replies
 
-  @Test func `arping finds an announced address, and not one that was withdrawn`() async throws {
+  @Test func `arping gets replies for an address until it is withdrawn`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       let found = try await link.client.run("arping", "-c", "3", "-I", "c0", "10.98.0.150")
@@ -63,8 +63,8 @@ struct Layer2DaemonNamespaceTests {
   {
     try await Layer2Link.with(rounds: 0) { link in
       link.daemon.announce(try address("fd98::1000"), interfaces: .all)
-      // The client's kernel probes an entry in state PROBE with unicast solicitations, and only with those when no
-      // multicast ones are allowed.
+      // The client's kernel sends unicast solicitations for a neighbor entry in state PROBE. Disable multicast
+      // solicitations so that it sends no others.
       try await link.client.run(
         "sh", "-c", "echo 0 > /proc/sys/net/ipv6/neigh/c0/mcast_solicit")
       try await link.capture(Self.ipv6) { frames in
@@ -83,7 +83,7 @@ struct Layer2DaemonNamespaceTests {
       let groups = { try await link.node.run("cat", "/proc/net/igmp6") }
       let group = "ff0200000000000000000001ff001000"
       try await link.capture(Self.ipv6) { frames in
-        // Groups are changed before the first advertisement is sent.
+        // Group memberships are updated before the first advertisement is sent.
         link.daemon.announce(try address("fd98::1000"), interfaces: .all)
         _ = await frames.advertisement(for: "fd98::1000")
         #expect(try await groups().contains(group))
@@ -95,7 +95,7 @@ struct Layer2DaemonNamespaceTests {
     }
   }
 
-  @Test func `Ten thousand addresses are all answered`() async throws {
+  @Test func `Requests for ten thousand addresses all get replies`() async throws {
     try await Layer2Link.with(rounds: 0) { link in
       let first = UInt32(0x0a63_0000)
       for number in 0..<10_000 as Range<UInt32> {
@@ -134,7 +134,7 @@ struct Layer2DaemonNamespaceTests {
           #expect(Array(request[20..<32]) == [0, 1] + mac + ip)
           #expect(request[38..<42] == [192, 0, 0, 8])
         }
-        // Announcing once more sends nothing; the next frame belongs to another address.
+        // Announcing the address again sends nothing; the next frame belongs to another address.
         link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
         link.daemon.announce(try address("10.98.0.151"), interfaces: .all)
         #expect(await frames.next()?[28..<32] == [10, 98, 0, 151])
@@ -254,7 +254,7 @@ struct Layer2DaemonNamespaceTests {
     }
   }
 
-  @Test func `A bridge is used, its ports are not, and excluded names are not even listed`()
+  @Test func `A bridge is used, its ports are not, and excluded interfaces are not listed`()
     async throws
   {
     try await Layer2Link.with { link in
@@ -315,7 +315,7 @@ struct Layer2DaemonNamespaceTests {
     }
   }
 
-  @Test func `A stopped daemon returns and no longer replies`() async throws {
+  @Test func `A stopped daemon exits and no longer replies`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       _ = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")

@@ -7,7 +7,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// A node with a running daemon, and a client, joined by a link.
+/// A test link that connects a client to a node with a running daemon.
 struct Layer2Link {
   let node: TestNamespace
   let client: TestNamespace
@@ -62,7 +62,7 @@ struct Layer2Link {
     Issue.record("the daemon ended")
   }
 
-  /// Waits for the next address report.
+  /// Waits for the next address event.
   func nextReport() async -> AddressEvent? {
     for await report in daemon.events { return report }
     return nil
@@ -72,7 +72,7 @@ struct Layer2Link {
     try metrics.expectCounter("metallb_layer2_\(name)", [("ip", ip)]).totalValue
   }
 
-  /// Captures the frames with an EtherType on the client's link while `body` runs.
+  /// Captures frames of the given EtherType on the client's link while `body` runs.
   func capture(
     _ etherType: UInt16, on interface: String = "c0",
     _ body: (CapturedFrames) async throws -> Void
@@ -134,11 +134,11 @@ struct Layer2Link {
   }
 }
 
-/// Frames in the order of their arrival, none of which is lost.
+/// A lossless stream of captured frames, in order of arrival.
 struct CapturedFrames: Sendable {
   let stream: AsyncStream<[UInt8]>
 
-  /// Waits for the next frame; nil when the capture has ended.
+  /// Waits for the next frame. Returns nil when the capture has ended.
   func next() async -> [UInt8]? {
     for await frame in stream { return frame }
     return nil

@@ -6,7 +6,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Two speakers on a link: one announces an address, and the other runs a link probe for it.
+/// Tests link probes with two speakers on a link: one announces an address, and the other probes it.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct LinkProbeNamespaceTests {
   /// Runs `body` with a daemon on the client's side.

@@ -77,7 +77,7 @@ struct BroadcastQueueTests {
     return table
   }
 
-  @Test func `Every present member is probed once a round`() throws {
+  @Test func `Every present member is probed once per round`() throws {
     var table = try table([.alive, .alive, .suspect, .dead, .left, .alive])
     var last: [String] = []
     for _ in 0..<5 {
@@ -100,7 +100,7 @@ struct BroadcastQueueTests {
     #expect(empty.nextToProbe(except: "n0", now: now, retention: .zero) == nil)
   }
 
-  @Test func `Only members that have been gone for longer than the retention are removed`() throws {
+  @Test func `Only departed members are removed, and only after the retention period`() throws {
     var table = try table([.alive, .dead, .left, .suspect])
     for _ in 0..<4 {
       _ = table.nextToProbe(except: "n0", now: now + .seconds(30), retention: .seconds(30))

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Membership
 
-/// Whatever an attacker with the key claims about a live member, one gossip exchange restores the correct state.
+/// Checks that one gossip exchange restores a live member's state, whatever messages an attacker with the key forges.
 struct ForgedMessageTests {
   private static let incarnations: [UInt32] = [
     1, 2, 3, 1 << 16, 1 << 30 - 1, 1 << 30, 1 << 30 + 1, 1 << 31 - 1, 1 << 31, 1 << 31 + 1,
@@ -53,7 +53,7 @@ struct ForgedMessageTests {
   }
 
   @Test(arguments: incarnations)
-  func `Forged alive and dead messages with one incarnation are refuted`(incarnation: UInt32)
+  func `Forged alive and dead messages with equal incarnations are refuted`(incarnation: UInt32)
     throws
   {
     for accuser in ["x", "me"] {

@@ -59,8 +59,8 @@ import Testing
   }
 }
 
-/// Clusters that mix members with metadata or the fast profile and members that, like upstream's, have no metadata and
-/// use the memberlist defaults.
+/// Tests mixed clusters. Some members use metadata or the fast profile. The others, like upstream speakers, have no
+/// metadata and use the memberlist defaults.
 struct MixedClusterTests {
   private func mixed(_ seed: Int) throws -> Simulation {
     try Simulation.converged(nodes: 6, parameters: .lan, seed: seed) { configuration, index in
@@ -112,7 +112,7 @@ struct MixedClusterTests {
       }
     }
     expectMetadata()
-    // Members without metadata are forwarded as received, with nil rather than empty metadata.
+    // Missing metadata is forwarded as it was received: as nil rather than as an empty value.
     for node in simulation.nodes {
       #expect(node.stateMachine?.table["node1"]?.metadata == nil)
     }

@@ -3,7 +3,8 @@ import Testing
 
 @testable import Membership
 
-/// Decoding arbitrary bytes terminates with an error or a value, and any decoded value can be encoded again.
+/// Checks that decoding arbitrary bytes terminates with an error or a value, and that any decoded value can be encoded
+/// again.
 struct HostileBytesTests {
   private let samples: [[UInt8]]
   private let format: WireFormat

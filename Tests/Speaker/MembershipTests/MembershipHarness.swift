@@ -104,7 +104,7 @@ struct MembershipHarness {
 
   private var elapsed = Duration.zero
 
-  /// Passes time without anything happening.
+  /// Advances the clock without firing any timers.
   mutating func wait(_ duration: Duration) {
     var left = duration
     while left > .zero {

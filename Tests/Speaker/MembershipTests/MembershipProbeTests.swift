@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// Probes, with the timing of the LAN profile.
+/// Tests probes with the timing of the LAN profile.
 struct MembershipProbeTests {
   private let origin: Origin
 
@@ -18,7 +18,7 @@ struct MembershipProbeTests {
     .suspect(Accusation(incarnation: 1, node: node, from: "me"))
   }
 
-  /// Returns a bench that probes `b` next, and then `c` if that member exists.
+  /// Returns a harness that probes `b` next, and then `c` if that member exists.
   private func harness(
     _ others: [String], versions: ProtocolVersions = ProtocolVersions()
   ) throws -> MembershipHarness {
@@ -61,7 +61,7 @@ struct MembershipProbeTests {
     #expect(harness.stateMachine.healthScore == 1)
   }
 
-  @Test func `A member that is alone sends no probes`() throws {
+  @Test func `A lone member sends no probes`() throws {
     var harness = try MembershipHarness()
     #expect(harness.fire(.probe) == [.timer(.probe, .seconds(1))])
     #expect(harness.fire(.probeTimeout) == [])
@@ -175,7 +175,7 @@ struct MembershipProbeTests {
     }
   }
 
-  @Test func `A probe that lasts longer than the interval is followed by the next`() throws {
+  @Test func `After a probe outlasts the interval, the next probe starts immediately`() throws {
     var harness = try harness(["b", "c"])
     harness.stateMachine.awareness.apply(1)
     #expect(harness.fire(.probe).contains(.timer(.probeDeadline, .seconds(2))))
@@ -229,7 +229,7 @@ struct MembershipProbeTests {
       Issue.record("no response")
       return
     }
-    // 1400 bytes hold two of them
+    // Only two of the alive messages fit in 1,400 bytes.
     #expect(messages == [.ack(sequenceNumber: 1), .alive(alive[2]), .alive(alive[1])])
   }
 

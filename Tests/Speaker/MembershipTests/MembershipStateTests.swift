@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// How messages change the state of members.
+/// Tests how messages change the state of members.
 struct MembershipStateTests {
   private func accusation(
     _ node: String, by from: String = "x", _ incarnation: UInt32 = 1
@@ -103,7 +103,7 @@ struct MembershipStateTests {
     #expect(harness.member("b")?.address == member.address)
   }
 
-  @Test func `A name can be reused elsewhere immediately after a leave`() throws {
+  @Test func `A name can be reused at another address immediately after a leave`() throws {
     var harness = try MembershipHarness(others: ["b"])
     harness.receiveDatagram(.dead(accusation("b", by: "b", 5)))
     let effects = harness.receiveDatagram(
@@ -115,7 +115,7 @@ struct MembershipStateTests {
   }
 
   @Test(arguments: [Duration.zero, .seconds(10)])
-  func `A dead name can be reused elsewhere after the reclaim time`(reclaim: Duration) throws {
+  func `A dead member's name can be reused after the reclaim time`(reclaim: Duration) throws {
     var parameters = MemberlistParameters.lan
     parameters.deadNodeReclaimTime = reclaim
     var harness = try MembershipHarness(others: ["b"], parameters: parameters)
@@ -130,7 +130,7 @@ struct MembershipStateTests {
   }
 
   @Test(arguments: [MemberState.alive, .suspect, .dead])
-  func `A name can move to its expected address immediately`(state: MemberState)
+  func `A name can be reused at its expected address immediately`(state: MemberState)
     throws
   {
     var harness = try MembershipHarness(others: ["b"])
@@ -343,7 +343,8 @@ struct MembershipStateTests {
     #expect(harness.broadcasts == [])
   }
 
-  /// The expected correction: a higher incarnation for other implementations, if there is one, and the real one.
+  /// Returns the expected correction: an alive message with a higher incarnation (unless it would overflow) for other
+  /// implementations, followed by one with the real incarnation.
   private func refutation(to incarnation: UInt32, own: UInt32 = 1) throws
     -> MembershipHarness.Effect
   {
@@ -390,7 +391,7 @@ struct MembershipStateTests {
       other.receiveDatagram(
         .alive(try MembershipHarness.alive("b", "10.0.0.2", incarnation: highest + 2))) == [])
     #expect(other.member("b")?.incarnation == highest + 2)
-    // It can still die.
+    // The member can still leave.
     other.receiveDatagram(.dead(accusation("b", by: "b", highest + 2)))
     #expect(other.state("b") == .left)
   }
@@ -426,7 +427,7 @@ struct MembershipStateTests {
     #expect(effects == [])
   }
 
-  @Test func `An alive message about oneself is refuted only if newer or different`() throws {
+  @Test func `An alive message about this member is refuted only if newer or different`() throws {
     var harness = try MembershipHarness()
     #expect(
       harness.receiveDatagram(
@@ -455,7 +456,7 @@ struct MembershipStateTests {
     #expect(harness.broadcasts == [])
   }
 
-  @Test func `Changed metadata gets a new incarnation, and has a limit`() throws {
+  @Test func `Changing the metadata increases the incarnation, and its size is limited`() throws {
     var harness = try MembershipHarness()
     let longest = [UInt8](repeating: 1, count: 512)
     #expect(

@@ -29,7 +29,7 @@ struct MembershipStreamTests {
 
   // MARK: Inbound streams
 
-  @Test func `A push-pull request gets the local table before it is merged`() throws {
+  @Test func `A push-pull response contains the local table from before the merge`() throws {
     var harness = try MembershipHarness()
     let stream = try harness.accept()
     let effects = harness.receive(
@@ -164,7 +164,7 @@ struct MembershipStreamTests {
 
   // MARK: Outbound streams
 
-  @Test func `Peers that are no members are asked to exchange tables`() throws {
+  @Test func `A push-pull exchange is started with peers that are not members`() throws {
     var harness = try MembershipHarness(others: ["b"])
     let joinEffects = try setPeers([MembershipHarness.localHost, "10.0.0.2", "10.0.0.3"], &harness)
     let mine = StreamMessage.pushPull(

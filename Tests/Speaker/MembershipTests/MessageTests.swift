@@ -106,7 +106,7 @@ struct MessageTests {
   }
 
   @Test func `Any field order, unknown fields and other encodings are accepted`() throws {
-    // nack: an array, a map, a float and an extension among the fields; SeqNo as int64
+    // A nack whose unknown fields include an array, a map, a float and an extension. `SeqNo` is an int64.
     let odd = bytes(
       """
       0b de0006 a178 93 01 91 c0 a161 a179 81 a162 cb4000000000000000
@@ -148,7 +148,7 @@ struct MessageTests {
     #expect(throws: WireError.malformed, "\(description)") { try message(bytes(text)) }
   }
 
-  @Test func `Metadata has at most 512 bytes`() throws {
+  @Test func `Metadata is limited to 512 bytes`() throws {
     var alive = Alive(
       incarnation: 1, node: "n", address: try address("10.0.0.1"),
       metadata: Array(repeating: 1, count: 512), versions: nil)

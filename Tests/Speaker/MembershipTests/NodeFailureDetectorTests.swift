@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// Members that use the default memberlist timing and probe the kernels of unresponsive nodes.
+/// Tests kernel probes in simulated clusters that use the default memberlist timing.
 struct NodeFailureDetectorTests {
   private func cluster(
     _ count: Int, seed: Int, keys: [GossipKey] = [], unreachableTimeout: Duration = .seconds(3),
@@ -39,7 +39,7 @@ struct NodeFailureDetectorTests {
   }
 
   @Test(arguments: [2, 3, 5, 30], 0..<5)
-  func `If no silence is tolerated, a node that loses power is dead within a second`(
+  func `With no unreachable timeout, a powered-off node is declared dead within a second`(
     count: Int, seed: Int
   ) throws {
     var simulation = try cluster(count, seed: seed, unreachableTimeout: .zero)
@@ -72,7 +72,7 @@ struct NodeFailureDetectorTests {
   }
 
   @Test(arguments: [2, 3, 5], 0..<5)
-  func `A crashed speaker is away until it restarts`(count: Int, seed: Int) throws {
+  func `A crashed speaker is reported as down until it restarts`(count: Int, seed: Int) throws {
     var simulation = try cluster(count, seed: seed)
     simulation.kill(1)
     try simulation.run(until: { $0.allReportHealth(1, \.isAbsence) }, within: .milliseconds(700))
@@ -84,7 +84,7 @@ struct NodeFailureDetectorTests {
     #expect(simulation.nodeHealth.isEmpty)
   }
 
-  @Test func `A speaker that leaves is away immediately and dead once its node fails`() throws {
+  @Test func `A speaker that leaves is down immediately and dead once its node fails`() throws {
     var simulation = try cluster(3, seed: 1)
     simulation.call(1) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
@@ -98,7 +98,7 @@ struct NodeFailureDetectorTests {
     try simulation.run(until: { $0.allReportHealth(1, \.isDeath) }, within: .milliseconds(550))
   }
 
-  @Test func `A speaker that stays away is gone after 30 seconds`() throws {
+  @Test func `A speaker that stays down is considered gone after 30 seconds`() throws {
     var simulation = try cluster(3, seed: 2)
     simulation.kill(1)
     simulation.run(for: .seconds(29))
@@ -107,7 +107,7 @@ struct NodeFailureDetectorTests {
     #expect(simulation.allReportHealth(1) { $0 == .speakerGone })
   }
 
-  @Test func `A speaker is gone after its third crash in five minutes`() throws {
+  @Test func `A speaker is considered gone after its third crash in five minutes`() throws {
     var simulation = try cluster(3, seed: 3)
     for crash in 1...3 {
       simulation.kill(1)
@@ -119,7 +119,7 @@ struct NodeFailureDetectorTests {
     }
   }
 
-  @Test(arguments: 0..<5) func `A busy speaker is neither away nor dead`(seed: Int) throws {
+  @Test(arguments: 0..<5) func `A busy speaker is neither down nor dead`(seed: Int) throws {
     var simulation = try cluster(4, seed: seed)
     for _ in 0..<20 {
       simulation.pause(1)
@@ -142,7 +142,7 @@ struct NodeFailureDetectorTests {
   }
 
   @Test(arguments: 0..<5)
-  func `A stalled member treats a speaker that was declared dead meanwhile as away`(seed: Int)
+  func `A stalled member treats a speaker that was declared dead meanwhile as down`(seed: Int)
     throws
   {
     var simulation = try cluster(3, seed: seed)
@@ -165,7 +165,7 @@ struct NodeFailureDetectorTests {
   }
 
   @Test(arguments: 0..<5)
-  func `Gossip decides when a firewall drops the probes`(seed: Int) throws {
+  func `Failure detection falls back to gossip if a firewall drops probes`(seed: Int) throws {
     var simulation = try cluster(4, seed: seed) { $0.network.dropsKernelProbes = true }
     simulation.network.loss = 0.1
     simulation.run(for: .seconds(60))
@@ -254,7 +254,7 @@ extension Simulation {
     nodes[index].stateMachine?.nodeHealth["node\(other)"]
   }
 
-  /// Whether every other running node reports a matching health for the given node.
+  /// Returns whether every other running node reports a matching health for the given node.
   fileprivate func allReportHealth(_ other: Int, _ predicate: (NodeHealth) -> Bool) -> Bool {
     nodes.indices.filter { $0 != other && nodes[$0].power == .running }
       .allSatisfy { health(seenBy: $0, of: other).map(predicate) ?? false }

@@ -3,14 +3,14 @@ import Testing
 
 @testable import Membership
 
-/// The datagrams and streams of a file in `Fixtures`, in order.
+/// The datagrams and streams of a packet capture in `Fixtures`, in order.
 struct Recording {
   struct Datagram {
     var frame: Int
     var bytes: [UInt8]
   }
 
-  /// What one side of a TCP connection sent.
+  /// The bytes that one side of a TCP connection sent.
   struct Stream {
     var frame: Int
     var isInitiator: Bool
@@ -43,7 +43,7 @@ struct Recording {
       let end = start + little(offset + 8)
       offset = end
       frame += 1
-      // Ethernet, IPv4 without options.
+      // Expect an Ethernet frame that carries IPv4 without options.
       guard big(start + 12, 2) == 0x0800 else { continue }
       let transport = start + 34
       let length = big(start + 16, 2) - 20

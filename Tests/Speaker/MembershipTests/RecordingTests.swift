@@ -2,14 +2,14 @@ import Testing
 
 @testable import Membership
 
-/// Every recorded datagram and stream decodes, and encodes back to the same bytes.
+/// Checks that every recorded datagram and stream decodes and encodes back to the same bytes.
 struct RecordingTests {
   struct File: CustomTestStringConvertible {
     var name: String
     var port = 7946
     var label = ""
     var keys: [GossipKey] = []
-    /// How many messages of each kind there are, as an independent decoder counted them.
+    /// The number of messages of each type, as counted by an independent decoder.
     var messages: [String: Int]
     var streams: [String: Int]
     /// The number of streams with a different label.
@@ -127,7 +127,7 @@ struct RecordingTests {
       if file.name == "alertmanager", case .pushPull(let table) = message,
         table.userState.count > 127
       {
-        // Its older library writes `int` fields above 127 as unsigned numbers.
+        // Alertmanager's older MessagePack library writes `int` fields above 127 as unsigned numbers.
         let key = Array("UserStateLen".utf8)
         let start = try #require(encoded.indices.first { encoded[$0...].starts(with: key) })
         encoded[start + key.count] = 0xcd
@@ -140,7 +140,7 @@ struct RecordingTests {
   }
 
   @Test(arguments: files)
-  func `A stream may arrive in pieces of any length`(file: File) throws {
+  func `A stream decodes correctly from chunks of any size`(file: File) throws {
     for stream in try Recording(file.name, port: file.port).streams {
       for size in [1, 2, 7, 64] {
         var complete: StreamMessage?

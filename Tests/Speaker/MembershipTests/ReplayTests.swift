@@ -2,7 +2,8 @@ import Testing
 
 @testable import Membership
 
-/// An attacker without the key records every datagram of a cluster and replays them. They still decrypt successfully.
+/// Tests a replay attack, in which an attacker without the key records a cluster's datagrams and resends them. The
+/// replayed datagrams still decrypt successfully.
 struct ReplayTests {
   @Test(arguments: 0..<5)
   func `Replayed datagrams change nothing`(seed: Int) throws {

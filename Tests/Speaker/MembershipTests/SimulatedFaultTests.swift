@@ -2,8 +2,8 @@ import Testing
 
 @testable import Membership
 
-/// Clusters on a virtual clock in which members crash, leave, stall, are partitioned or are falsely accused. The tests
-/// check what the other members observe and when, for any seed.
+/// Runs seeded simulations in which members crash, leave, stall, are partitioned or are falsely accused, and checks
+/// what the other members observe and when.
 struct SimulatedFaultTests {
   // MARK: Crashes
 
@@ -20,7 +20,7 @@ struct SimulatedFaultTests {
     let departures = simulation.departures(of: 2, since: time)
     #expect(departures.map(\.state) == [.dead, .dead])
     for departure in departures {
-      // A suspicion never ends before its minimum.
+      // A suspicion never ends before its minimum timeout.
       let minimum = parameters.probeInterval * parameters.suspicionMultiplier
       #expect(departure.delay > minimum)
       // Each survivor probes the node every second interval, and a probe lasts one interval. The suspicion timeout and
@@ -124,7 +124,7 @@ struct SimulatedFaultTests {
       }, within: .seconds(3))
   }
 
-  @Test func `A member that is alone leaves immediately`() throws {
+  @Test func `A lone member leaves immediately`() throws {
     var simulation = try Simulation(nodes: 1, seed: 1)
     try simulation.boot(0)
     simulation.call(0) { stateMachine, now, generator in
@@ -136,7 +136,7 @@ struct SimulatedFaultTests {
   // MARK: Refutations
 
   @Test(arguments: SimulatedProfile.allCases, 0..<5)
-  func `A falsely suspected member stays`(profile: SimulatedProfile, seed: Int) throws {
+  func `A falsely suspected member stays alive`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
     let accusation = Accusation(incarnation: 1, node: "node1", from: "node9")

@@ -48,7 +48,7 @@ extension Simulation {
   }
 }
 
-/// A profile by name, for test output.
+/// A named parameter profile, so that test output shows the name rather than the values.
 enum SimulatedProfile: String, CaseIterable {
   case lan, wan, fast
 
@@ -77,7 +77,7 @@ extension Simulation {
     }
   }
 
-  /// Every departure that any node saw.
+  /// A description of every departure that any node observed.
   var allDepartures: [String] {
     nodes.flatMap { node in
       node.events.compactMap { entry in

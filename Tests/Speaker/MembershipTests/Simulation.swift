@@ -3,16 +3,16 @@ import Testing
 
 @testable import Membership
 
-/// Real state machines on a virtual clock and a simulated network with configurable loss, delay and partitions. The
-/// same seed produces the same run.
+/// Runs real state machines on a virtual clock and a simulated network with configurable loss, delay and partitions.
+/// The same seed produces the same run.
 struct Simulation {
   struct Network {
     var delay: ClosedRange<Duration> = .microseconds(100)...(.milliseconds(1))
-    /// The share of datagrams that get lost.
+    /// The fraction of datagrams that are lost.
     var loss = 0.0
-    /// Pairs of nodes between which datagrams do not pass, in this direction.
+    /// The one-way paths on which datagrams are dropped.
     var blockedDatagrams: Set<Pair> = []
-    /// Pairs of nodes between which streams cannot be opened or continue.
+    /// The one-way paths on which new and existing streams are blocked.
     var blockedStreams: Set<Pair> = []
     /// Whether a firewall drops kernel probes.
     var dropsKernelProbes = false
@@ -158,7 +158,7 @@ struct Simulation {
 
   var elapsed: Duration { now - start }
 
-  /// Whether every running node sees exactly the running ones.
+  /// Whether every running node lists exactly the running nodes as present members.
   var isConverged: Bool {
     let running = nodes.filter { $0.power == .running }
     let names = Set(running.map(\.configuration.name))
@@ -169,7 +169,7 @@ struct Simulation {
     for index in nodes.indices { nodes[index].events = [] }
   }
 
-  /// What all nodes have sent since the last call, in bytes of UDP and TCP payload.
+  /// Returns the number of UDP and TCP payload bytes that all nodes have sent since the last call.
   mutating func takeBytesSent() -> Int {
     nodes.indices.reduce(0) { sum, index in
       defer { nodes[index].bytesSent = 0 }

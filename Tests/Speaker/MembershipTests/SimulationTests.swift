@@ -2,7 +2,7 @@ import Testing
 
 @testable import Membership
 
-/// Invariants of clusters on a virtual clock, on healthy and on lossy networks, for any seed.
+/// Checks cluster invariants in seeded simulations of healthy and lossy networks.
 struct SimulationTests {
   // MARK: Convergence
 
@@ -29,7 +29,7 @@ struct SimulationTests {
   }
 
   @Test(arguments: 0..<3)
-  func `Clusters with other keys or labels stay apart`(seed: Int) throws {
+  func `Clusters with different keys or labels do not merge`(seed: Int) throws {
     let keys = [1, 2].compactMap { GossipKey(bytes: Array(repeating: $0, count: 32)) }
     var simulation = try Simulation(nodes: 6, seed: seed) { configuration, index in
       // The clusters are nodes 0 and 1, 2 and 3, and 4 and 5.
@@ -143,7 +143,7 @@ struct SimulationTests {
   }
 
   @Test(arguments: 0..<3)
-  func `The same seed gives the same run`(seed: Int) throws {
+  func `The same seed produces the same run`(seed: Int) throws {
     func run() throws -> [String] {
       var simulation = try Simulation.converged(nodes: 5, seed: seed)
       simulation.network.loss = 0.3

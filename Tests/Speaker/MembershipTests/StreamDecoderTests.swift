@@ -17,7 +17,7 @@ struct StreamDecoderTests {
       userState: [UInt8](repeating: 3, count: userState))
   }
 
-  /// All ways to wrap a stream message.
+  /// Returns a wire format for every combination of compression, encryption and label.
   private func formats() throws -> [WireFormat] {
     let key = try #require(GossipKey(bytes: Array(repeating: 1, count: 32)))
     var formats: [WireFormat] = []
@@ -186,7 +186,7 @@ struct StreamDecoderTests {
       var decoder = StreamDecoder(format: WireFormat(), isInitiator: false)
       #expect(throws: WireError.self) {
         _ = try decoder.receive(bytes(head))
-        // nested arrays of one element
+        // Send an endless series of nested single-element arrays.
         for _ in 0..<(Limits.maximumStreamMessageSize / 4096 + 2) {
           _ = try decoder.receive([UInt8](repeating: 0x91, count: 4096))
         }

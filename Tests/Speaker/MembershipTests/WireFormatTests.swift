@@ -57,7 +57,7 @@ struct WireFormatTests {
     #expect(try cipher.open(sealed[...], authenticating: []) == ack.encoded)
   }
 
-  @Test func `A sealed stream message matches its bytes and authenticates its header`() throws {
+  @Test func `A sealed stream message has the expected bytes and an authenticated header`() throws {
     let cipher = try #require(GossipCipher(keys: [GossipKey(secret: secret)]))
     let header = WireFormat.encryptedHeader(length: 47)
     #expect(header == bytes("0a 0000002f"))
@@ -75,7 +75,7 @@ struct WireFormatTests {
   }
 
   @Test(arguments: [0, 1, 15, 16, 17, 31, 32, 1000])
-  func `Version 0 pads, version 1 does not`(length: Int) throws {
+  func `Encryption version 0 pads the plaintext, but version 1 does not`(length: Int) throws {
     let cipher = try #require(GossipCipher(keys: [try key(1, length: 16)]))
     let plaintext = [UInt8](repeating: 5, count: length)
     for version in [GossipCipher.Version.padded, .unpadded] {

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Membership
 
-/// Bytes from hexadecimal digits; anything else is ignored.
+/// Parses hexadecimal digits into bytes, ignoring all other characters.
 func bytes(_ hexadecimal: String) -> [UInt8] {
   let digits = hexadecimal.compactMap(\.hexDigitValue)
   return stride(from: 0, to: digits.count - 1, by: 2).map {

@@ -6,15 +6,15 @@ import Testing
 
 @testable import MembershipTransport
 
-/// A cluster with Debian's Prometheus Alertmanager, which uses unencrypted memberlist with its own user messages and
-/// user state.
+/// Tests interoperability with Debian's Prometheus Alertmanager, which uses unencrypted memberlist with its own user
+/// messages and user state.
 @Suite(
   .enabled(
     if: TestProcess.isInstalled("prometheus-alertmanager"),
     "needs the Debian package prometheus-alertmanager"), .timeLimit(.minutes(3)))
 struct AlertmanagerTests {
   private let block = LoopbackBlock()
-  /// Removed when the test is over.
+  /// A temporary directory that is removed when the test ends.
   private let directory = FileManager.default.temporaryDirectory.appending(
     path: "alertmanager-\(UUID().uuidString)")
 
@@ -105,12 +105,12 @@ struct AlertmanagerTests {
     try await waitForPeerListing(1, false)
   }
 
-  /// A second Alertmanager joins, user messages are exchanged, and it dies and rejoins under a new name.
+  /// Starts a second Alertmanager, exchanges user messages, and checks that it can die and rejoin under a new name.
   private func verifySecondAlertmanager(_ member: ObservedMember) async throws {
     let address = try block.member(2, port: 9094)
     try await TestProcess.run(command(2, join: 1)) {
       try await member.waitForView { $0.present.count == 3 }
-      // Small messages come in gossip, large ones over TCP.
+      // Small messages arrive through gossip, and large ones over TCP.
       try await createSilence(1, comment: "short")
       try await waitForUserMessages(member, moreThan: 0)
       let before = member.metric("metallb_memberlist_ignored_total", label: "userMessage")

@@ -8,7 +8,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// A running member survives socket errors.
+/// Checks that a running member survives socket errors.
 @Suite(.timeLimit(.minutes(2)))
 struct FailingSocketTests {
   private let block = LoopbackBlock()
@@ -27,12 +27,14 @@ struct FailingSocketTests {
     }
   }
 
-  /// The kernel rejects both destinations: a loopback source cannot reach other hosts, and broadcast needs an option.
+  /// The kernel rejects both destinations: a loopback source cannot reach other hosts, and broadcasting requires
+  /// `SO_BROADCAST`.
   @Test(arguments: ["192.0.2.14", "255.255.255.255"])
   func `Send errors do not stop the member`(host: String) async throws {
     let unknownHost = try #require(IPAddress(host))
     try await ObservedMember.run(configuration(1)) { member in
-      // `{Addr, Incarnation, Node, Port, Vsn}`: a member at that address, which is pinged from then on.
+      // This alive message (`{Addr, Incarnation, Node, Port, Vsn}`) adds a member at that address, which then gets
+      // pinged.
       let alive: [UInt8] =
         [4, 0x85, 0xa4] + Array("Addr".utf8) + [0xa4] + unknownHost.bytes + [0xab]
         + Array("Incarnation".utf8) + [1, 0xa4] + Array("Node".utf8) + [0xa3] + Array("bad".utf8)
@@ -72,7 +74,7 @@ struct FailingSocketTests {
   @Test func `A lost listening socket is reopened`() async throws {
     try await ObservedMember.run(configuration(1)) { member in
       let socket = try #require(try Self.listeningSocket(at: block.host(1)))
-      // After this, the socket accepts no connections.
+      // Shut down the socket so that it no longer accepts connections.
       #expect(shutdown(socket, CInt(SHUT_RDWR)) == 0)
       try await TestProcess.waitUntil("the loss is counted") {
         member.metric("metallb_memberlist_socket_losses_total") == 1

@@ -7,7 +7,8 @@ import Testing
 
 @testable import MembershipTransport
 
-/// Malicious input over real sockets. The member keeps running, keeps its state and stays within its limits.
+/// Sends malicious input over real sockets, and checks that the member keeps running, keeps its state and stays within
+/// its limits.
 @Suite(.timeLimit(.minutes(2)))
 struct HostilePeerTests {
   private let block = LoopbackBlock()
@@ -126,7 +127,7 @@ struct HostilePeerTests {
     }
   }
 
-  @Test func `A message that exceeds the limits closes its connection`() async throws {
+  @Test func `A connection is closed if its message exceeds the limits`() async throws {
     try await ObservedMember.run(configuration()) { member in
       for start: [UInt8] in [
         // a table that declares 2³¹ rows

@@ -15,14 +15,14 @@ struct InitialJoinTests {
     try #require(MemberAddress(bytes: [10, 0, 0, number], port: 7946))
   }
 
-  @Test func `The join settles immediately without peers`() {
+  @Test func `The join completes immediately without peers`() {
     var join = InitialJoin()
     #expect(!join.isComplete)
     #expect(join.begin([]) == .complete)
     #expect(join.isComplete)
   }
 
-  @Test func `The join settles when all peers have responded or failed`() throws {
+  @Test func `The join completes when all peers have responded or failed`() throws {
     var join = InitialJoin()
     #expect(join.begin(peers) == .waitAtMost(.seconds(3)))
     #expect(join.peerFailed(try peer(1)) == .wait)
@@ -40,13 +40,13 @@ struct InitialJoinTests {
     #expect(join.isComplete)
   }
 
-  @Test func `The join settles on timeout when no peer responds`() {
+  @Test func `The join completes on timeout when no peer responds`() {
     var join = InitialJoin()
     _ = join.begin(peers)
     #expect(join.timedOut() == .complete)
   }
 
-  @Test func `Events after settling have no effect`() throws {
+  @Test func `Events after completion have no effect`() throws {
     var join = InitialJoin()
     _ = join.begin([])
     #expect(join.begin(peers) == .wait)

@@ -6,11 +6,11 @@ import LinuxNetwork
 
 @testable import MembershipTransport
 
-/// Probes of the local kernel, without an event loop.
+/// Tests kernel probes against the local kernel, without an event loop.
 @Suite(.timeLimit(.minutes(1))) struct KernelProbeTests {
   private let block = LoopbackBlock()
 
-  /// The outcome is `pending` if the kernel does not respond.
+  /// Probes host 1 and returns the outcome, which is `pending` if the kernel does not respond.
   private func runProbe() throws -> KernelProbe.Outcome {
     let probe = try #require(try block.member(1).socketAddress).withSockAddr(KernelProbe.init)
     let end = ContinuousClock.now + .seconds(20)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// Clusters of our own members, over real sockets on the loopback interface.
+/// Tests clusters of `MembershipDaemon` instances over real sockets on the loopback interface.
 @Suite(.timeLimit(.minutes(2)))
 struct MembershipDaemonTests {
   private let block = LoopbackBlock()
@@ -19,7 +19,7 @@ struct MembershipDaemonTests {
     return configuration
   }
 
-  @Test func `A member without peers is settled and lists itself`() async throws {
+  @Test func `A member without peers completes its initial join and lists itself`() async throws {
     try await ObservedMember.run(configuration(1)) { member in
       #expect(member.names == ["node1"])
       #expect(member.view.isInitialJoinComplete)
@@ -53,8 +53,8 @@ struct MembershipDaemonTests {
     }
   }
 
-  /// Otherwise it would wait for a response to a join request that it never needs to send.
-  @Test func `A member that was joined by its peers settles as soon as they are configured`()
+  /// Otherwise the member would wait for a response to a join request that it never needs to send.
+  @Test func `The initial join completes immediately if all peers are already members`()
     async throws
   {
     let addresses = Set(try (1...2).map { try block.member($0) })
@@ -186,7 +186,7 @@ struct MembershipDaemonTests {
     var first = MembershipConfiguration(
       name: "one", bindAddress: try #require(IPAddress(text)), port: 0)
     first.parameters = .fast
-    // Tests have no other network.
+    // Loopback is the only network available to tests.
     first.advertisedAddress = IPAddress(text == "::" ? "::1" : "127.0.0.1")
     let second = first
     try await ObservedMember.run(first) { first in

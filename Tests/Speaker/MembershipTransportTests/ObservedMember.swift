@@ -8,7 +8,7 @@ import Testing
 
 @testable import MembershipTransport
 
-/// Addresses on the loopback interface that no other test uses: the whole of 127.0.0.0/8 is local.
+/// A block of loopback addresses that no other test uses. All of 127.0.0.0/8 is local, so they need no setup.
 struct LoopbackBlock {
   private static let counter = Atomic<UInt8>(0)
   private let prefix: [UInt8]
@@ -19,7 +19,7 @@ struct LoopbackBlock {
     prefix = [127, UInt8(process >> 8 & 0x3f) + 64, UInt8(process & 0xff), number]
   }
 
-  /// Up to 8 hosts: 1 to 8.
+  /// Returns the address of a host in the block. `number` must be between 1 and 8.
   func host(_ number: UInt8) throws -> IPAddress {
     var bytes = prefix
     bytes[3] = (bytes[3] &* 8) &+ number
@@ -74,7 +74,7 @@ final class ObservedMember: Sendable {
 
   /// Runs a member for the duration of `body`, then stops it without leaving the cluster.
   ///
-  /// - Parameter peers: The initial peers. If nil, the member does not settle until the test sets them.
+  /// - Parameter peers: The initial peers. If nil, the initial join does not start until the test sets them.
   static func run<Result: Sendable>(
     _ configuration: MembershipConfiguration, peers: Set<MemberAddress>? = [],
     _ body: (ObservedMember) async throws -> Result

@@ -6,7 +6,8 @@ import Testing
 
 @testable import MembershipTransport
 
-/// A cluster with Debian's HashiCorp Serf, which uses memberlist with encryption, metadata and user messages.
+/// Tests interoperability with Debian's HashiCorp Serf, which uses memberlist with encryption, metadata and user
+/// messages.
 @Suite(
   .enabled(if: TestProcess.isInstalled("serf"), "needs the Debian package serf"),
   .timeLimit(.minutes(3)))
@@ -27,7 +28,7 @@ struct SerfTests {
     return command
   }
 
-  /// Serf rejects members that do not specify Serf's delegate versions.
+  /// Returns a configuration that includes Serf's delegate versions, because Serf rejects members without them.
   private func ownConfiguration(_ number: UInt8, keys: [[UInt8]] = []) throws
     -> MembershipConfiguration
   {
@@ -37,7 +38,7 @@ struct SerfTests {
     configuration.versions.delegateMax = 5
     configuration.versions.delegateCurrent = 5
     configuration.keys = try keys.map { try #require(GossipKey(bytes: $0)) }
-    // Serf's profile "local" probes every second and suspects for three.
+    // Serf's "local" profile has a probe interval of one second and a suspicion timeout of three seconds.
     configuration.parameters.suspicionMultiplier = 3
     configuration.parameters.probeTimeout = .milliseconds(200)
     return configuration
@@ -109,7 +110,7 @@ struct SerfTests {
     }
   }
 
-  @Test func `Joining requires that the primary key is one that Serf has`() async throws {
+  @Test func `Joining succeeds only if Serf has the member's primary key`() async throws {
     try await TestProcess.run(command(1, key: Self.second)) {
       try await isRunning(1)
       let peers: Set<MemberAddress> = [try block.member(1)]

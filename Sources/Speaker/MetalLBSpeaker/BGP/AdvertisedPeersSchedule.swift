@@ -1,8 +1,8 @@
 import Announcement
 import KubernetesAPI
 
-/// Selects the Services for which the backend is asked which peers have their routes. Checking thousands of Services
-/// after every change would delay the sessions too much.
+/// Decides when to check which peers have received each Service's routes. Querying the backend about thousands of
+/// Services after every change would delay the BGP sessions too much.
 struct AdvertisedPeersSchedule {
   /// The time within which a change is expected to reach a peer. The next full check covers slower peers.
   private static let deliveryTimeout = Duration.seconds(5)

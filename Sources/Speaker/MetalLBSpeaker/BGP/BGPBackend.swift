@@ -10,7 +10,7 @@ import ServiceLifecycle
 protocol BGPBackend: Sendable {
   /// The services that must run while the backend is in use.
   var services: [any ServiceLifecycle.Service] { get }
-  /// The peer events. Supports a single consumer.
+  /// A stream of peer events. It supports a single consumer.
   var reports: AsyncStream<PeerReport> { get }
   /// The current status of all peers.
   var peers: [PeerStatus] { get }
@@ -18,7 +18,7 @@ protocol BGPBackend: Sendable {
   ///
   /// - Parameter identifier: The node's BGP identifier, used for peers that do not configure one.
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address)
-  /// Sets which addresses belong to this node and which may move, for the choice of next hops.
+  /// Sets this node's addresses and the pool ranges, which the backend needs to choose next hops.
   func setAddressOwnership(_ ownership: AddressOwnership)
   /// Replaces all routes of a Service.
   func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource)

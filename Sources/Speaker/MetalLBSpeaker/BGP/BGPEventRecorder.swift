@@ -11,7 +11,7 @@ struct BGPEventRecorder: Sendable {
   let base: AnnouncementEventRecorder
   let services: Store<KubernetesAPI.Service>
 
-  /// Records a change of the announcement of a Service.
+  /// Records a change in a Service's announcement.
   func record(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {
     let (old, new) = (change.previousAddresses, change.addresses)
     base.updateMetric(of: name, from: old, to: new)
@@ -72,7 +72,7 @@ struct BGPEventRecorder: Sendable {
     }
   }
 
-  /// Records an event of a session on its BGPPeer.
+  /// Records a session event on the session's BGPPeer.
   func record(_ event: PeerReport.Event, of peer: ConfiguredPeer) {
     func emit(_ type: EventType, _ reason: EventReason, _ text: String) {
       record(type, reason, "node \"\(base.node)\" \(text)", on: peer.source)

@@ -55,7 +55,7 @@ extension BGPReconciler {
           .map { (peer.name, $0) }
       }
       let new = state.sessions.map(\.settings)
-      // Hold the lock so that the last call has the latest sessions.
+      // Hold the lock so that concurrent updates reach the daemon in order.
       if new != old { bfd.setSessions(new) }
     }
   }
@@ -72,7 +72,7 @@ extension BGPReconciler {
 }
 
 extension PathChange {
-  /// Returns nil if the event implies nothing about the path.
+  /// Converts a BFD event. Returns nil if the event implies nothing about the path.
   fileprivate init?(_ event: SessionTransition.Event) {
     switch event {
     case .up: self = .up
@@ -86,7 +86,7 @@ extension PathChange {
 }
 
 extension SessionSettings {
-  /// Returns nil if the peer has no BFD profile or its address is not known yet.
+  /// Creates the BFD settings for a peer. Returns nil if the peer has no BFD profile or its address is not known yet.
   ///
   /// - Parameter address: The discovered address of an unnumbered peer.
   init?(_ peer: ConfiguredPeer, address: IPAddress?) {

@@ -40,7 +40,8 @@ extension BGPReconciler {
     }
   }
 
-  /// Call this with the lock held, so that the last call has the latest peers.
+  /// Passes the peers to the backend once sessions may start. Call this with the lock held, so that concurrent updates
+  /// reach the backend in order.
   private func passPeersToBackend(_ state: State) {
     guard state.canStartSessions, let identifier = state.identifier else { return }
     backend.setPeers(state.peers, identifier: identifier)
@@ -61,7 +62,8 @@ extension BGPReconciler {
 
   /// Updates the BFD sessions and the `BGPSessionState` objects of all peers.
   ///
-  /// Changes of peers and BGP sessions call this directly, because BFD must not wait for the initial sync of all Services.
+  /// This method is called directly when peers or BGP sessions change, bypassing the queue, because BFD must not wait
+  /// for the initial sync of all Services.
   func reconcileSessions() {
     updateBFDSessions()
     for peer in peers { sessionStateWriter?.schedule(peer.sessionKey) }

@@ -46,7 +46,7 @@ extension BGPReconciler {
   func updateLinkNetworks(from view: SpeakerView) {
     guard view.configuration.hasAggregates else { return }
     let (addresses, networks) = (view.addresses[view.node] ?? [], Self.readLinkNetworks())
-    // A node address that is missing for a moment must not change routes.
+    // Routes must not change just because the node's address is briefly missing.
     guard addresses.contains(where: { address in networks.contains { $0.contains(address) } })
     else { return }
     state.withLock { $0.announcements.policy.networks = networks }

@@ -11,7 +11,7 @@ import Timekeeping
 /// Computes this node's `ServiceBGPStatus` objects, which list the peers that have actually been sent the routes of
 /// each Service.
 extension BGPReconciler {
-  /// The debounce interval for changes of many Services.
+  /// The delay that coalesces changes to many Services into one check.
   private static let debounceInterval = Duration.milliseconds(100)
 
   /// Records a change, and schedules ``reconcileAdvertisedPeers()``.
@@ -25,10 +25,10 @@ extension BGPReconciler {
     queue.add(.advertisedPeers, after: Self.debounceInterval, priority: Priority.sessionsAndStatus)
   }
 
-  /// Reads from the backend which peers have the routes of the Services that are due, and records the `nodeAssigned`
-  /// events that were waiting for a peer.
+  /// Queries the backend for the peers that have received each due Service's routes, and records the `nodeAssigned`
+  /// events that were deferred until a peer had a route.
   ///
-  /// This waits only for the event loop of the backend, which every route has to pass anyway.
+  /// The query waits only for the backend's event loop, which processes every route anyway.
   func reconcileAdvertisedPeers() async {
     let start = time.now
     let (due, announced) = state.withLock { state in

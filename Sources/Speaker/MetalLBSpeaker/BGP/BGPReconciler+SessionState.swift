@@ -136,7 +136,7 @@ extension ConfiguredPeer {
     }
   }
 
-  /// The address, or the interface of an unnumbered session.
+  /// The peer's address, or the interface name for an unnumbered session.
   var endpointName: String {
     switch endpoint {
     case .address(let address): "\(address)"

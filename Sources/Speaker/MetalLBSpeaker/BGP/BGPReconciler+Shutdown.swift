@@ -40,9 +40,10 @@ extension BGPReconciler {
 
   /// Returns whether the native speaker is being stopped although its Pod is not being deleted.
   ///
-  /// That is the only sign of a reboot of a node that was not cordoned, and graceful restart would make routers send
+  /// That is the only sign that an uncordoned node is rebooting. With graceful restart, routers would keep sending
   /// traffic to the node for the whole restart time. A failed liveness probe looks the same, in which case the routes
-  /// are withdrawn until the speaker is back, as with upstream's native backend. FRR outlives the speaker process.
+  /// are withdrawn until the speaker is back, as with upstream's native backend. The FRR backends are not affected,
+  /// because FRR outlives the speaker process.
   private func mayBeRebooting() async -> Bool {
     guard options.bgpType == .native else { return false }
     let result = try? await time.withTimeout(.seconds(1)) { [pod] in
@@ -51,8 +52,8 @@ extension BGPReconciler {
     return result == true
   }
 
-  /// Withdraws the routes that other nodes also announce, and returns how to close the sessions so that the other
-  /// routes remain.
+  /// Withdraws the routes that other nodes also announce, and returns a shutdown mode that preserves the remaining
+  /// routes.
   private func drainSharedRoutes() async -> BGPShutdownMode {
     let (view, announcements) = state.withLock { ($0.finalView, $0.announcements) }
     guard let view else { return .restart }

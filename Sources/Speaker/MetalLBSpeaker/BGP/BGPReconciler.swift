@@ -33,7 +33,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     case advertisedPeers
   }
 
-  /// The queue priorities that let keys pass a backlog of changed Services, which have priority 0.
+  /// The queue priorities that let keys overtake a backlog of changed Services, which have priority 0.
   enum Priority {
     static let drainTimer = 1
     static let sessionsAndStatus = 2
@@ -64,9 +64,10 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let queue: WorkQueue<Key>
   let state: Mutex<State>
   let backend: any BGPBackend
-  /// Nil if the backend runs BFD itself.
+  /// The BFD daemon, or nil if the backend runs BFD itself.
   let bfd: BFDDaemon?
-  /// A path failure must not wait for ``state``, which is locked while all Services are checked.
+  /// The BFD state has a separate lock, because handling a path failure must not wait for ``state``, which is locked
+  /// while all Services are checked.
   let bfdState = Mutex(BFDState())
   let options: SpeakerOptions
   let client: APIClient
@@ -77,7 +78,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let pod: CurrentPod
   let time: TimeSource
   let serviceStatusWriter: NodeStatusWriter<ServiceBGPStatus>
-  /// Nil if the backend writes these objects.
+  /// The writer of `BGPSessionState` objects, or nil if the backend writes them itself.
   let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
   private let statusInformers: [any ServiceLifecycle.Service]
   private let takeover: FRRK8sTakeover

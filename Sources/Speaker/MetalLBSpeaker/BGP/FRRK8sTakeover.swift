@@ -84,7 +84,7 @@ struct FRRK8sTakeover: Sendable {
 }
 
 extension SpeakerOptions {
-  /// The namespace of the FRRConfigurations for this node. Nil for other backends.
+  /// The namespace of this node's FRRConfigurations, or nil unless the backend is frr-k8s.
   var frrK8sNamespace: String? {
     guard bgpType == .frrK8s else { return nil }
     return frr.frrK8sNamespace.isEmpty ? namespace : frr.frrK8sNamespace

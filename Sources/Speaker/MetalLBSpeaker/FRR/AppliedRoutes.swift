@@ -6,7 +6,7 @@ struct AppliedRoutes: Sendable {
   typealias Routes = [RouteSource: [RouteAnnouncement]]
 
   private(set) var routes: Routes = [:]
-  /// The last routes that FRR did not reject before their deadline.
+  /// The most recent routes whose rejection window passed without a rejection.
   private var confirmed: Routes = [:]
   /// The time at which ``routes`` count as accepted.
   private var deadline: ContinuousClock.Instant?

@@ -15,9 +15,9 @@ protocol FRRInstance: Sendable {
   var rejectionWindow: Duration { get }
   /// The object to report problems against if no other object caused them.
   var problemObject: ConfigurationObject { get }
-  /// The interval at which to call ``readSessions()``, or nil if ``watches`` report all changes of sessions.
+  /// The interval at which to call ``readSessions()``, or nil if ``watches`` report every session change.
   var sessionPollInterval: Duration? { get }
-  /// The informers behind ``watches``.
+  /// The informers that ``watches`` depend on.
   var services: [any ServiceLifecycle.Service] { get }
   var watches: [Watch<FRRReconciler.Key>] { get }
 

@@ -101,7 +101,7 @@ final class FRRK8sInstance: FRRInstance {
       hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwords)
     let live = configurations.store[name]
     let current = live.flatMap { currentSpec(of: $0) }
-    // The error may still refer to the previous content, in which case another update will follow.
+    // The error may still refer to the previous spec, in which case another update will follow.
     let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
     let choice = state.withLock {
       $0.rollbackPolicy.choose(spec, current: current, errorMessage: error, now: now)
@@ -122,7 +122,7 @@ final class FRRK8sInstance: FRRInstance {
     }
   }
 
-  /// Returns the spec as it was sent if the live object is the stored form of it, and the live spec otherwise.
+  /// Returns the last spec that was sent if the live object is unchanged since that write, and the live spec otherwise.
   private func currentSpec(of live: FRRConfiguration) -> FRRConfiguration.Spec? {
     state.withLock { $0.written.flatMap { $0.stored == live.spec ? $0.sent : nil } } ?? live.spec
   }

@@ -114,7 +114,7 @@ extension FRRReconciler {
         name: ConfigurationInformers.frrExtrasName))
     var problems = unsupported
     if let error {
-      // The extras are the only part of the configuration that a user writes directly.
+      // The `extras` text is the only part of the configuration that a user writes directly.
       problems.append(
         ConfigurationProblem(
           object: frr.mode == .frr && hasExtras ? extras : frr.problemObject,

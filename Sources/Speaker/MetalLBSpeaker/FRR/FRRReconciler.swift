@@ -30,7 +30,8 @@ final class FRRReconciler: Reconciler, BGPBackend {
   }
 
   struct State {
-    /// Nil until the peers have been set. A configuration without them would make FRR close its sessions.
+    /// The peers, or nil until they have been set. Applying a configuration without them would make FRR close its
+    /// sessions.
     var peers: [ConfiguredPeer]?
     var identifier: IPv4Address?
     var routes: AppliedRoutes.Routes = [:]

@@ -2,16 +2,17 @@ import Announcement
 import LinuxNetwork
 import NetworkAddresses
 
-/// Counts the connections to each Service address, in an amount of memory that does not grow with their number.
+/// Counts the connections to each Service address, using a bounded amount of memory.
 struct ConnectionCounter {
   private struct Endpoints: Hashable {
     var client: IPAddress
     var service: IPAddress
   }
 
-  /// The number of pairs of client and Service that are counted separately. Any further clients count as external.
+  /// The maximum number of client and Service address pairs that are counted separately. Any further clients count as
+  /// external.
   static let pairLimit = 16_384
-  /// The number of clients whose route is looked up. Those with the most connections come first.
+  /// The maximum number of clients whose route is looked up. The clients with the most connections are chosen.
   private static let routeLookupLimit = 256
 
   private var totals: [IPAddress: Int] = [:]
@@ -23,9 +24,10 @@ struct ConnectionCounter {
     if pairs.count < Self.pairLimit || pairs[pair] != nil { pairs[pair, default: 0] += 1 }
   }
 
-  /// Returns the counts without the connections of this node and its Pods, whose packets never arrive at another node.
+  /// Returns the connection count for each address, excluding connections from this node and its Pods, whose packets
+  /// never arrive at another node.
   ///
-  /// A Pod is recognized by a route without a gateway through a veth device or bridge that is not one of the links.
+  /// A Pod is recognized by a route without a gateway through a veth device or bridge that is not in `links`.
   func externalConnections(links: [HandoverLink]) throws(LinuxError) -> [IPAddress: Int] {
     guard !totals.isEmpty else { return [:] }
     let podInterfaces = try NetworkInterface.all().filter { interface in
@@ -39,7 +41,7 @@ struct ConnectionCounter {
     }
   }
 
-  /// Returns the number of connections to each address that has any, without those of local clients.
+  /// Returns the connection count for each address, excluding local clients. Addresses without connections are omitted.
   func connections(excluding isLocal: (IPAddress) -> Bool) -> [IPAddress: Int] {
     let clients = pairs.reduce(into: [IPAddress: Int]()) {
       $0[$1.key.client, default: 0] += $1.value

@@ -27,14 +27,14 @@ struct HandoverTable: Sendable {
 
   private typealias Rule = [NetfilterExpression]
 
-  /// What the kernel's table contains.
+  /// The expected contents of the kernel's table.
   private struct Contents {
     var policies: [IPAddress: HandoverPolicy] = [:]
     var chains: [HandoverPolicy: String] = [:]
     var ruleCount = 0
     var lastChainNumber = 0
     var renewalTime: ContinuousClock.Instant
-    /// The generation of nftables at which the table was last known to be intact.
+    /// The nftables ruleset generation at which the table was last known to be intact.
     var generation: UInt32?
   }
 
@@ -52,7 +52,7 @@ struct HandoverTable: Sendable {
     didSet { if bridges != oldValue { contents = nil } }
   }
   private let lifetime: Duration
-  /// Nil if the table has to be written from scratch.
+  /// The table's contents, or nil if the table has to be written from scratch.
   private var contents: Contents?
   /// The last value of the counter, or nil before the first update.
   private var packetCount: UInt64?
@@ -65,7 +65,7 @@ struct HandoverTable: Sendable {
 
   var netfilterFamily: NetfilterFamily { family == .ipv4 ? .ip : .ip6 }
 
-  /// Returns whether the kernel's table is still that of the previous speaker, and its elements have not expired.
+  /// Returns whether the kernel still has the previous speaker's table with unexpired elements.
   func hasInheritedRules(_ socket: borrowing NetfilterSocket) -> Bool {
     guard packetCount == nil else { return false }
     let keys = try? socket.keys(of: Self.addressSet, in: Self.name, family: netfilterFamily)
@@ -158,7 +158,7 @@ struct HandoverTable: Sendable {
     return transaction
   }
 
-  /// Replaces any existing table with one that has no addresses. Returns the number of its rules.
+  /// Replaces any existing table with one that has no addresses. Returns the number of rules in the new table.
   private func createTable(in transaction: inout NetfilterTransaction) -> Int {
     transaction.addTable()
     transaction.deleteTable()
@@ -198,11 +198,12 @@ struct HandoverTable: Sendable {
 
   // MARK: Rules
 
-  /// The matches for packets that belong to a connection for which this node has no conntrack entry.
+  /// The expressions that match packets whose connection has no conntrack entry on this node.
   ///
   /// Conntrack picks up a plain ACK as a new connection, and classifies FIN, RST and ICMP errors as invalid. An invalid
   /// ACK is not forwarded, because it is an out-of-window segment of a known connection, to which another node would
-  /// respond with a reset. The exception is a node on which picking up connections is disabled.
+  /// respond with a reset. Invalid ACKs are forwarded only if `nf_conntrack_tcp_loose` is off, because conntrack then
+  /// picks up no connections.
   private var unknownPackets: [Rule] {
     let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
     func flags(_ mask: UInt8, areClear: Bool) -> Rule {
@@ -243,7 +244,7 @@ struct HandoverTable: Sendable {
 
   private func hasTag(_ tag: UInt8) -> Rule { [.load(.hopLimit(family)), .compare([tag])] }
 
-  /// - Parameter tag: The TTL with which a forwarded packet leaves, or nil if the TTL has been set.
+  /// - Parameter tag: The TTL with which a forwarded packet leaves, or nil if an earlier rule has already set the TTL.
   private func perform(_ action: HandoverPolicy.Action, tag: UInt8?) -> Rule {
     switch action {
     case .accept: return [.verdict(.return)]
@@ -263,7 +264,7 @@ extension [NetworkInterface] {
 }
 
 extension NetfilterTransaction {
-  /// Adds a chain with its rules, and returns their number.
+  /// Adds a chain with its rules, and returns the number of rules.
   fileprivate mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) -> Int {
     add(chain)
     for rule in rules { addRule(rule, to: chain.name) }

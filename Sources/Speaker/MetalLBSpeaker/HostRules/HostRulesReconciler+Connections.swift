@@ -25,7 +25,7 @@ extension HostRulesReconciler {
   /// The interval between scans while the node holds an address that it does not announce.
   static let drainingScanInterval = Duration.seconds(2)
   private static let scanInterval = Duration.seconds(15)
-  /// The minimum ratio of the interval to the duration of a scan, which limits the CPU time on a busy node.
+  /// The minimum pause between scans, as a multiple of the last scan's duration. It limits CPU usage on a busy node.
   private static let scanPauseFactor = 20
 
   func reconcileConnections() async -> ReconcileResult {
@@ -64,8 +64,8 @@ extension HostRulesReconciler {
     return .requeue(after: max(interval, pause))
   }
 
-  /// Returns the number of open connections from external clients to each Service address that has any. Returns nil if
-  /// the service proxy does not keep them in the conntrack table.
+  /// Returns the number of open connections from external clients to each Service address, omitting addresses without
+  /// connections. Returns nil if the service proxy does not keep connections in the conntrack table.
   func countConnections() async throws -> [IPAddress: Int]? {
     let (proxy, services, links) = state.withLock {
       ($0.proxy, $0.handover.rules.services, $0.handover.links)

@@ -10,7 +10,7 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// The I/O for `connectionHandover`, around the pure ``HandoverPlanner``.
+/// Performs the I/O for `connectionHandover`. ``HandoverPlanner`` makes the decisions.
 extension HostRulesReconciler {
   struct HandoverState {
     var changedServices: Set<NamespacedName> = []
@@ -19,7 +19,7 @@ extension HostRulesReconciler {
     var hasReadConnections = false
     /// The minimum time between two scans of the conntrack table.
     var scanPause = Duration.zero
-    /// See ``HandoverTable/bridges``.
+    /// The MAC address of each Linux bridge on this node. See ``HandoverTable/bridges``.
     var bridges: [Int32: MACAddress] = [:]
     /// This node's addresses on the subnets on which it forwards packets, or nil until they have been read.
     var links: [HandoverLink]?
@@ -29,7 +29,8 @@ extension HostRulesReconciler {
     var rules = HandoverRules()
   }
 
-  /// The state that only the worker of ``Key/handoverTables`` modifies. It works on a copy, without holding the lock.
+  /// The state that only the worker of ``Key/handoverTables`` modifies. The worker uses a copy, without holding the
+  /// lock.
   struct HandoverRules {
     /// The Services that this installation may announce from any node.
     var services: [NamespacedName: EligibleService] = [:]
@@ -45,7 +46,7 @@ extension HostRulesReconciler {
     var planner: HandoverPlanner?
     var addresses: Set<IPAddress> = []
     var held = HeldAddresses()
-    // Its results.
+    // The results of the last pass.
     var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
     var coversLayer2 = false
     var heldBitmap = AddressBitmap([])
@@ -53,7 +54,7 @@ extension HostRulesReconciler {
   }
 
   private static let checkInterval = Duration.milliseconds(500)
-  /// The delay that coalesces changes of Services.
+  /// The delay that coalesces Service changes.
   private static let debounceInterval = Duration.milliseconds(50)
   /// How long the first announcement waits for the rules.
   private static let startupTimeout = Duration.seconds(1)
@@ -165,7 +166,7 @@ extension HostRulesReconciler {
     return metadata.count == others.count ? nil : .upstreamSpeakers
   }
 
-  /// Applies changes of the Services and the view.
+  /// Applies changes to the Services and the view.
   private func updateServices(_ rules: inout HandoverRules, view: SpeakerView) {
     var keys = state.withLock { exchange(&$0.handover.changedServices, with: []) }
     if view.configuration != rules.view?.configuration {
@@ -224,7 +225,7 @@ extension HostRulesReconciler {
     }
   }
 
-  /// Takes this node out of all chains and removes its rules.
+  /// Withdraws this node's handover status, so that other nodes stop forwarding to it, and removes its rules.
   private func disable(
     _ rules: inout HandoverRules, because failure: HostRulesFailure?
   ) async -> HandoverLimitation {

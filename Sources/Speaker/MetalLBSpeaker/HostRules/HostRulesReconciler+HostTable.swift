@@ -8,14 +8,14 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// The I/O for `hostRules`, around the pure ``HostRules``.
+/// Performs the I/O for `hostRules`. ``HostRules`` makes the decisions.
 extension HostRulesReconciler {
   struct HostTableState {
     var rules = HostRules()
     var table = HostTable()
     /// Whether ``rules`` contains all Services.
     var isLoaded = false
-    /// The generation of nftables after the last transaction of this process. Nil before the first one.
+    /// The nftables ruleset generation after this process's last transaction, or nil before its first transaction.
     var generation: UInt32?
     /// Whether this process or its predecessor may have created the table.
     var mayExist = true

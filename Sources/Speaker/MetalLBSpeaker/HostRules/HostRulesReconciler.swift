@@ -60,7 +60,7 @@ final class HostRulesReconciler: Reconciler {
   let state = Mutex(State())
   /// Nil if connection handover is disabled.
   let handoverMetrics: HandoverMetrics?
-  /// Opens when the first handover rules are installed, or cannot be.
+  /// Opens once the first handover rules have been installed or it is clear that they cannot be.
   let handoverStarted = Latch()
   private let recorder: EventRecorder
   private let shutdown: ShutdownInspector
@@ -92,7 +92,7 @@ final class HostRulesReconciler: Reconciler {
     gossip.onChange { [queue] in queue.add(.handoverTables) }
   }
 
-  /// One worker per key, so that a slow request does not delay the rules.
+  /// Each key has its own worker, so that a slow request does not delay the rules.
   var concurrency: ReconcileConcurrency { ReconcileConcurrency(workers: 4) }
 
   func waitUntilReady() async throws {
@@ -109,7 +109,7 @@ final class HostRulesReconciler: Reconciler {
     }
   }
 
-  /// If kube-proxy stops responding, the last known mode stays in effect.
+  /// Polls kube-proxy for its mode. If kube-proxy stops responding, the last known mode stays in effect.
   private func reconcileProxyMode() async -> ReconcileResult {
     let previous = state.withLock(\.proxy)
     let support: ProxySupport

@@ -51,7 +51,7 @@ package struct HostTable: Sendable {
     return transaction
   }
 
-  /// Returns the addresses in the table that another process has written.
+  /// Returns the addresses in the kernel's table, which a previous speaker process may have left behind.
   static func addresses(_ socket: borrowing NetfilterSocket) -> Set<IPAddress> {
     var addresses: Set<IPAddress> = []
     for family in AddressFamily.allCases {
@@ -85,7 +85,7 @@ package struct HostTable: Sendable {
   // MARK: Sets
 
   private enum SetKind: String, CaseIterable {
-    /// Exceptions come first in a transaction and have a longer timeout.
+    /// The exception sets (`ports`, `restricted` and `sources`) are written first and have a longer timeout.
     case ports, restricted, sources, echo, addresses
 
     func name(_ family: AddressFamily) -> String { rawValue + (family == .ipv4 ? "4" : "6") }
@@ -274,7 +274,7 @@ extension AddressFamily {
 }
 
 extension NetfilterExpression {
-  /// Type 8 of ICMP (RFC 792) or 128 of ICMPv6 (RFC 4443 section 4.1).
+  /// Matches echo requests: ICMP type 8 (RFC 792) or ICMPv6 type 128 (RFC 4443 section 4.1).
   fileprivate static func isEchoRequest(_ family: AddressFamily) -> [Self] {
     matchFamily(family) + [
       .load(.transportProtocol), .compare([family == .ipv4 ? 1 : 58]),

@@ -4,7 +4,7 @@ import KubernetesAPI
 import NetworkAddresses
 
 extension HostedService {
-  /// Returns nil for a Service that is not reachable by external clients.
+  /// Extracts the fields that host rules need from a Service. Returns nil if the Service has no external addresses.
   ///
   /// - Parameters:
   ///   - isAnnounced: Whether this node announces the Service.

@@ -5,7 +5,7 @@ import NetworkAddresses
 /// Finds nftables rules from other software on this node, including rules added through iptables, that may drop packets
 /// to a Service. Docker, for example, forwards only its own traffic.
 enum ThirdPartyFilters {
-  /// The number of chains to list.
+  /// The maximum number of chains to report.
   private static let maximumChains = 5
 
   /// Returns the filters that may affect the addresses. Returns nil if there are none or the speaker lacks the

@@ -13,7 +13,7 @@ struct CarrierLossDebouncer {
   /// When the interface that carries gossip lost its carrier.
   private var lossTime: ContinuousClock.Instant?
 
-  /// Returns the time after which to call this method again, or nil if the interfaces can be published now.
+  /// Returns how long to wait before calling this method again, or nil if the interfaces can be published now.
   mutating func delay(
     for interfaces: [InterfaceStatus], gossipAddress: IPAddress?,
     kernel: @autoclosure () -> KernelAddresses, now: ContinuousClock.Instant

@@ -9,7 +9,7 @@ import KubernetesYAML
 struct ExcludedInterfacesFile: Hashable {
   private static let key = "announcedInterfacesToExclude"
 
-  /// The regular expressions, not compiled yet.
+  /// The uncompiled regular expressions.
   var patterns: [String] = []
   /// Explains why no patterns were found, if the file exists but contains no list.
   var warning: String?

@@ -13,9 +13,10 @@ protocol Layer2Backend: Sendable {
   var kernelAddresses: KernelAddresses { get }
   /// Address events caused by received frames or timers. Supports a single consumer.
   var events: AsyncStream<AddressEvent> { get }
-  /// Answers ARP or NDP requests for the address, and sends gratuitous frames where it was not announced before.
+  /// Answers ARP or NDP requests for the address, and sends gratuitous frames on the interfaces where it was not
+  /// announced before.
   func announce(_ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions)
-  /// Stops answering for the address. When this returns, no further answer is sent.
+  /// Stops answering for the address. When this returns, no further reply is sent.
   func withdraw(_ address: IPAddress)
   /// Keeps answering until the next owner announces the address or the timeout expires.
   func handOver(_ address: IPAddress, within duration: Duration)
@@ -35,7 +36,7 @@ protocol Layer2Backend: Sendable {
   func sentFrames(for addresses: [IPAddress]) -> SentFrameCount
   /// Returns the frames recorded around the last move of the addresses to this node.
   func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame]
-  /// Announces until it is canceled or stopped.
+  /// Announces addresses until the task is canceled or ``stop()`` is called.
   func run() async throws
   /// Makes ``run()`` return.
   func stop()

@@ -3,7 +3,8 @@ import Layer2Transport
 import Logging
 
 extension Layer2Daemon {
-  /// Throws if the excluded interfaces file or one of its regular expressions is invalid.
+  /// Creates a daemon from the speaker's options. Throws if the excluded interfaces file or one of its regular
+  /// expressions is invalid.
   convenience init(
     options: SpeakerOptions, metrics: any MetricsFactory, logger: Logger
   ) throws {

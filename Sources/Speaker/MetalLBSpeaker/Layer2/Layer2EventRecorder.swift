@@ -11,7 +11,7 @@ import NetworkAddresses
 
 /// Reports layer 2 announcements, withdrawals and problems in logs, Kubernetes events and metrics.
 struct Layer2EventRecorder: Sendable {
-  /// Reports what is common to all protocols.
+  /// The recorder for the logs, events and metrics that are common to all protocols.
   let base: AnnouncementEventRecorder
   private let services: Store<KubernetesAPI.Service>
   private let factory: any MetricsFactory
@@ -214,7 +214,7 @@ struct Layer2EventRecorder: Sendable {
 
   // MARK: Shutdown
 
-  /// Logs that other speakers take over a number of addresses.
+  /// Logs how many addresses this speaker is handing over to other speakers.
   func logHandover(addressCount count: Int) {
     base.logger.info(
       "handing over addresses to other nodes",

@@ -7,7 +7,8 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Sends the TCP probes, and publishes through gossip which absent owners no longer serve traffic.
+/// Sends the TCP probes, and uses gossip to report address owners whose speaker is down and whose node no longer serves
+/// traffic.
 extension Layer2Prober {
   func updateAbsences() {
     let absences = gossip.servingSummary?.absences ?? [:]

@@ -11,16 +11,16 @@ import Timekeeping
 
 /// Runs the slow checks for ``Layer2Reconciler``, so that they never delay an announcement.
 ///
-/// This node probes the Services for which it is next in the election order. ``OwnerProbeSchedule`` schedules the ARP and NDP
-/// probes of their owners. ``ServingProbePolicy`` schedules the TCP probes that detect when an absent owner no longer serves
-/// traffic.
+/// This node probes the Services for which it is next in the election order. ``OwnerProbeSchedule`` schedules the ARP
+/// and NDP probes of their owners. ``ServingProbePolicy`` schedules the TCP probes that detect when an owner whose
+/// speaker is down no longer serves traffic.
 final class Layer2Prober: Reconciler {
   typealias Probe = ServingProbePolicy.Probe
 
   enum Key: Hashable, Sendable {
-    /// Send ARP or NDP requests to the owners that are due.
+    /// Send the ARP or NDP probes that are due.
     case owners
-    /// Read from gossip which members are absent.
+    /// Read from gossip which speakers are down.
     case absences
     /// Add a TCP probe to the backlog once its delay has passed.
     case due(Probe)
@@ -42,11 +42,11 @@ final class Layer2Prober: Reconciler {
   static let healthCheckWorkers = 8
   /// The approximate maximum number of addresses in one batch of ARP and NDP probes.
   private static let ownerBatchSize = 32
-  /// The interval at which the kernel's addresses are checked, because not every change of them causes an event.
+  /// The interval at which the kernel's addresses are checked, because not every address change triggers an event.
   private static let kernelPollInterval = Duration.seconds(60)
 
   let queue: WorkQueue<Key>
-  /// One worker for each key other than `due`, which does not block, so that no check waits for another.
+  /// Each key has its own worker, so that no check waits for another. `due` keys need none, because they do not block.
   let concurrency = ReconcileConcurrency(workers: healthCheckWorkers + 5)
   let backend: any Layer2Backend
   let informers: SpeakerInformers

@@ -72,7 +72,7 @@ extension Layer2Reconciler {
     }
   }
 
-  /// Publishes the interfaces in gossip, unless ``CarrierLossDebouncer`` postpones that.
+  /// Publishes the interfaces in gossip, unless ``CarrierLossDebouncer`` postpones the update.
   func publishInterfaces() {
     // Hold the lock so that changes are published in order.
     state.withLock { state in

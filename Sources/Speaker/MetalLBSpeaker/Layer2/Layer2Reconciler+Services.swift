@@ -68,13 +68,13 @@ extension Layer2Reconciler {
       backend.perform(change?.commands ?? [])
       return (change, recordsChanged, state.ownership.owners.needsAssignment)
     }
-    // This node's own record may be outdated.
+    // The ownership record in this node's status object may now be outdated.
     if recordsChanged { statusWriter.schedule(service.key) }
     if needsOwners { schedule(.assignOwners, after: Self.assignmentDelay) }
     return change
   }
 
-  /// Updates the history of moves and reports a decision to users.
+  /// Updates the move history and reports a decision to users.
   private func record(
     _ change: Layer2Ownership.Change, of service: ServiceSnapshot, in cluster: ClusterView
   ) {
@@ -122,9 +122,11 @@ extension Layer2Reconciler {
 }
 
 extension Layer2Reconciler.State {
-  /// Tracks how long a Service has been yielded, and returns the other node once the split brain must be reported.
+  /// Tracks how long this node has yielded a Service to another node. Returns that node's name once the split brain is
+  /// due to be reported.
   ///
-  /// A returning node answers on the link shortly before it rejoins gossip, so only a lasting split brain is reported.
+  /// A returning node answers on the link shortly before it rejoins gossip, so only a persistent split brain is
+  /// reported.
   fileprivate mutating func trackYield(
     of service: NamespacedName, _ outcome: Layer2Ownership.Outcome, now: ContinuousClock.Instant
   ) -> String? {

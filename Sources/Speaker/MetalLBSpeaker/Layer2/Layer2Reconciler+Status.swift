@@ -7,7 +7,7 @@ import Synchronization
 import Timekeeping
 
 extension Layer2Reconciler: NodeStatusSource {
-  /// Handles a change of any node's status object.
+  /// Handles a change to any node's status object.
   func handleStatusChange(_ change: Change<ServiceL2Status>) {
     if let name = change.new?.subject ?? change.old?.subject,
       state.withLock({ $0.ownership.owners.tracks(name) })
@@ -64,7 +64,7 @@ extension Layer2Reconciler: NodeStatusSource {
       gapMilliseconds: move.gapMilliseconds)
   }
 
-  /// Recorded owners outlive the Pods of all speakers.
+  /// Returns true if the Service's status records its owners, because those records must outlive the speaker Pods.
   func outlivesPod(_ service: NamespacedName) -> Bool {
     state.withLock { $0.ownership.owners.recordsOwners(service) }
   }
@@ -82,7 +82,8 @@ extension Layer2Reconciler: NodeStatusSource {
     return node?.isReady == true ? .checkLater : .delete
   }
 
-  /// Without status objects, no owner can be recorded, so all speakers must follow upstream's election order.
+  /// Disables balanced ownership. Owners cannot be recorded without status objects, so all speakers must follow
+  /// upstream's election order.
   func didLoseAccess() { gossip.updateMetadata { $0.capabilities.remove(.balancedOwnership) } }
 }
 

@@ -30,7 +30,7 @@ final class Layer2Reconciler: Advertiser {
     case assignOwners
     /// Repeat the gratuitous frames of all addresses, because another node may have announced them for a while.
     case reannounce
-    /// Publish the interfaces in gossip after a carrier loss has been held back.
+    /// Publish an interface update that was delayed because of a carrier loss.
     case publishInterfaces
     /// Offer graceful restart again after a pause.
     case resumeGracefulRestart
@@ -52,7 +52,7 @@ final class Layer2Reconciler: Advertiser {
 
   let queue: WorkQueue<Key>
   let tracker: AnnouncementTracker
-  /// Runs the probes. Add it to the manager, too.
+  /// The reconciler that runs the probes. The caller must add it to the manager separately.
   let prober: Layer2Prober
   let backend: any Layer2Backend
   let policy: Layer2Policy
