@@ -5,8 +5,8 @@ import Logging
 import NamespaceTesting
 import NetworkAddresses
 
-/// A BGP session of a node's speaker that the router resets several times per second. The router receives all routes
-/// after every reset.
+/// A BGP session between a node's speaker and a router that resets the session several times per second. The router
+/// receives all routes after every reset.
 enum FlappingSession {
   private static let interval = Duration.milliseconds(125)
   private static let (nodeAddress, routerAddress) = ("fd98::1", "fd98::100")

@@ -10,8 +10,8 @@ import PrometheusMetrics
 
 // arp-benchmark [SECONDS]
 //
-// Measures how many ARP requests per second from eight hosts an announcer replies to on a veth with 64 requests
-// outstanding, and the latency of a reply with one request outstanding. For comparison, it also measures the kernel
+// Measures an announcer's ARP performance on a veth link, with requests from eight hosts: replies per second with 64
+// requests outstanding, and reply latency with one request outstanding. For comparison, it also measures the kernel
 // replying for its own address, and the announcer while a BGP peer with 1,000 routes is flapping. Each result is the
 // best of three runs. Requires root to create network namespaces.
 
@@ -53,7 +53,7 @@ final class ARPRequester {
     _ = try socket.send(outgoing)
   }
 
-  /// Waits for replies and returns their number. The run ends if none arrives within a second.
+  /// Waits for replies and returns how many arrived, or 0 if none arrives within a second.
   func receiveReplies() throws -> Int {
     try poller.wait(timeout: .seconds(1), into: &tokens)
     guard !tokens.isEmpty else { return 0 }
@@ -71,7 +71,7 @@ final class ARPRequester {
 
 struct Measurements: Sendable {
   var perSecond = 0
-  /// The CPU time of the whole process, including the requester.
+  /// The CPU time per reply for the whole process, including the requester.
   var cpuTime = Duration.zero
   var median = Duration.zero
   var percentile99 = Duration.zero

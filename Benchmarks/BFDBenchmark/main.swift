@@ -10,9 +10,9 @@ import Synchronization
 
 // bfd-benchmark [SECONDS]
 //
-// Runs 64 sessions at 3 × 50 ms between two speakers on a veth, with a busy loop on every core. Prints the worst
-// lateness of one speaker's packets as seen by tcpdump, the number of sessions that went down spuriously, and the time
-// that the speaker took to detect the loss of its peer. Runs without and with real-time priority. Requires root to
+// Runs 64 sessions at 3 × 50 ms between two speakers on a veth, with a busy loop on every core. Prints the maximum
+// delay of one speaker's packets as seen by tcpdump, the number of sessions that went down spuriously, and the time
+// that the speaker took to detect the loss of its peer. Runs with and without real-time priority. Requires root to
 // create network namespaces.
 
 let sessionCount = 64
@@ -25,7 +25,7 @@ struct Measurements {
   var worstDetection = Duration.zero
 }
 
-/// The node's address, and those of its peers.
+/// The addresses of the node and its peers.
 let node = IPAddress.v4(IPv4Address(rawValue: 0x0a62_0001))
 let peers = (1...UInt32(sessionCount)).map { IPAddress.v4(IPv4Address(rawValue: 0x0a62_0100 + $0)) }
 
@@ -102,7 +102,7 @@ func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Me
       try await TestProcess.waitUntil("all sessions are up") {
         speaker.statuses.count { $0.state == .up } == sessionCount
       }
-      // Wait until the slow start has finished.
+      // Wait until the sessions have switched from the slow initial rate to the configured interval.
       try await Task.sleep(for: .seconds(2))
       try await withBusyLoops(busy) {
         _ = try await far.run(

@@ -4,8 +4,8 @@ import MetalLBAPI
 
 // configuration-benchmark [COUNT]
 //
-// Measures how long it takes to validate a configuration of COUNT objects from scratch, again after one object has
-// changed, and for a single change as an admission webhook does. Prints the median of several runs.
+// Measures three operations on a configuration of COUNT objects: validating it from scratch, revalidating it after one
+// object has changed, and checking a single change as an admission webhook does. Prints the median of several runs.
 
 func median(_ runs: Int = 7, _ body: () -> Void) -> Duration {
   let times = (0..<runs).map { _ in ContinuousClock().measure(body) }

@@ -7,16 +7,16 @@ import NetworkAddresses
 
 // election-benchmark [NODES] [ADDRESSES]
 //
-// Measures the work of one speaker in a large cluster for both ways of choosing owners. It times the first evaluation
-// of all Services, and the reevaluation after a node failure on the next owner of most of that node's addresses.
+// Measures one speaker's election cost in a large cluster, with both hashed and balanced ownership. It times the first
+// evaluation of all Services, and the reevaluation after another node fails.
 
-/// The state of one speaker whose peers all announce.
+/// The state of one speaker in a cluster where every node is eligible to announce.
 struct Speaker {
   let node: String
   var ownership: Layer2Ownership
   var cluster: ClusterView
   let snapshots: [ServiceSnapshot]
-  /// The state that ``review()`` keeps between calls.
+  /// Election results that are cached between rounds of deferred checks.
   var cache = ElectionCache()
   let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
 
@@ -66,7 +66,7 @@ struct Speaker {
     }
   }
 
-  /// Runs the non-urgent review of all Services.
+  /// Runs the low-priority deferred checks for all Services.
   mutating func review() {
     for snapshot in snapshots {
       _ = UnannouncedReason(snapshot, cluster: cluster, cache: &cache)

@@ -105,7 +105,7 @@ final class OperatorLoad: Sendable {
     }
   }
 
-  /// Makes a change that nothing depends on, which triggers a full reconcile.
+  /// Triggers a full reconcile by changing an unused label.
   private func touch() async throws {
     _ = try await client.patch(
       MetalLB.self, MetalLB.singletonName, namespace: Self.namespace,

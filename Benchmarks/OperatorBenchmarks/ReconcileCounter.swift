@@ -1,7 +1,8 @@
 import CoreMetrics
 import Synchronization
 
-/// A metrics backend that records only when the operator finishes a reconcile of its MetalLB object.
+/// A metrics backend that counts the operator's completed reconciles of its MetalLB object and discards all other
+/// metrics.
 final class ReconcileCounter: MetricsFactory {
   private let state = Mutex(State())
 

@@ -13,7 +13,7 @@ struct BenchmarkRouter: Sendable {
   /// The root of the router's files, or `/` for the installed release.
   let root: String
 
-  /// Parses `bird` or `bird=/directory`.
+  /// Parses a router argument, such as `bird` or `bird=/directory`.
   init?(_ text: String) {
     let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
     guard let daemon = Daemon(rawValue: parts.first ?? "") else { return nil }
@@ -39,7 +39,7 @@ struct BenchmarkRouter: Sendable {
     in namespace: TestNamespace, usesBFD: Bool,
     _ body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
-    // The directory has the same path inside and outside the router's root, apart from the root prefix.
+    // `directory` is the path inside the router's chroot, and `outside` is the same directory as seen from the host.
     let directory = "/tmp/\(namespace.name)"
     let outside = root == "/" ? directory : root + directory
     try FileManager.default.createDirectory(

@@ -35,7 +35,7 @@ final class Timeline: Sendable {
               record(isRouted: !line.contains("Deleted") && !line.contains("DELROUTE"))
             }
           } catch {
-            // It was killed.
+            // The command was killed, which ends its output.
           }
         }
         let result = await Swift.Result { try await body() }
@@ -53,7 +53,7 @@ final class Timeline: Sendable {
     }
   }
 
-  /// Waits until the route has been present, or absent, for a while.
+  /// Waits until the route has been present, or absent, for `stablePeriod`.
   func waitUntilStable(isRouted: Bool) async throws {
     let begin = Instant.now
     try await TestProcess.waitUntil(isRouted ? "a route" : "no route", within: .seconds(500)) {

@@ -38,7 +38,7 @@ struct Topology: Sendable {
     try await namespace.waitForCarrier("eth0")
   }
 
-  /// Powers on a node while `body` runs. All of its state is discarded afterwards, as after a power failure.
+  /// Runs `body` with a newly booted node. All of its state is discarded afterwards, as after a power failure.
   func withNode<Result>(_ body: (TestNamespace) async throws -> Result) async throws -> Result {
     try await TestNamespace.with { namespaces in
       try await join(namespaces[0], address: Self.node, port: "node")

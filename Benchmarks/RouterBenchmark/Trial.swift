@@ -8,7 +8,7 @@ import Logging
 import NamespaceTesting
 import NetworkAddresses
 
-/// What happens to the node.
+/// The disruption that a trial inflicts on the node.
 enum Incident: String, CaseIterable {
   case restart = "restarts its speaker (3 s)"
   case death = "dies"
@@ -35,7 +35,7 @@ struct Protection: Hashable {
   }
 }
 
-/// One incident, from a healthy session until the routes have settled again.
+/// One run of an incident, which starts with a healthy session and ends when the routes have settled again.
 struct Trial {
   let incident: Incident
   let protection: Protection

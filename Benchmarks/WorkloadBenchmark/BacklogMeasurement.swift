@@ -11,7 +11,7 @@ struct BacklogMeasurement: Sendable {
   /// The resource usage at the time of the last write.
   var process: ResourceUsage
 
-  /// Runs the measurement. The Services have no addresses before or after it.
+  /// Runs the measurement. The Services start without addresses, and their addresses are cleared afterward.
   init(_ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster) async throws {
     var start = ContinuousClock.now
     var written = try await cluster.serviceWriteWatcher

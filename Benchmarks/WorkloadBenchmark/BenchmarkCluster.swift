@@ -10,7 +10,7 @@ struct BenchmarkCluster: Sendable {
   static let namespace = "metallb-system"
   /// The namespace in which Services wait for the controller.
   static let serviceNamespace = "waiting"
-  /// The node of the speaker, with the address of `eth0`.
+  /// The name of the speaker's Node, which has the address of `eth0`.
   static let node = "node-1"
   /// Text that makes each Service larger, as the annotations of other tools do.
   private static let padding = String(
@@ -120,7 +120,7 @@ struct BenchmarkCluster: Sendable {
       spec: spec)
   }
 
-  /// A node that is ready.
+  /// Creates a ready Node.
   func createNode(_ name: String, address: String) async throws {
     var node = try await client.create(Node(metadata: ObjectMeta(name: name)))
     var status = Node.Status()
@@ -130,7 +130,7 @@ struct BenchmarkCluster: Sendable {
     _ = try await client.updateStatus(node)
   }
 
-  /// The Pod of a speaker that is ready.
+  /// Creates a ready speaker Pod on a node.
   func createSpeaker(on node: String, address: String) async throws {
     var spec = PodSpec()
     spec.nodeName = node

@@ -39,7 +39,7 @@ struct Comparison<Measurements> {
     Self.line([name] + cells)
   }
 
-  /// Prints the private and the shared memory.
+  /// Prints the rows for private and resident memory.
   func memory(_ moment: String, _ measurements: (Measurements) -> ResourceUsage) {
     let megabyte = Double(1 << 20)
     row("Private memory \(moment)", "MB") { Double(measurements($0).anonymous) / megabyte }

@@ -25,7 +25,7 @@ struct Executable: Sendable {
     _ arguments: [String], log name: String, variables: [String] = [],
     _ body: (Int32) async throws -> Result
   ) async throws -> Result {
-    // `exec` keeps the process id.
+    // `exec` preserves the process ID.
     let script =
       "exec env \(variables.joined(separator: " ")) \"$0\" \"$@\" >>'\(directory)/\(name).log' 2>&1"
     let outcome = try await Subprocess.run(
@@ -79,7 +79,7 @@ extension Duration {
 }
 
 extension [Duration] {
-  /// Returns nil if there are no durations.
+  /// Returns the given percentile in milliseconds, or nil if there are no durations.
   func milliseconds(percentile: Int) -> Double? {
     isEmpty ? nil : sorted()[(count - 1) * percentile / 100] / .milliseconds(1)
   }

@@ -84,7 +84,7 @@ struct RouteAdvertisementMeasurement: Sendable {
         try await Executable(binary: "gobgpd", directory: executable.directory).running(
           ["-f", path, "--api-hosts", "127.0.0.1:50051"], log: "gobgp"
         ) { process in
-          // It closes all connections during its first few seconds.
+          // GoBGP closes all connections during its first few seconds.
           try await Task.sleep(for: .seconds(8))
           return try await body(process)
         }

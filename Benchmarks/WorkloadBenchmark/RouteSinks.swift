@@ -53,7 +53,7 @@ final class RouteSinks: Sendable {
     return try RouteSinks(sockets)
   }
 
-  /// Listens at port 179 of each address, and blocks until there is a connection to each.
+  /// Listens on port 179 at each address, and blocks until each listener has accepted a connection.
   static func await(at addresses: [IPv4Address]) throws -> RouteSinks {
     let listeners = try addresses.map { address in
       let listener = try socket(at: address, port: 179)

@@ -3,7 +3,7 @@ import KubernetesClient
 import LinuxNetwork
 import MetalLBAPI
 
-/// One phase of a speaker that starts alone in its cluster.
+/// The measurements for one startup phase of the only speaker in a cluster.
 struct SpeakerMeasurement: Sendable {
   var time: Duration
   /// The memory usage at the end of the phase, and the CPU time during it.

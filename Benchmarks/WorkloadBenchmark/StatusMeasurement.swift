@@ -2,7 +2,7 @@ import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// How long `metallb status` takes in a cluster where a hundred nodes announce Services on layer 2.
+/// Measures how long `metallb status` takes in a cluster where a hundred nodes announce Services on layer 2.
 struct StatusMeasurement: Sendable {
   private static let nodes = 100
   private static let rounds = 5
@@ -24,7 +24,7 @@ struct StatusMeasurement: Sendable {
     slowest = times[times.count - 1]
   }
 
-  /// Creates nodes with one speaker each, and Services whose address one of the nodes announces.
+  /// Creates nodes with one speaker each, and Services that are each announced by one of the nodes.
   private static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     let client = cluster.client
     try await cluster.forEach(0..<nodes) { index in

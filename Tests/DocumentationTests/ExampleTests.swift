@@ -6,7 +6,7 @@ import Testing
 
 /// Checks the YAML examples in `README.md`, `docs/` and `samples/`.
 @Suite struct ExampleTests {
-  /// A page with one mistake of each type that the validation must detect.
+  /// A page that contains one example of each mistake that validation must detect.
   private static let invalidPage = [
     "apiVersion: metallb.io/v1beta1\nkind: [",
     object("IPAddressPools", spec: "{addresses: [192.0.2.0/28]}"),

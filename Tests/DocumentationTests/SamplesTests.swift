@@ -21,7 +21,7 @@ import Testing
     }.sorted()
   }
 
-  /// The type for each kind. Both versions of AddressPool use the same type.
+  /// The Swift type for each kind. Both versions of AddressPool use the same type.
   static let kinds: [String: any KubernetesResource.Type] = [
     "MetalLB": MetalLB.self, "AddressPool": AddressPool.self, "IPAddressPool": IPAddressPool.self,
     "L2Advertisement": L2Advertisement.self, "Service": KubernetesAPI.Service.self,

@@ -5,12 +5,12 @@ import Testing
 /// Benchmarks in which Pods saturate the CPU alongside speakers with default settings.
 extension SharedLabTests {
   @Suite(.enabled(if: Benchmark.isRunning)) struct BusyNodesBenchmarks {
-    /// `hack/bench busy` sets the minutes.
+    /// How long the load runs. `hack/bench busy` sets it in minutes.
     private static let duration =
       ProcessInfo.processInfo.environment["METALLB_TEST_BUSY_MINUTES"].flatMap { Int($0) }
       .map { Duration.seconds(60 * $0) } ?? .seconds(10)
 
-    /// The maximum run time of one client, because commands time out after four minutes.
+    /// The maximum run time of one client. It is limited because commands time out after four minutes.
     private static let round = Duration.seconds(120)
 
     /// The log messages in which a speaker declares another speaker dead, or changes what it announces.
@@ -52,21 +52,22 @@ extension SharedLabTests {
         let changes = log.split(separator: "\n").filter { line in
           Self.changes.contains { line.contains($0) }
         }
-        // For `hack/bench busy`.
+        // `hack/bench busy` reports this line.
         print(
           "result: busy nodes for \(Self.duration): \(changes.count) deaths or moves,",
           "\(broken) streams broken, \(failed) of \(fetches) new connections failed")
         #expect(changes == [])
         #expect(broken == 0)
         #expect(fetches > 0)
-        // A speaker that has restarted has lost its log.
+        // A restart would have discarded part of the log, so check that no speaker restarted.
         let restarts = try await shell.output(
           "kubectl -n metallb-system get pods -l component=speaker -o jsonpath='{..restartCount}'")
         #expect(restarts == "0 0 0")
       }
     }
 
-    /// One Pod per node, using the machine's BusyBox. Each loop requests as much CPU as a speaker does.
+    /// A Deployment patch that runs four busy loops in one Pod per node, using the host's BusyBox. Each loop requests
+    /// as much CPU as a speaker does.
     private static let loops = """
       {"spec": {"template": {"spec": {
         "terminationGracePeriodSeconds": 0,

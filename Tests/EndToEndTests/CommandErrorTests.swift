@@ -76,7 +76,8 @@ import Testing
     for expected in mistake.expectedTexts {
       #expect(message.lowercased().contains(expected.lowercased()), "\(message)")
     }
-    // `DecodingError.typeMismatch`, `KubernetesError(…)`, `NSCocoaErrorDomain`, `Optional("…")`, `CodingKeys(…)`.
+    // Matches raw Swift values such as `DecodingError.typeMismatch`, `KubernetesError(…)`, `NSCocoaErrorDomain`,
+    // `Optional("…")` and `CodingKeys(…)`.
     let value = #/[A-Za-z]+Error\b|Domain=|Optional\(|CodingKey|\(code: |Swift\.|[a-z]+\([a-z]+: /#
     #expect(message.firstMatch(of: value) == nil, "\(message)")
   }

@@ -14,7 +14,8 @@ private enum MountNamespace {
   }
 }
 
-/// Runs upstream's converter as its users do, with their directory mounted at /var/input.
+/// Runs the `configmaptocrs` command the way that users run upstream's converter, with a directory mounted at
+/// /var/input.
 @Suite(
   .timeLimit(.minutes(2)),
   .enabled("needs user namespaces, or root") { await MountNamespace.isAllowed() })

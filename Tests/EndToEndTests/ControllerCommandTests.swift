@@ -1,6 +1,6 @@
 import Testing
 
-/// The controller's command line, as used in upstream's manifests.
+/// Tests the controller's command line, as used in upstream's manifests.
 @Suite(.timeLimit(.minutes(2))) struct ControllerCommandTests {
   private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
 
@@ -47,7 +47,7 @@ import Testing
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
-  @Test func `Flags are still validated when the environment is tolerated`() async throws {
+  @Test func `Flags are still validated when combined with environment variables`() async throws {
     let outcome = try await MetalLBBinary.run(
       as: "controller",
       ["--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", Self.missing],

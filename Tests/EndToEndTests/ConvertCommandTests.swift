@@ -5,7 +5,7 @@ import Testing
 /// Runs `metallb convert` as users do.
 @Suite(.timeLimit(.minutes(2)))
 struct ConvertCommandTests {
-  /// The binary is in the same directory as the test executable.
+  /// Returns the URL of the `metallb` binary, which is in the same directory as the test executable.
   private func binary() throws -> URL {
     let tests = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
     return URL(filePath: tests).deletingLastPathComponent().appending(path: "metallb")
@@ -30,7 +30,7 @@ struct ConvertCommandTests {
     try await body(directory)
   }
 
-  @Test func `A valid file is converted, and an invalid one keeps the old output`() async throws {
+  @Test func `Converts valid input, and leaves the output intact on invalid input`() async throws {
     try await withTemporaryDirectory { directory in
       let (input, output) = (
         directory.appending(path: "in.yaml"), directory.appending(path: "out.yaml")
@@ -59,7 +59,7 @@ struct ConvertCommandTests {
     }
   }
 
-  @Test func `plan requires a change`() async throws {
+  @Test func `The plan command fails if no change is specified`() async throws {
     let result = try await run(binary(), ["plan"])
     #expect(!result.isSuccess)
     #expect(result.errors.split(separator: "\n").first?.contains("--delete") == true)

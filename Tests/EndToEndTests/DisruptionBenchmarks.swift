@@ -1,7 +1,7 @@
 import Testing
 
-/// The traffic loss that routine events cause with the default settings. `disruptions.py` causes and measures the
-/// events.
+/// Measures the traffic loss during routine disruptions with the default settings. `disruptions.py` triggers each
+/// disruption and takes the measurements.
 extension SharedLabTests {
   @Suite(.enabled(if: Benchmark.isRunning)) struct DisruptionBenchmarks {
     /// The scenario without a health port comes first, because it applies only shortly after the nodes have booted.
@@ -11,7 +11,7 @@ extension SharedLabTests {
     ]
 
     @Test(.timeLimit(.minutes(60)))
-    func `Everyday events stay within their goals`() async throws {
+    func `Traffic loss during routine disruptions stays within the targets`() async throws {
       // Each change of implementation reinstalls MetalLB, so a run without upstream uses a single installation.
       let groups =
         Implementation.available.count == 1 ? [Self.scenarios] : Self.scenarios.map { [$0] }

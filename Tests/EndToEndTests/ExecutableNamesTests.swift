@@ -16,7 +16,8 @@ import Testing
     #expect(outcome.output.contains("USAGE: \(usage)"), "\(outcome)")
   }
 
-  /// Containers as upstream's charts and manifests start them, for which the entry point is the whole command.
+  /// A container invocation from upstream's charts or manifests that passes only flags and relies on the image's entry
+  /// point.
   struct EntryPointCase: Sendable, CustomTestStringConvertible {
     var command: String
     var arguments: [String]
@@ -110,7 +111,7 @@ import Testing
     #expect(outcome.error.contains("Unknown option"), "\(outcome)")
   }
 
-  @Test func `The image has a link for each of the names`() throws {
+  @Test func `The image has a link for each executable name`() throws {
     let script = try String(
       contentsOf: MetalLBBinary.checkout.appending(path: "hack/image"), encoding: .utf8)
     let line = try #require(script.split(separator: "\n").first { $0.hasPrefix("commands=(") })

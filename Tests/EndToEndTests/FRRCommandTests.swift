@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// The binaries that FRR mode copies into the FRR containers.
+/// Tests the binaries that FRR mode copies into the FRR containers.
 @Suite(.timeLimit(.minutes(2))) struct FRRCommandTests {
   private static let hasShell = FileManager.default.isExecutableFile(atPath: "/usr/bin/vtysh")
 

@@ -1,10 +1,10 @@
 import Testing
 
-/// Tests connection handover with real kube-proxy rules and a real router. `handover.py` has the steps.
+/// Tests connection handover with real kube-proxy rules and a real router. The test steps are in `handover.py`.
 extension SharedLabTests {
   @Suite struct HandoverTests {
     @Test(.timeLimit(.minutes(8)))
-    func `Open connections survive the exclusion and return of a node, and plan counts them`()
+    func `Open connections survive a node's exclusion and return, and plan reports them`()
       async throws
     {
       try await Shell.withInstallation { shell in

@@ -2,7 +2,7 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// Tests for the first things that users try on a new address: ping and a closed port.
+/// Tests the first things that users try on a new address: pinging it and connecting to a closed port.
 extension SharedLabTests {
   @Suite struct HostRulesTests {
     @Test(.timeLimit(.minutes(10)))
@@ -26,7 +26,7 @@ extension SharedLabTests {
         }
         try await shell("nsenter --net=$CLIENT curl -sf --noproxy '*' http://${ADDRESSES%%-*}/")
 
-        // The same with IPv6.
+        // Repeat the checks with IPv6.
         let second = "${ADDRESSES6%%-*}"
         try await shell(
           """
@@ -44,7 +44,8 @@ extension SharedLabTests {
           """)
         try await shell.expectRefused(port: 81, second)
 
-        // From behind a router too, and with kube-proxy in either mode. Streams stay open through all changes of the rules.
+        // Repeat the checks from behind a router, with kube-proxy in each mode. Streams must stay open through all rule
+        // changes.
         let routed = try await shell.announceToRouter()
         let counts = try await shell.underLoad("${ADDRESSES%%-*}", streams: 1000, isSlow: true) {
           try await shell("Tests/EndToEndTests/host-rules.sh \(routed)")

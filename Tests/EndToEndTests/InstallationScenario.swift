@@ -22,8 +22,8 @@ enum InstallationScenario {
 
     /// The section's blocks, followed by the check.
     ///
-    /// The test makes its own release, so this omits the `hack/image` block, which would compile a
-    /// release build, and the example values of `REGISTRY` and `RELEASE`.
+    /// The test builds its own release, so this omits the `hack/image` block, which would compile a release build, and
+    /// the example values of `REGISTRY` and `RELEASE`.
     func scripts() throws -> [String] {
       let blocks = try DocumentedCommands(page: section.page).sections
         .filter { $0.heading == section.heading }.flatMap(\.commands)

@@ -2,11 +2,11 @@ import Foundation
 import Subprocess
 import Testing
 
-/// Checks of the installation commands that need no cluster.
+/// Checks the documented installation commands without running a cluster.
 @Suite struct InstallationScenarioTests {
   private typealias Section = InstallationScenario.Section
 
-  /// Every section of the README and the installation guide that has `sh` blocks.
+  /// Returns every section of the README and the installation guide that has `sh` blocks.
   private func documented() throws -> [(section: Section, blocks: [String])] {
     let directory = InstallationScenario.directory
     let names = try FileManager.default.contentsOfDirectory(

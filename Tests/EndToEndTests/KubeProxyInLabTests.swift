@@ -2,11 +2,11 @@ import Foundation
 import MetalLBAPI
 import Testing
 
-/// A node loses kube-proxy's rules, while kube-proxy and the speaker keep running.
+/// Tests a node that loses kube-proxy's rules while kube-proxy and the speaker keep running.
 extension SharedLabTests {
   @Suite struct KubeProxyTests {
     @Test(.timeLimit(.minutes(8)))
-    func `An address leaves a node whose nftables rules were flushed, and returns with the rules`()
+    func `An address leaves a node whose nftables rules are flushed until they are restored`()
       async throws
     {
       try await Shell.withInstallation { shell in

@@ -2,8 +2,8 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// The end-to-end user scenario on a real Kubernetes cluster on this machine, using a container image of the binary and
-/// the shipped manifest and RBAC rules.
+/// Runs the end-to-end user scenario on a real, local Kubernetes cluster, using a container image of the binary and the
+/// shipped manifest and RBAC rules.
 @Suite(.serialized, .needsLab)
 struct LabDemoTests {
   @Test(.timeLimit(.minutes(15)))

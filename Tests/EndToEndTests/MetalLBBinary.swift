@@ -1,7 +1,7 @@
 import Foundation
 import Subprocess
 
-/// The shipped binary, started as users and containers start it.
+/// Runs the shipped binary the way that users and containers do.
 enum MetalLBBinary {
   /// The result of a run.
   struct Outcome {

@@ -1,11 +1,11 @@
 import Foundation
 import Testing
 
-/// A node loses its network while clients open connections.
+/// Tests a node that loses its network connection while clients open connections.
 extension SharedLabTests {
   @Suite struct NodeFailureTests {
     @Test(.timeLimit(.minutes(8)))
-    func `New connections avoid a dead node, and all its Pods return with it`()
+    func `New connections avoid a dead node, and its Pods become ready when it recovers`()
       async throws
     {
       try await Shell.withInstallation { shell in
@@ -34,7 +34,8 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// Starts a Service with three Pods, and disconnects the node that has its address while a client opens connections.
+  /// Starts a Service with three Pods, and disconnects the node that announces its address while a client opens
+  /// connections.
   ///
   /// - Returns: The node, and the time until the last failed connection.
   func disconnectOwner(
@@ -46,7 +47,7 @@ extension Shell {
       kubectl scale deployment web --replicas=3
       kubectl rollout status deployment web --timeout=2m
       """)
-    // The node that has the address. In most runs it also hosts a controller.
+    // Find the node that announces the address. In most runs it also hosts a controller.
     let node = try await output(
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
     let connections = try await runInBackground(

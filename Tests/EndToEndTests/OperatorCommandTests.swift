@@ -87,7 +87,8 @@ import Testing
             }
             if holders.last == "two" { break }
           }
-          // A Lease that expires passes directly from one holder to the next.
+          // The empty holder proves that the Lease was released. An expired Lease would pass directly to the next
+          // holder.
           #expect(holders == ["one", "", "two"])
           Benchmark.record("operator leader change", .now - released, atMost: .seconds(5))
           _ = try await cluster.client.create(

@@ -1,11 +1,11 @@
 import Foundation
 import Testing
 
-/// Tests of predictable address owners on a three-node cluster, verified on the wire.
+/// Tests address placement on a three-node cluster, and verifies the owners on the wire.
 extension SharedLabTests {
   @Suite struct OwnersTests {
     @Test(.timeLimit(.minutes(8)))
-    func `Three addresses are on three nodes, and a drain moves them to the others`() async throws {
+    func `Three addresses spread across three nodes and move off a drained node`() async throws {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
         try await shell(
@@ -31,7 +31,7 @@ extension SharedLabTests {
         let before = try await owners(of: spread)
         #expect(Set(before).count == 3, "\(before)")
 
-        // The Pods run on another node, so any loss occurs on the path to them.
+        // Keep the Pods off the drained node, so that any loss is caused by the address move.
         let drained = try #require(try await owners(of: single).first)
         let other = try #require(before.first { $0 != drained })
         try await shell(
@@ -62,7 +62,7 @@ extension SharedLabTests {
     }
 
     @Test(.timeLimit(.minutes(8)))
-    func `A user-provided endpoint moves the route to an address, like a cloud would`() async throws
+    func `A floating IP hook reroutes an address as a cloud provider would`() async throws
     {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
@@ -130,7 +130,7 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// Prints a line with name and address for each node.
+  /// A command that prints each node's name and address on one line.
   fileprivate static let nodeAddresses =
     "kubectl get nodes --no-headers -o custom-columns=:metadata.name,:status.addresses[0].address"
 

@@ -4,7 +4,7 @@ import KubernetesYAML
 import Subprocess
 import Testing
 
-/// Tests of the plugin archives that krew installs, and of the krew manifest.
+/// Tests the krew manifest and the plugin archives that krew installs.
 @Suite struct PluginArchiveTests {
   private func run(_ words: [String]) async throws -> String {
     let result = try await Subprocess.run(

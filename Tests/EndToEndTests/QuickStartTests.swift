@@ -9,7 +9,7 @@ extension SharedLabTests {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
 
-        // Commands that go through the kubelet.
+        // Check the commands that go through the kubelet.
         try await shell(
           "kubectl -n metallb-system logs deployment/controller | grep -F '\"level\"'")
         try await shell("kubectl exec deployment/web -- /metallb --version | grep -E '^[0-9]'")

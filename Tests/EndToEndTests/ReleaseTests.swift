@@ -53,7 +53,7 @@ extension Trait where Self == ConditionTrait {
 }
 
 extension SharedLabTests {
-  /// Makes a release, then runs the commands of the README and the installation guide as written.
+  /// Builds a release, then runs the commands of the README and the installation guide as written.
   @Suite(.needsReleaseTools) struct ReleaseTests {
     @Test(.timeLimit(.minutes(20)))
     func `The documented commands verify, install, migrate and remove a release`() async throws {
@@ -77,7 +77,8 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// Commits the files of this checkout as they are, in a copy at `$HOME/clone` that uses the same build.
+  /// A script that copies the working tree to `$HOME/clone` and commits it there. The copy shares this checkout's build
+  /// directory.
   static let clone = """
     git clone --quiet --shared . $HOME/clone
     git ls-files -co --exclude-standard | tar -cf - --ignore-failed-read -T - 2>/dev/null | tar -C $HOME/clone -xf -
@@ -89,8 +90,8 @@ extension Shell {
 
   /// Releases this checkout twice, to a registry that every node reaches as `localhost`.
   ///
-  /// Sets `RELEASE` and `REGISTRY`, and prepares `$HOME/page`, the directory in which the documented
-  /// commands run. Its sample pool has addresses of the lab's network.
+  /// Sets `RELEASE` and `REGISTRY`, and prepares `$HOME/page`, the directory in which the documented commands run. The
+  /// sample pool in that directory uses addresses from the lab's network.
   fileprivate mutating func release(toolsDirectory: String) async throws {
     let directory = try MetalLBBinary.path().dropLast("/metallb".count)
     variables["PATH"] =

@@ -7,7 +7,7 @@ import Testing
     MetalLBBinary.checkout.appending(path: "samples/\(name)").path
   }
 
-  @Test func `Helm values become an installation and its objects`() async throws {
+  @Test func `Helm values are rendered as an installation and its custom resources`() async throws {
     let outcome = try await MetalLBBinary.run([
       "render", "install", "--values", sample("values/pack-chart.yaml"), "--namespace", "lb",
       "--image", "example.org/metallb:1@sha256:\(String(repeating: "a", count: 64))",
@@ -43,7 +43,7 @@ import Testing
     ([], true), (["--namespace", "kube-system"], false), (["--no-create-namespace"], false),
     (["--namespace", "lb", "--create-namespace"], true),
   ])
-  func `The manifest contains only a namespace that MetalLB can delete`(
+  func `The manifest includes the Namespace only if it is safe to delete`(
     options: [String], hasNamespace: Bool
   ) async throws {
     let outcome = try await MetalLBBinary.run(["render", "install"] + options)
@@ -90,7 +90,7 @@ import Testing
     #expect(rejected.error.contains("frrk8s"))
   }
 
-  /// A file, and the commands that must not treat it as empty.
+  /// Each case passes a command a file of the wrong kind, which the command must not treat as empty.
   @Test(arguments: [
     (
       ["install", "--values"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Helm values"

@@ -96,7 +96,7 @@ import Testing
   }
 
   @Test(arguments: all.filter { $0.name == "cp-tool" })
-  func `Files of the image are copied from one path to another`(line: CommandLine) {
+  func `Every cp-tool command line has two absolute paths`(line: CommandLine) {
     #expect(line.arguments.count == 2)
     #expect(line.arguments.allSatisfy { $0.hasPrefix("/") })
   }

@@ -2,7 +2,7 @@ import Foundation
 import KubernetesAPI
 import Testing
 
-/// Speakers that restart on a cluster of three nodes, with default settings.
+/// Measures the effect of speaker restarts on a three-node cluster with default settings.
 extension SharedLabTests {
   @Suite(.enabled(if: Benchmark.isRunning)) struct RestartBenchmarks {
     /// The number of rounds, which `hack/bench restarts` sets.
@@ -43,7 +43,7 @@ extension SharedLabTests {
         }
       }
       for (way, counts) in [("layer 2", layer2), ("BGP", routed)] {
-        // For `hack/bench restarts`.
+        // `hack/bench restarts` reports this line.
         print(
           "result: speakers restarted, and each was killed; \(implementation), \(way): \(counts.jsonText)"
         )

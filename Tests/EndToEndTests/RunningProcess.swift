@@ -1,8 +1,8 @@
 import Subprocess
 
-/// The shipped binary while it runs during a test.
+/// A running instance of the shipped binary that a test controls.
 struct RunningProcess: Sendable {
-  /// The lines of its standard output.
+  /// The lines that the process writes to standard output.
   let lines: AsyncStream<String>
   let processID: Int32
   private let signal: @Sendable (Signal) throws -> Void

@@ -19,7 +19,7 @@ extension Trait where Self == ConditionTrait {
 }
 
 extension MetalLBBinary {
-  /// Why no cluster can run on this machine. Nil when one can.
+  /// The reason why a lab cluster cannot run on this machine, or nil if it can.
   fileprivate static let labUnavailableReason: String? = {
     if let unmet = LabSession.unmetRequirement(router: .frr) { return "\(unmet)" }
     do throws(KubernetesBinaries.MissingBinariesError) {

@@ -47,7 +47,7 @@ struct Shell: Sendable {
   /// Waits until `lab up` reports that it is ready. Commands can use these variables:
   /// - `CLIENT`: the client's network namespace.
   /// - `ADDRESSES` and `ADDRESSES6`: address ranges for Services.
-  /// - `ROUTER_OBJECTS`: the file with the objects that announce to the router.
+  /// - `ROUTER_OBJECTS`: the manifest that configures BGP advertisements to the router.
   /// - `LAB_NAME`: the lab's name, for `hack/lab env`.
   private init(
     invitedBy lab: RunningProcess, kubeconfig: String, directory: String
@@ -138,7 +138,7 @@ extension Shell {
     try await withCluster(manifest: manifest, keepsOperator: isInstalled) { shell in
       if !isInstalled {
         try await shell("kubectl apply --server-side -f \(manifest)")
-        // The API server sends every MetalLB object to the webhooks from here on.
+        // From now on, the API server sends every MetalLB object to the webhooks, so wait until they are available.
         try await shell(
           "kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m")
       }
@@ -210,7 +210,7 @@ extension Shell {
     try await self(
       "sed \"s/192.0.2.240-192.0.2.250/$ADDRESSES/\" samples/ipaddresspool.yaml | kubectl apply -f -"
     )
-    // Without a CPU request, the server would be the first to starve.
+    // Without a CPU request, the server would be the first process to be starved of CPU time.
     try await self(
       "sed '/image: /a\\        resources: {requests: {cpu: 200m}}' samples/service.yaml | kubectl apply -f -"
     )

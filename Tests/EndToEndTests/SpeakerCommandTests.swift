@@ -6,7 +6,7 @@ import MetalLBAPI
 import Synchronization
 import Testing
 
-/// Tests of the speaker's process, and of its command line and environment as used in upstream's manifests.
+/// Tests the speaker process, including the flags and environment variables that upstream's manifests use.
 @Suite(.timeLimit(.minutes(3))) struct SpeakerCommandTests {
   private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
   private static let node = ["METALLB_NODE_NAME": "node-1"]
@@ -182,7 +182,8 @@ import Testing
 }
 
 extension SpeakerCommandTests {
-  /// The addresses that listen on a TCP port, in the notation of `/proc/net/tcp` and `/proc/net/tcp6`.
+  /// Returns the local addresses of the sockets that listen on a TCP port, in the notation of `/proc/net/tcp` and
+  /// `/proc/net/tcp6`.
   private static func listeners(on port: Int) throws -> [String] {
     let suffix = ":" + String(format: "%04X", port)
     return try ["/proc/net/tcp", "/proc/net/tcp6"].flatMap { file in

@@ -11,7 +11,7 @@ import Testing
 @Suite(
   .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct ToolsCommandTests {
-  /// Runs `body` with a kubeconfig of a cluster that has a pool and a Service without an advertisement.
+  /// Runs `body` with a cluster and its kubeconfig. The cluster has a pool and a Service, but no advertisement.
   private func withCluster(_ body: (TestCluster, String) async throws -> Void) async throws {
     // The commands report on the whole cluster.
     try await withTestCluster(isExclusive: true) { cluster in
@@ -239,7 +239,7 @@ struct ToolsCommandTests {
     }
   }
 
-  @Test func `A full pool lists the Service that has its address`() async throws {
+  @Test func `An exhausted pool is listed with the Service that uses its address`() async throws {
     try await withCluster { cluster, kubeconfig in
       let client = cluster.client
       var pool = try await client.get(IPAddressPool.self, "gold", namespace: cluster.namespace)

@@ -75,7 +75,8 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
     }
 
-    /// Mistakes in the Service are repaired by the printed fixes, and a blocked client makes the result inconclusive.
+    /// Checks that the printed fixes repair mistakes in the Service, and that a blocked client makes the result
+    /// inconclusive.
     private func expectServiceFixes(_ shell: Shell) async throws {
       try await shell("kubectl label service web service.kubernetes.io/service-proxy-name=other")
       try await pasteFix(for: "OtherProxy", shell)
@@ -93,7 +94,7 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
     }
 
-    /// Another host on the link takes the address and then releases it.
+    /// Checks the diagnosis when another host on the link takes the address and then releases it.
     private func expectForeignHost(_ shell: Shell) async throws {
       let route = try await shell.output(
         "nsenter --net=$CLIENT ip -o route get ${ADDRESSES%%-*}")
@@ -110,7 +111,7 @@ extension SharedLabTests {
         "metallb explain ${ADDRESSES%%-*} --wait 30s -o json", 0, ["\"works\""])
     }
 
-    /// A firewall on the owner drops connections, and lets ARP through.
+    /// Checks the diagnosis when a firewall on the owner drops connections but lets ARP through.
     private func expectFirewall(_ shell: Shell) async throws {
       let node = "nsenter --net=${CLIENT%client}\(try await shell.owner())"
       try await shell(
@@ -124,7 +125,7 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
-    /// A firewall on one node drops gossip.
+    /// Checks the diagnosis when a firewall on one node drops gossip.
     private func expectBlockedGossip(_ shell: Shell) async throws {
       let node = "nsenter --net=${CLIENT%client}node-1"
       try await shell(
@@ -140,7 +141,8 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
     }
 
-    /// The Pods are removed. They may keep serving briefly, but the first reported failure must be the right one.
+    /// Checks the diagnosis when the Pods are removed. They may keep serving briefly, but the first reported failure
+    /// must be the missing endpoints.
     private func expectNoPods(_ shell: Shell) async throws {
       try await shell("kubectl scale deployment web --replicas=0")
       try await shell.expect(
@@ -153,7 +155,7 @@ extension SharedLabTests {
       try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
     }
 
-    /// The owner's node is disconnected. A user who is watching sees one owner and then the next.
+    /// Disconnects the owner's node, and checks that `explain -w` shows the old owner followed by the new one.
     private func expectFailover(_ shell: Shell) async throws {
       let owner = try await shell.owner()
       let setLinkCommand = "nsenter --net=${CLIENT%client}switch ip link set \(owner)"
@@ -218,7 +220,7 @@ extension Shell {
     )
   }
 
-  /// The node that announces the only Service.
+  /// Returns the node that announces the only Service.
   fileprivate func owner() async throws -> String {
     try await output(
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")

@@ -2,7 +2,7 @@ import Foundation
 import LabScenarios
 import Testing
 
-/// The controller and speakers that our operator deploys.
+/// The implementation of the controller and speakers that our operator deploys.
 enum Implementation: Sendable {
   case ours, upstream
 
@@ -61,7 +61,7 @@ extension SharedLabTests {
       }
     }
 
-    @Test func `shadow reports exactly the planted differences without writing anything`()
+    @Test func `The shadow command reports only the injected differences and writes nothing`()
       async throws
     {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in

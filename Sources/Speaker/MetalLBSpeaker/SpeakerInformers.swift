@@ -11,25 +11,25 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// All objects that a speaker reads, reduced to the needed fields.
+/// The informers for all objects that a speaker reads. Cached objects keep only the fields that the speaker uses.
 struct SpeakerInformers: Sendable {
-  /// The index of objects by their Service, as `namespace/name`.
+  /// The name of the index that looks up EndpointSlices by their Service's `namespace/name`.
   static let serviceIndex = "service"
-  /// The index of Services by the addresses in their status.
+  /// The name of the index that looks up Services by status address.
   private static let addressIndex = "address"
 
-  /// The longest delay before a relist, per node in the cluster. It limits all speakers together to about 200 lists of a
-  /// kind per second.
+  /// The maximum relist jitter for each node in the cluster. Scaling the jitter with the cluster size limits all
+  /// speakers combined to about 200 list requests per second for each kind.
   private static let relistJitterPerNode = Duration.milliseconds(5)
 
-  /// The LoadBalancer Services. It contains all Services if host rules are enabled or the API server is older than 1.31.
+  /// Watches LoadBalancer Services, or all Services if host rules are enabled or the API server is older than 1.31.
   let services: Informer<KubernetesAPI.Service>
-  /// Only ``KubeProxyProber/apiService``.
+  /// Watches only the `kubernetes` Service (``KubeProxyProber/apiService``).
   let apiService: Informer<KubernetesAPI.Service>
-  /// At least the EndpointSlices of the LoadBalancer Services and of ``apiService``.
+  /// Watches the EndpointSlices of LoadBalancer Services and ``apiService``, and possibly others.
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
-  /// The speakers' Pods, or nil if every Node is assumed to have one.
+  /// The speakers' Pods, or nil if every Node is assumed to run a speaker.
   let speakers: SpeakerPods?
   let configuration: ConfigurationInformers
   /// This speaker's own `ConfigurationState`.
@@ -52,7 +52,8 @@ struct SpeakerInformers: Sendable {
       listPolicy: streamed, time: time, logger: logger
     ) { [options, sliceFilterChosen] service in
       service.dropUnusedFields(keepsPorts: options.hasHostRules)
-      // With this many load balancers there is no filter, so the EndpointSlices need not wait for the rest of the list.
+      // With this many LoadBalancer Services, EndpointSlices are not filtered, so their informer can start before the
+      // Service list is complete.
       if service.spec?.type == .loadBalancer,
         counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSliceWatchPolicy
           .nameLimit + 1
@@ -89,7 +90,7 @@ struct SpeakerInformers: Sendable {
         time: time, logger: logger)
     var informerOptions = ConfigurationInformers.Options()
     informerOptions.requiresAdvertisements = true
-    // The passwords of BGP sessions.
+    // Secrets hold the BGP session passwords.
     informerOptions.watchesSecrets = !options.frr.passesSecretsThrough
     informerOptions.watchesFRRExtras = options.bgpType != .native
     configuration = ConfigurationInformers(
@@ -107,7 +108,7 @@ struct SpeakerInformers: Sendable {
       + (speakers.map { [$0] } ?? [])
   }
 
-  /// Returns once all informers that decisions need are in sync.
+  /// Waits until all informers that announcement decisions depend on have synced.
   func waitForSync() async throws {
     try await services.waitForSync()
     try await apiService.waitForSync()
@@ -176,7 +177,7 @@ extension KubernetesAPI.Service {
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
     }
     if spec?.type == .loadBalancer {
-      // Probes need these fields.
+      // The probes that check whether a node serves traffic need these fields.
       kept.ports = spec?.ports
       kept.clusterIP = spec?.clusterIP
       kept.healthCheckNodePort = spec?.healthCheckNodePort

@@ -4,7 +4,7 @@ import KubernetesAPI
 import Metrics
 import NetworkAddresses
 
-/// The metrics of the speaker, under upstream's names.
+/// The speaker's metrics, which have the same names as upstream's.
 struct SpeakerMetrics: Sendable {
   /// Counts the reconciliations of Services, the configuration and the cluster view.
   let updates: Counter
@@ -31,26 +31,27 @@ struct SpeakerMetrics: Sendable {
       gauge.record(0)
       return (state, gauge)
     }
-    // Export the counters from startup.
+    // Record initial values, so that these series are exported from startup.
     updates.increment(by: 0)
     updateErrors.increment(by: 0)
     isLoaded.record(0)
     isStale.record(0)
   }
 
-  /// Records that a configuration has been applied. `isStale` is true if it lacks the latest version of some object.
+  /// Records that a configuration has been applied. `isStale` is true if the latest version of any object is missing
+  /// from it.
   func recordConfiguration(isStale: Bool) {
     isLoaded.record(1)
     self.isStale.record(isStale ? 1 : 0)
     if isStale { updateErrors.increment() }
   }
 
-  /// Counts the load balancer Services of the whole cluster by state.
+  /// Records the cluster-wide number of LoadBalancer Services in each state.
   func recordServiceCounts(_ counts: [ServiceAnnouncementState: Int]) {
     for (state, gauge) in services { gauge.record(counts[state, default: 0]) }
   }
 
-  /// Replaces the series of a Service for one protocol.
+  /// Updates a Service's `metallb_speaker_announced` series for one protocol to match its new addresses.
   func updateAnnounced(
     _ service: NamespacedName, protocolName: String, from old: [IPAddress], to new: [IPAddress]
   ) {

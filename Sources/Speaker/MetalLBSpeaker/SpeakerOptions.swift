@@ -20,14 +20,15 @@ package struct SpeakerOptions: Sendable, Hashable {
   package var configMapName = LegacyDocument.configMapName
   /// `--lb-class`: the class of Services to handle. If empty, Services without a class are handled.
   package var loadBalancerClass = ""
-  /// `--ignore-exclude-lb`: announce from Nodes that are excluded from external load balancers, too.
+  /// `--ignore-exclude-lb`: also announce from Nodes that are excluded from external load balancers.
   package var ignoresExclusionLabel = false
   /// `--gratuitous-arp-interval`: the gratuitous ARP interval for advertisements that do not set one.
   package var gratuitousInterval: Duration?
   /// `--ml-labels`, `METALLB_ML_LABELS`: the label selector for all speaker Pods. If empty, every Node is assumed to
-  /// have one.
+  /// run a speaker.
   package var speakerLabels = ""
-  /// The gossip options. If this is nil or ``speakerLabels`` is empty, membership follows readiness instead.
+  /// The gossip options. If this is nil or ``speakerLabels`` is empty, membership is based on Pod and Node readiness
+  /// instead.
   package var gossip: GossipOptions?
   /// The version of this binary, which is published to the other speakers.
   package var version = ""
@@ -41,14 +42,15 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// NET_ADMIN.
   package var hasHostRules = false
   package static let connectionHandoverVariable = "METALLB_CONNECTION_HANDOVER"
-  /// `METALLB_CONNECTION_HANDOVER=Enabled`: packets of connections that another node holds are forwarded to that node.
+  /// `METALLB_CONNECTION_HANDOVER=Enabled`: forward packets that belong to another node's connections to that node.
   /// Requires NET_ADMIN.
   package var hasConnectionHandover = false
   /// The settings for the `frr` and `frr-k8s` backends.
   package var frr = FRROptions()
   /// `METALLB_BMP_COLLECTOR`: the `ADDRESS:PORT` of a BGP Monitoring Protocol (BMP) station. If empty, BMP is disabled.
   package var bmpCollector = ""
-  /// The path of a file with regular expressions for interfaces to ignore. If it is missing, no interface is excluded.
+  /// The path of a file with regular expressions for interfaces to ignore. If the file is missing, no interface is
+  /// excluded.
   package var excludedInterfacesPath = "/etc/metallb/excludel2.yaml"
 
   /// ``loadBalancerClass`` as it appears in a Service, where nil means no class.

@@ -6,12 +6,13 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Tracks the Pods of all speakers. They are watched if permitted, and polled otherwise, as with upstream's RBAC rules.
+/// Tracks the Pods of all speakers. It watches the Pods if RBAC permits, and otherwise polls them. Upstream's RBAC
+/// rules permit only polling.
 final class SpeakerPods: ServiceLifecycle.Service {
   private struct State {
-    /// The result of the last list request, or nil while the watch works.
+    /// The result of the last list request, or nil while the Pods are being watched.
     var listed: [Pod]?
-    /// Whether Pods may be neither watched nor listed.
+    /// Whether RBAC forbids both watching and listing Pods.
     var isForbidden = false
   }
 
@@ -54,16 +55,16 @@ final class SpeakerPods: ServiceLifecycle.Service {
   /// Whether ``all`` is complete.
   var hasSynced: Bool { synced.isOpen }
 
-  /// Calls the handler after each change, and after each list.
+  /// Registers a handler that is called after each watch event and each poll.
   func onChange(_ handler: @escaping @Sendable () -> Void) {
     informer.onChange { _ in handler() }
     lists.subscribe { handler() }
   }
 
-  /// Returns once ``all`` is complete; throws `CancellationError`.
+  /// Waits until ``all`` is complete. Throws `CancellationError` if the task is canceled.
   func waitForSync() async throws { try await synced.wait() }
 
-  /// Watches and lists until graceful shutdown or cancellation.
+  /// Watches or polls the Pods until graceful shutdown or cancellation.
   func run() async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await self.informer.run() }

@@ -2,21 +2,22 @@ import Announcement
 import ClusterConfiguration
 import NetworkAddresses
 
-/// A snapshot of the inputs that the decisions about all Services share.
+/// A snapshot of the inputs that are common to the announcement decisions for all Services.
 struct SpeakerView: Sendable, Hashable {
   /// The node that this process runs on.
   var node: String
   var configuration: ValidatedConfiguration
   var cluster: ClusterView
-  /// The last gossip metadata of other nodes.
+  /// The most recent gossip metadata received from other nodes.
   var peerMetadata: PeerMetadataCache
-  /// The addresses of every Node, by name.
+  /// The IP addresses of each Node, keyed by node name.
   var addresses: [String: [IPAddress]]
-  /// The nodes whose ARP and NDP replies can come only from their kernel, so that a reply indicates an address conflict.
+  /// The nodes that run no speaker. Their ARP and NDP replies can come only from the kernel, so a reply indicates an
+  /// address conflict.
   var nodesWithoutSpeaker: Set<String> = []
   /// The addresses that are configured on this node, or nil until they have been read.
   var configuredAddresses: Set<IPAddress>?
 
-  /// Whether another speaker is alive, to which addresses can be handed over.
+  /// Whether another speaker is alive and could take over addresses.
   var hasOtherMembers: Bool { cluster.members.contains { $0 != node } }
 }

@@ -6,12 +6,13 @@ import MetalLBAPI
 import Synchronization
 import Timekeeping
 
-/// Holds the current ``SpeakerView``, and collects the inputs to it that do not come from informers or gossip.
+/// Holds the current ``SpeakerView``, and collects those of its inputs that do not come from informers or gossip.
 ///
 /// ``ClusterViewReconciler`` computes the view. All other components use only this store, so they never wait for that
 /// computation.
 final class SpeakerViewStore: Sendable {
-  /// The delay that gives the controller time to assign an address and other nodes time to take over.
+  /// The default delay before a Service's deferred checks. It gives the controller time to assign an address, and other
+  /// nodes time to take over.
   static let reviewDelay = Duration.seconds(2)
 
   private struct State {
@@ -36,7 +37,7 @@ final class SpeakerViewStore: Sendable {
   /// The latest view, or nil until the configuration and the members are known.
   var current: SpeakerView? { state.withLock(\.view) }
 
-  /// The addresses of this node's kernel, or nil until they have been read.
+  /// The addresses configured in this node's kernel, or nil until they have been read.
   var kernelAddresses: KernelAddresses? { state.withLock(\.kernelAddresses) }
 
   /// Tracks how long this speaker has been a member.
@@ -51,7 +52,7 @@ final class SpeakerViewStore: Sendable {
     nodeStateQueue.add(.tenure)
   }
 
-  /// Records the addresses of this node's kernel after a change of its interfaces.
+  /// Records the addresses configured in this node's kernel after an interface change.
   func update(_ kernel: KernelAddresses) {
     state.withLock { $0.kernelAddresses = kernel }
     queue.add(.cluster)
@@ -79,7 +80,7 @@ final class SpeakerViewStore: Sendable {
   /// Schedules a check of the configuration against this node's interfaces and ports.
   func scheduleConfigurationCheck() { queue.add(.configurationCheck) }
 
-  /// Schedules the review of a Service. Its low priority ensures that reviews never delay a failover.
+  /// Schedules the deferred checks for a Service. They have low priority, so that they never delay a failover.
   func scheduleReview(of service: NamespacedName, after delay: Duration = reviewDelay) {
     queue.add(.review(service), after: delay, priority: -1)
   }

@@ -4,9 +4,9 @@ import KubernetesClient
 import Logging
 import Timekeeping
 
-/// Runs the writes of all ``NodeStatusWriter``s of this speaker.
+/// Performs the API writes for every ``NodeStatusWriter`` in this speaker.
 struct StatusReconciler: Reconciler {
-  /// A ``NodeStatusWriter/Work`` item of any kind of status object, together with the function that performs it.
+  /// A ``NodeStatusWriter/Work`` item for any kind of status object, together with the function that performs it.
   struct Key: Hashable, Sendable, CustomStringConvertible {
     let work: any Hashable & Sendable
     let perform: @Sendable () async throws -> ReconcileResult
@@ -23,8 +23,8 @@ struct StatusReconciler: Reconciler {
   static let workersPerLane = 4
 
   let queue: WorkQueue<Key>
-  /// One worker for every write key of three kinds with two lanes each, and one for the timers, which do not block. Slow
-  /// writes of one kind therefore never delay another kind.
+  /// Each of the three status kinds has two lanes, and each lane gets `workersPerLane` workers, so slow writes of one
+  /// kind never delay another kind. One extra worker handles the timers, which do not block.
   let concurrency = ReconcileConcurrency(
     workers: 3 * 2 * workersPerLane + 1, executor: EventLoopTaskExecutor.shared)
   let client: APIClient

@@ -5,8 +5,8 @@ import NetworkAddresses
 
 /// Checks whether a TCP port accepts connections, and optionally whether a process responds to an HTTP request.
 ///
-/// The socket is polled once more after each timeout. A response therefore counts even if this process was starved of
-/// CPU time when it arrived, which an HTTP client with a timer would report as a timeout.
+/// The socket is polled once more after each timeout. A response therefore counts even if it arrived while this process
+/// was starved of CPU time. A timer-based HTTP client would report a timeout in that case.
 struct TCPProbe: Sendable, Hashable {
   /// A function that runs a probe. Tests replace it.
   typealias Runner = @Sendable (TCPProbe) async -> ProbeResult
@@ -15,7 +15,7 @@ struct TCPProbe: Sendable, Hashable {
 
   var address: IPAddress
   var port: UInt16
-  /// The path to request, or nil to only connect.
+  /// The HTTP path to request, or nil to test only the TCP connection.
   var path: String?
 
   func run() async -> ProbeResult {

@@ -13,7 +13,7 @@ import NetworkAddresses
 /// the Service address itself, the flow started before kube-proxy had rules, and every further packet from the sender
 /// keeps the entry alive.
 enum UntranslatedFlows {
-  /// The number of flows to list.
+  /// The maximum number of flows to report.
   private static let maximumFlows = 10
 
   static func find(to addresses: [IPAddress]) -> [SpeakerResponse.Flow] {

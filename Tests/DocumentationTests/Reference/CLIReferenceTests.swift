@@ -2,7 +2,7 @@ import Foundation
 import Subprocess
 import Testing
 
-/// The page is generated from the help that the built `metallb` binary reports about itself.
+/// Generates the CLI reference page from the help output of the built `metallb` binary.
 @Suite struct CLIReferenceTests {
   /// The output of ArgumentParser's `--experimental-dump-help`.
   private struct Dump: Decodable {

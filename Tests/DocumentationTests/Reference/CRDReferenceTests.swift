@@ -4,7 +4,7 @@ import MetalLBAPI
 import Testing
 
 @Suite struct CRDReferenceTests {
-  /// The kinds in the order of the page.
+  /// The kinds, grouped and ordered as they appear on the page.
   private static let groups: [(title: String, kinds: [String])] = [
     ("Installation", ["MetalLB"]),
     ("Addresses", ["IPAddressPool", "AddressPool"]),
@@ -68,7 +68,7 @@ import Testing
       let deprecated = version["deprecated"] == true ? "deprecated " : ""
       var text = "The \(deprecated)version \(apiVersion(version)) is also served."
       let missing = paths.filter { !others.map(\.path).contains($0) }
-      // Naming a field implies its members.
+      // List only the outermost missing fields, because their members are implied.
       let outermost = missing.filter { path in !missing.contains { path.hasPrefix("\($0).") } }
       if !outermost.isEmpty {
         text +=

@@ -152,7 +152,7 @@ import Testing
     ),
   ]
 
-  /// Descriptions that replace help texts which must stay identical to upstream's. All other metrics
+  /// Descriptions for metrics whose help text cannot be improved because it must match upstream's. All other metrics
   /// are described by their help text.
   private static let descriptionOverrides = [
     "metallb_k8s_client_config_stale_bool":
@@ -180,7 +180,7 @@ import Testing
     let types = ["Counter": "counter", "Gauge": "gauge", "Timer": "histogram"]
     var found = 0
     for file in try SourceFile.all(containing: "\"metallb_") {
-      // A name that is not complete is the prefix of several metrics.
+      // A string literal may be just a prefix that several metric names share.
       for name in file.captures(/"(metallb_\w+)/) {
         #expect(Self.metrics.contains { $0.name.hasPrefix(name) }, "\(file.name): \(name)")
       }

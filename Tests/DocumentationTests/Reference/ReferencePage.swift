@@ -47,7 +47,7 @@ struct ReferencePage {
       | [a-z][\w-]+\.[a-zA-Z][\w./-]* | [a-z]+:.+ | my[A-Z]+ | .*[<>*_$|\[\]{}].* | [/~].+
       | \d+\.\d+\.\d.+ | \d+:\d+ | \d+(s|m|Mi) | true | false
       /#
-    // Every second part is already in code font.
+    // Every other part is between backticks, so it is already in code font.
     let parts = text.split(separator: "`", omittingEmptySubsequences: false)
     return parts.enumerated().map { index, part in
       guard index.isMultiple(of: 2) else { return String(part) }
@@ -69,7 +69,7 @@ struct SourceFile {
   var name: String
   var text: String
 
-  /// Reads all files that contain `marker`, except those of the lab.
+  /// Reads all files that contain `marker`, except for the lab's sources in `Development`.
   static func all(containing marker: String) throws -> [SourceFile] {
     let sources = repository.appending(path: "Sources")
     return try FileManager.default.subpathsOfDirectory(atPath: sources.path)

@@ -13,7 +13,7 @@ final class ARPObserver: Sendable {
     /// The sequence numbers of the unanswered requests.
     var unanswered: Set<UInt32> = []
     var requestCount: UInt32 = 0
-    /// The hosts that claimed the address, in order, with consecutive duplicates removed.
+    /// The MAC addresses that claimed the IP address, in order, with consecutive duplicates removed.
     var owners: [MACAddress] = []
     var allOwners: Set<MACAddress> { Set(owners) }
   }
@@ -103,7 +103,7 @@ final class ARPObserver: Sendable {
     for continuation in ready { continuation.finish() }
   }
 
-  // MARK: The thread
+  // MARK: Observer thread
 
   private func run(_ name: String) throws {
     let interface = try #require(try NetworkInterface.all().first { $0.name == name })

@@ -8,7 +8,7 @@ struct AdvertisedPeersScheduleTests {
   private let web = NamespacedName(namespace: "default", name: "web")
   private let mail = NamespacedName(namespace: "default", name: "mail")
 
-  @Test func `A peer that catches up causes a check of recent undelivered changes`() {
+  @Test func `Recent undelivered changes are rechecked when a peer catches up`() {
     var schedule = AdvertisedPeersSchedule()
     schedule.recordChange(of: web, now: start)
     schedule.recordChange(of: mail, now: start)

@@ -47,7 +47,7 @@ import Testing
     }
   }
 
-  @Test func `Services are counted by state and are reviewed by the advertisers`()
+  @Test func `Services are counted by state, and advertisers run their deferred checks`()
     async throws
   {
     let advertiser = RecordingAdvertiser()

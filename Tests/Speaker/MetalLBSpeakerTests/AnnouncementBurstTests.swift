@@ -3,7 +3,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite struct AnnouncementBurstTests {
-  @Test func `Backlogs wait for a second after a change`() {
+  @Test func `Backlog processing pauses for a second after a change`() {
     var now = ContinuousClock.now
     var burst = AnnouncementBurst()
     #expect(!burst.pausesBacklogs(now: now))
@@ -15,7 +15,7 @@ import Testing
   }
 
   @Test(arguments: [20, 900, 1100])
-  func `Continuous changes let backlogs run half of the time`(milliseconds: Int) {
+  func `During continuous changes, backlogs are processed half of the time`(milliseconds: Int) {
     var now = ContinuousClock.now
     var burst = AnnouncementBurst()
     let free = stride(from: 0, to: 60_000, by: 10).count { time in

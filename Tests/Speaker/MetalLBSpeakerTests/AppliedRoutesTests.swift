@@ -36,7 +36,7 @@ struct AppliedRoutesTests {
     #expect(applied.routes == (try routes("old")))
   }
 
-  @Test func `With immediate results, a rejection applies to the next configuration`() throws {
+  @Test func `With no rejection window, a rejection does not roll back applied routes`() throws {
     var applied = AppliedRoutes()
     applied.apply(try routes("old"), now: start, rejectionWindow: .zero)
     applied.rollBack(now: start)

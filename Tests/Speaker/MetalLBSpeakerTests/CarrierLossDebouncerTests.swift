@@ -6,7 +6,8 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite struct CarrierLossDebouncerTests {
-  /// Returns the carrier states that are published while the carrier of an interface changes at the given seconds.
+  /// Applies a series of (time in seconds, carrier state) changes to an interface, and returns the states that are
+  /// published without delay.
   private func published(gossipAddress: String, _ changes: [(Int, Bool)]) -> [Bool] {
     var debouncer = CarrierLossDebouncer()
     var interface = ResponderInterface(index: 1, name: "eth0", macAddress: .zero)

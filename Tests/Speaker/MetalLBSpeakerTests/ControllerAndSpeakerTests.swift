@@ -41,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func `Only the node that has an address announces it, and the announcement follows it`()
+  @Test func `An address that is configured on a node is announced only from that node`()
     async throws
   {
     try await SpeakerFixture.with { fixture in
@@ -78,7 +78,7 @@ import Testing
                 "address-pools: [{name: old, protocol: layer2, addresses: [203.0.113.0/24]}]"
             ]))
       }
-      // Add the other entries first, before the controller or the speaker starts.
+      // Add the other controllers' status entries before the controller or the speaker starts.
       var service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
       service.status = Service.Status(
         loadBalancer: .init(ingress: [

@@ -9,7 +9,7 @@ import Testing
     ("announcedInterfacesToExclude:\n- ^veth.*\n", ["^veth.*"]),
     ("announcedInterfacesToExclude: []", []), ("announcedInterfacesToExclude:", []),
   ])
-  func `Reads the list`(text: String, expected: [String]) throws {
+  func `Parses the list of interface patterns`(text: String, expected: [String]) throws {
     let file = try ExcludedInterfacesFile(yaml: text)
     #expect(file.patterns == expected)
     #expect(file.warning == nil)

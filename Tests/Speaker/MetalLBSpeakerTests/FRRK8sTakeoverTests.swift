@@ -9,7 +9,8 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Tests the migration from frr-k8s to the native backend, during which the two never have sessions at the same time.
+/// Tests the migration from frr-k8s to the native backend, during which the two must never have BGP sessions at the
+/// same time.
 @Suite(.timeLimit(.minutes(2))) struct FRRK8sTakeoverTests {
   private static let idle = """
       sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode

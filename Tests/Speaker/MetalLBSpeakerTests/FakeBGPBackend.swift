@@ -15,7 +15,7 @@ final class FakeBGPBackend: BGPBackend {
     var peers: [PeerSettings] = []
     var routes: [RouteSource: [RouteAnnouncement]] = [:]
     var hasAllRoutes = false
-    /// The peers without a session.
+    /// The session failure of each peer that is down, keyed by peer name.
     var failures: [String: SessionFailure] = [:]
     var notifications: [String: NotificationMessage] = [:]
     var withheldFamilies: [String: Set<AddressFamily>] = [:]
@@ -41,7 +41,7 @@ final class FakeBGPBackend: BGPBackend {
 
   var current: State { state.withLock { $0 } }
 
-  /// The prefixes of a Service.
+  /// Returns the prefixes that are advertised for a Service.
   func prefixes(of service: NamespacedName) -> [String] {
     current.routes[RouteSource(service), default: []].map(\.prefix.description)
   }
@@ -54,7 +54,7 @@ final class FakeBGPBackend: BGPBackend {
     for waiter in waiters.withLock({ $0 }) { waiter.yield(state) }
   }
 
-  /// Returns once the condition holds; throws after half a minute.
+  /// Waits until the condition holds. Throws after 30 seconds.
   func eventually(_ condition: @escaping @Sendable (State) -> Bool) async throws {
     let (stream, continuation) = AsyncStream<State>.makeStream()
     waiters.withLock { $0.append(continuation) }
@@ -90,7 +90,7 @@ final class FakeBGPBackend: BGPBackend {
     reportContinuation.yield(PeerReport(peer: peer, event: .synchronized))
   }
 
-  /// Simulates another process using the port on which peers connect.
+  /// Simulates another process using the BGP listening port.
   func simulatePortConflict(_ problem: String) {
     update { $0.listenError = problem }
     for peer in current.peers {
@@ -98,7 +98,7 @@ final class FakeBGPBackend: BGPBackend {
     }
   }
 
-  /// Simulates that this node has no address to use as the next hop for a family.
+  /// Simulates a missing next-hop address for an IP family.
   func setNextHop(missing family: AddressFamily, of peer: String) {
     update { $0.withheldFamilies[peer] = [family] }
     reportContinuation.yield(PeerReport(peer: peer, event: .noNextHop(family)))

@@ -10,17 +10,17 @@ import Timekeeping
 final class FakeLayer2Daemon: Layer2Backend {
   struct State: Equatable {
     var announced: [IPAddress: NameSelection] = [:]
-    /// How often each address was withdrawn.
+    /// The number of times that each address was withdrawn.
     var withdrawals: [IPAddress: Int] = [:]
     /// The options with which each address was last announced.
     var options: [IPAddress: AnnouncementOptions] = [:]
     var handovers: [IPAddress: Int] = [:]
     var watched: Set<IPAddress> = []
-    /// The addresses that are answered on behalf of absent nodes.
+    /// The addresses that this node answers for on behalf of absent nodes, with each owner's MAC addresses.
     var assisted: [IPAddress: NodeMACAddresses] = [:]
     var defenses: [IPAddress: Int] = [:]
     var peers = Layer2Peers()
-    /// The probes that were requested on the links.
+    /// The link probes that users requested.
     var probeRequests: [LinkProbeRequest] = []
     /// The number of SYN probes that were sent to other nodes.
     var synProbes = 0
@@ -159,7 +159,7 @@ final class FakeLayer2Daemon: Layer2Backend {
     SentFrameCount(replies: 7, gratuitous: 10)
   }
 
-  /// The frames that `recordedFrames(about:)` returns.
+  /// The frames that `recordedFrames(for:)` returns.
   let frames = Mutex<[LinkFrame]>([])
 
   func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] { frames.withLock { $0 } }
@@ -185,7 +185,7 @@ final class FakeLayer2Daemon: Layer2Backend {
     }
   }
 
-  /// Returns once the predicate holds; throws after half a minute.
+  /// Waits until the predicate holds. Throws after 30 seconds.
   func eventually(_ predicate: @escaping @Sendable (State) -> Bool) async throws {
     let (stream, continuation) = AsyncStream<Void>.makeStream()
     waiters.withLock { $0.append(Waiter(predicate: predicate, continuation: continuation)) }

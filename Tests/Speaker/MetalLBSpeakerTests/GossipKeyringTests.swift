@@ -13,7 +13,7 @@ import Testing
     start.advanced(by: .seconds(seconds))
   }
 
-  @Test func `An unknown key decrypts immediately and encrypts after a delay`() {
+  @Test func `A new key is used to decrypt immediately and to encrypt after a delay`() {
     var keyring = GossipKeyring([a])
     keyring.update([b], now: start)
     #expect(keyring.keys == [a, b])
@@ -42,7 +42,7 @@ import Testing
     #expect(other.keys == [b])
   }
 
-  @Test func `A former secondary key encrypts immediately`() {
+  @Test func `A promoted secondary key is used for encryption immediately`() {
     var keyring = GossipKeyring([a])
     keyring.update([a, b], now: start)
     #expect(keyring.keys == [a, b])

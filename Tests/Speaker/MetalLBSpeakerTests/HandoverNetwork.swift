@@ -10,7 +10,8 @@ import Testing
 /// A client and three nodes on a bridge. Each node translates port 80 of the Service address to a local listener, as
 /// kube-proxy does.
 ///
-/// Nodes are numbered from 1. The client is the router, too, so its route decides which node receives its packets.
+/// Nodes are numbered from 1. The client also acts as the router, so its route determines which node receives its
+/// packets.
 final class HandoverNetwork {
   /// Both ends of a TCP connection through one node.
   struct Connection {
@@ -114,7 +115,7 @@ final class HandoverNetwork {
 
   // MARK: Rules
 
-  /// Discards what a node's speaker knows about its table.
+  /// Simulates a speaker restart by discarding the node's in-memory record of its nftables table.
   func restartSpeaker(on node: Int, lifetime: Duration = .seconds(60)) {
     tables[node - 1] = HandoverTable(family: family, lifetime: lifetime)
   }
@@ -127,7 +128,7 @@ final class HandoverNetwork {
     }
   }
 
-  /// Writes the rules for a chain to some nodes, and returns their reports.
+  /// Installs the rules for a handover chain of `members` on the `targets` nodes, and returns each node's report.
   @discardableResult
   func install(
     _ members: [Int], silent: [Int] = [], on targets: [Int] = [1, 2, 3],

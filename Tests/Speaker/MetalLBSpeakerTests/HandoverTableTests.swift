@@ -12,9 +12,9 @@ import Testing
   .tags(.namespaces), .timeLimit(.minutes(2)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"))
 struct HandoverTableTests {
-  /// Sends hand-made packets. `CLIENT SERVICE ack TTL…` sends a stray ACK with each TTL and waits for its reset.
-  /// `CLIENT SERVICE closed` sends one to a port that is not translated. `CLIENT SERVICE icmp PORT` reports that a
-  /// packet to the client's port was too big.
+  /// A script that sends crafted packets. `CLIENT SERVICE ack TTL…` sends a stray ACK with each TTL and waits for its
+  /// reset. `CLIENT SERVICE closed` sends one to a port that is not translated. `CLIENT SERVICE icmp PORT` reports that
+  /// a packet to the client's port was too big.
   private static let script = """
     import socket, struct, sys
     client, service, kind, *numbers = sys.argv[1:]
@@ -148,7 +148,7 @@ struct HandoverTableTests {
   }
 
   @Test(arguments: AddressFamily.allCases)
-  func `The connections of a silent node stall until it returns with another MAC address`(
+  func `A silent node's connections stall when its MAC address changes and then recover`(
     family: AddressFamily
   ) async throws {
     try await HandoverNetwork.with(family) { network in
@@ -161,7 +161,7 @@ struct HandoverTableTests {
       let visits = try await network.counts(of: "visits")
       try network.send(on: connection)
       while try await network.counts(of: "visits")[1] == visits[1] { try Task.checkCancellation() }
-      // Like gossip, this datagram makes the node resolve its neighbor, which learns the new MAC address.
+      // As a gossip message would, this datagram makes node 1 resolve node 2, which thereby learns the new MAC address.
       try await network[1].run("bash", "-c", "echo >/dev/udp/\(network.address(of: 2))/7946")
       #expect(try await network.isDelivered(on: connection))
     }
@@ -183,7 +183,7 @@ struct HandoverTableTests {
       #expect(try await network.isAlive(connection))
       reports += try await network.install([1, 2], now: .now + .seconds(20))
       #expect(try await network.isAlive(connection))
-      // The table was changed in place, and the first policy is gone.
+      // The table was updated in place, and the first policy was removed.
       let rules = try await listing()
       #expect(rules.contains("policy-2") && !rules.contains("policy-1"))
 

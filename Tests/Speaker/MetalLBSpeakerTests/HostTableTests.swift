@@ -9,7 +9,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 /// Tests the host rules with real packets. A client is on the node's link, and nftables translates port 80 of the
-/// addresses to a server, as kube-proxy does.
+/// Service addresses to a server, as kube-proxy does.
 @Suite(
   .tags(.namespaces), .timeLimit(.minutes(1)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"))
@@ -171,7 +171,7 @@ struct HostTableTests {
 
   @Test func `Established connections survive any change to the table`() async throws {
     try await withNode { node, client in
-      // The Service has no known ports, so the sets would reject all of its packets.
+      // The Service has no known ports, so the host rules would reject all of its packets.
       let unknown = try service { $0.ports = [] }
       let script = """
         import socket, sys, time

@@ -39,7 +39,7 @@ import Timekeeping
       runProbe: { probe in addresses.firstIndex(of: probe.address).map { others[$0] } ?? .notSent })
     async let end: Void = {
       try await start.wait(otherNodes: addresses)
-      // This final sleep shows that the wait has finished.
+      // This final sleep signals to the test that the wait has finished.
       try await clock.sleep(until: clock.start + .seconds(1000))
     }()
     while true {

@@ -26,7 +26,7 @@ import Timekeeping
     }
   }
 
-  @Test func `Only load balancers and their EndpointSlices are read`() async throws {
+  @Test func `Only LoadBalancer Services and their EndpointSlices are cached`() async throws {
     try await withManySlices { fixture in
       let logger = Logger(label: "speaker")
       let informers = SpeakerInformers(

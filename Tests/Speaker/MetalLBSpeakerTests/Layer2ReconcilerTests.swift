@@ -11,7 +11,7 @@ import Timekeeping
 
 @testable import MetalLBSpeaker
 
-/// Tests the timers of a reconciler whose manager does not run, so that the test takes keys from the queue itself.
+/// Tests the reconciler's timers. The manager is not started, so each test dequeues keys itself.
 @Suite struct Layer2ReconcilerTests {
   private let clock = ManualClock()
   private let reconciler: Layer2Reconciler
@@ -86,7 +86,7 @@ import Timekeeping
     #expect(await reconciler.queue.next() == .resumeGracefulRestart)
   }
 
-  @Test func `The tenure advances although no cache has synced`() async throws {
+  @Test func `The speaker's tenure advances even before any cache has synced`() async throws {
     var tenure: SpeakerMetadata.Tenure?
     reconciler.gossip.updateMetadata { tenure = $0.tenure }
     #expect(tenure == .starting)

@@ -76,7 +76,7 @@ struct MemberlistTuningTests {
     #expect(try MemberlistTuning.parameters(options { $0.profile = .fast }) == .fast)
   }
 
-  @Test func `Only the fast profile and fast node failure handling tolerate no silence`() throws {
+  @Test func `The fast profile and fast node failure set the unreachable timeout to 0`() throws {
     var speaker = SpeakerOptions(namespace: "metallb-system", nodeName: "node")
     func unreachableTimeout(_ gossip: GossipOptions) throws -> Duration {
       try MemberlistTuning.parameters(speaker: speaker, gossip: gossip).unreachableTimeout
@@ -117,7 +117,7 @@ struct GossipKeysTests {
     #expect(GossipKeys.Source(options) == .directory("/somewhere"))
   }
 
-  @Test func `A directory holds one encryption key and further decryption keys`() throws {
+  @Test func `A directory holds one encryption key and additional decryption keys`() throws {
     let directory = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: directory) }

@@ -13,7 +13,7 @@ import Timekeeping
 @testable import ControllerRuntime
 @testable import MetalLBSpeaker
 
-/// Tests a writer whose manager does not run, so that the test takes keys from the queue itself.
+/// Tests the status writer. The manager is not started, so each test dequeues keys itself.
 @Suite(.timeLimit(.minutes(3))) struct NodeStatusWriterTests {
   private typealias Writer = NodeStatusWriter<ServiceL2Status>
 
@@ -76,7 +76,7 @@ import Timekeeping
     }
   }
 
-  @Test func `A subject that fails leaves the backlog and is retried on its own`() async throws {
+  @Test func `A failed write is removed from the backlog and retried separately`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let reconciler = makeReconciler(
         fixture.options(node: fixture.nodes[0]), client: fixture.client)
@@ -119,7 +119,7 @@ import Timekeeping
       bgp.start(source: RecordingSource<ServiceBGPStatus>())
       try await drain(reconciler)
 
-      // Keys that are taken and never finished stand for stalled writes.
+      // Simulate stalled writes by dequeuing keys and never marking them as done.
       for subject in others { bgp.schedule(subject) }
       #expect(reconciler.queue.count == StatusReconciler.workersPerLane)
       while reconciler.queue.count > 0 { _ = await reconciler.queue.next() }

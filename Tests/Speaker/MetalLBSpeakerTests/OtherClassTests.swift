@@ -7,7 +7,7 @@ import Testing
 @testable import MetalLBSpeaker
 @testable import MetalLBAPI
 
-/// Tests of `announceForClasses`.
+/// Tests announcing Services of other load balancer classes with `announceForClasses`.
 @Suite(.timeLimit(.minutes(2))) struct OtherClassTests {
   private static let otherClass = "example.com/gateway"
 
@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func `An address of another class is announced only while the pool admits its Service`()
+  @Test func `A Service of another class is announced only while the pool admits it`()
     async throws
   {
     try await SpeakerFixture.with(nodes: 1) { fixture in
@@ -44,7 +44,7 @@ import Testing
     }
   }
 
-  @Test func `An address of our own Service is not announced for another Service`() async throws {
+  @Test func `A Service of another class cannot take a MetalLB Service's address`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.77"))
       try await announceForOtherClass(fixture)

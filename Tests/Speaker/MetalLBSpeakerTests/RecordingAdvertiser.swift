@@ -15,7 +15,7 @@ final class RecordingAdvertiser: Sendable {
   enum Call: Hashable {
     case started
     case applied(members: Set<String>)
-    /// The Service and the addresses to announce, or nil if it is ineligible.
+    /// A Service was reconciled. The addresses to announce are nil if the Service is ineligible.
     case reconciled(NamespacedName, [String]?)
     case completedInitialSync
     case beganShutdown(within: Duration)
@@ -27,7 +27,7 @@ final class RecordingAdvertiser: Sendable {
   private let calls = Mutex<[Call]>([])
   private let stream: AsyncStream<Call>
   private let continuation: AsyncStream<Call>.Continuation
-  /// The Services that were passed to `review`.
+  /// The Services for which the advertiser's deferred checks were run.
   let reviews: AsyncStream<NamespacedName>
   private let reviewContinuation: AsyncStream<NamespacedName>.Continuation
 
@@ -66,7 +66,7 @@ final class RecordingAdvertiser: Sendable {
     }
   }
 
-  /// The part of the fake that belongs to a running speaker.
+  /// The `Advertiser` that a running speaker uses. It records its calls in the enclosing fake.
   struct Instance: Advertiser {
     let protocolName = "recorder"
     let advertiser: RecordingAdvertiser

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
 
-/// A TCP proxy from a loopback port to a server, which can be cut to simulate an outage.
+/// A TCP proxy from a loopback port to a server, which can be disconnected to simulate an outage.
 final class Relay: Sendable {
   private let listener: any Channel
   private let accepted: AsyncStream<any Channel>
@@ -9,7 +9,7 @@ final class Relay: Sendable {
 
   var port: Int { listener.localAddress?.port ?? 0 }
 
-  /// - Parameter port: 0 lets the kernel choose.
+  /// - Parameter port: The port to listen on, or 0 to let the kernel choose one.
   init(port: Int = 0, to target: Int) async throws {
     let (accepted, continuation) = AsyncStream<any Channel>.makeStream()
     listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)

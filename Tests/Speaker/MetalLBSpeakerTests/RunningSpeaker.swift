@@ -18,7 +18,7 @@ struct RunningSpeaker<Announcer: Layer2Backend> {
 }
 
 extension RunningSpeaker<FakeLayer2Daemon> {
-  /// Returns once exactly these addresses are announced.
+  /// Waits until exactly these addresses are announced.
   func isAnnouncing(_ addresses: [IPAddress]) async throws {
     try await announcer.eventually { Set($0.announced.keys) == Set(addresses) }
   }
@@ -71,7 +71,7 @@ extension SpeakerFixture {
   ///   - bgp: The backend for native BGP. To use FRR, change `bgpType` in the options instead.
   ///   - connections: Returns the simulated TCP connections of the node.
   ///   - others: Additional advertisers.
-  ///   - proxyStatus: Returns the simulated kube-proxy report.
+  ///   - proxyStatus: Returns kube-proxy's simulated sync status.
   ///   - runProbe: Returns the simulated result of a probe.
   func withSpeaker<Announcer: Layer2Backend>(
     on node: String, announcer: Announcer, bgp: (any BGPBackend)? = nil,

@@ -10,7 +10,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite(.timeLimit(.minutes(3)), .faultInjection) struct SlowServerTests {
-  @Test func `A backlog of status objects delays neither announcements nor a later status`()
+  @Test func `A backlog of status objects delays neither announcements nor newer statuses`()
     async throws
   {
     try await SpeakerFixture.with(nodes: 1) { fixture in

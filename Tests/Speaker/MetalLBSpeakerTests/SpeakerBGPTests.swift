@@ -260,7 +260,7 @@ import Testing
     }
   }
 
-  @Test func `A drained node asks routers to prefer others and then withdraws`() async throws {
+  @Test func `A drained node deprioritizes its routes and then withdraws them`() async throws {
     var advertisement = BGPAdvertisement.Spec()
     var extensions = BGPAdvertisement.Extensions()
     extensions.drainOn = ["Cordoned"]
@@ -348,7 +348,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `An update of the speaker on a cordoned node is a restart`(isOld: Bool) async throws {
+  func `A speaker rollout on a cordoned node is treated as a restart`(isOld: Bool) async throws {
     var ended: FakeBGPBackend?
     try await withRouters(
       nodes: 2,
@@ -370,7 +370,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `A speaker that is stopped without the deletion of its Pod drains its routes`(
+  func `A speaker drains its routes if it is stopped but its Pod is not deleted`(
     isDeleted: Bool
   ) async throws {
     let routers = FakeBGPBackend()
@@ -383,7 +383,7 @@ import Testing
     #expect(routers.current.shutdown == (isDeleted ? .restart : .drain))
   }
 
-  // MARK: Declined aggregates
+  // MARK: Skipped aggregation
 
   @Test func `With policy Local, host routes replace an aggregate and an event is emitted`()
     async throws
@@ -444,7 +444,7 @@ extension SpeakerFixture {
 }
 
 extension SpeakerFixture {
-  /// The first object of a kind that satisfies the condition, once there is one.
+  /// Waits until an object of the given kind satisfies the condition, and returns it.
   func object<R: KubernetesResource>(
     _ type: R.Type, where condition: (R) -> Bool
   ) async throws -> R {

@@ -127,7 +127,7 @@ import Testing
   }
 
   /// Any host can send frames that impersonate a node.
-  @Test func `Reports but does not yield to a node that is not proven alive`() async throws {
+  @Test func `Reports a claim from a node presumed dead but keeps the address`() async throws {
     try await SpeakerFixture.with { fixture in
       // According to the API server, the first node is dead.
       try await fixture.setNode(fixture.nodes[0], ready: false)

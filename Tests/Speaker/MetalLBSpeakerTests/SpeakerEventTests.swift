@@ -112,7 +112,7 @@ import Testing
         let line = try await log.line { $0.isWithdrawal(of: fixture.service) }
         #expect(line.metadata["reason"] == "loadBalancerIPChanged")
         #expect(line.metadata["ips"] == "[\(fixture.address)]")
-        // Events are written in their order.
+        // Events are written in order, so a withdrawal event would precede this one.
         _ = try await fixture.object(Event.self) { $0.reason == "nodeAssigned" && $0.count == 2 }
         #expect(try await withdrawals(fixture) == [])
       }

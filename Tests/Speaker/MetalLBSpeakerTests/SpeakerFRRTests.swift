@@ -25,7 +25,7 @@ struct SpeakerFRRTests {
 
     """
 
-  /// Runs `body` in a cluster with one node that announces to a router. Both run FRR.
+  /// Runs `body` in a cluster with one node that advertises routes to a router. The node and the router both run FRR.
   private func withFixture(
     _ body:
       @escaping @Sendable (SpeakerFixture, _ node: FRRTestInstance, _ router: FRRTestInstance)
@@ -65,7 +65,7 @@ struct SpeakerFRRTests {
 
   private func show(_ address: IPAddress) -> String { "show bgp ipv4 unicast \(address)/32" }
 
-  @Test func `The router and status objects follow the lifecycle of a Service`()
+  @Test func `Routes and status objects are updated throughout a Service's lifecycle`()
     async throws
   {
     try await withFixture { fixture, node, router in
@@ -101,7 +101,7 @@ struct SpeakerFRRTests {
     }
   }
 
-  @Test func `Extra configuration that FRR rejects is reported and routes stay`() async throws {
+  @Test func `Extra configuration rejected by FRR is reported, and routes are kept`() async throws {
     try await withFixture { fixture, node, router in
       try await withSpeaker(fixture, node) { _ in
         try await router.waitForOutput(show(fixture.address)) { $0.contains("64512") }

@@ -10,16 +10,16 @@ struct SpeakerFixture {
   let cluster: TestCluster
   /// The names of the Nodes.
   let nodes: [String]
-  /// An address whose leader is the first Node, as long as all Nodes are members.
+  /// An address for which the first Node wins the election, as long as all Nodes are members.
   let address: IPAddress
 
   var client: APIClient { cluster.client }
   var namespace: String { cluster.namespace }
-  /// A class that isolates this test's Services from those of other tests.
+  /// A load balancer class that isolates this test's Services from those of other tests.
   var loadBalancerClass: String { "test.metallb.io/\(namespace)" }
   var service: NamespacedName { NamespacedName(namespace: namespace, name: "web") }
 
-  /// Runs `body` in a fixture with `count` Nodes, all ready, with ready speakers.
+  /// Runs `body` in a fixture with `count` ready Nodes, each of which has a ready speaker Pod.
   static func with(
     nodes count: Int = 2, advertisement: L2Advertisement.Spec? = L2Advertisement.Spec(),
     isExclusive: Bool = false,

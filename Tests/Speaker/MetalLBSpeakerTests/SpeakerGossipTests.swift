@@ -59,7 +59,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker that starts alone waits for a starting speaker before it takes over`()
+  @Test func `A new speaker waits for other starting speakers before it takes over`()
     async throws
   {
     try await SpeakerFixture.with { fixture in
@@ -123,7 +123,7 @@ import Testing
     }
   }
 
-  @Test func `A node without support for the family leaves the address to another node`()
+  @Test func `A node that lacks the IP family lets another node announce the address`()
     async throws
   {
     try await SpeakerFixture.with { fixture in
@@ -223,7 +223,7 @@ import Testing
     _ = await running.result
   }
 
-  @Test func `Membership follows readiness when the key is missing`() async throws {
+  @Test func `Membership is based on readiness when the gossip key is missing`() async throws {
     try await SpeakerFixture.with { fixture in
       try await hosts.placePods(fixture)
       let directory = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)

@@ -58,7 +58,8 @@ import Testing
     }
   }
 
-  /// Waits until the speaker's `ConfigurationState` has this result and its error summary contains `fragment`.
+  /// Waits until the speaker's `ConfigurationState` has this result and its error summary contains the given text, if
+  /// any.
   private func eventually(
     _ fixture: SpeakerFixture, _ result: ConfigurationState.ValidationResult,
     _ fragment: String? = nil
@@ -69,12 +70,12 @@ import Testing
     }
   }
 
-  @Test func `Announcements continue when the objects are created first`() async throws {
+  @Test func `Announcements continue when the resources are created first`() async throws {
     try await check { fixture in
       try await eventually(fixture, "Valid")
       try await createPool("old", "198.51.100.0-198.51.100.255", fixture)
-      // This pool differs from the ConfigMap, so the result shows when the speaker has seen both pools, and later the
-      // deletion.
+      // This pool differs from the ConfigMap, so the validation result changes once the speaker has seen both pools,
+      // and again once it has seen the deletion.
       try await createPool("other", "192.0.2.0/25", fixture)
       try await eventually(fixture, "Invalid", "192.0.2.0/24")
       try await deleteConfigMap(fixture)

@@ -19,7 +19,7 @@ struct SpeakerMoveTests {
   private let hosts = GossipHosts()
   private let macs = ["02:00:00:00:00:01", "02:00:00:00:00:02"].compactMap { MACAddress($0) }
 
-  /// Two nodes and the client's bridge between them.
+  /// Two nodes that are connected by a bridge in the client's namespace.
   private struct Topology {
     var fixture: SpeakerFixture
     var nodes: [TestNamespace]
@@ -142,7 +142,7 @@ struct SpeakerMoveTests {
     }
   }
 
-  @Test func `A speaker that starts never answers for another node`() async throws {
+  @Test func `A starting speaker never answers for another node's address`() async throws {
     let macs = macs
     try await withTopology { topology in
       try await withSpeaker(0, topology) {

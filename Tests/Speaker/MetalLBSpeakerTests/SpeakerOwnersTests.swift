@@ -30,7 +30,7 @@ import Testing
       on: fixture.nodes[index], logger: logger, change: { $0.gossip = options }, body)
   }
 
-  /// Gives the speakers' Pods a DaemonSet, which outlives them.
+  /// Creates a DaemonSet that owns the speaker Pods and outlives them.
   private func ownPods(_ fixture: SpeakerFixture) async throws -> OwnerReference {
     let labels = ["component": "speaker"]
     var pod = PodSpec()
@@ -56,7 +56,7 @@ import Testing
     try await SpeakerFixture.with(advertisement: Self.balanced) { fixture in
       try await hosts.placePods(fixture)
       let owner = try await ownPods(fixture)
-      // The second node starts alone, although the first node is the leader in upstream's order.
+      // The second node starts alone, although the first node would win upstream's election.
       try await withSpeaker(1, of: fixture) { second in
         try await second.isAnnouncing([fixture.address])
         let written = try await fixture.statuses("the owner is written down") {

@@ -20,7 +20,7 @@ extension Tag {
 struct SpeakerPacketTests {
   private static let macs = ["02:00:00:00:00:01", "02:00:00:00:00:02"]
 
-  @Test func `A host on the link resolves the owner, and the next owner after a failure`()
+  @Test func `ARP resolves the address to its owner, and to the next owner after a failure`()
     async throws
   {
     try await TestNamespace.with(3) { namespaces in

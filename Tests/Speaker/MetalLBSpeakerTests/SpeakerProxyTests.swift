@@ -33,7 +33,7 @@ private final class SlowProxy: Sendable {
 }
 
 @Suite(.timeLimit(.minutes(2))) struct SpeakerProxyTests {
-  @Test func `A new address waits for the rules of kube-proxy, and an old one does not`()
+  @Test func `Only newly assigned addresses wait for kube-proxy to install its rules`()
     async throws
   {
     try await SpeakerFixture.with(nodes: 1) { fixture in

@@ -106,7 +106,7 @@ import Testing
     }
   }
 
-  @Test func `Listed Pods determine membership when the key is also missing`() async throws {
+  @Test func `Listed Pods determine membership when the gossip key is missing`() async throws {
     try await SpeakerFixture.with { fixture in
       let client = try await account(fixture, pods: ["get", "list"])
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
@@ -130,7 +130,7 @@ import Testing
       try await fixture.withSpeaker(
         on: fixture.nodes[0], client: client, change: { $0.gossip = options }
       ) { speaker in
-        // This succeeds within 30 seconds, although successful lists are a minute apart.
+        // This succeeds within 30 seconds, although the normal polling interval is a minute.
         try await speaker.isAnnouncing([fixture.address])
       }
       #expect(fault.remove().affected == 2)

@@ -34,7 +34,7 @@ import Testing
       change: { $0.gossip = options }, body)
   }
 
-  @Test func `A speaker takes over from an absent owner through which the Service stops working`()
+  @Test func `A speaker takes over when an absent owner's node stops serving the Service`()
     async throws
   {
     try await SpeakerFixture.with { fixture in
@@ -61,7 +61,7 @@ import Testing
     }
   }
 
-  @Test func `Another speaker reports a node without kube-proxy's rules and takes over`()
+  @Test func `When a node loses its kube-proxy rules, a peer reports it and takes over`()
     async throws
   {
     try await SpeakerFixture.with { fixture in

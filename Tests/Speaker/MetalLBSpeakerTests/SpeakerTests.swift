@@ -14,7 +14,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite(.timeLimit(.minutes(2))) struct SpeakerTests {
-  @Test func `The leader announces and reports it in status, event and metric`() async throws {
+  @Test func `The leader's announcement appears in a status, an event and a metric`() async throws {
     try await SpeakerFixture.with { fixture in
       let node = fixture.nodes[0]
       try await fixture.withSpeaker(on: node) { speaker in
@@ -99,7 +99,7 @@ import Testing
     }
   }
 
-  @Test func `Of two speakers one announces, and the other takes over when its node is lost`()
+  @Test func `One of two speakers announces, and the other takes over after a node failure`()
     async throws
   {
     try await SpeakerFixture.with { fixture in
@@ -128,7 +128,7 @@ import Testing
     }
   }
 
-  @Test func `Withdraws, removes its status and then closes on shutdown`() async throws {
+  @Test func `On shutdown, withdraws its addresses, deletes its status and stops`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let announcer = FakeLayer2Daemon()
       try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
@@ -144,7 +144,7 @@ import Testing
     }
   }
 
-  @Test func `Announces nothing while its own speaker is not known to be alive`() async throws {
+  @Test func `Announces nothing while its own Pod is not ready`() async throws {
     let log = LogRecorder()
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
@@ -158,7 +158,7 @@ import Testing
     }
   }
 
-  /// Each of these resources affects the decision, and is delayed in turn.
+  /// Each of these resources affects the announcement decision. Each test case delays the initial list of one resource.
   @Test(
     .faultInjection,
     arguments: [
@@ -183,7 +183,7 @@ import Testing
     }
   }
 
-  @Test func `Follows the lifecycle of a Service`() async throws {
+  @Test func `Updates its announcements throughout a Service's lifecycle`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
@@ -363,7 +363,8 @@ import Testing
         try await speaker.isAnnouncing([fixture.address])
         let before = try await fixture.statuses("written") { $0.first?.status != nil }
         _ = try await fixture.event("nodeAssigned")
-        // A new configuration reconciles every Service. The Service in the second pool shows that this has happened.
+        // A new configuration reconciles every Service. Once the Service in the second pool is announced, that has
+        // happened.
         let address = try #require(IPAddress("198.51.100.7"))
         _ = try await fixture.client.create(
           IPAddressPool(

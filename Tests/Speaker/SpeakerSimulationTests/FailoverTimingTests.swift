@@ -3,7 +3,7 @@ import NetworkAddresses
 import SpeakerSimulation
 import Testing
 
-/// Tests when addresses stay and when they move with the default settings.
+/// Tests which outages cause a failover with the default settings, and how long the failover takes.
 @Suite struct FailoverTimingTests {
   typealias Outage = SpeakerSimulation.Outage
 
@@ -72,20 +72,20 @@ import Testing
   // MARK: Short outages and crashes
 
   @Test(arguments: [2, 3, 5], Outage.allCases)
-  func `Addresses stay through an outage of three seconds (long)`(nodes: Int, outage: Outage) throws
+  func `No address moves during a three-second outage (long)`(nodes: Int, outage: Outage) throws
   {
     for seed in 0..<6 as Range<UInt64> {
       try expectNoMove(nodes: nodes, outage: outage, seed: seed)
     }
   }
 
-  /// The cluster has more members than receive a member's updates directly.
-  @Test func `Both limits hold in a large cluster (long)`() throws {
+  /// The cluster is too large for a member to send its updates directly to all other members.
+  @Test func `A large cluster tolerates short outages and fails over in time (long)`() throws {
     try expectNoMove(nodes: 40, outage: .bothDirections, seed: 0)
   }
 
   @Test(arguments: [2, 3])
-  func `Addresses stay through short outages and move within four seconds of a crash`(nodes: Int)
+  func `Addresses survive short outages and move within four seconds of a crash`(nodes: Int)
     throws
   {
     try expectNoMove(nodes: nodes, outage: .bothDirections, seed: 7)
@@ -112,7 +112,7 @@ import Testing
   // MARK: Failures of the gossip network
 
   @Test(arguments: [2, 3, 5])
-  func `Addresses keep their only owner while just the gossip interface is down (long)`(nodes: Int)
+  func `No address changes owner while only the gossip interface is down (long)`(nodes: Int)
     throws
   {
     var simulation = try cluster(nodes, seed: 1, hasLinkAddresses: true)
@@ -219,7 +219,7 @@ import Testing
     try simulation.boot(node)
     simulation.run(for: .milliseconds(20))
     #expect(simulation.nodesThatCountAsMember(node) == Array(0..<5))
-    // A previous owner replies until it sees an announcement, and the second one is sent after 1.1 seconds.
+    // A previous owner replies until it sees an announcement, and the second announcement is sent after 1.1 seconds.
     simulation.run(for: .milliseconds(1200))
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }

@@ -3,8 +3,8 @@ import NetworkAddresses
 import SpeakerSimulation
 import Testing
 
-/// Tests speakers that probe the kernels of silent nodes, using memberlist's default timing and tolerating no
-/// silence, as with `nodeFailure: Fast`.
+/// Tests graceful restart, in which speakers probe the kernels of silent nodes. The tests use memberlist's default
+/// timing and an unreachable timeout of zero, as with `nodeFailure: Fast`.
 @Suite struct GracefulRestartTests {
   private func cluster(_ nodes: Int, seed: UInt64) throws -> SpeakerSimulation {
     var parameters = MemberlistParameters.lan
@@ -61,8 +61,8 @@ import Testing
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
-  /// The kubelet restarts a speaker immediately after the first crash, and after 10 seconds the next time. By then
-  /// gossip has declared it dead.
+  /// The kubelet restarts a speaker immediately after the first crash, but waits 10 seconds after the second. By then,
+  /// gossip has declared the speaker dead.
   @Test(arguments: 0..<10 as Range<UInt64>, [(2, 3), (3, 3), (5, 3), (3, 13), (3, 22), (5, 13)])
   func `A crashed speaker keeps its addresses and other nodes soon answer on its behalf (long)`(
     seed: UInt64, row: (nodes: Int, seconds: Int)
@@ -104,7 +104,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `Another node assists when the assisting node fails`(seed: UInt64) throws {
+  func `Another node answers for a restarting speaker if its helper fails`(seed: UInt64) throws {
     var simulation = try cluster(4, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))

@@ -3,7 +3,8 @@ import NetworkAddresses
 import SpeakerSimulation
 import Testing
 
-/// Tests nodes whose kernel responds although they do not serve traffic, and events that only look similar.
+/// Tests nodes whose kernel responds although they do not serve traffic, and similar situations that must not cause a
+/// failover.
 @Suite struct ServingTests {
   private struct Cluster {
     var simulation: SpeakerSimulation
@@ -30,7 +31,7 @@ import Testing
       simulation.run(until: \.hasExpectedOwners, within: .seconds(20))
     }
 
-    /// Returns the moves to other nodes that `body` causes.
+    /// Runs `body` and returns the resulting moves of addresses to different nodes.
     mutating func moves(
       during body: (inout SpeakerSimulation, _ owner: Int) throws -> Void
     ) rethrows -> [SpeakerSimulation.Move] {

@@ -2,10 +2,11 @@ import Foundation
 
 /// The number of randomized scenarios to run and the first seed.
 enum SimulationSettings {
-  /// `METALLB_SIMULATIONS`, 200 by default. A release build of `simulate-speakers` can run thousands.
+  /// The number of scenarios, from `METALLB_SIMULATIONS`. The default is 200. A release build of `simulate-speakers`
+  /// can run thousands.
   static let count = setting("METALLB_SIMULATIONS") ?? 200
 
-  /// `METALLB_SIMULATION_SEED`. The default is fixed, so that the results depend only on the code.
+  /// The first seed, from `METALLB_SIMULATION_SEED`. The default is fixed, so that the results depend only on the code.
   static let firstSeed = setting("METALLB_SIMULATION_SEED") ?? 2_080_800_000
 
   private static func setting(_ name: String) -> UInt64? {

@@ -7,7 +7,7 @@ import SeededRandomness
 /// Simulates speakers that run the real state machine on a virtual clock, one router that peers with all of them, and
 /// the network between them. A run is deterministic for a given seed.
 package struct BGPSimulation {
-  /// One node: its host, its speaker process, and the routes that it should announce.
+  /// The state of one node: its host, its speaker process, and the routes that it should announce.
   struct Node {
     var isHostUp = true
     /// Incremented on every start, so that events for an earlier process never reach a later process.

@@ -79,7 +79,7 @@ struct ModelRouter {
     return true
   }
 
-  /// The other side closed the connection, or it broke.
+  /// Handles a connection that failed or that the node closed.
   mutating func closed(_ tcpConnection: Int, node: Int, now: ContinuousClock.Instant) {
     guard let session = neighbors[node].sessions.removeValue(forKey: tcpConnection) else { return }
     if session.phase == .established {
@@ -199,7 +199,7 @@ struct ModelRouter {
 
   // MARK: Time
 
-  /// Called ten times a second.
+  /// Processes the timers that are due. The simulation calls this ten times a second.
   mutating func tick(now: ContinuousClock.Instant) {
     for node in neighbors.indices {
       if let until = neighbors[node].staleUntil, now >= until {

@@ -1,7 +1,7 @@
 import BGP
 import SeededRandomness
 
-/// A randomized scenario with several speakers and a router, in which faults are injected and finally all repaired.
+/// A randomized scenario with several speakers and a router, which injects faults and repairs them all at the end.
 ///
 /// | Property | When |
 /// |---|---|
@@ -32,7 +32,7 @@ package struct PeeringScenario {
 
   /// Records when conditions began, to determine how long the router may keep outdated routes.
   private final class FaultHistory {
-    /// Since when a node has been unreachable or has not announced a Service, keyed by node and Service.
+    /// The time at which a node became unreachable or stopped announcing a Service, keyed by node and Service.
     var absentSince: [Int: [Int: ContinuousClock.Instant]] = [:]
     var lastFault: ContinuousClock.Instant
 

@@ -48,7 +48,7 @@ extension FRRTestInstance {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await runReloadLoop() }
         group.addTask { try await body() }
-        // The first task runs until it is canceled, so this waits for `body`.
+        // The reload loop runs until it is canceled, so this waits for `body`.
         try await group.next()
         group.cancelAll()
       }

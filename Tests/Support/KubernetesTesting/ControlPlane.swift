@@ -9,8 +9,8 @@ package struct ControlPlaneError: Error, CustomStringConvertible {
   package var description: String
 }
 
-/// etcd, kube-apiserver and kube-controller-manager on loopback, with all of their data in a temporary directory. They
-/// run until this process exits.
+/// A local control plane of etcd, kube-apiserver and kube-controller-manager. The processes listen on loopback, keep
+/// their data in a temporary directory, and run until this process exits.
 ///
 /// Only the controllers that every object relies on are enabled: those for namespaces, garbage collection, service
 /// accounts and aggregated roles. There are no nodes, and Deployments are not rolled out.
@@ -116,7 +116,8 @@ struct ControlPlane: Sendable {
       let start =
         "\(text) >'\(directory)/\(command[0]).log' 2>&1 </dev/null & echo $! >'\(directory)/\(command[0]).pid'"
       guard command[0] == "kube-controller-manager" else { return start }
-      // It exits if the API server takes more than 10 seconds to start, which happens on a busy machine.
+      // Run kube-controller-manager in a restart loop. It exits if the API server takes more than 10 seconds to start,
+      // which happens on a busy machine.
       return
         "while :; do \(start); wait $!; sleep 1; done </dev/null & echo $! >'\(directory)/keeper.pid'"
     }

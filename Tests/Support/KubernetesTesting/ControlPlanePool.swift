@@ -29,7 +29,7 @@ actor ControlPlanePool {
     return try await start.value
   }
 
-  /// Runs `install` once per text. All callers wait for it to finish.
+  /// Runs `install` once for each distinct CRD text. All callers wait for it to finish.
   func installOnce(_ text: String, _ install: @escaping @Sendable () async throws -> Void)
     async throws
   {

@@ -8,7 +8,7 @@ internal import KubernetesClient
 /// The snapshot is read and written through etcd's JSON API. The API server sees the restore as ordinary changes.
 struct StorageBaseline: Sendable {
   private struct Entry: Sendable {
-    /// In Base64.
+    /// The Base64-encoded value.
     var value: String
     var revision: String
   }

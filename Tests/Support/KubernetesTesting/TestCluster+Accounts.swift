@@ -68,7 +68,7 @@ extension TestCluster {
 }
 
 extension [PolicyRule] {
-  /// The part of Kubernetes' own role `view` that concerns Services.
+  /// The Service-related rules of Kubernetes' built-in `view` role.
   package static let viewServices = [
     PolicyRule(
       apiGroups: [""], resources: ["services", "pods", "events"], verbs: ["get", "list", "watch"]),

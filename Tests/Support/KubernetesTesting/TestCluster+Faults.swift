@@ -32,5 +32,5 @@ extension TestCluster {
   }
 }
 
-/// The test lacks the trait ``Testing/Trait/faultInjection``.
+/// The error thrown when a test injects a fault without the ``Testing/Trait/faultInjection`` trait.
 private struct MissingFaultProxyError: Error {}

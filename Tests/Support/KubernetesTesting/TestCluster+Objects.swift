@@ -3,7 +3,7 @@ internal import KubernetesClient
 internal import KubernetesYAML
 internal import Timekeeping
 
-/// A condition that a test waited for did not come true in time.
+/// The error thrown when a test times out while waiting for a condition.
 package struct ConditionTimeoutError: Error, CustomStringConvertible {
   package var description: String
 }
@@ -45,7 +45,7 @@ extension TestCluster {
     plural: "customresourcedefinitions", isNamespaced: false)
 
   /// Watches an object until `condition` holds, and returns the object at that time, or nil if the condition holds
-  /// while the object does not exist. Throws `ConditionTimeoutError` after `timeout`.
+  /// while the object does not exist. Throws `ConditionTimeoutError` after `limit`.
   @discardableResult
   package func eventually<R: KubernetesResource>(
     _ type: R.Type = R.self, _ name: String, namespace: String? = nil, _ description: String = "",
@@ -110,7 +110,7 @@ extension TestCluster {
 private struct Outcome: Sendable { var object: JSONValue? }
 
 extension APIClient {
-  /// Reads the object, then watches it, until a state of it satisfies the condition.
+  /// Reads and then watches an object until it satisfies the condition, and returns that version of the object.
   fileprivate func firstState(
     _ kind: ResourceKind, _ name: String, namespace: String?,
     where condition: @Sendable (JSONValue?) throws -> Bool

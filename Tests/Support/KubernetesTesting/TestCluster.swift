@@ -5,7 +5,7 @@ internal import LabCluster
 
 /// A Kubernetes API to test against, with a dedicated namespace for the test.
 package struct TestCluster: Sendable {
-  /// Where the API of a test comes from.
+  /// The type of cluster that a test runs against.
   package enum Kind: Sendable, Hashable {
     /// The cluster that `METALLB_TEST_KUBECONFIG` specifies. It may contain unrelated objects.
     case external

@@ -38,7 +38,7 @@ package final class ManualClock: Clock, Sendable {
   package var now: Instant { state.withLock { $0.now } }
   package var minimumResolution: Duration { .zero }
 
-  /// How far the clock has been moved.
+  /// The total time by which the clock has been advanced.
   package var elapsed: Duration { start.duration(to: now) }
 
   /// The deadlines of the sleeping tasks, earliest first.
@@ -74,7 +74,7 @@ package final class ManualClock: Clock, Sendable {
     }
   }
 
-  /// Returns once at least `count` tasks sleep on this clock.
+  /// Waits until at least `count` tasks are sleeping on this clock.
   package func waitForSleepers(_ count: Int = 1) async {
     await withCheckedContinuation { continuation in
       let isSatisfied = state.withLock { state in

@@ -7,7 +7,7 @@ import Synchronization
 package struct TestNamespace: Sendable {
   package let name: String
 
-  /// Why such tests cannot run here, or nil.
+  /// The reason why this process cannot create network namespaces, or nil if it can.
   package static let missingPrivilege: String? = {
     geteuid() == 0 ? nil : "needs root to make network namespaces"
   }()
@@ -47,7 +47,8 @@ package struct TestNamespace: Sendable {
     }
   }
 
-  /// Runs `body` with a name for this process's network namespace, which must be a dedicated namespace.
+  /// Runs `body` with this process's own network namespace, which is given a temporary name. The process must be
+  /// running in a dedicated namespace.
   package static func withCurrent<Result>(
     _ body: (TestNamespace) async throws -> Result
   ) async throws -> Result {
@@ -71,7 +72,7 @@ package struct TestNamespace: Sendable {
 
   package var networkNamespace: NetworkNamespace { .named(name) }
 
-  /// `ip -n NAME ARGUMENTS`
+  /// Runs `ip` with the given arguments in this namespace, and returns its output.
   @discardableResult
   package func ip(_ arguments: String...) async throws -> String {
     try await TestProcess.run("ip", ["-n", name] + arguments)

@@ -42,8 +42,8 @@ extension TestProcess {
   ///
   /// A command that exits with an error counts as "not yet", because the tools of a daemon fail while it starts.
   ///
-  /// - Throws: ``Failure`` after `limit`, with the output of the last command that failed. Any other error of `condition` is
-  ///   rethrown immediately.
+  /// - Throws: ``Failure`` after `limit`, with the output of the last command that failed. Any other error from
+  ///   `condition` is rethrown immediately.
   package static func waitUntil(
     _ description: String, within limit: Duration = .seconds(50),
     _ condition: () async throws -> Bool

@@ -9,7 +9,7 @@ struct EventQueue<Entry> {
     }
   }
 
-  /// Stored separately from the entries, which are more expensive to move.
+  /// A min-heap of the keys. They are stored separately from the entries, which are more expensive to move.
   private var heap: [Key] = []
   private var entries: [Int: Entry] = [:]
   private var lastNumber = 0

@@ -183,8 +183,8 @@ package struct FaultScenario {
       guard simulation.run(until: { $0.hasExpectedOwners }, within: end - simulation.now) else {
         throw violation("\(when): \(simulation.ownershipSummary)")
       }
-      // Let pending messages arrive and the client send again. An earlier suspicion may still result in a node being
-      // declared dead.
+      // Let pending messages arrive and let the client send again. An earlier suspicion may still result in a node
+      // being declared dead.
       simulation.run(for: .seconds(3))
       if simulation.hasExpectedOwners { return }
     }

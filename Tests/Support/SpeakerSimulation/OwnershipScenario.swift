@@ -59,7 +59,7 @@ package struct OwnershipScenario {
   }
 
   private mutating func injectIsolatedEvent() throws {
-    // Wait until no speaker is new, so that all nodes are treated equally.
+    // Wait until no speaker counts as newly joined, so that all nodes are treated equally.
     simulation.run(for: .seconds(75))
     let (owners, moves) = (owners, simulation.moves.count)
     let event = injectEvent()

@@ -6,8 +6,8 @@ import SeededRandomness
 
 /// Simulates speakers that record address owners, on a virtual clock.
 ///
-/// Members, tenures, Services and records reach each speaker after a different delay. Links are not modeled here; see
-/// ``SpeakerSimulation``.
+/// Changes to members, tenures, Services and records reach each speaker after a random delay. Links are not modeled
+/// here; see ``SpeakerSimulation``.
 struct OwnershipSimulation {
   struct SimulatedNode {
     let name: String
@@ -93,7 +93,7 @@ struct OwnershipSimulation {
     alive.filter { nodes[$0].ownership.announcedAddresses.contains(address) }
   }
 
-  /// How many addresses each node announces.
+  /// The number of addresses that each live node announces, keyed by node index.
   var loads: [Int: Int] {
     Dictionary(
       uniqueKeysWithValues: alive.map { ($0, nodes[$0].ownership.announcedAddresses.count) })
@@ -250,7 +250,7 @@ struct OwnershipSimulation {
     return view
   }
 
-  /// Applies a new view by settling the owners and then reconciling every Service.
+  /// Applies a new view by assigning owners and then reconciling every Service.
   private mutating func applyView(_ index: Int) {
     guard nodes[index].hasJoined else { return }
     settle(index)

@@ -39,7 +39,7 @@ package struct RestartScenario {
   private static let tolerance = MemberlistParameters.lan.probeInterval
   /// The former owner answers until it sees the next owner, for at most 3 seconds.
   private static let takeoverLimit = Duration.milliseconds(3200)
-  /// The longest time from the last start to one owner for each address.
+  /// The time limit for every address to have exactly one owner after the last speaker has started.
   private static let recoveryTimeout = Duration.seconds(25)
 
   private let seed: UInt64

@@ -9,7 +9,7 @@ package struct SimulatedNetwork: Sendable {
   package var delay: ClosedRange<Duration> = .microseconds(100)...(.milliseconds(1))
   /// The fraction of datagrams and frames that are lost.
   package var loss = 0.0
-  /// Pairs between which no gossip passes, in this direction.
+  /// The (sender, receiver) pairs of nodes whose gossip is dropped.
   package var blockedGossip: Set<Pair> = []
   /// Nodes whose switch port is down.
   package var downLinks: Set<Int> = []
@@ -26,7 +26,7 @@ package struct SimulatedNetwork: Sendable {
   /// Nodes to which the switch delivers no frames.
   var inboundBlockedNodes: Set<Int> = []
 
-  /// Cuts two groups off from each other's gossip.
+  /// Blocks gossip in both directions between two groups of nodes.
   package mutating func partition(_ left: Set<Int>, from right: Set<Int>) {
     for one in left {
       for other in right where one != other {
@@ -41,7 +41,7 @@ package struct SimulatedNetwork: Sendable {
     for other in 0..<64 where other != node { blockedGossip.insert(Pair(from: other, to: node)) }
   }
 
-  /// Whether frames of a node reach the link on which addresses are announced, and others reach it.
+  /// Returns whether a node is connected to the link on which addresses are announced.
   package func isOnLink(_ node: Int) -> Bool {
     !downLinks.contains(node) && !missingInterfaces.contains(node)
   }

@@ -30,9 +30,9 @@ struct SimulatedSpeaker {
     case joinTimedOut
     /// A speaker that is missing from gossip is now proven alive, or is no longer awaited.
     case membershipDeadline
-    /// A restarted speaker no longer counts as starting.
+    /// The startup period of a restarted speaker has ended.
     case tenureSettled
-    /// A version of the API server's state has arrived.
+    /// An update from the API server has arrived.
     case services(version: Int)
     /// The process completes a graceful shutdown.
     case terminate

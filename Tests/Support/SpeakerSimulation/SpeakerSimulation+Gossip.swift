@@ -99,7 +99,7 @@ extension SpeakerSimulation {
     schedule(.closed(initiator.stream), at: initiator)
   }
 
-  /// Bytes of a stream arrive in order.
+  /// Sends bytes to the other end of a stream, where they arrive in order.
   private mutating func transmit(
     _ bytes: [UInt8], from end: StreamEnd, thenClose: Bool = false
   ) {

@@ -75,7 +75,8 @@ extension SpeakerSimulation {
     speakers[index].membership?.setLinkAddresses(addresses)
   }
 
-  /// Returns whether a kernel responds to a probe if the address is a node's address on the announced link.
+  /// Returns whether `address` is a node's address on the announced link and that node's kernel responds to a probe
+  /// from node `index`.
   func respondsOnLink(_ address: MemberAddress, to index: Int) -> Bool {
     guard hasLinkAddresses,
       let target = speakers.indices.first(where: { Self.linkAddress($0).bytes == address.bytes })

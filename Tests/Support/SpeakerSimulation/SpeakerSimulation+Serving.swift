@@ -20,10 +20,10 @@ package struct SimulatedWorkloads: Sendable {
   package init() {}
 }
 
-/// The state of one speaker process for detecting nodes that do not serve traffic.
+/// The state that one speaker process keeps to detect nodes that do not serve traffic.
 struct SimulatedServingChecks {
   enum Step {
-    /// A probe is due. The step is ignored if the probe has been scheduled again since, with a higher number.
+    /// A probe is due. The step is ignored if the probe has since been rescheduled with a higher number.
     case send(ServingProbePolicy.Probe, number: Int)
     case receive(ProbeResult, ServingProbePolicy.Probe)
     case checkProxy

@@ -183,7 +183,8 @@ extension SpeakerSimulation {
     }
   }
 
-  /// Adds the speakers that a new speaker waits for. Upstream's speakers do not wait.
+  /// Returns the members' metadata, including the starting speakers that a new speaker waits for. Upstream's speakers
+  /// do not wait.
   private mutating func membersIncludingStarting(
     _ index: Int, _ metadata: [String: [UInt8]]
   ) -> [String: [UInt8]] {

@@ -44,7 +44,8 @@ package struct SpeakerSimulation {
   var links: [StreamEnd: (other: StreamEnd, busyUntil: ContinuousClock.Instant)] = [:]
   var initialBytes: [StreamEnd: [UInt8]] = [:]
   var nodesByAddress: [MemberAddress: Int] = [:]
-  /// The election order of all nodes for each address. The leader of any subset is its first node in this order.
+  /// The election order of all nodes for each address. The leader of any subset of nodes is the one that comes first in
+  /// this order.
   private var orders: [IPAddress: [Int]] = [:]
 
   /// How nodes identify each other's frames.
@@ -76,7 +77,7 @@ package struct SpeakerSimulation {
   private static let clientInterval = Duration.milliseconds(500)
 
   /// - Parameters:
-  ///   - mixesFamilies: Whether every second node gossips over IPv6.
+  ///   - mixesFamilies: Whether every other node gossips over IPv6.
   ///   - usesGracefulRestart: Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   package init(
     nodes count: Int, services serviceCount: Int, parameters: MemberlistParameters = .fast,
@@ -140,7 +141,8 @@ package struct SpeakerSimulation {
     speakers.indices.filter { network.isOnLink($0) && speakers[$0].owns(address) }
   }
 
-  /// Returns the names of the nodes that replies for an address point to and that can forward its traffic.
+  /// Returns the names of the nodes to which ARP replies direct an address's traffic, omitting nodes that cannot
+  /// forward it.
   func nodesInReplies(for address: IPAddress) -> Set<String> {
     var names: Set<String> = []
     for index in speakers.indices where network.isOnLink(index) && isRunning(index) {
@@ -175,7 +177,7 @@ package struct SpeakerSimulation {
     orders[address]?.first(where: nodes.contains)
   }
 
-  /// Which node the client sends to.
+  /// Returns the node that the client's neighbor cache maps an address to.
   package func nodeCachedByClient(for address: IPAddress) -> Int? {
     guard let known = client.cache[address] else { return nil }
     return speakers.firstIndex { $0.macAddress == known }
