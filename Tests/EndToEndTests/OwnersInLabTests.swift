@@ -62,8 +62,7 @@ extension SharedLabTests {
     }
 
     @Test(.timeLimit(.minutes(8)))
-    func `A floating IP hook reroutes an address as a cloud provider would`() async throws
-    {
+    func `A floating IP hook reroutes an address as a cloud provider would`() async throws {
       try await Shell.withInstallation { shell in
         try await shell.quickStart()
         let client = try await shell.output(

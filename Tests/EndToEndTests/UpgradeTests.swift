@@ -7,8 +7,7 @@ import Testing
 extension SharedLabTests {
   @Suite struct UpgradeTests {
     @Test(.timeLimit(.minutes(8)))
-    func `A Service keeps its address and connectivity across upgrade and rollback`() async throws
-    {
+    func `A Service keeps its address and connectivity across upgrade and rollback`() async throws {
       let release = "<(gzip -dc Tests/EndToEndTests/Releases/\(lastRelease).yaml.gz)"
       try await Shell.withInstallation(manifest: release) { shell in
         try await shell.quickStart()

@@ -49,8 +49,7 @@ import Testing
     #expect(shop.explain().cause?.reason == .controllerUnresponsive)
   }
 
-  @Test func `Gateway addresses in a second IP family or outside all pools are reported`()
-  {
+  @Test func `Gateway addresses in a second IP family or outside all pools are reported`() {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/28", "2001:db8::/124"])]
       $0.service.spec?.loadBalancerIP = "192.0.2.8"

@@ -254,8 +254,7 @@ import Testing
     #expect(moved?.message.mentions("3d", "worker-1", "0.74 s") == true)
   }
 
-  @Test func `The result is looksHealthy without probes and unclear if they cannot run`() throws
-  {
+  @Test func `The result is looksHealthy without probes and unclear if they cannot run`() throws {
     #expect(ShopCluster().explain().result == .looksHealthy)
     #expect(ShopCluster().explain(ProbeReport(queryFailure: .upstream)).result == .unclear)
     let udp = ShopCluster { $0.service.spec?.ports = [.init(protocol: "UDP", port: 53)] }

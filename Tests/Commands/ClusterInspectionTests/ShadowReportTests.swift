@@ -70,8 +70,7 @@ import Testing
     return try ShadowReport([shop.service], endpoints: [:], in: shop.cluster, preview: preview)
   }
 
-  @Test func `A lost flag is reported with its effect and a resource that preserves it`() throws
-  {
+  @Test func `A lost flag is reported with its effect and a resource that preserves it`() throws {
     let flags = ["--ignore-exclude-lb"]
     let shop = try upstream { shop in
       for index in shop.nodes.indices {

@@ -125,8 +125,7 @@ struct ConfigMapMigrationTests {
     }
   }
 
-  @Test func `The deletion and the new objects may be observed in any order (long)`() throws
-  {
+  @Test func `The deletion and the new objects may be observed in any order (long)`() throws {
     let steps = Self.steps(try Self.conversion())
     var generator = SeededGenerator(seed: 7)
     for _ in 1...200 {

@@ -196,8 +196,7 @@ struct MetalLBControllerServiceTests {
     }
   }
 
-  @Test func `Invalid BGPPeers and suspicious BGPAdvertisements are both reported`() async throws
-  {
+  @Test func `Invalid BGPPeers and suspicious BGPAdvertisements are both reported`() async throws {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
       try await harness.createPool("gold", ["203.0.113.1"])

@@ -46,8 +46,7 @@ extension ServiceConvergence {
 }
 
 @Suite struct LastAddressesTests {
-  @Test func `The annotation is written with the status and restores the addresses in order`()
-  {
+  @Test func `The annotation is written with the status and restores the addresses in order`() {
     let both = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
     var first = ServiceConvergence(both)
     var exported = first.settle(dual(addresses: ["2001:db8::5", "203.0.113.3"])).service

@@ -363,8 +363,7 @@ extension ConfiguredBGPAdvertisement {
   }
 
   @Test
-  func `Detects whether another node also announces a Service`()
-  {
+  func `Detects whether another node also announces a Service`() {
     var scenario = BGPScenario("", .announce([]))
     #expect(scenario.isAnnouncedElsewhere)
     scenario.service?.hasLocalTrafficPolicy = true

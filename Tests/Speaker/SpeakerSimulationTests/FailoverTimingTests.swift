@@ -72,8 +72,7 @@ import Testing
   // MARK: Short outages and crashes
 
   @Test(arguments: [2, 3, 5], Outage.allCases)
-  func `No address moves during a three-second outage (long)`(nodes: Int, outage: Outage) throws
-  {
+  func `No address moves during a three-second outage (long)`(nodes: Int, outage: Outage) throws {
     for seed in 0..<6 as Range<UInt64> {
       try expectNoMove(nodes: nodes, outage: outage, seed: seed)
     }
