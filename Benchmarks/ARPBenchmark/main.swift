@@ -25,9 +25,9 @@ final class ARPRequester {
   private let socket: PacketSocket
   private let poller: Poller
   private let addresses: [IPv4Address]
-  private var next = 0
-  private var received = ReceivedFrames()
-  private var outgoing = OutgoingFrames()
+  private var requestCount = 0
+  private var receivedFrames = ReceivedFrames()
+  private var outgoingFrames = OutgoingFrames()
   private var tokens: [UInt64] = []
 
   init(interface index: Int32, addresses: [IPv4Address]) throws {
@@ -39,29 +39,30 @@ final class ARPRequester {
 
   /// Sends requests from eight hosts in turn. Fewer hosts would hit the per-requester rate limit.
   func sendRequests(_ count: Int) throws {
-    outgoing.removeAll()
+    outgoingFrames.removeAll()
     for _ in 0..<count {
       ARPPacket(
         operation: .request,
-        senderHardwareAddress: MACAddress(number: 0x0200_0001_0000 + UInt64(next % 8)) ?? .zero,
+        senderHardwareAddress: MACAddress(number: 0x0200_0001_0000 + UInt64(requestCount % 8))
+          ?? .zero,
         senderProtocolAddress: IPv4Address(rawValue: 0x0a62_0064), targetHardwareAddress: .zero,
-        targetProtocolAddress: addresses[next % addresses.count]
-      ).encodeFrame(to: .broadcast, into: &outgoing.bytes)
-      outgoing.endFrame()
-      next += 1
+        targetProtocolAddress: addresses[requestCount % addresses.count]
+      ).encodeFrame(to: .broadcast, into: &outgoingFrames.bytes)
+      outgoingFrames.endFrame()
+      requestCount += 1
     }
-    _ = try socket.send(outgoing)
+    _ = try socket.send(outgoingFrames)
   }
 
   /// Waits for replies and returns how many arrived, or 0 if none arrives within a second.
   func receiveReplies() throws -> Int {
     try poller.wait(timeout: .seconds(1), into: &tokens)
     guard !tokens.isEmpty else { return 0 }
-    try socket.receive(into: &received)
+    try socket.receive(into: &receivedFrames)
     var count = 0
-    for index in 0..<received.count where received.frame(at: index).byteCount >= 42 {
+    for index in 0..<receivedFrames.count where receivedFrames.frame(at: index).byteCount >= 42 {
       // The operation field follows 14 bytes of Ethernet header and 6 bytes of ARP.
-      if received.frame(at: index).unsafeLoad(fromByteOffset: 21, as: UInt8.self) == 2 {
+      if receivedFrames.frame(at: index).unsafeLoad(fromByteOffset: 21, as: UInt8.self) == 2 {
         count += 1
       }
     }
@@ -70,18 +71,19 @@ final class ARPRequester {
 }
 
 struct Measurements: Sendable {
-  var perSecond = 0
+  var repliesPerSecond = 0
   /// The CPU time per reply for the whole process, including the requester.
-  var cpuTime = Duration.zero
-  var median = Duration.zero
-  var percentile99 = Duration.zero
+  var cpuTimePerReply = Duration.zero
+  var medianLatency = Duration.zero
+  var p99Latency = Duration.zero
 
   /// Returns the better value of each measurement.
-  func best(_ other: Measurements) -> Measurements {
+  func keepingBest(comparedTo other: Measurements) -> Measurements {
     Measurements(
-      perSecond: max(perSecond, other.perSecond),
-      cpuTime: min(cpuTime, other.cpuTime),
-      median: min(median, other.median), percentile99: min(percentile99, other.percentile99))
+      repliesPerSecond: max(repliesPerSecond, other.repliesPerSecond),
+      cpuTimePerReply: min(cpuTimePerReply, other.cpuTimePerReply),
+      medianLatency: min(medianLatency, other.medianLatency),
+      p99Latency: min(p99Latency, other.p99Latency))
   }
 }
 
@@ -108,8 +110,9 @@ func measure(_ addresses: [IPv4Address], for time: Duration) throws -> Measureme
     outstanding = count == 0 ? 0 : max(0, 64 - count)
   }
   var measurements = Measurements()
-  measurements.perSecond = Int(Double(replyCount) / ((ContinuousClock.now - begin) / .seconds(1)))
-  measurements.cpuTime = (cpuTime() - cpuTimeAtStart) / max(1, replyCount)
+  measurements.repliesPerSecond = Int(
+    Double(replyCount) / ((ContinuousClock.now - begin) / .seconds(1)))
+  measurements.cpuTimePerReply = (cpuTime() - cpuTimeAtStart) / max(1, replyCount)
   while try requester.receiveReplies() > 0 {}
   var delays: [Duration] = []
   while delays.count < 20_000 {
@@ -118,8 +121,8 @@ func measure(_ addresses: [IPv4Address], for time: Duration) throws -> Measureme
     if try requester.receiveReplies() > 0 { delays.append(ContinuousClock.now - sent) }
   }
   delays.sort()
-  measurements.median = delays[delays.count / 2]
-  measurements.percentile99 = delays[delays.count * 99 / 100]
+  measurements.medianLatency = delays[delays.count / 2]
+  measurements.p99Latency = delays[delays.count * 99 / 100]
   return measurements
 }
 
@@ -162,7 +165,7 @@ func measure(_ responder: ResponderKind, addresses count: Int, for time: Duratio
         let turn = try await NetworkThread.run(name: "asker", in: client) {
           try measure(addresses, for: time)
         }
-        measurements = measurements?.best(turn) ?? turn
+        measurements = measurements?.keepingBest(comparedTo: turn) ?? turn
       }
     }
     if responder == .kernel {
@@ -198,9 +201,10 @@ func measure(_ responder: ResponderKind, addresses count: Int, for time: Duratio
     guard let measurements else { return }
     print(
       responder.name.padded(to: 20) + "\(count)".padded(to: 11)
-        + "\(measurements.perSecond)".padded(to: 11)
-        + microseconds(measurements.cpuTime).padded(to: 12)
-        + microseconds(measurements.median).padded(to: 10) + microseconds(measurements.percentile99)
+        + "\(measurements.repliesPerSecond)".padded(to: 11)
+        + microseconds(measurements.cpuTimePerReply).padded(to: 12)
+        + microseconds(measurements.medianLatency).padded(to: 10)
+        + microseconds(measurements.p99Latency)
     )
     fflush(nil)
   }

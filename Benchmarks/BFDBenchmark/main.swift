@@ -20,9 +20,9 @@ let interval = Duration.milliseconds(50)
 
 struct Measurements {
   var packets = 0
-  var worstLateness = Duration.zero
+  var maximumDelay = Duration.zero
   var downEvents = 0
-  var worstDetection = Duration.zero
+  var maximumDetectionTime = Duration.zero
 }
 
 /// The addresses of the node and its peers.
@@ -61,7 +61,7 @@ func withBusyLoops<Result>(
 }
 
 /// Reads a classic pcap capture and computes the longest gap between two packets of one session, minus the interval.
-func read(_ capture: String, into measurements: inout Measurements) throws {
+func analyzeCapture(at capture: String, into measurements: inout Measurements) throws {
   let bytes = try Data(contentsOf: URL(filePath: capture), options: .alwaysMapped)
   var last: [UInt32: Duration] = [:]
   func number(_ offset: Int) -> UInt32 {
@@ -75,7 +75,7 @@ func read(_ capture: String, into measurements: inout Measurements) throws {
     // My Discriminator follows 14 bytes of Ethernet, 20 of IPv4, 8 of UDP and 4 of BFD.
     let session = number(offset + 16 + 46)
     if let previous = last.updateValue(time, forKey: session) {
-      measurements.worstLateness = max(measurements.worstLateness, time - previous - interval)
+      measurements.maximumDelay = max(measurements.maximumDelay, time - previous - interval)
     }
     measurements.packets += 1
     offset += 16 + length
@@ -115,13 +115,13 @@ func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Me
         try await TestProcess.waitUntil("all sessions are down") {
           speaker.statuses.allSatisfy { $0.state != .up }
         }
-        measurements.worstDetection =
+        measurements.maximumDetectionTime =
           speaker.statuses.map { $0.stateChangedAt - end }.max() ?? .zero
       }
       await speaker.shutDown(.silent)
       try await group.waitForAll()
     }
-    try read(capture, into: &measurements)
+    try analyzeCapture(at: capture, into: &measurements)
     return measurements
   }
 }
@@ -142,7 +142,7 @@ for (busy, isRealTime) in [(0, false), (cores, false), (cores, true)] {
   let measurements = try await measure(for: .seconds(seconds), busy: busy, isRealTime: isRealTime)
   print(
     "\(busy) busy loops\(isRealTime ? ", real-time priority" : ""): \(measurements.packets) packets, "
-      + "maximum delay \(milliseconds(measurements.worstLateness)), \(measurements.downEvents) false positives, "
-      + "maximum detection time \(milliseconds(measurements.worstDetection))")
+      + "maximum delay \(milliseconds(measurements.maximumDelay)), \(measurements.downEvents) false positives, "
+      + "maximum detection time \(milliseconds(measurements.maximumDetectionTime))")
   fflush(nil)
 }

@@ -45,7 +45,7 @@ struct Speaker {
       let address = IPAddress.v4(IPv4Address(rawValue: 10 << 24 | UInt32(index)))
       return ServiceSnapshot(
         key, ServiceInfo(key: key, addresses: [address]),
-        endpoints: UsableEndpoints(exist: true, nodes: []), configuration: configuration)
+        endpoints: UsableEndpoints(hasAny: true, nodes: []), configuration: configuration)
     }
     guard isBalanced else { return }
     for (index, snapshot) in snapshots.enumerated() {
@@ -67,7 +67,7 @@ struct Speaker {
   }
 
   /// Runs the low-priority deferred checks for all Services.
-  mutating func review() {
+  mutating func performDeferredChecks() {
     for snapshot in snapshots {
       _ = UnannouncedReason(snapshot, cluster: cluster, cache: &cache)
       _ = ownership.ownerToMonitor(of: snapshot, cluster: cluster, now: .now)
@@ -90,7 +90,7 @@ for nodes in arguments.first.map({ [$0] }) ?? [2_000, 5_000] {
       speaker.cluster.members.remove("worker-\(victim)")
       speaker.cluster.interfaces["worker-\(victim)"] = nil
       failovers.append(clock.measure { speaker.reconcileAll() })
-      reviews.append(clock.measure { speaker.review() })
+      reviews.append(clock.measure { speaker.performDeferredChecks() })
     }
     print(
       "\(nodes) nodes, \(count) addresses, \(isBalanced ? "balanced" : "hashed"): initial election \(first),",

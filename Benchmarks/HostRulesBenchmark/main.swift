@@ -18,7 +18,8 @@ let packets = 200_000
 func service(_ number: Int) -> HostedService {
   let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0000 + UInt32(number)))
   return HostedService(
-    addresses: [address], announced: [address], ports: [HostPort(.tcp, 80), HostPort(.udp, 53)])
+    addresses: [address], announcedAddresses: [address],
+    ports: [HostPort(.tcp, 80), HostPort(.udp, 53)])
 }
 
 func name(_ number: Int) -> NamespacedName {

@@ -20,12 +20,12 @@ struct Topology: Sendable {
       let topology = Topology(namespaces: namespaces)
       try await topology.network.ip("link", "add", "lan", "type", "bridge", "forward_delay", "0")
       try await topology.network.ip("link", "set", "lan", "up")
-      try await topology.join(topology.router, address: Self.router, port: "router")
+      try await topology.attach(topology.router, address: Self.router, port: "router")
       return try await body(topology)
     }
   }
 
-  private func join(
+  private func attach(
     _ namespace: TestNamespace, address: IPv4Address, port: String
   ) async throws {
     let mac = "02:00:00:00:00:0\(port == "node" ? 1 : 2)"
@@ -41,7 +41,7 @@ struct Topology: Sendable {
   /// Runs `body` with a newly booted node. All of its state is discarded afterwards, as after a power failure.
   func withNode<Result>(_ body: (TestNamespace) async throws -> Result) async throws -> Result {
     try await TestNamespace.with { namespaces in
-      try await join(namespaces[0], address: Self.node, port: "node")
+      try await attach(namespaces[0], address: Self.node, port: "node")
       let result = try await body(namespaces[0])
       // The namespace may outlive its name, and its kernel would then go on to close the connections gracefully.
       _ = try? await network.ip("link", "delete", "node")

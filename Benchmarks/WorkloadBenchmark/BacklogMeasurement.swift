@@ -9,7 +9,7 @@ struct BacklogMeasurement: Sendable {
   /// ``BenchmarkCluster/writers`` concurrent requests.
   var baselineTime: Duration
   /// The resource usage at the time of the last write.
-  var process: ResourceUsage
+  var resourceUsage: ResourceUsage
 
   /// Runs the measurement. The Services start without addresses, and their addresses are cleared afterward.
   init(_ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster) async throws {
@@ -22,8 +22,8 @@ struct BacklogMeasurement: Sendable {
 
     written = try await cluster.serviceWriteWatcher
     start = .now
-    (time, process) = try await cluster.runningController(implementation) { process in
-      (try await written.waitForWrites(count) - start, try ResourceUsage(process: process))
+    (time, resourceUsage) = try await cluster.withController(implementation) { resourceUsage in
+      (try await written.waitForWrites(count) - start, try ResourceUsage(process: resourceUsage))
     }
     let served = Set(try await cluster.services.flatMap(\.ingressIPs)).count
     guard served == count else {
@@ -52,7 +52,7 @@ struct LatencyMeasurement: Sendable {
   var delays: [Duration]
 
   init(_ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster) async throws {
-    delays = try await cluster.runningController(implementation) { _ in
+    delays = try await cluster.withController(implementation) { _ in
       var delays: [Duration] = []
       let watch = try await cluster.client.watch(
         Service.resource, namespace: BenchmarkCluster.serviceNamespace,

@@ -28,7 +28,7 @@ struct BenchmarkCluster: Sendable {
   }
 
   /// Starts and populates a server, and then calls `body`.
-  static func running<Result: Sendable>(
+  static func with<Result: Sendable>(
     _ executable: Executable, _ body: (Self) async throws -> Result
   ) async throws -> Result {
     try await withTestCluster(isExclusive: true) { own in
@@ -177,7 +177,7 @@ struct BenchmarkCluster: Sendable {
   /// Runs a controller until it has assigned addresses to `count` Services.
   func assignAddresses(_ count: Int) async throws {
     var written = try await serviceWriteWatcher
-    _ = try await runningController { _ in try await written.waitForWrites(count) }
+    _ = try await withController { _ in try await written.waitForWrites(count) }
   }
 
   /// Calls `body` for every element, with ``writers`` concurrent calls.

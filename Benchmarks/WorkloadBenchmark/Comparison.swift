@@ -20,40 +20,42 @@ struct Comparison<Measurements> {
     }
     self.runs = runs
     print()
-    Self.line(
+    Self.printLine(
       [title + (rounds > 1 ? " (median of \(rounds))" : "")] + implementations.map(\.description))
-    Self.line(Array(repeating: "---", count: implementations.count + 1))
+    Self.printLine(Array(repeating: "---", count: implementations.count + 1))
   }
 
   /// Prints each implementation's median, and the ratio of each other implementation's median to ours.
   ///
   /// - Parameter value: Returns the measurement, or nil for a run that did not get that far.
-  func row(_ name: String, _ unit: String, _ value: (Measurements) -> Double?) {
+  func printRow(_ name: String, _ unit: String, _ value: (Measurements) -> Double?) {
     let medians = runs.map { $0.map { value($0) ?? .infinity }.sorted()[$0.count / 2] }
     let cells = medians.enumerated().map { index, median in
       guard median.isFinite else { return "timed out" }
       let hasRatio = index > 0 && medians[0] > 0 && unit != "×"
-      return "\(Self.text(median)) \(unit)"
-        + (hasRatio ? " (\(Self.text(median / medians[0])) ×)" : "")
+      return "\(Self.format(median)) \(unit)"
+        + (hasRatio ? " (\(Self.format(median / medians[0])) ×)" : "")
     }
-    Self.line([name] + cells)
+    Self.printLine([name] + cells)
   }
 
   /// Prints the rows for private and resident memory.
-  func memory(_ moment: String, _ measurements: (Measurements) -> ResourceUsage) {
+  func printMemoryRows(_ moment: String, _ measurements: (Measurements) -> ResourceUsage) {
     let megabyte = Double(1 << 20)
-    row("Private memory \(moment)", "MB") { Double(measurements($0).anonymous) / megabyte }
-    row("Resident memory", "MB") { Double(measurements($0).resident) / megabyte }
+    printRow("Private memory \(moment)", "MB") {
+      Double(measurements($0).anonymousBytes) / megabyte
+    }
+    printRow("Resident memory", "MB") { Double(measurements($0).residentBytes) / megabyte }
   }
 
   /// Formats a value with at least two significant digits.
-  private static func text(_ value: Double) -> String {
+  private static func format(_ value: Double) -> String {
     guard value < 10 else { return "\(Int(value.rounded()))" }
     let scale = value < 0.1 ? 1000.0 : value < 2 ? 100 : 10
     return "\((value * scale).rounded() / scale)"
   }
 
-  private static func line(_ cells: [String]) {
+  private static func printLine(_ cells: [String]) {
     print("| \(cells.joined(separator: " | ")) |")
     fflush(nil)
   }

@@ -21,7 +21,7 @@ struct Executable: Sendable {
   /// - Parameters:
   ///   - name: The name of the log file in the directory.
   ///   - variables: Environment variables in the form `NAME=VALUE`.
-  func running<Result: Sendable>(
+  func withProcess<Result: Sendable>(
     _ arguments: [String], log name: String, variables: [String] = [],
     _ body: (Int32) async throws -> Result
   ) async throws -> Result {
@@ -47,9 +47,9 @@ struct BenchmarkError: Error, CustomStringConvertible {
 /// The resource usage of a process, as reported in /proc (proc(5)).
 struct ResourceUsage: Sendable {
   /// The current resident memory in bytes, including pages of the binary that the kernel can evict.
-  var resident = 0
-  /// The part of ``resident`` that is not backed by a file.
-  var anonymous = 0
+  var residentBytes = 0
+  /// The part of ``residentBytes`` that is not backed by a file.
+  var anonymousBytes = 0
   /// User and system time.
   var cpuTime = Duration.zero
 
@@ -57,8 +57,8 @@ struct ResourceUsage: Sendable {
     for line in try Self.read("/proc/\(process)/status").split(separator: "\n") {
       let words = line.split { $0 == " " || $0 == "\t" }
       guard words.count == 3, let kilobytes = Int(words[1]) else { continue }
-      if words[0] == "VmRSS:" { resident = kilobytes * 1024 }
-      if words[0] == "RssAnon:" { anonymous = kilobytes * 1024 }
+      if words[0] == "VmRSS:" { residentBytes = kilobytes * 1024 }
+      if words[0] == "RssAnon:" { anonymousBytes = kilobytes * 1024 }
     }
     let stat = try Self.read("/proc/\(process)/stat")
     // Field 3 follows the process name, which may contain spaces. `utime` and `stime` are fields 14 and 15, in ticks of

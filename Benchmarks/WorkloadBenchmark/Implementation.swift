@@ -14,28 +14,28 @@ enum Implementation: Sendable, CustomStringConvertible {
 
 extension BenchmarkCluster {
   /// Runs a controller while `body` runs, and passes its process ID to `body`.
-  func runningController<Result: Sendable>(
+  func withController<Result: Sendable>(
     _ implementation: Implementation = .ours, _ body: (Int32) async throws -> Result
   ) async throws -> Result {
-    try await running(
+    try await withComponent(
       "controller", of: implementation, ["--webhook-mode", "disabled", "--pod-name", "controller"],
       variables: [], body)
   }
 
   /// Runs the speaker of ``node`` while `body` runs, and passes its process ID to `body`. The speaker announces on
   /// every interface, and starts without status objects from an earlier speaker.
-  func runningSpeaker<Result: Sendable>(
+  func withSpeaker<Result: Sendable>(
     _ implementation: Implementation, variables: [String] = [],
     _ body: (Int32) async throws -> Result
   ) async throws -> Result {
-    let result = try await running(
+    let result = try await withComponent(
       "speaker", of: implementation,
       ["--node-name", Self.node, "--pod-name", "speaker-\(Self.node)"], variables: variables, body)
     try await deleteStatusObjects()
     return result
   }
 
-  private func running<Result: Sendable>(
+  private func withComponent<Result: Sendable>(
     _ command: String, of implementation: Implementation, _ arguments: [String],
     variables: [String], _ body: (Int32) async throws -> Result
   ) async throws -> Result {
@@ -45,7 +45,7 @@ extension BenchmarkCluster {
     case .ours: arguments.insert(command, at: 0)
     case .upstream(let directory): executable.binary = "\(directory)/\(command)"
     }
-    return try await executable.running(
+    return try await executable.withProcess(
       arguments, log: "\(command)-\(implementation)",
       variables: ["METALLB_BGP_TYPE=native"] + variables, body)
   }

@@ -22,27 +22,27 @@ struct RouteAdvertisementMeasurement: Sendable {
   /// The time from the first `connect` until the last route arrives, with one router and with two.
   var timeToOneRouter: Duration
   var timeToTwoRouters: Duration
-  var process: ResourceUsage
+  var resourceUsage: ResourceUsage
 
   /// The addresses of the speaker and the routers. The last router is used to detect when the speaker has all routes.
-  private static let own = IPv4Address(rawValue: 0xc000_0201)
+  private static let speakerAddress = IPv4Address(rawValue: 0xc000_0201)
   private static let routers = (11...14).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
   /// The peer that sends the routes to GoBGP, which cannot read them from a file.
-  private static let source = IPv4Address(rawValue: 0xc000_020a)
+  private static let routeSourceAddress = IPv4Address(rawValue: 0xc000_020a)
   private static let asNumber = ASNumber(64512)
 
   init(_ speaker: Speaker, _ count: Int, _ executable: Executable) async throws {
-    for address in Self.routers + [Self.source] {
+    for address in Self.routers + [Self.routeSourceAddress] {
       try await TestProcess.run("ip", "address", "replace", "\(address)/32", "dev", "lo")
     }
-    (timeToOneRouter, timeToTwoRouters, process) = try await Self.running(
+    (timeToOneRouter, timeToTwoRouters, resourceUsage) = try await Self.withSpeaker(
       speaker, count, executable
-    ) { process in
+    ) { resourceUsage in
       // Keep the sessions open, so that closing one causes no work during the next measurement.
       var sessions: [RouteSinks] = []
       func time(_ routers: ArraySlice<IPv4Address>) async throws -> Duration {
         let start = ContinuousClock.now
-        let sinks = try await RouteSinks.openSessions(to: Self.own, from: Array(routers))
+        let sinks = try await RouteSinks.openSessions(to: Self.speakerAddress, from: Array(routers))
         sessions.append(sinks)
         let end = try await NetworkThread.run(name: "routers") {
           try sinks.waitForRoutes(count, sendsKeepalives: true)
@@ -52,36 +52,39 @@ struct RouteAdvertisementMeasurement: Sendable {
       }
       _ = try await time(Self.routers[3...])
       return try await (
-        time(Self.routers[2...2]), time(Self.routers[..<2]), ResourceUsage(process: process)
+        time(Self.routers[2...2]), time(Self.routers[..<2]), ResourceUsage(process: resourceUsage)
       )
     }
   }
 
-  private static func running<Result: Sendable>(
+  private static func withSpeaker<Result: Sendable>(
     _ speaker: Speaker, _ count: Int, _ executable: Executable,
     _ body: (Int32) async throws -> Result
   ) async throws -> Result {
     switch speaker {
     case .ours:
       let own = Executable(binary: CommandLine.arguments[0], directory: executable.directory)
-      return try await own.running(["announce", "\(count)"], log: "announce", body)
+      return try await own.withProcess(["announce", "\(count)"], log: "announce", body)
     case .bird:
-      return try await runningBIRD(
-        "bird", at: Self.own, port: 179, count, neighbors: routers, executable, body)
+      return try await withBIRD(
+        "bird", at: Self.speakerAddress, port: 179, count, neighbors: routers, executable, body)
     case .gobgp:
       let configuration = """
         [global.config]
           as = \(asNumber)
-          router-id = "\(own)"
+          router-id = "\(speakerAddress)"
         """
       let neighbors = routers.map { neighbor($0, RouteSinks.asNumber, "passive-mode = true") }
       let path = "\(executable.directory)/gobgp.toml"
-      try ([configuration] + neighbors + [neighbor(source, asNumber, "remote-port = 1790")])
+      try
+        ([configuration] + neighbors + [
+          neighbor(routeSourceAddress, asNumber, "remote-port = 1790")
+        ])
         .joined(separator: "\n").write(toFile: path, atomically: true, encoding: .utf8)
-      return try await runningBIRD(
-        "source", at: source, port: 1790, count, neighbors: [own], executable
+      return try await withBIRD(
+        "source", at: routeSourceAddress, port: 1790, count, neighbors: [speakerAddress], executable
       ) { _ in
-        try await Executable(binary: "gobgpd", directory: executable.directory).running(
+        try await Executable(binary: "gobgpd", directory: executable.directory).withProcess(
           ["-f", path, "--api-hosts", "127.0.0.1:50051"], log: "gobgp"
         ) { process in
           // GoBGP closes all connections during its first few seconds.
@@ -101,17 +104,17 @@ struct RouteAdvertisementMeasurement: Sendable {
         neighbor-address = "\(address)"
         peer-as = \(number)
       [neighbors.transport.config]
-        local-address = "\(own)"
+        local-address = "\(speakerAddress)"
         \(transport)
     """
   }
 
   /// Runs BIRD with the same number of routes. BIRD waits for its neighbors to connect.
-  private static func runningBIRD<Result: Sendable>(
+  private static func withBIRD<Result: Sendable>(
     _ name: String, at address: IPv4Address, port: Int, _ count: Int, neighbors: [IPv4Address],
     _ executable: Executable, _ body: (Int32) async throws -> Result
   ) async throws -> Result {
-    let isSource = neighbors == [own]
+    let isSource = neighbors == [speakerAddress]
     let sessions = neighbors.map { neighbor in
       """
       protocol bgp {
@@ -128,8 +131,9 @@ struct RouteAdvertisementMeasurement: Sendable {
       + sessions
     let path = "\(executable.directory)/\(name).conf"
     try configuration.joined(separator: "\n").write(toFile: path, atomically: true, encoding: .utf8)
-    return try await Executable(binary: "/usr/sbin/bird", directory: executable.directory).running(
-      ["-f", "-c", path, "-s", "\(executable.directory)/\(name).socket"], log: name, body)
+    return try await Executable(binary: "/usr/sbin/bird", directory: executable.directory)
+      .withProcess(
+        ["-f", "-c", path, "-s", "\(executable.directory)/\(name).socket"], log: name, body)
   }
 
   private static func route(_ index: Int) -> IPv4Address {
@@ -144,8 +148,8 @@ struct RouteAdvertisementMeasurement: Sendable {
       routers.map { router in
         var peer = PeerSettings(
           name: "\(router)", endpoint: .address(.v4(router)), localAS: asNumber,
-          remoteAS: .number(RouteSinks.asNumber), identifier: own, families: [.ipv4])
-        peer.connection.sourceAddress = .v4(own)
+          remoteAS: .number(RouteSinks.asNumber), identifier: speakerAddress, families: [.ipv4])
+        peer.connection.sourceAddress = .v4(speakerAddress)
         peer.acceptsConnections = true
         return peer
       })

@@ -17,7 +17,7 @@ final class RouteSinks: Sendable {
     var stream = MessageStream()
     /// One bit for each host route in 10.0.0.0/8. A set would take longer to fill than the fastest speaker takes to send.
     var routes = [UInt64](repeating: 0, count: 1 << 18)
-    var count = 0
+    var routeCount = 0
     var isEstablished = false
   }
 
@@ -42,7 +42,7 @@ final class RouteSinks: Sendable {
     for address in addresses {
       while true {
         let socket = try socket(at: address, port: 0)
-        if try with(speaker, port: 179, { connect(socket, $0, $1) }) == 0 {
+        if try withSocketAddress(speaker, port: 179, { connect(socket, $0, $1) }) == 0 {
           sockets.append((socket, address))
           break
         }
@@ -54,7 +54,7 @@ final class RouteSinks: Sendable {
   }
 
   /// Listens on port 179 at each address, and blocks until each listener has accepted a connection.
-  static func await(at addresses: [IPv4Address]) throws -> RouteSinks {
+  static func acceptSessions(at addresses: [IPv4Address]) throws -> RouteSinks {
     let listeners = try addresses.map { address in
       let listener = try socket(at: address, port: 179)
       try check(listen(listener, 1))
@@ -78,21 +78,22 @@ final class RouteSinks: Sendable {
 
   // MARK: Routes
 
-  /// Blocks until every router has `count` prefixes. Returns the arrival time of the last prefix, or nil after
+  /// Blocks until every router has `routeCount` prefixes. Returns the arrival time of the last prefix, or nil after
   /// ``timeout``.
   ///
   /// - Parameter sendsKeepalives: Whether to send a KEEPALIVE after every idle millisecond. An idle BIRD sends its last
   ///   UPDATE only when it handles its next event.
   func waitForRoutes(_ count: Int, sendsKeepalives: Bool = false) throws -> ContinuousClock.Instant?
   {
-    try read(sendsKeepalives: sendsKeepalives) { $0.count >= count }
+    try read(sendsKeepalives: sendsKeepalives) { $0.routeCount >= count }
   }
 
   /// Blocks until every router has the route to an address, or until none has it. Returns the time at which the last
   /// router recorded the change.
   func waitForRoute(_ address: IPv4Address, isPresent: Bool) throws -> ContinuousClock.Instant {
     guard
-      let end = try read(sendsKeepalives: false, until: { $0.has(address.rawValue) == isPresent })
+      let end = try read(
+        sendsKeepalives: false, until: { $0.hasRoute(to: address.rawValue) == isPresent })
     else { throw BenchmarkError(description: "no UPDATE for \(address)") }
     return end
   }
@@ -105,13 +106,15 @@ final class RouteSinks: Sendable {
       while !sessions.allSatisfy(isDone) {
         guard .now < deadline else { return nil }
         if try Self.read(&sessions, milliseconds: sendsKeepalives ? 1 : 1000) { continue }
-        for session in sessions where session.isEstablished { try Self.keepAlive(session.socket) }
+        for session in sessions where session.isEstablished {
+          try Self.sendKeepalive(to: session.socket)
+        }
       }
       return .now
     }
   }
 
-  private static func keepAlive(_ socket: Int32) throws {
+  private static func sendKeepalive(to socket: Int32) throws {
     var bytes: [UInt8] = []
     KeepaliveMessage.encode(into: &bytes)
     try send(bytes, to: socket)
@@ -133,7 +136,7 @@ final class RouteSinks: Sendable {
       while let message = try sessions[index].stream.next(MessageFormat()) {
         switch message.type {
         case .open, .keepalive:
-          try keepAlive(sessions[index].socket)
+          try sendKeepalive(to: sessions[index].socket)
           sessions[index].isEstablished = true
         case .update: sessions[index].apply(Array(message.body))
         case .notification:
@@ -154,7 +157,7 @@ final class RouteSinks: Sendable {
     var yes: Int32 = 1
     setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, 4)
     setsockopt(socket, Int32(IPPROTO_TCP), TCP_NODELAY, &yes, 4)
-    _ = try with(address, port: port) { try check(bind(socket, $0, $1)) }
+    _ = try withSocketAddress(address, port: port) { try check(bind(socket, $0, $1)) }
     return socket
   }
 
@@ -164,7 +167,7 @@ final class RouteSinks: Sendable {
     }
   }
 
-  private static func with<Result>(
+  private static func withSocketAddress<Result>(
     _ address: IPv4Address, port: UInt16,
     _ body: (UnsafePointer<sockaddr>, socklen_t) throws -> Result
   ) throws -> Result {
@@ -198,7 +201,7 @@ extension RouteSinks.Session {
     apply(body[(attributes + 2 + length(at: attributes))...], isPresent: true)
   }
 
-  fileprivate func has(_ address: UInt32) -> Bool {
+  fileprivate func hasRoute(to address: UInt32) -> Bool {
     routes[Int(address & 0xff_ffff) / 64] >> (address % 64) & 1 == 1
   }
 
@@ -206,9 +209,9 @@ extension RouteSinks.Session {
   private mutating func apply(_ prefixes: ArraySlice<UInt8>, isPresent: Bool) {
     for start in stride(from: prefixes.startIndex, to: prefixes.endIndex, by: 5) {
       let address = (1...4).reduce(UInt32(0)) { $0 << 8 | UInt32(prefixes[start + $1]) }
-      guard has(address) != isPresent else { continue }
+      guard hasRoute(to: address) != isPresent else { continue }
       routes[Int(address & 0xff_ffff) / 64] ^= 1 << UInt64(address % 64)
-      count += isPresent ? 1 : -1
+      routeCount += isPresent ? 1 : -1
     }
   }
 }

@@ -26,12 +26,12 @@ struct RoutingMeasurement: Sendable {
   }
 
   private static let routers = (21...24).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
-  private static let changes = 200
-  private static let singleChanges = 20
+  private static let rapidChangeCount = 200
+  private static let isolatedChangeCount = 20
 
   /// The time from the start of the speaker until the last router has the last route, or nil on timeout.
   var startupTime: Duration?
-  var process: ResourceUsage
+  var resourceUsage: ResourceUsage
   /// Changes in quick succession, right after the start.
   var rapidChanges: [Change]
   /// Later changes, each made after a pause.
@@ -40,24 +40,27 @@ struct RoutingMeasurement: Sendable {
   init(
     _ count: Int, _ backend: Backend, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws {
-    let services = try await cluster.services.prefix(Self.changes / 2)
-    (startupTime, process, rapidChanges, isolatedChanges) = try await Self.withRouters { network in
+    let services = try await cluster.services.prefix(Self.rapidChangeCount / 2)
+    (startupTime, resourceUsage, rapidChanges, isolatedChanges) = try await Self.withRouters {
+      network in
       try await Self.withBackend(backend, cluster) { variables in
         let start = ContinuousClock.now
-        return try await cluster.runningSpeaker(implementation, variables: variables) { process in
+        return try await cluster.withSpeaker(implementation, variables: variables) {
+          resourceUsage in
           let (sinks, end) = try await NetworkThread.run(
             name: "routers", in: network.networkNamespace
           ) {
-            let sinks = try RouteSinks.await(at: Self.routers)
+            let sinks = try RouteSinks.acceptSessions(at: Self.routers)
             return (sinks, try sinks.waitForRoutes(count))
           }
-          let measurements = try ResourceUsage(process: process)
+          let measurements = try ResourceUsage(process: resourceUsage)
           guard let end else { return (Duration?.none, measurements, [Change](), [Change]()) }
           return try await (
             end - start, measurements,
-            Self.change(services, after: .milliseconds(20), cluster, sinks),
-            Self.change(
-              services.prefix(Self.singleChanges / 2), after: .milliseconds(300), cluster, sinks)
+            Self.measureChanges(services, after: .milliseconds(20), cluster, sinks),
+            Self.measureChanges(
+              services.prefix(Self.isolatedChangeCount / 2), after: .milliseconds(300), cluster,
+              sinks)
           )
         }
       }
@@ -105,22 +108,22 @@ struct RoutingMeasurement: Sendable {
     return try await TestNamespace.withCurrent { own in
       try await FRRTestInstance.with(in: own) { frr in
         let directory = frr.directory.path
-        return try await cluster.executable.running(
+        return try await cluster.executable.withProcess(
           ["frr-reload", "--directory", directory, "--sockets", directory], log: "frr-reload"
         ) { _ in
-          while !FileManager.default.fileExists(atPath: frr.reload.pidFile) {
+          while !FileManager.default.fileExists(atPath: frr.reloader.pidFile) {
             try await Task.sleep(for: .milliseconds(20))
           }
           return try await body([
-            "METALLB_BGP_TYPE=frr", "FRR_CONFIG_FILE=\(frr.reload.configurationFile)",
-            "FRR_RELOADER_PID_FILE=\(frr.reload.pidFile)",
+            "METALLB_BGP_TYPE=frr", "FRR_CONFIG_FILE=\(frr.reloader.configurationFile)",
+            "FRR_RELOADER_PID_FILE=\(frr.reloader.pidFile)",
           ])
         }
       }
     }
   }
 
-  private static func change(
+  private static func measureChanges(
     _ services: ArraySlice<Service>, after pause: Duration, _ cluster: BenchmarkCluster,
     _ sinks: RouteSinks
   ) async throws -> [Change] {

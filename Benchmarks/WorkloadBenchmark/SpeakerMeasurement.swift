@@ -7,17 +7,17 @@ import MetalLBAPI
 struct SpeakerMeasurement: Sendable {
   var time: Duration
   /// The memory usage at the end of the phase, and the CPU time during it.
-  var process: ResourceUsage
+  var resourceUsage: ResourceUsage
 
   /// Measures the time from the start of the process to the first frame that announces the last address.
-  static func start(
+  static func measureStartup(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {
     try await afterStart(count, implementation, cluster) { measurements, _ in measurements }
   }
 
   /// Measures the time from the first frame that announces the last address to the last status object.
-  static func statusObjects(
+  static func measureStatusWrites(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {
     var written = try await WriteWatcher(
@@ -26,8 +26,8 @@ struct SpeakerMeasurement: Sendable {
       let start = ContinuousClock.now
       var measurements = Self(
         time: try await written.waitForWrites(count) - start,
-        process: try ResourceUsage(process: process))
-      measurements.process.cpuTime -= before.process.cpuTime
+        resourceUsage: try ResourceUsage(process: process))
+      measurements.resourceUsage.cpuTime -= before.resourceUsage.cpuTime
       return measurements
     }
   }
@@ -38,7 +38,7 @@ struct SpeakerMeasurement: Sendable {
   ) async throws -> Self {
     var listener = try AddressListener(interface: "eth1")
     let start = ContinuousClock.now
-    return try await cluster.runningSpeaker(implementation) { process in
+    return try await cluster.withSpeaker(implementation) { process in
       while try listener.countAnnounced() < count {
         guard .now - start < .seconds(120) else {
           throw BenchmarkError(description: "\(implementation): addresses are not announced")
@@ -46,7 +46,7 @@ struct SpeakerMeasurement: Sendable {
         try await Task.sleep(for: .milliseconds(5))
       }
       return try await body(
-        Self(time: .now - start, process: ResourceUsage(process: process)), process)
+        Self(time: .now - start, resourceUsage: ResourceUsage(process: process)), process)
     }
   }
 }

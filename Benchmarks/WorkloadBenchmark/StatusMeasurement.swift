@@ -4,12 +4,12 @@ import MetalLBAPI
 
 /// Measures how long `metallb status` takes in a cluster where a hundred nodes announce Services on layer 2.
 struct StatusMeasurement: Sendable {
-  private static let nodes = 100
+  private static let nodeCount = 100
   private static let rounds = 5
 
   /// The run time of the process in the median round.
-  var time: Duration
-  var slowest: Duration
+  var medianTime: Duration
+  var maximumTime: Duration
 
   init(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     try await Self.prepare(count, cluster)
@@ -20,14 +20,14 @@ struct StatusMeasurement: Sendable {
       times.append(ContinuousClock.now - start)
     }
     times.sort()
-    time = times[times.count / 2]
-    slowest = times[times.count - 1]
+    medianTime = times[times.count / 2]
+    maximumTime = times[times.count - 1]
   }
 
   /// Creates nodes with one speaker each, and Services that are each announced by one of the nodes.
   private static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     let client = cluster.client
-    try await cluster.forEach(0..<nodes) { index in
+    try await cluster.forEach(0..<nodeCount) { index in
       let address = "192.0.2.\(index + 1)"
       try await cluster.createNode(node(index), address: address)
       try await cluster.createSpeaker(on: node(index), address: address)
@@ -37,7 +37,7 @@ struct StatusMeasurement: Sendable {
     try await cluster.createServices(count)
     try await cluster.assignAddresses(count)
     try await cluster.forEach(0..<count) { index in
-      let (name, node) = ("web-\(index)", node(index % nodes))
+      let (name, node) = ("web-\(index)", node(index % nodeCount))
       var status = try await client.create(
         ServiceL2Status(
           metadata: ObjectMeta(
@@ -81,8 +81,8 @@ struct StatusMeasurement: Sendable {
         metadata: metadata("speaker"),
         spec: .init(selector: selector("speaker"), template: template("speaker"))))
     daemonSet.status = .init(
-      currentNumberScheduled: nodes, numberMisscheduled: 0, desiredNumberScheduled: nodes,
-      numberReady: nodes)
+      currentNumberScheduled: nodeCount, numberMisscheduled: 0, desiredNumberScheduled: nodeCount,
+      numberReady: nodeCount)
     _ = try await client.updateStatus(daemonSet)
   }
 

@@ -23,17 +23,21 @@ func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   let single = try await Comparison(
     "Creating one Service on an idle controller", of: implementations
   ) { try await LatencyMeasurement(200, $0, cluster) }
-  single.row("Time to assign the address, p50", "ms") { $0.delays.milliseconds(percentile: 50) }
-  single.row("Time to assign the address, p99", "ms") { $0.delays.milliseconds(percentile: 99) }
+  single.printRow("Time to assign the address, p50", "ms") {
+    $0.delays.milliseconds(percentile: 50)
+  }
+  single.printRow("Time to assign the address, p99", "ms") {
+    $0.delays.milliseconds(percentile: 99)
+  }
 
   try await cluster.createServices(count)
   let table = try await Comparison(
     "Controller startup with \(count) pending Services", of: implementations, rounds: 3
   ) { try await BacklogMeasurement(count, $0, cluster) }
-  table.row("Time to assign all addresses", "s") { $0.time.seconds }
-  table.row("Relative to a plain loop of status writes", "×") { $0.time / $0.baselineTime }
-  table.row("CPU time", "s") { $0.process.cpuTime.seconds }
-  table.memory("at the end", \.process)
+  table.printRow("Time to assign all addresses", "s") { $0.time.seconds }
+  table.printRow("Relative to a plain loop of status writes", "×") { $0.time / $0.baselineTime }
+  table.printRow("CPU time", "s") { $0.resourceUsage.cpuTime.seconds }
+  table.printMemoryRows("at the end", \.resourceUsage)
 }
 
 func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
@@ -41,23 +45,23 @@ func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   try await cluster.createAnnouncedServices(count)
   let start = try await Comparison(
     "Layer 2 speaker startup with \(count) addresses", of: implementations, rounds: 5
-  ) { try await SpeakerMeasurement.start(count, $0, cluster) }
-  start.row("Time to announce all addresses", "s") { $0.time.seconds }
-  start.row("CPU time", "s") { $0.process.cpuTime.seconds }
+  ) { try await SpeakerMeasurement.measureStartup(count, $0, cluster) }
+  start.printRow("Time to announce all addresses", "s") { $0.time.seconds }
+  start.printRow("CPU time", "s") { $0.resourceUsage.cpuTime.seconds }
   let status = try await Comparison(
     "Writing \(count) ServiceL2Status resources", of: implementations, rounds: 3
-  ) { try await SpeakerMeasurement.statusObjects(count, $0, cluster) }
-  status.row("Time to write all resources", "s") { $0.time.seconds }
-  status.row("CPU time", "s") { $0.process.cpuTime.seconds }
-  status.memory("at the end", \.process)
+  ) { try await SpeakerMeasurement.measureStatusWrites(count, $0, cluster) }
+  status.printRow("Time to write all resources", "s") { $0.time.seconds }
+  status.printRow("CPU time", "s") { $0.resourceUsage.cpuTime.seconds }
+  status.printMemoryRows("at the end", \.resourceUsage)
 }
 
 func measureStatus(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   let table = try await Comparison("`metallb status`", of: [Implementation.ours]) { _ in
     try await StatusMeasurement(count, cluster)
   }
-  table.row("\(count) Services on 100 nodes, median", "s") { $0.time.seconds }
-  table.row("Slowest run", "s") { $0.slowest.seconds }
+  table.printRow("\(count) Services on 100 nodes, median", "s") { $0.medianTime.seconds }
+  table.printRow("Slowest run", "s") { $0.maximumTime.seconds }
 }
 
 func measureRoutes(_ count: Int) async throws {
@@ -66,9 +70,9 @@ func measureRoutes(_ count: Int) async throws {
   ) {
     try await RouteAdvertisementMeasurement($0, count, executable)
   }
-  table.row("Time for one router, from `connect`", "s") { $0.timeToOneRouter.seconds }
-  table.row("Time for two routers", "s") { $0.timeToTwoRouters.seconds }
-  table.memory("at the end", \.process)
+  table.printRow("Time for one router, from `connect`", "s") { $0.timeToOneRouter.seconds }
+  table.printRow("Time for two routers", "s") { $0.timeToTwoRouters.seconds }
+  table.printMemoryRows("at the end", \.resourceUsage)
 }
 
 func measureRouting(
@@ -79,26 +83,26 @@ func measureRouting(
     "BGP speaker startup with \(count) Services and four routers, backend `\(backend)`",
     of: backend == .native ? implementations : [.ours]
   ) { try await RoutingMeasurement(count, backend, $0, cluster) }
-  table.row("Time to advertise all routes", "s") { $0.startupTime?.seconds }
-  table.row("Route update, one change every 20 ms, p50", "ms") {
+  table.printRow("Time to advertise all routes", "s") { $0.startupTime?.seconds }
+  table.printRow("Route update, one change every 20 ms, p50", "ms") {
     $0.rapidChanges.map(\.propagationTime).milliseconds(percentile: 50)
   }
-  table.row("Route update, one change every 20 ms, p99", "ms") {
+  table.printRow("Route update, one change every 20 ms, p99", "ms") {
     $0.rapidChanges.map(\.propagationTime).milliseconds(percentile: 99)
   }
-  table.row("API server response, one change every 20 ms, p50", "ms") {
+  table.printRow("API server response, one change every 20 ms, p50", "ms") {
     $0.rapidChanges.map(\.responseTime).milliseconds(percentile: 50)
   }
-  table.row("API server response, one change every 20 ms, p99", "ms") {
+  table.printRow("API server response, one change every 20 ms, p99", "ms") {
     $0.rapidChanges.map(\.responseTime).milliseconds(percentile: 99)
   }
-  table.row("Route update, one change every 300 ms, p50", "ms") {
+  table.printRow("Route update, one change every 300 ms, p50", "ms") {
     $0.isolatedChanges.map(\.propagationTime).milliseconds(percentile: 50)
   }
-  table.row("API server response, one change every 300 ms, p50", "ms") {
+  table.printRow("API server response, one change every 300 ms, p50", "ms") {
     $0.isolatedChanges.map(\.responseTime).milliseconds(percentile: 50)
   }
-  table.memory("after startup", \.process)
+  table.printMemoryRows("after startup", \.resourceUsage)
 }
 
 /// Returns the counts from the command line, or otherwise the defaults.
@@ -112,7 +116,7 @@ func onClusters(_ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws
   async throws
 {
   for count in counts {
-    try await BenchmarkCluster.running(executable) { try await measure(count, $0) }
+    try await BenchmarkCluster.with(executable) { try await measure(count, $0) }
   }
 }
 

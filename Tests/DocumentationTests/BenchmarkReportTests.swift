@@ -1,36 +1,36 @@
 import Foundation
 import Testing
 
-/// Runs `hack/bench-report` on a copy of the benchmarks page.
+/// Runs `hack/bench-runReportScript` on a copy of the benchmarks page.
 @Suite final class BenchmarkReportTests {
   private static let repository = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
   private static let page = "development/benchmarks.md"
 
   private let docs = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-  private let original: String
+  private let originalPage: String
 
   init() throws {
-    original = try Self.committed(Self.page)
+    originalPage = try Self.committedText(at: Self.page)
     for directory in ["development", "images"] {
       try FileManager.default.createDirectory(
         at: docs.appending(path: directory), withIntermediateDirectories: true)
     }
-    try Data(original.utf8).write(to: docs.appending(path: Self.page))
+    try Data(originalPage.utf8).write(to: docs.appending(path: Self.page))
   }
 
   deinit { try? FileManager.default.removeItem(at: docs) }
 
-  private static func committed(_ path: String) throws -> String {
+  private static func committedText(at path: String) throws -> String {
     try String(contentsOf: repository.appending(path: "docs/\(path)"), encoding: .utf8)
   }
 
-  private func written(_ path: String) throws -> String {
+  private func generatedText(at path: String) throws -> String {
     try String(contentsOf: docs.appending(path: path), encoding: .utf8)
   }
 
   /// Runs the script with the output of a benchmark on standard input, and returns its exit status.
-  private func report(_ arguments: [String] = [], output: String = "") throws -> Int32 {
+  private func runReportScript(_ arguments: [String] = [], output: String = "") throws -> Int32 {
     let input = docs.appending(path: "output.txt")
     try Data(output.utf8).write(to: input)
     let process = Process()
@@ -44,18 +44,19 @@ import Testing
   }
 
   @Test func `The committed charts match the tables on the page`() throws {
-    #expect(try report() == 0)
-    let charts = original.matches(of: /images\/[\w-]+\.svg/).map { String($0.output) }
+    #expect(try runReportScript() == 0)
+    let charts = originalPage.matches(of: /images\/[\w-]+\.svg/).map { String($0.output) }
     #expect(!charts.isEmpty)
     for chart in charts {
-      #expect(try written(chart) == Self.committed(chart), "Run hack/bench --write.")
+      #expect(
+        try generatedText(at: chart) == Self.committedText(at: chart), "Run hack/bench --write.")
     }
-    #expect(try written(Self.page) == original)
+    #expect(try generatedText(at: Self.page) == originalPage)
   }
 
   @Test func `New results replace their section and change the charts`() throws {
     let heading = "## `hack/bench peers`"
-    let parts = original.components(separatedBy: heading)
+    let parts = originalPage.components(separatedBy: heading)
     let section = try #require(parts.last?.components(separatedBy: "\n## ").first)
     let recorded = section.split(separator: "\n", omittingEmptySubsequences: false)
       .filter { $0.isEmpty || $0.hasPrefix("|") }.joined(separator: "\n")
@@ -63,30 +64,32 @@ import Testing
     let output = recorded.replacing(/\| Time to assign all addresses .*/, with: row)
 
     let arguments = ["--command", "hack/bench peers", "--environment", "A test machine."]
-    #expect(try report(arguments, output: output) == 0)
+    #expect(try runReportScript(arguments, output: output) == 0)
 
-    let page = try written(Self.page)
+    let page = try generatedText(at: Self.page)
     #expect(page.hasPrefix("\(parts[0])\(heading)\n\nA test machine.\n\n|"))
     #expect(page.components(separatedBy: heading).count == 2)
     #expect(page.contains(row))
-    let bars = try written("images/benchmark-startup.svg").matches(of: /width="(\d+)" height="16"/)
+    let bars = try generatedText(at: "images/benchmark-startup.svg").matches(
+      of: /width="(\d+)" height="16"/)
     #expect(bars.prefix(2).map(\.output.1) == ["65", "260"])
   }
 
   @Test func `The output of another benchmark is appended as a fenced block`() throws {
-    #expect(try report(["--command", "hack/bench example"], output: "\nfirst\nsecond\n") == 0)
     #expect(
-      try written(Self.page)
-        == original + "\n## `hack/bench example`\n\n```text\nfirst\nsecond\n```\n")
+      try runReportScript(["--command", "hack/bench example"], output: "\nfirst\nsecond\n") == 0)
+    #expect(
+      try generatedText(at: Self.page)
+        == originalPage + "\n## `hack/bench example`\n\n```text\nfirst\nsecond\n```\n")
   }
 
   @Test func `Empty output is an error and leaves the page unchanged`() throws {
-    #expect(try report(["--command", "hack/bench peers"], output: "\n") != 0)
-    #expect(try written(Self.page) == original)
+    #expect(try runReportScript(["--command", "hack/bench peers"], output: "\n") != 0)
+    #expect(try generatedText(at: Self.page) == originalPage)
   }
 
   @Test func `Results that lack a row for a chart are an error`() throws {
     let output = "| Title | This project |\n| --- | --- |\n| Row | 1 s |\n"
-    #expect(try report(["--command", "hack/bench peers"], output: output) != 0)
+    #expect(try runReportScript(["--command", "hack/bench peers"], output: output) != 0)
   }
 }

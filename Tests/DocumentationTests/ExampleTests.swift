@@ -56,7 +56,7 @@ import Testing
           let name = try #require(object["kind"]?.stringValue)
           let kind = try #require(SamplesTests.kinds[name])
           #expect(
-            try SamplesTests.decoded(object, as: kind)["spec"] == object["spec"],
+            try SamplesTests.roundTrip(object, as: kind)["spec"] == object["spec"],
             "\(example.location)")
           shown[name, default: []].formUnion(extensions.keys)
         }

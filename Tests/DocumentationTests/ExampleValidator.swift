@@ -41,7 +41,7 @@ struct ExampleValidator: Sendable {
     func drain() -> [String] { warnings.withLock { exchange(&$0, with: []) } }
   }
 
-  private struct UnknownKind: Error, CustomStringConvertible {
+  private struct UnknownKindError: Error, CustomStringConvertible {
     var description: String
   }
 
@@ -154,7 +154,7 @@ struct ExampleValidator: Sendable {
         group: group, version: parts.last ?? "", kind: kind, plural: plural,
         isNamespaced: resource["namespaced"] == .bool(true))
     }
-    throw UnknownKind(description: "\(apiVersion) has no kind \(kind)")
+    throw UnknownKindError(description: "\(apiVersion) has no kind \(kind)")
   }
 
   /// Deletes the objects, except for namespaces, which are slow to delete and shared by all pages.

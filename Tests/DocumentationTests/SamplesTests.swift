@@ -54,16 +54,16 @@ import Testing
         document[path: ["metadata", "namespace"]] = .string(cluster.namespace)
         let stored = try await cluster.client.create(
           document, resource, options: WriteOptions(fieldValidation: "Strict"))
-        let written = try Self.decoded(document, as: kind)
+        let written = try Self.roundTrip(document, as: kind)
         let expected = document["spec"] ?? .null
         #expect(written["spec"] ?? .null == expected)
-        let read = try Self.decoded(stored, as: kind)
+        let read = try Self.roundTrip(stored, as: kind)
         #expect(read["metadata"]?["name"] == document["metadata"]?["name"])
       }
     }
   }
 
-  static func decoded<Kind: KubernetesResource>(
+  static func roundTrip<Kind: KubernetesResource>(
     _ document: JSONValue, as kind: Kind.Type
   ) throws -> JSONValue {
     try document.decode(kind).jsonValue()

@@ -11,10 +11,10 @@ extension SharedLabTests {
       .map { Duration.seconds(60 * $0) } ?? .seconds(10)
 
     /// The maximum run time of one client. It is limited because commands time out after four minutes.
-    private static let round = Duration.seconds(120)
+    private static let maximumRoundDuration = Duration.seconds(120)
 
     /// The log messages in which a speaker declares another speaker dead, or changes what it announces.
-    private static let changes = [
+    private static let disruptionMessages = [
       "member is dead", "considered dead", "did not return", "speaker is down", "inspect ARP",
       "service withdrawn",
       "service announced",
@@ -25,12 +25,12 @@ extension SharedLabTests {
       async throws
     {
       try await Shell.withInstallation { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         let start = try await shell.output(
           """
           set -e
           kubectl create deployment busy --image lab/echo:1 --replicas 0 >&2
-          kubectl patch deployment busy -p '\(Self.loops)' >&2
+          kubectl patch deployment busy -p '\(Self.busyLoopPatch)' >&2
           printf $(date -u +%FT%TZ -d '+1 second')
           sleep 1
           kubectl scale deployment busy --replicas 3 >&2
@@ -40,7 +40,7 @@ extension SharedLabTests {
         var (fetches, failed, broken): (Int64, Int64, Int64) = (0, 0, 0)
         while case let rest = end - .now, rest > .zero {
           let counts = try await shell.underLoad("${ADDRESSES%%-*}", isSlow: true) {
-            try await shell("sleep \(min(rest, Self.round).components.seconds + 1)")
+            try await shell("sleep \(min(rest, Self.maximumRoundDuration).components.seconds + 1)")
           }
           fetches += counts["fetches"]?.integerValue ?? 0
           failed += counts["failed"]?.integerValue ?? 0
@@ -50,7 +50,7 @@ extension SharedLabTests {
           "kubectl -n metallb-system logs -l component=speaker --tail=-1 --prefix --since-time=\(start)"
         )
         let changes = log.split(separator: "\n").filter { line in
-          Self.changes.contains { line.contains($0) }
+          Self.disruptionMessages.contains { line.contains($0) }
         }
         // `hack/bench busy` reports this line.
         print(
@@ -68,7 +68,7 @@ extension SharedLabTests {
 
     /// A Deployment patch that runs four busy loops in one Pod per node, using the host's BusyBox. Each loop requests
     /// as much CPU as a speaker does.
-    private static let loops = """
+    private static let busyLoopPatch = """
       {"spec": {"template": {"spec": {
         "terminationGracePeriodSeconds": 0,
         "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [

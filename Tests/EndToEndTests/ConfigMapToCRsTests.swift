@@ -4,11 +4,12 @@ import Testing
 
 /// A private mount namespace in which this process is root.
 private enum MountNamespace {
-  static let enter = ["unshare", "--user", "--map-root-user", "--mount"]
+  static let unshareCommand = ["unshare", "--user", "--map-root-user", "--mount"]
 
   static func isAllowed() async -> Bool {
     let result = try? await Subprocess.run(
-      .name("env"), arguments: Arguments(enter + ["mount", "-t", "tmpfs", "none", "/var"]),
+      .name("env"),
+      arguments: Arguments(unshareCommand + ["mount", "-t", "tmpfs", "none", "/var"]),
       output: .discarded, error: .discarded)
     return result?.terminationStatus.isSuccess == true
   }
@@ -47,7 +48,7 @@ struct ConfigMapToCRsTests {
     let result = try await Subprocess.run(
       .name("env"),
       arguments: Arguments(
-        MountNamespace.enter + ["sh", "-c", script, "sh", input.path, tool] + arguments),
+        MountNamespace.unshareCommand + ["sh", "-c", script, "sh", input.path, tool] + arguments),
       output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
     var left: [String: String] = [:]
     for name in try FileManager.default.contentsOfDirectory(atPath: input.path) {
@@ -58,7 +59,7 @@ struct ConfigMapToCRsTests {
       errors: result.standardError, files: left)
   }
 
-  private static let data = """
+  private static let legacyConfiguration = """
     address-pools:
     - {name: gold, protocol: layer2, addresses: [10.0.0.0/24], colour: red}
     """
@@ -78,7 +79,7 @@ struct ConfigMapToCRsTests {
   @Test func `Without flags config.yaml becomes resources.yaml, in the namespace of the ConfigMap`()
     async throws
   {
-    let outcome = try await run(["config.yaml": Self.manifest(Self.data)], [])
+    let outcome = try await run(["config.yaml": Self.manifest(Self.legacyConfiguration)], [])
     #expect(outcome.isSuccess, "\(outcome.errors)")
     #expect(outcome.output == "")
     #expect(outcome.errors.contains("colour"))
@@ -95,7 +96,7 @@ struct ConfigMapToCRsTests {
     ["--source=./old.yaml", "--only-data=true", "--stdout"],
   ])
   func `Flags are accepted with one dash or two`(arguments: [String]) async throws {
-    let outcome = try await run(["old.yaml": Self.data], arguments)
+    let outcome = try await run(["old.yaml": Self.legacyConfiguration], arguments)
     #expect(outcome.isSuccess, "\(outcome.errors)")
     #expect(outcome.output.contains("kind: IPAddressPool"))
     #expect(outcome.output.contains("namespace: metallb-system"))
@@ -106,25 +107,27 @@ struct ConfigMapToCRsTests {
     var testDescription: String
     var text: String
     var arguments: [String] = []
-    var message: String
+    var expectedMessage: String
   }
 
   static let failures = [
     Failure(
       testDescription: "no YAML", text: "address-pools: [", arguments: ["-only-data"],
-      message: "error: "),
+      expectedMessage: "error: "),
     Failure(
-      testDescription: "no addresses", text: manifest(data.replacing("10.0.0.0/24", with: "ten")),
-      message: "ten"),
+      testDescription: "no addresses",
+      text: manifest(legacyConfiguration.replacing("10.0.0.0/24", with: "ten")),
+      expectedMessage: "ten"),
     Failure(
       testDescription: "no ConfigMap", text: "apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n",
-      message: "ConfigMap"),
+      expectedMessage: "ConfigMap"),
     Failure(
-      testDescription: "no such file", text: manifest(data), arguments: ["-source", "none.yaml"],
-      message: "none.yaml"),
+      testDescription: "no such file", text: manifest(legacyConfiguration),
+      arguments: ["-source", "none.yaml"],
+      expectedMessage: "none.yaml"),
     Failure(
-      testDescription: "a file elsewhere", text: manifest(data),
-      arguments: ["-source", "../../etc/hostname"], message: "--source ../../etc/hostname"),
+      testDescription: "a file elsewhere", text: manifest(legacyConfiguration),
+      arguments: ["-source", "../../etc/hostname"], expectedMessage: "--source ../../etc/hostname"),
   ]
 
   @Test(arguments: failures)
@@ -134,7 +137,7 @@ struct ConfigMapToCRsTests {
     let files = ["config.yaml": failure.text, "resources.yaml": "kept: true\n"]
     let outcome = try await run(files, failure.arguments)
     #expect(!outcome.isSuccess)
-    #expect(outcome.errors.contains(failure.message), "\(outcome.errors)")
+    #expect(outcome.errors.contains(failure.expectedMessage), "\(outcome.errors)")
     #expect(outcome.files == files)
   }
 }

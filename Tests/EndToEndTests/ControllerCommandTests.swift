@@ -2,7 +2,7 @@ import Testing
 
 /// Tests the controller's command line, as used in upstream's manifests.
 @Suite(.timeLimit(.minutes(2))) struct ControllerCommandTests {
-  private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
+  private static let missingKubeconfigFlag = "--kubeconfig=/nonexistent/kubeconfig"
 
   @Test(arguments: [
     "--port=7472", "--port=0", "--namespace=metallb-system", "--ml-secret-name=memberlist",
@@ -16,7 +16,7 @@ import Testing
     "--metrics-cert-dir=/metrics-certs", "--config=config",
   ])
   func `Every flag is accepted`(flag: String) async throws {
-    let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missing])
+    let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missingKubeconfigFlag])
     #expect(!outcome.isSuccess)
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
     #expect(!outcome.error.contains("Usage"), "\(outcome)")
@@ -28,7 +28,7 @@ import Testing
     "--tls-curve-preferences=0",
   ])
   func `An invalid flag value makes the process exit`(flag: String) async throws {
-    let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missing])
+    let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missingKubeconfigFlag])
     #expect(!outcome.isSuccess)
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
@@ -43,14 +43,15 @@ import Testing
   ])
   func `An invalid environment variable is tolerated`(variables: [String: String]) async throws {
     let outcome = try await MetalLBBinary.run(
-      as: "controller", ["--webhook-mode=onlywebhook", Self.missing], variables: variables)
+      as: "controller", ["--webhook-mode=onlywebhook", Self.missingKubeconfigFlag],
+      variables: variables)
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test func `Flags are still validated when combined with environment variables`() async throws {
     let outcome = try await MetalLBBinary.run(
       as: "controller",
-      ["--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", Self.missing],
+      ["--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", Self.missingKubeconfigFlag],
       variables: ["TLS_MIN_VERSION": "VersionTLS13"])
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }

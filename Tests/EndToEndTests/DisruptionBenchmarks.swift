@@ -18,7 +18,7 @@ extension SharedLabTests {
       for group in groups {
         for implementation in Implementation.available {
           try await Shell.withInstallation(manifest: implementation.manifest) { shell in
-            try await shell.quickStart()
+            try await shell.runQuickStart()
             for scenario in group { try await measure(scenario, implementation, shell) }
           }
         }

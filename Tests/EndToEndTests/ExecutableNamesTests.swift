@@ -25,13 +25,13 @@ import Testing
     var testDescription: String { "\(command): \(arguments.joined(separator: " "))" }
   }
 
-  private static let common = [
+  private static let commonFlags = [
     "--port=9120", "--health-probe-port=17472", "--log-level=info",
   ]
 
   static let entryPointCases = [
     EntryPointCase(
-      command: "speaker", arguments: common,
+      command: "speaker", arguments: commonFlags,
       variables: [
         "METALLB_NODE_NAME": "node", "METALLB_HOST": "192.0.2.1", "METALLB_POD_NAME": "speaker-x",
         "METALLB_ML_BIND_ADDR": "192.0.2.1", "METALLB_ML_LABELS": "app=metallb,component=speaker",
@@ -41,9 +41,9 @@ import Testing
       command: "speaker", arguments: ["--port=7472", "--config=config", "--log-level=info"],
       variables: ["METALLB_NODE_NAME": "node", "METALLB_HOST": "192.0.2.1"]),
     EntryPointCase(
-      command: "speaker", arguments: ["--node-name=node"] + common, variables: [:]),
+      command: "speaker", arguments: ["--node-name=node"] + commonFlags, variables: [:]),
     EntryPointCase(
-      command: "controller", arguments: common + ["--webhook-mode=disabled"],
+      command: "controller", arguments: commonFlags + ["--webhook-mode=disabled"],
       variables: [
         "METALLB_POD_NAME": "controller-x", "METALLB_ML_SECRET_NAME": "metallb-memberlist",
         "METALLB_DEPLOYMENT": "controller", "METALLB_BGP_TYPE": "frr",
@@ -57,7 +57,7 @@ import Testing
       arguments: ["--webhook-mode=onlywebhook", "--port=9120", "--log-level=info"],
       variables: ["METALLB_POD_NAME": "webhook-server-x", "METALLB_BGP_TYPE": "native"]),
     EntryPointCase(
-      command: "controller", arguments: common + ["--webhook-mode=enabled"], variables: [:]),
+      command: "controller", arguments: commonFlags + ["--webhook-mode=enabled"], variables: [:]),
     EntryPointCase(
       command: "operator", arguments: ["--enable-leader-election", "--disable-cert-rotation=true"],
       variables: ["OPERATOR_NAMESPACE": "metallb-system"]),

@@ -3,9 +3,9 @@ import Testing
 
 /// Tests the binaries that FRR mode copies into the FRR containers.
 @Suite(.timeLimit(.minutes(2))) struct FRRCommandTests {
-  private static let hasShell = FileManager.default.isExecutableFile(atPath: "/usr/bin/vtysh")
+  private static let hasVTYShell = FileManager.default.isExecutableFile(atPath: "/usr/bin/vtysh")
 
-  @Test(.enabled(if: hasShell, "needs the Debian package frr"))
+  @Test(.enabled(if: hasVTYShell, "needs the Debian package frr"))
   func `The reloader writes its PID file and removes it on exit`() async throws {
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-reload-\(UUID().uuidString)")

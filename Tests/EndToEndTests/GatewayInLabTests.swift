@@ -7,7 +7,7 @@ extension SharedLabTests {
       async throws
     {
       try await Shell.withInstallation { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         let first = try await shell.output(
           "kubectl get service web -o jsonpath='{.status.loadBalancer.ingress[0].ip}'")
         let octets = first.split(separator: ".")

@@ -10,15 +10,15 @@ extension SharedLabTests {
       async throws
     {
       try await Shell.withInstallation { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         // A client starts pinging before the rules exist, and keeps pinging.
-        try await shell("! \(shell.echo())")
+        try await shell("! \(shell.pingCommand())")
         try await shell(
           """
           kubectl -n metallb-system patch metallb metallb --type=merge \
             -p '{"spec":{"extensions":{"hostRules":"Enabled"}}}'
           """)
-        try await shell("until \(shell.echo()); do sleep 0.2; done")
+        try await shell("until \(shell.pingCommand()); do sleep 0.2; done")
 
         // Both an unused port and a port on which the node listens (the kubelet's) are refused.
         for port in [81, 10_250] {
@@ -40,7 +40,7 @@ extension SharedLabTests {
           {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "both"}, "spec": {"type": "LoadBalancer",
             "ipFamilyPolicy": "RequireDualStack", "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8080}]}}
           END
-          until \(shell.echo(second)); do sleep 0.2; done
+          until \(shell.pingCommand(second)); do sleep 0.2; done
           """)
         try await shell.expectRefused(port: 81, second)
 
@@ -73,7 +73,7 @@ extension SharedLabTests {
 
         // No node announces the address now, but the client still has a neighbor entry for it.
         try await shell("kubectl scale deployment web --replicas=0")
-        try await shell("while \(shell.echo()); do sleep 0.2; done")
+        try await shell("while \(shell.pingCommand()); do sleep 0.2; done")
         try await shell(
           """
           until nsenter --net=$CLIENT curl -s --noproxy '*' --max-time 1 http://${ADDRESSES%%-*}/
@@ -97,7 +97,7 @@ extension Shell {
   /// Returns a client command that sends one echo request (RFC 792) and fails if there is no reply. All requests use
   /// the same identifier, like those of a running `ping`, so conntrack treats them as one connection and reuses its
   /// decision for the first request.
-  fileprivate func echo(_ address: String = "${ADDRESSES%%-*}") -> String {
+  fileprivate func pingCommand(_ address: String = "${ADDRESSES%%-*}") -> String {
     """
     nsenter --net=$CLIENT python3 -c "
     import socket, sys

@@ -1,7 +1,7 @@
 import OperatorRendering
 
 /// Accounts for every `sh` block of the README and of `docs/installation/`: `ReleaseTests` runs the
-/// blocks in ``stages``, and ``skipped`` gives a reason for each of the others.
+/// blocks in ``stages``, and ``skippedSections`` gives a reason for each of the others.
 enum InstallationScenario {
   /// The `sh` blocks under one heading of a page.
   struct Section: Hashable {
@@ -47,20 +47,20 @@ enum InstallationScenario {
   private static let upgrade = "\(directory)/upgrade.md"
 
   /// Waits until the sample Service responds to the lab's client.
-  private static let serviceResponds = """
+  private static let serviceResponseCheck = """
     kubectl wait --for=condition=Available deployment/web --timeout=3m
     until nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 1 "http://${ADDRESSES%%-*}/"; do :; done
     """
 
-  private static let usesReleaseImage = """
+  private static let releaseImageCheck = """
     kubectl -n metallb-system get pods -o jsonpath='{..image}' | grep -F "$REGISTRY/metallb@sha256:"
     """
 
   /// The stages run in order. The steps of one stage are independent, and run concurrently.
   static let stages: [[Step]] = [
-    [Step(readme, "Install on a cluster", check: usesReleaseImage)],
+    [Step(readme, "Install on a cluster", check: releaseImageCheck)],
     [
-      Step(readme, "Example", check: serviceResponds),
+      Step(readme, "Example", check: serviceResponseCheck),
       // These repeat the README's installation, so they change nothing.
       Step(manifest, "Install the operator"),
       Step(manifest, "Create the MetalLB resource"),
@@ -80,7 +80,7 @@ enum InstallationScenario {
       Step(upgrade, "Verify the upgrade"),
       Step(migration, "Preview the result"),
     ],
-    [Step(migration, "Apply the manifest", check: serviceResponds)],
+    [Step(migration, "Apply the manifest", check: serviceResponseCheck)],
     [Step(uninstall, "Remove the controller and the speakers")],
     [Step(uninstall, "Manifest", check: "! kubectl get namespace metallb-system")],
     [Step(uninstall, "Remove the CRDs of frr-k8s")],
@@ -93,17 +93,17 @@ enum InstallationScenario {
         check: """
           kubectl apply -f samples/ipaddresspool.yaml
           helm -n metallb-system list | grep metallb-\(ProductVersion.current)
-          \(usesReleaseImage)
-          \(serviceResponds)
+          \(releaseImageCheck)
+          \(serviceResponseCheck)
           """)
     ],
     // The release that is replaced here comes from this project's chart, so it leaves few objects behind.
-    [Step(migration, "Replace the release", check: serviceResponds)],
+    [Step(migration, "Replace the release", check: serviceResponseCheck)],
     [Step(migration, "Verify the migration")],
   ]
 
   /// The sections that no step runs, each with the reason.
-  static let skipped: [(section: Section, reason: String)] = [
+  static let skippedSections: [(section: Section, reason: String)] = [
     (readme, "Try it", "LabDemoTests runs the demo, and hack/test runs this test"),
     (manifest, "Build the image", "needs a release build; hack/release runs hack/image here"),
     (manifest, "Load the image onto the nodes", "needs kind or a shell on each node"),

@@ -7,7 +7,7 @@ import Testing
   private typealias Section = InstallationScenario.Section
 
   /// Returns every section of the README and the installation guide that has `sh` blocks.
-  private func documented() throws -> [(section: Section, blocks: [String])] {
+  private func documentedSections() throws -> [(section: Section, blocks: [String])] {
     let directory = InstallationScenario.directory
     let names = try FileManager.default.contentsOfDirectory(
       atPath: MetalLBBinary.checkout.appending(path: directory).path)
@@ -20,16 +20,16 @@ import Testing
   }
 
   @Test func `Every section with commands is either run or skipped with a reason`() throws {
-    let documented = Set(try documented().map(\.section))
+    let documented = Set(try documentedSections().map(\.section))
     let run = Set(InstallationScenario.stages.joined().map(\.section))
-    let skipped = Set(InstallationScenario.skipped.map(\.section))
+    let skipped = Set(InstallationScenario.skippedSections.map(\.section))
     #expect(documented.subtracting(run).subtracting(skipped) == [], "add to InstallationScenario")
     #expect(run.union(skipped).subtracting(documented) == [], "no longer in the documentation")
     #expect(run.intersection(skipped) == [])
   }
 
   @Test func `Every block is valid Bash and defines the variables that it uses`() async throws {
-    for (section, blocks) in try documented() {
+    for (section, blocks) in try documentedSections() {
       for block in blocks {
         let syntax = try await Subprocess.run(
           .name("bash"), arguments: ["-n", "-c", block], output: .discarded,

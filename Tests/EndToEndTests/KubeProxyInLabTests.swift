@@ -10,7 +10,7 @@ extension SharedLabTests {
       async throws
     {
       try await Shell.withInstallation { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         let owners = "kubectl -n metallb-system get servicel2statuses -o jsonpath='{..status.node}'"
         let node = try await shell.output(
           "until [ $(\(owners) | wc -w) = 1 ]; do sleep 0.2; done; \(owners)")

@@ -41,7 +41,7 @@ extension Shell {
   func disconnectOwner(
     _ implementation: Implementation
   ) async throws -> (node: String, lastFailure: Duration) {
-    try await quickStart()
+    try await runQuickStart()
     try await self(
       """
       kubectl scale deployment web --replicas=3
@@ -51,7 +51,7 @@ extension Shell {
     let node = try await output(
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
     let connections = try await runInBackground(
-      "nsenter --net=$CLIENT bash -c '\(Self.connections)'"
+      "nsenter --net=$CLIENT bash -c '\(Self.connectionLoopScript)'"
     ) {
       try await self(
         """
@@ -92,7 +92,7 @@ extension Shell {
   private static let setLinkCommand = "nsenter --net=${CLIENT%client}switch ip link set"
 
   /// A script that opens 20 connections per second, and prints the time and result of each.
-  private static let connections = """
+  private static let connectionLoopScript = """
     while :; do
       curl --silent --output /dev/null --noproxy "*" --max-time 0.5 --write-out "$(date +%s%N) %{http_code}\\n" \
         http://${ADDRESSES%%-*}/ &

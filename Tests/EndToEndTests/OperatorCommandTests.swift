@@ -9,7 +9,7 @@ import Testing
 
 /// Runs `metallb operator` as a separate process.
 @Suite(.timeLimit(.minutes(3))) struct OperatorCommandTests {
-  private static let lease = "metallb.io.metallboperator"
+  private static let leaseName = "metallb.io.metallboperator"
 
   /// Runs an operator that logs to a stream. It waits for certificates that never appear, so that several operators can
   /// run on one host.
@@ -41,8 +41,8 @@ import Testing
     }
   }
 
-  private func awaitLeader(_ name: String, _ cluster: TestCluster) async throws {
-    try await cluster.eventually(Lease.self, Self.lease, "held by \(name)") {
+  private func waitForLeader(_ name: String, in cluster: TestCluster) async throws {
+    try await cluster.eventually(Lease.self, Self.leaseName, "held by \(name)") {
       $0?.spec?.holderIdentity == name
     }
   }
@@ -51,7 +51,7 @@ import Testing
     try await withCluster { cluster, kubeconfig in
       let waiting = Mutex<RunningProcess.ExitStatus?>(nil)
       let leading = try await withOperator("one", cluster, kubeconfig: kubeconfig) { _ in
-        try await self.awaitLeader("one", cluster)
+        try await self.waitForLeader("one", in: cluster)
         let end = try await self.withOperator("two", cluster, kubeconfig: kubeconfig) { two in
           try await two.waitForLine(#""platform":"#)
         }
@@ -59,7 +59,7 @@ import Testing
       }
       for end in [leading, try #require(waiting.withLock { $0 })] {
         #expect(end.isSuccess)
-        Benchmark.record("operator shutdown", end.took, atMost: .seconds(2))
+        Benchmark.record("operator shutdown", end.shutdownDuration, atMost: .seconds(2))
       }
     }
   }
@@ -67,7 +67,7 @@ import Testing
   @Test func `The leader releases its Lease on shutdown, and a follower takes over`() async throws {
     try await withCluster { cluster, kubeconfig in
       let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { one in
-        try await self.awaitLeader("one", cluster)
+        try await self.waitForLeader("one", in: cluster)
         let other = try await self.withOperator("two", cluster, kubeconfig: kubeconfig) { two in
           try await two.waitForLine(#""platform":"#)
           let changes = try await cluster.client.watch(
@@ -105,7 +105,7 @@ import Testing
   @Test(.faultInjection) func `A second signal aborts the graceful shutdown`() async throws {
     try await withCluster { cluster, kubeconfig in
       let end = try await withOperator("one", cluster, kubeconfig: kubeconfig) { process in
-        try await self.awaitLeader("one", cluster)
+        try await self.waitForLeader("one", in: cluster)
         // Prevent the operator from releasing its Lease.
         try cluster.inject(.latency(.seconds(60)), ["leases.coordination.k8s.io"])
         try process.terminate()
@@ -133,7 +133,7 @@ import Testing
             let event = try JSONValue(parsing: line)
             levels.withLock { _ = $0.insert(event["level"]?.stringValue ?? "") }
             guard event["platform"] != nil else { continue }
-            try await self.awaitLeader(level, cluster)
+            try await self.waitForLeader(level, in: cluster)
             try process.terminate()
           }
         }

@@ -7,19 +7,19 @@ extension SharedLabTests {
     @Test(.timeLimit(.minutes(8)))
     func `Three addresses spread across three nodes and move off a drained node`() async throws {
       try await Shell.withInstallation { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         try await shell(
           """
           kubectl -n metallb-system patch l2advertisement default --type=merge \
             -p '{"spec":{"extensions":{"ownership":"Balanced","drainOn":["Cordoned"]}}}'
           kubectl annotate service web metallb.io/addresses=3
           """)
-        let spread = try await shell.addresses(ofService: "web", count: 3)
+        let spread = try await shell.waitForAddresses(ofService: "web", count: 3)
         try await shell(
           "kubectl expose deployment web --name=one --type=LoadBalancer --port=80 --target-port=http"
         )
-        let single = try await shell.addresses(ofService: "one", count: 1)
-        let nodes = try await shell.nodes()
+        let single = try await shell.waitForAddresses(ofService: "one", count: 1)
+        let nodes = try await shell.nodeNamesByMACAddress()
         func owners(of addresses: [String]) async throws -> [String] {
           var owners: [String] = []
           for address in addresses {
@@ -44,7 +44,7 @@ extension SharedLabTests {
           sleep \(Benchmark.isRunning ? 2 : 0)
           """)
         let answers = try await shell.runInBackground(
-          "nsenter --net=$CLIENT bash -c '\(Self.stream(to: spread + single))'"
+          "nsenter --net=$CLIENT bash -c '\(Self.requestLoopScript(for: spread + single))'"
         ) {
           let plan = try await shell.output("\(try MetalLBBinary.path()) plan --drain \(drained)")
           #expect(plan.contains(single[0]), "\(plan)")
@@ -64,7 +64,7 @@ extension SharedLabTests {
     @Test(.timeLimit(.minutes(8)))
     func `A floating IP hook reroutes an address as a cloud provider would`() async throws {
       try await Shell.withInstallation { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         let client = try await shell.output(
           "nsenter --net=$CLIENT ip -4 -o address show eth0 | grep -o 'inet [0-9.]*' | tr -d 'inet \\n'"
         )
@@ -76,7 +76,7 @@ extension SharedLabTests {
           printf 'the token' >token
           kubectl -n metallb-system create secret generic floating-ip \
             --from-literal=Authorization='Bearer the token' --from-file=ca.crt=tls.crt
-          \(Shell.nodeAddresses) >nodes
+          \(Shell.nodeAddressesCommand) >nodes
           printf '%s\\n' '#!/bin/sh' 'ip route replace $ADDRESS via $(sed -n "s/^$NODE *//p" $HOME/nodes)' >move
           chmod +x move
           """)
@@ -94,7 +94,8 @@ extension SharedLabTests {
               kubectl annotate --local -f - metallb.io/address-pool=floating -o yaml |
               kubectl set selector --local -f - app=web -o yaml | kubectl apply -f -
             """)
-          let address = try #require(try await shell.addresses(ofService: "cloud", count: 1).first)
+          let address = try #require(
+            try await shell.waitForAddresses(ofService: "cloud", count: 1).first)
           try await shell.fetch(address)
           let route =
             "nsenter --net=$CLIENT ip route get \(address) | grep -o 'via [0-9.]*' | cut -c5-"
@@ -117,7 +118,7 @@ extension SharedLabTests {
     }
 
     /// Returns a script that repeatedly connects to each address in turn, and prints each result.
-    private static func stream(to addresses: [String]) -> String {
+    private static func requestLoopScript(for addresses: [String]) -> String {
       """
       while :; do for address in \(addresses.joined(separator: " ")); do
         curl --silent --output /dev/null --noproxy "*" --max-time 0.9 --write-out "%{http_code}\\n" \
@@ -130,11 +131,11 @@ extension SharedLabTests {
 
 extension Shell {
   /// A command that prints each node's name and address on one line.
-  fileprivate static let nodeAddresses =
+  fileprivate static let nodeAddressesCommand =
     "kubectl get nodes --no-headers -o custom-columns=:metadata.name,:status.addresses[0].address"
 
   /// Waits until a Service has the given number of addresses.
-  fileprivate func addresses(ofService name: String, count: Int) async throws -> [String] {
+  fileprivate func waitForAddresses(ofService name: String, count: Int) async throws -> [String] {
     while true {
       let addresses = try await output(
         "kubectl get service \(name) -o jsonpath='{.status.loadBalancer.ingress[*].ip}'"
@@ -153,9 +154,9 @@ extension Shell {
   }
 
   /// Returns the names of all nodes, keyed by MAC address.
-  fileprivate func nodes() async throws -> [String: String] {
+  fileprivate func nodeNamesByMACAddress() async throws -> [String: String] {
     var nodes: [String: String] = [:]
-    let lines = try await output(Self.nodeAddresses)
+    let lines = try await output(Self.nodeAddressesCommand)
     for line in lines.split(separator: "\n") {
       let words = line.split(separator: " ").map(String.init)
       if words.count == 2 { nodes[try await macAddress(of: words[1])] = words[0] }

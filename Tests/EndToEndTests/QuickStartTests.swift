@@ -7,7 +7,7 @@ extension SharedLabTests {
     @Test(.timeLimit(.minutes(8)))
     func `The shipped files are enough to give a Service a reachable address`() async throws {
       try await Shell.withInstallation { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
 
         // Check the commands that go through the kubelet.
         try await shell(

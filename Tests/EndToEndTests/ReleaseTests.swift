@@ -77,9 +77,9 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// A script that copies the working tree to `$HOME/clone` and commits it there. The copy shares this checkout's build
+  /// A script that copies the working tree to `$HOME/cloneScript` and commits it there. The copy shares this checkout's build
   /// directory.
-  static let clone = """
+  static let cloneScript = """
     git clone --quiet --shared . $HOME/clone
     git ls-files -co --exclude-standard | tar -cf - --ignore-failed-read -T - 2>/dev/null | tar -C $HOME/clone -xf -
     ln -s $PWD/.build $HOME/clone/.build
@@ -102,7 +102,7 @@ extension Shell {
     try await self(
       """
       set -e
-      \(Self.clone)
+      \(Self.cloneScript)
       mkdir -p $HOME/page $HOME/bin
       cp -r samples bundle $HOME/page/
       sed -i "s/192.0.2.240-192.0.2.250/$ADDRESSES/" $HOME/page/samples/ipaddresspool.yaml

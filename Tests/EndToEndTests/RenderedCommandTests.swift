@@ -14,7 +14,7 @@ import Testing
     var testDescription: String { ([name] + arguments).joined(separator: " ") }
   }
 
-  private static let ours = try? ImageReference("example.org/metallb:v1")
+  private static let ourImage = try? ImageReference("example.org/metallb:v1")
 
   /// The TLS settings that OpenShift's profiles and the environment can produce.
   private static let tlsOptions: [OperatorEnvironment.TLSOptions] = {
@@ -28,12 +28,15 @@ import Testing
   }()
 
   /// All distinct command lines.
-  static let all: [CommandLine] = {
-    guard let ours, let lines = try? workloads(ours) + installations(ours) else { return [] }
+  static let allCommandLines: [CommandLine] = {
+    guard let ourImage,
+      let lines = try? workloadCommandLines(image: ourImage)
+        + installationCommandLines(image: ourImage)
+    else { return [] }
     return Set(lines).sorted { $0.testDescription < $1.testDescription }
   }()
 
-  private static func workloads(_ image: ImageReference) throws -> [CommandLine] {
+  private static func workloadCommandLines(image: ImageReference) throws -> [CommandLine] {
     var lines: [CommandLine] = []
     for platform in Platform.allCases {
       for backend in BGPBackend.allCases {
@@ -58,7 +61,7 @@ import Testing
     return lines
   }
 
-  private static func installations(_ image: ImageReference) throws -> [CommandLine] {
+  private static func installationCommandLines(image: ImageReference) throws -> [CommandLine] {
     try Platform.allCases.flatMap { platform in
       try [Installation.Packaging.manifest, .lifecycleManager].flatMap { packaging in
         var installation = Installation(platform: platform, image: image)
@@ -92,16 +95,17 @@ import Testing
   }
 
   @Test func `A command line is rendered for every command that Pods run`() {
-    #expect(Set(Self.all.map(\.name)) == ["controller", "speaker", "manager", "cp-tool"])
+    #expect(
+      Set(Self.allCommandLines.map(\.name)) == ["controller", "speaker", "manager", "cp-tool"])
   }
 
-  @Test(arguments: all.filter { $0.name == "cp-tool" })
+  @Test(arguments: allCommandLines.filter { $0.name == "cp-tool" })
   func `Every cp-tool command line has two absolute paths`(line: CommandLine) {
     #expect(line.arguments.count == 2)
     #expect(line.arguments.allSatisfy { $0.hasPrefix("/") })
   }
 
-  @Test(arguments: all.filter { $0.name != "cp-tool" })
+  @Test(arguments: allCommandLines.filter { $0.name != "cp-tool" })
   func `It is understood`(line: CommandLine) async throws {
     // Without a cluster, the process exits after parsing its arguments.
     let outcome = try await MetalLBBinary.run(

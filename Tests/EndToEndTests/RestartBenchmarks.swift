@@ -14,7 +14,7 @@ extension SharedLabTests {
       implementation: Implementation
     ) async throws {
       try await Shell.withInstallation(manifest: implementation.manifest) { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         let address = try await shell.announceToRouter()
         for _ in 0..<Self.rounds { try await restart(implementation, shell, routed: address) }
       }

@@ -15,11 +15,11 @@ struct RunningProcess: Sendable {
   /// - Throws: ``ExitedError`` if the process exits without printing the text.
   func waitForLine(_ text: String) async throws {
     for await line in lines where line.contains(text) { return }
-    throw ExitedError(awaited: text)
+    throw ExitedError(expectedText: text)
   }
 
   struct ExitedError: Error {
-    var awaited: String
+    var expectedText: String
   }
 
   /// How the process exited.
@@ -28,7 +28,7 @@ struct RunningProcess: Sendable {
     var exitCode: Int32?
     var isSuccess: Bool { exitCode == 0 }
     /// The time from `terminate` until the process exited.
-    var took: Duration
+    var shutdownDuration: Duration
   }
 
   /// Starts the binary, passes it to `body`, and then terminates it and waits for it to exit.
@@ -80,6 +80,7 @@ struct RunningProcess: Sendable {
         return begin.map { ContinuousClock.now - $0 } ?? .zero
       }
     }
-    return ExitStatus(exitCode: outcome.terminationStatus.exitCode, took: outcome.closureResult)
+    return ExitStatus(
+      exitCode: outcome.terminationStatus.exitCode, shutdownDuration: outcome.closureResult)
   }
 }

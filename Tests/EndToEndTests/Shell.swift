@@ -40,7 +40,7 @@ struct Shell: Sendable {
           "-c", "while kill -0 $0 2>/dev/null; do sleep 1; done; kill $1", "\(getpid())",
           "\(lab.processID)",
         ], output: .discarded, error: .discarded)
-      try await body(Shell(invitedBy: lab, kubeconfig: kubeconfig, directory: directory.path))
+      try await body(Shell(waitingFor: lab, kubeconfig: kubeconfig, directory: directory.path))
     }
   }
 
@@ -50,7 +50,7 @@ struct Shell: Sendable {
   /// - `ROUTER_OBJECTS`: the manifest that configures BGP advertisements to the router.
   /// - `LAB_NAME`: the lab's name, for `hack/lab env`.
   private init(
-    invitedBy lab: RunningProcess, kubeconfig: String, directory: String
+    waitingFor lab: RunningProcess, kubeconfig: String, directory: String
   ) async throws {
     let toolsDirectory = MetalLBBinary.checkout.appending(path: ".build/kubernetes/bin").path
     variables = [
@@ -69,7 +69,7 @@ struct Shell: Sendable {
       }
       return
     }
-    throw RunningProcess.ExitedError(awaited: "the name of the lab")
+    throw RunningProcess.ExitedError(expectedText: "the name of the lab")
   }
 
   /// - Throws: ``Failure`` for a command that fails or takes longer than four minutes.
@@ -123,7 +123,7 @@ extension Shell {
   static let defaultManifest = "bundle/metallb-operator.yaml"
 
   /// The manifest that the previous test may have applied, and whether its operator still runs unchanged.
-  private static let previous = Mutex<(manifest: String, isReusable: Bool)?>(nil)
+  private static let previousInstallation = Mutex<(manifest: String, isReusable: Bool)?>(nil)
 
   /// Runs `body` in the shared cluster with a new controller and new speakers, and without pools or Services.
   ///
@@ -134,7 +134,7 @@ extension Shell {
     manifest: String = defaultManifest, _ body: (Shell) async throws -> Void
   ) async throws {
     let canShare = manifest == defaultManifest
-    let isInstalled = canShare && previous.withLock { $0?.isReusable == true }
+    let isInstalled = canShare && previousInstallation.withLock { $0?.isReusable == true }
     try await withCluster(manifest: manifest, keepsOperator: isInstalled) { shell in
       if !isInstalled {
         try await shell("kubectl apply --server-side -f \(manifest)")
@@ -147,7 +147,7 @@ extension Shell {
         "kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m")
       try await body(shell)
     }
-    previous.withLock { $0?.isReusable = canShare }
+    previousInstallation.withLock { $0?.isReusable = canShare }
   }
 
   /// Runs `body` in the shared cluster without MetalLB, for tests that install it themselves.
@@ -163,7 +163,7 @@ extension Shell {
     let home = "\(shell.variables["HOME"] ?? "")/\(UUID().uuidString)"
     try FileManager.default.createDirectory(atPath: home, withIntermediateDirectories: true)
     shell.variables["HOME"] = home
-    let leftover = previous.withLock { state in
+    let leftover = previousInstallation.withLock { state in
       defer { state = (manifest, false) }
       return state?.manifest
     }
@@ -206,7 +206,7 @@ extension Shell {
   }
 
   /// Runs the rest of the README's quick start, until the Service responds.
-  func quickStart() async throws {
+  func runQuickStart() async throws {
     try await self(
       "sed \"s/192.0.2.240-192.0.2.250/$ADDRESSES/\" samples/ipaddresspool.yaml | kubectl apply -f -"
     )
@@ -224,7 +224,7 @@ extension Shell {
       """)
   }
 
-  /// Also announces the Pods of ``quickStart()`` to the router, through a Service named `routed` and without BFD.
+  /// Also announces the Pods of ``runQuickStart()`` to the router, through a Service named `routed` and without BFD.
   /// Returns its address once the router has all three nodes as next hops.
   func announceToRouter() async throws -> String {
     try await output(

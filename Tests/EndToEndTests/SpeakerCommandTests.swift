@@ -8,8 +8,8 @@ import Testing
 
 /// Tests the speaker process, including the flags and environment variables that upstream's manifests use.
 @Suite(.timeLimit(.minutes(3))) struct SpeakerCommandTests {
-  private static let missing = "--kubeconfig=/nonexistent/kubeconfig"
-  private static let node = ["METALLB_NODE_NAME": "node-1"]
+  private static let missingKubeconfigFlag = "--kubeconfig=/nonexistent/kubeconfig"
+  private static let nodeVariables = ["METALLB_NODE_NAME": "node-1"]
 
   struct StartupCase: Sendable, CustomTestStringConvertible {
     var arguments: [String] = []
@@ -56,14 +56,15 @@ import Testing
   @Test(arguments: acceptedCases)
   func `Every flag and variable is accepted`(start: StartupCase) async throws {
     let outcome = try await MetalLBBinary.run(
-      as: "speaker", start.arguments + [Self.missing],
-      variables: start.variables.merging(Self.node) { $1 })
+      as: "speaker", start.arguments + [Self.missingKubeconfigFlag],
+      variables: start.variables.merging(Self.nodeVariables) { $1 })
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test func `The node name can also be set with a flag`() async throws {
-    let outcome = try await MetalLBBinary.run(as: "speaker", ["--node-name=node-1", Self.missing])
+    let outcome = try await MetalLBBinary.run(
+      as: "speaker", ["--node-name=node-1", Self.missingKubeconfigFlag])
     #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
@@ -97,15 +98,15 @@ import Testing
     start: StartupCase, word: String
   ) async throws {
     let outcome = try await MetalLBBinary.run(
-      as: "speaker", start.arguments + [Self.missing],
-      variables: start.variables.merging(Self.node) { $1 })
+      as: "speaker", start.arguments + [Self.missingKubeconfigFlag],
+      variables: start.variables.merging(Self.nodeVariables) { $1 })
     #expect(outcome.exitCode == 1)
     for part in word.split(separator: " ") { #expect(outcome.error.contains(part), "\(outcome)") }
     #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test func `Without a node name the process exits with status 1`() async throws {
-    let outcome = try await MetalLBBinary.run(as: "speaker", [Self.missing])
+    let outcome = try await MetalLBBinary.run(as: "speaker", [Self.missingKubeconfigFlag])
     #expect(outcome.exitCode == 1)
     #expect(outcome.error.contains("METALLB_NODE_NAME"), "\(outcome)")
   }
@@ -134,7 +135,7 @@ import Testing
         [
           "speaker", "--port=0", "--lb-class=example.com/nobody",
           "--namespace=\(cluster.namespace)", "--kubeconfig=\(file.path)",
-        ] + arguments, variables: Self.node, body)
+        ] + arguments, variables: Self.nodeVariables, body)
     }
   }
 

@@ -10,12 +10,12 @@ extension SharedLabTests {
     func `Every fault is reported with a fix that resolves it`() async throws {
       try await Shell.withInstallation { shell in
         var shell = shell
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         try await shell.addPlugin()
 
-        try await shell.expect("metallb status", 0, ["metallb-system", "speaker"])
+        try await shell.expect("metallb status", status: 0, output: ["metallb-system", "speaker"])
         let works = try await shell.expect(
-          "metallb explain web", 0, ["connection  ok"])
+          "metallb explain web", status: 0, output: ["connection  ok"])
         let owner = try await shell.owner()
         #expect(
           works.split(separator: "\n").contains {
@@ -23,7 +23,8 @@ extension SharedLabTests {
           }, "\(owner)\n\(works)")
 
         // Run as a kubectl plugin, including completion.
-        try await shell.expect("kubectl metallb status -A -o json", 0, ["\"works\""])
+        try await shell.expect(
+          "kubectl metallb status -A -o json", status: 0, output: ["\"works\""])
         let names = try await shell.output("kubectl __complete metallb explain '' 2>/dev/null")
         #expect(names.split(separator: "\n").contains("web"), "\(names)")
         #expect(names.split(separator: "\n").last == ":4", "\(names)")
@@ -48,17 +49,18 @@ extension SharedLabTests {
           kubectl -n metallb-system delete pod --field-selector spec.nodeName=\(owner)
           """)
         try await shell("kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m")
-        try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
         try await shell.expect(
-          "metallb explain web --history --save $HOME/move.pcapng", 0,
-          ["HISTORY", owner, "handover"])
+          "metallb explain web --wait 30s -o json", status: 0, output: ["\"works\""])
+        try await shell.expect(
+          "metallb explain web --history --save $HOME/move.pcapng", status: 0,
+          output: ["HISTORY", owner, "handover"])
         try await shell("tcpdump -r $HOME/move.pcapng -n | grep -F \"${ADDRESSES%%-*}\"")
 
         try await expectServiceFixes(shell)
-        try await expectForeignHost(shell)
-        try await expectFirewall(shell)
-        try await expectBlockedGossip(shell)
-        try await expectNoPods(shell)
+        try await expectConflictingHostDiagnosis(shell)
+        try await expectFirewallDiagnosis(shell)
+        try await expectBlockedGossipDiagnosis(shell)
+        try await expectMissingPodsDiagnosis(shell)
         try await expectFailover(shell)
       }
     }
@@ -69,10 +71,11 @@ extension SharedLabTests {
         """
         until metallb explain web -o json >$HOME/json; [ $? = 2 ] && grep -qF '"\(reason)"' $HOME/json; do sleep 1; done
         """)
-      let text = try await shell.expect("metallb explain web", 2, ["  fix: "])
+      let text = try await shell.expect("metallb explain web", status: 2, output: ["  fix: "])
       let fix = try #require(text.firstMatch(of: /\n  fix: (.*)/)?.1)
       try await shell(String(fix))
-      try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
+      try await shell.expect(
+        "metallb explain web --wait 1m -o json", status: 0, output: ["\"works\""])
     }
 
     /// Checks that the printed fixes repair mistakes in the Service, and that a blocked client makes the result
@@ -89,13 +92,15 @@ extension SharedLabTests {
       try await shell(
         #"kubectl patch service web -p '{"spec":{"loadBalancerSourceRanges":["203.0.113.0/24"]}}'"#)
       try await shell("until metallb explain web >/dev/null; [ $? = 1 ]; do :; done")
-      try await shell.expect("metallb explain web -o json", 1, ["\"OutsideSourceRanges\""])
+      try await shell.expect(
+        "metallb explain web -o json", status: 1, output: ["\"OutsideSourceRanges\""])
       try await shell(#"kubectl patch service web -p '{"spec":{"loadBalancerSourceRanges":null}}'"#)
-      try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
+      try await shell.expect(
+        "metallb explain web --wait 1m -o json", status: 0, output: ["\"works\""])
     }
 
     /// Checks the diagnosis when another host on the link takes the address and then releases it.
-    private func expectForeignHost(_ shell: Shell) async throws {
+    private func expectConflictingHostDiagnosis(_ shell: Shell) async throws {
       let route = try await shell.output(
         "nsenter --net=$CLIENT ip -o route get ${ADDRESSES%%-*}")
       let device = try #require(route.split(separator: " ").drop { $0 != "dev" }.dropFirst().first)
@@ -104,15 +109,15 @@ extension SharedLabTests {
         link.split(separator: " ").drop { $0 != "link/ether" }.dropFirst().first)
       try await shell("nsenter --net=$CLIENT ip addr add ${ADDRESSES%%-*}/32 dev \(device)")
       try await shell.expect(
-        "metallb explain ${ADDRESSES%%-*} -o json", 2,
-        ["\"OtherHost\"", String(macAddress)])
+        "metallb explain ${ADDRESSES%%-*} -o json", status: 2,
+        output: ["\"OtherHost\"", String(macAddress)])
       try await shell("nsenter --net=$CLIENT ip addr del ${ADDRESSES%%-*}/32 dev \(device)")
       try await shell.expect(
-        "metallb explain ${ADDRESSES%%-*} --wait 30s -o json", 0, ["\"works\""])
+        "metallb explain ${ADDRESSES%%-*} --wait 30s -o json", status: 0, output: ["\"works\""])
     }
 
     /// Checks the diagnosis when a firewall on the owner drops connections but lets ARP through.
-    private func expectFirewall(_ shell: Shell) async throws {
+    private func expectFirewallDiagnosis(_ shell: Shell) async throws {
       let node = "nsenter --net=${CLIENT%client}\(try await shell.owner())"
       try await shell(
         """
@@ -120,13 +125,15 @@ extension SharedLabTests {
           chain web { type filter hook prerouting priority -400; tcp dport 80 drop; }
         }'
         """)
-      try await shell.expect("metallb explain web", 2, ["ARP/NDP     ok", "connection  failed"])
+      try await shell.expect(
+        "metallb explain web", status: 2, output: ["ARP/NDP     ok", "connection  failed"])
       try await shell("\(node) nft delete table inet closed")
-      try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
+      try await shell.expect(
+        "metallb explain web --wait 30s -o json", status: 0, output: ["\"works\""])
     }
 
     /// Checks the diagnosis when a firewall on one node drops gossip.
-    private func expectBlockedGossip(_ shell: Shell) async throws {
+    private func expectBlockedGossipDiagnosis(_ shell: Shell) async throws {
       let node = "nsenter --net=${CLIENT%client}node-1"
       try await shell(
         """
@@ -137,22 +144,24 @@ extension SharedLabTests {
         until metallb status -o json >$HOME/json; grep -qF '"SpeakersApart"' $HOME/json; do sleep 3; done
         """)
       try await shell("\(node) nft delete table inet closed")
-      try await shell.expect("metallb status --wait 2m", 0, [])
-      try await shell.expect("metallb explain web --wait 1m -o json", 0, ["\"works\""])
+      try await shell.expect("metallb status --wait 2m", status: 0, output: [])
+      try await shell.expect(
+        "metallb explain web --wait 1m -o json", status: 0, output: ["\"works\""])
     }
 
     /// Checks the diagnosis when the Pods are removed. They may keep serving briefly, but the first reported failure
     /// must be the missing endpoints.
-    private func expectNoPods(_ shell: Shell) async throws {
+    private func expectMissingPodsDiagnosis(_ shell: Shell) async throws {
       try await shell("kubectl scale deployment web --replicas=0")
       try await shell.expect(
         """
         until metallb explain web >$HOME/text; status=$?; [ $status -ne 0 ]; do :; done
         cat $HOME/text; (exit $status)
-        """, 2, ["endpoints   failed"])
+        """, status: 2, output: ["endpoints   failed"])
       try await shell("kubectl scale deployment web --replicas=2")
       try await shell("kubectl rollout status deployment web --timeout=2m")
-      try await shell.expect("metallb explain web --wait 30s -o json", 0, ["\"works\""])
+      try await shell.expect(
+        "metallb explain web --wait 30s -o json", status: 0, output: ["\"works\""])
     }
 
     /// Disconnects the owner's node, and checks that `explain -w` shows the old owner followed by the new one.
@@ -185,7 +194,7 @@ extension SharedLabTests {
         var shell = shell
         try await shell.addPlugin()
         try await shell("kubectl apply -f $ROUTER_OBJECTS")
-        try await shell.expect("metallb peers --wait 1m", 0, ["3 of 3 "])
+        try await shell.expect("metallb peers --wait 1m", status: 0, output: ["3 of 3 "])
 
         let peer = try await shell.output("kubectl -n metallb-system get bgppeers -o name")
           .trimmingCharacters(in: .whitespacesAndNewlines)
@@ -200,10 +209,10 @@ extension SharedLabTests {
         // A session may be down for five seconds before it is reported.
         try await shell("until metallb peers >/dev/null; [ $? = 2 ]; do sleep 1; done")
         try await shell.expect(
-          "metallb peers", 2,
-          ["64999", "2/2", "spec.myASN"])
+          "metallb peers", status: 2,
+          output: ["64999", "2/2", "spec.myASN"])
         try await setAS(asNumber)
-        try await shell.expect("metallb peers --wait 2m", 0, ["3 of 3 "])
+        try await shell.expect("metallb peers --wait 2m", status: 0, output: ["3 of 3 "])
       }
     }
   }
@@ -229,7 +238,7 @@ extension Shell {
   /// Runs a command, and checks its exit status and output.
   @discardableResult
   fileprivate func expect(
-    _ line: String, _ status: Int, _ parts: [String],
+    _ line: String, status: Int, output parts: [String],
     sourceLocation: SourceLocation = #_sourceLocation
   ) async throws -> String {
     let text = try await output("\(line) 2>&1; echo \"exit status $?\"")

@@ -10,7 +10,7 @@ extension SharedLabTests {
     func `A Service keeps its address and connectivity across upgrade and rollback`() async throws {
       let release = "<(gzip -dc Tests/EndToEndTests/Releases/\(lastRelease).yaml.gz)"
       try await Shell.withInstallation(manifest: release) { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         let longestGap = try await shell.output(
           """
           address=${ADDRESSES%%-*}

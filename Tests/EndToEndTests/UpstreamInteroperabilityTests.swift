@@ -32,7 +32,7 @@ extension SharedLabTests {
       async throws
     {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         let owners = """
           kubectl -n metallb-system get servicel2statuses --no-headers \
             -o custom-columns=S:.status.serviceName,N:.status.node | sort
@@ -65,7 +65,7 @@ extension SharedLabTests {
       async throws
     {
       try await Shell.withInstallation(manifest: Implementation.upstream.manifest) { shell in
-        try await shell.quickStart()
+        try await shell.runQuickStart()
         try await shell(
           "nsenter --net=$CLIENT Tests/EndToEndTests/shadow.py \(try MetalLBBinary.path())")
       }

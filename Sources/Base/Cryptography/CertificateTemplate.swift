@@ -31,18 +31,18 @@ package struct CertificateTemplate: Sendable {
 
   /// Signs the certificate with its own key.
   package func selfSigned(with key: PrivateKey) throws(CryptographyError) -> Certificate {
-    try issue(for: key, by: nil, signer: key)
+    try makeCertificate(for: key, issuer: nil, signer: key)
   }
 
-  /// Issues a certificate for `key`, signed by a CA.
-  package func signed(
-    for key: PrivateKey, by issuer: Certificate, key signer: PrivateKey
+  /// Issues a certificate for `issuerKey`, signed by a CA.
+  package func issue(
+    for issuerKey: PrivateKey, issuer: Certificate, issuerKey signer: PrivateKey
   ) throws(CryptographyError) -> Certificate {
-    try issue(for: key, by: issuer, signer: signer)
+    try makeCertificate(for: issuerKey, issuer: issuer, signer: signer)
   }
 
-  private func issue(
-    for key: PrivateKey, by issuer: Certificate?, signer: PrivateKey
+  private func makeCertificate(
+    for key: PrivateKey, issuer: Certificate?, signer: PrivateKey
   ) throws(CryptographyError) -> Certificate {
     let certificate = X509_new()
     defer { X509_free(certificate) }
@@ -72,7 +72,7 @@ package struct CertificateTemplate: Sendable {
       && extensions.allSatisfy { entry in
         // An external CA may lack the key identifier that this extension refers to (RFC 5280 §4.2.1.1).
         entry.kind == NID_authority_key_identifier && X509_get0_subject_key_id(issuer) == nil
-          || add(entry, to: certificate, issuer: issuer)
+          || addExtension(entry, to: certificate, issuer: issuer)
       }
       && addSubjectAltNames(to: certificate)
       && signer.withPointer { X509_sign(certificate, $0, EVP_sha256()) } > 0
@@ -98,7 +98,7 @@ package struct CertificateTemplate: Sendable {
     }
   }
 
-  private func add(
+  private func addExtension(
     _ entry: (kind: Int32, value: String), to certificate: OpaquePointer?, issuer: OpaquePointer?
   ) -> Bool {
     var context = X509V3_CTX()

@@ -29,7 +29,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
     }
     _ = try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
     _ = try LinuxError.check(cln_set_network_control(descriptor), "set traffic class")
-    var raw = address.raw
+    var raw = address.cAddress
     let sharing = others.isEmpty ? [] : others + [descriptor]
     for descriptor in sharing { _ = cln_set_reuse_address(descriptor, 1) }
     let result = cln_bind(descriptor, &raw)
@@ -57,7 +57,7 @@ extension DatagramSocket {
   package static func open(on address: TransportAddress) throws(LinuxError) -> Int32 {
     let socket = try OwnedDescriptor(
       cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
-    var raw = address.raw
+    var raw = address.cAddress
     _ = try LinuxError.check(cln_bind(socket.rawValue, &raw), "bind to \(address)")
     return socket.release()
   }
@@ -66,7 +66,7 @@ extension DatagramSocket {
   package static func send(
     _ bytes: [UInt8], to peer: TransportAddress, from descriptor: Int32
   ) throws(LinuxError) {
-    var raw = peer.raw
+    var raw = peer.cAddress
     _ = try LinuxError.check(
       cln_send_datagram(descriptor, &raw, bytes, UInt32(bytes.count)), "send to \(peer)")
   }

@@ -16,16 +16,16 @@ package struct GroupMemberships: ~Copyable {
   }
 
   /// The socket on which the next group is joined. Full sockets are kept open by `memberships`.
-  private var current: Socket?
+  private var currentSocket: Socket?
   private var memberships: [MulticastMembership: Socket] = [:]
 
   package init() {}
 
   package mutating func join(_ membership: MulticastMembership) throws(LinuxError) {
     guard memberships[membership] == nil else { return }
-    if let current {
+    if let currentSocket {
       do {
-        try join(membership, on: current)
+        try join(membership, on: currentSocket)
         return
       } catch {
         guard error.isOutOfMemory else { throw error }
@@ -34,7 +34,7 @@ package struct GroupMemberships: ~Copyable {
     }
     let socket = try Socket()
     try join(membership, on: socket)
-    current = socket
+    currentSocket = socket
   }
 
   private mutating func join(_ membership: MulticastMembership, on socket: Socket)

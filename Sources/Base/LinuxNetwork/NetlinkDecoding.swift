@@ -33,7 +33,7 @@ struct NetlinkHeader {
   /// The sequence number of the request that this message responds to.
   var sequence: UInt32
   /// The byte range of the payload.
-  var payload: Range<Int>
+  var payloadRange: Range<Int>
 
   /// Decodes the message headers in a datagram, stopping at the first message with an invalid length.
   static func all(in datagram: RawSpan) -> [NetlinkHeader] {
@@ -48,7 +48,7 @@ struct NetlinkHeader {
       headers.append(
         NetlinkHeader(
           type: type, flags: flags, sequence: sequence,
-          payload: offset + 16..<offset + Int(length)))
+          payloadRange: offset + 16..<offset + Int(length)))
       offset += (Int(length) + 3) & ~3
     }
     return headers
@@ -73,7 +73,7 @@ struct NetlinkAttributes {
   }
 
   /// Returns the byte ranges of all values of one type, in message order.
-  func all(_ type: Int) -> [Range<Int>] {
+  func valueRanges(ofType type: Int) -> [Range<Int>] {
     ranges.filter { Int($0.type) == type }.map(\.value)
   }
 

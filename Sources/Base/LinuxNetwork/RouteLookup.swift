@@ -19,7 +19,7 @@ package struct RouteLookup: Hashable, Sendable {
     to destination: IPAddress, from source: IPAddress? = nil, device: Int32? = nil
   ) throws(LinuxError) {
     let socket = try OwnedDescriptor(cln_route_socket(0), "open route socket")
-    let request = Self.request(to: destination, from: source, device: device)
+    let request = Self.encodeRequest(to: destination, from: source, device: device)
     _ = try LinuxError.check(
       cln_route_send(socket.rawValue, request, UInt32(request.count)),
       "send route request")
@@ -30,7 +30,8 @@ package struct RouteLookup: Hashable, Sendable {
   }
 
   /// Encodes an RTM_GETROUTE request: a struct nlmsghdr, a struct rtmsg, and the attributes.
-  static func request(to destination: IPAddress, from source: IPAddress?, device: Int32?) -> [UInt8]
+  static func encodeRequest(to destination: IPAddress, from source: IPAddress?, device: Int32?)
+    -> [UInt8]
   {
     var attributes: [UInt8] = []
     func add(_ type: rtattr_type_t, _ value: [UInt8]) {

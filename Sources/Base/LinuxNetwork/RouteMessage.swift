@@ -32,7 +32,7 @@ package struct RouteMessage: Hashable, Sendable {
     NetlinkHeader.all(in: datagram).map { header in
       RouteMessage(
         sequence: header.sequence, isDumpInterrupted: header.flags & UInt16(NLM_F_DUMP_INTR) != 0,
-        body: Body(type: header.type, payload: datagram.extracting(header.payload)))
+        body: Body(type: header.type, payload: datagram.extracting(header.payloadRange)))
     }
   }
 }
@@ -49,7 +49,8 @@ extension RouteMessage.Body {
     case RTM_NEWLINK:
       self = Self.link(payload).map(Self.link) ?? .other(type: type)
     case RTM_DELLINK:
-      self = Self.linkHeader(payload).map { .linkRemoved(index: $0.index) } ?? .other(type: type)
+      self =
+        Self.decodeLinkHeader(payload).map { .linkRemoved(index: $0.index) } ?? .other(type: type)
     case RTM_NEWADDR:
       self =
         Self.address(payload).map { .address($0.address, interface: $0.interface) }
@@ -71,7 +72,7 @@ extension RouteMessage.Body {
   ///
   /// Only messages with family AF_UNSPEC describe the link itself. In the same multicast groups, a bridge reports its
   /// ports with AF_BRIDGE (including RTM_DELLINK when a port is detached), and IPv6 reports its settings with AF_INET6.
-  private static func linkHeader(_ payload: RawSpan) -> (index: Int32, flags: UInt32)? {
+  private static func decodeLinkHeader(_ payload: RawSpan) -> (index: Int32, flags: UInt32)? {
     guard payload.byteCount >= 16, payload.byte(at: 0) == 0,
       let index = payload.hostUInt32(at: 4), let flags = payload.hostUInt32(at: 8)
     else { return nil }
@@ -81,7 +82,7 @@ extension RouteMessage.Body {
   private static func link(_ payload: RawSpan) -> NetworkInterface? {
     let attributes = NetlinkAttributes(payload, from: 16)
     // Wireless events reuse RTM_NEWLINK and leave most attributes out.
-    guard let header = linkHeader(payload), attributes[IFLA_WIRELESS] == nil,
+    guard let header = decodeLinkHeader(payload), attributes[IFLA_WIRELESS] == nil,
       let name = attributes[IFLA_IFNAME]
     else { return nil }
     var link = NetworkInterface(

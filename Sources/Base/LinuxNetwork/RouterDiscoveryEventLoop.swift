@@ -6,16 +6,16 @@ final class RouterDiscoveryEventLoop {
   private final class Search {
     let interface: NetworkInterface
     let socket: RouterDiscoverySocket
-    var state: RouterDiscoveryStateMachine
+    var stateMachine: RouterDiscoveryStateMachine
 
     init(_ interface: NetworkInterface, now: ContinuousClock.Instant) throws(LinuxError) {
       self.interface = interface
       socket = try RouterDiscoverySocket(interface)
-      state = RouterDiscoveryStateMachine(now: now)
+      stateMachine = RouterDiscoveryStateMachine(now: now)
     }
   }
 
-  private let discovery: RouterDiscoveryDaemon
+  private let daemon: RouterDiscoveryDaemon
   private let poller: Poller
   private var monitor: InterfaceMonitor
   private var searches: [String: Search] = [:]
@@ -25,25 +25,25 @@ final class RouterDiscoveryEventLoop {
   private static let monitorToken = UInt64.max - 1
   private static let retryInterval = Duration.seconds(10)
 
-  init(_ discovery: RouterDiscoveryDaemon) throws(LinuxError) {
-    self.discovery = discovery
+  init(_ daemon: RouterDiscoveryDaemon) throws(LinuxError) {
+    self.daemon = daemon
     poller = try Poller()
     monitor = try InterfaceMonitor()
-    try poller.add(discovery.signal.descriptor, token: Self.signalToken)
+    try poller.add(daemon.signal.descriptor, token: Self.signalToken)
     try poller.add(monitor.descriptor, token: Self.monitorToken)
     _ = try monitor.resynchronize()
   }
 
   func run() throws(LinuxError) {
     var tokens: [UInt64] = []
-    while !discovery.signal.isStopped {
+    while !daemon.signal.isStopped {
       reconcileInterfaces()
       for search in searches.values { sendDueMessages(for: search) }
-      publish()
-      try poller.wait(timeout: timeout, into: &tokens)
+      publishLinkStates()
+      try poller.wait(timeout: pollTimeout, into: &tokens)
       for token in tokens {
         switch token {
-        case Self.signalToken: discovery.signal.clear()
+        case Self.signalToken: daemon.signal.clear()
         case Self.monitorToken: _ = try monitor.processNotifications()
         default: receiveMessages(token: token)
         }
@@ -51,14 +51,15 @@ final class RouterDiscoveryEventLoop {
     }
   }
 
-  private var timeout: Duration? {
-    let due = searches.values.map(\.state.nextAdvertisement) + failures.values.map(\.retry)
+  private var pollTimeout: Duration? {
+    let due =
+      searches.values.map(\.stateMachine.nextAdvertisementTime) + failures.values.map(\.retry)
     return due.min().map { $0 - ContinuousClock.now }
   }
 
   /// Starts and stops searches, so that they run only on requested links that are up.
   private func reconcileInterfaces() {
-    let requested = discovery.state.withLock { $0.interfaces }
+    let requested = daemon.state.withLock { $0.interfaces }
     let usable = monitor.interfaces.filter { interface in
       requested.contains(interface.name) && interface.flags.isSuperset(of: [.up, .running])
         && interface.linkLocalAddress != nil
@@ -86,12 +87,12 @@ final class RouterDiscoveryEventLoop {
   /// Sends an advertisement if one is due, plus a solicitation while no router is known. A failed send is retried at
   /// the next interval.
   private func sendDueMessages(for search: Search) {
-    guard search.state.takeDueAdvertisement(now: ContinuousClock.now) else { return }
+    guard search.stateMachine.takeDueAdvertisement(now: ContinuousClock.now) else { return }
     try? search.socket.send(.advertisement)
-    guard search.state.router == nil else { return }
+    guard search.stateMachine.router == nil else { return }
     try? search.socket.send(.solicitation)
     let neighbors = (try? NetworkNeighbor.all()) ?? []
-    search.state.inferRouter(
+    search.stateMachine.inferRouter(
       from: neighbors.compactMap { neighbor in
         guard neighbor.interfaceIndex == search.interface.index,
           case .v6(let address) = neighbor.address
@@ -110,21 +111,22 @@ final class RouterDiscoveryEventLoop {
     // An error means that the link went down, which netlink reports, too.
     try? search.socket.receive { message, source in
       switch (message, source) {
-      case (.advertisement, .v6(let router)): search.state.handleAdvertisement(from: router)
+      case (.advertisement, .v6(let router)): search.stateMachine.handleAdvertisement(from: router)
       case (.advertisement, .v4): break
-      case (.solicitation, _): search.state.handleSolicitation(now: ContinuousClock.now)
+      case (.solicitation, _): search.stateMachine.handleSolicitation(now: ContinuousClock.now)
       }
     }
   }
 
-  private func publish() {
+  private func publishLinkStates() {
     let interfaces = Set(monitor.interfaces.map(\.name))
-    let links = discovery.state.withLock { state -> [String: RouterDiscoveryDaemon.LinkState]? in
+    let links = daemon.state.withLock { state -> [String: RouterDiscoveryDaemon.LinkState]? in
       var links: [String: RouterDiscoveryDaemon.LinkState] = [:]
       for name in state.interfaces {
         links[name] =
           if let search = searches[name] {
-            search.state.router.map { .found($0, interface: search.interface.index) } ?? .searching
+            search.stateMachine.router.map { .found($0, interface: search.interface.index) }
+              ?? .searching
           } else if let failure = failures[name] {
             .failed(failure.error)
           } else {
@@ -135,6 +137,6 @@ final class RouterDiscoveryEventLoop {
       state.links = links
       return links
     }
-    if let links { discovery.continuation.yield(links) }
+    if let links { daemon.continuation.yield(links) }
   }
 }

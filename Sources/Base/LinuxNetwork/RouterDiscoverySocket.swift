@@ -26,7 +26,7 @@ struct RouterDiscoverySocket: ~Copyable {
     let group: UInt128 = message == .advertisement ? 1 : 2
     var destination = TransportAddress(
       .v6(IPv6Address(rawValue: 0xff02 << 112 | group)), port: 0, scopeID: interface.index
-    ).raw
+    ).cAddress
     let bytes = message.encode(macAddress: interface.macAddress)
     _ = try LinuxError.check(
       cln_send_datagram(descriptor, &destination, bytes, UInt32(bytes.count)),

@@ -5,12 +5,12 @@ import NetworkAddresses
 struct RouterDiscoveryStateMachine: Hashable, Sendable {
   private(set) var router: IPv6Address?
   /// Whether the router is only a guess, because it is the link's only neighbor but has not sent an advertisement.
-  private var isInferred = false
+  private var isRouterInferred = false
   /// The number of advertisements from other routers since the current router's last advertisement.
   private var otherRouterAdvertisementCount = 0
 
-  private(set) var nextAdvertisement: ContinuousClock.Instant
-  private var lastAdvertisement: ContinuousClock.Instant?
+  private(set) var nextAdvertisementTime: ContinuousClock.Instant
+  private var lastAdvertisementTime: ContinuousClock.Instant?
   private var advertisementCount = 0
 
   /// The first few advertisements use a short interval, because a router does not open a session until it receives one.
@@ -21,40 +21,40 @@ struct RouterDiscoveryStateMachine: Hashable, Sendable {
   private static let minimumAdvertisementInterval = Duration.seconds(3)
 
   init(now: ContinuousClock.Instant) {
-    nextAdvertisement = now
+    nextAdvertisementTime = now
   }
 
   /// Handles an advertisement. A different router replaces the current router only after three advertisements with none
   /// from the current router, which prevents flapping between two routers on one link.
   mutating func handleAdvertisement(from source: IPv6Address) {
     if source == router {
-      (isInferred, otherRouterAdvertisementCount) = (false, 0)
+      (isRouterInferred, otherRouterAdvertisementCount) = (false, 0)
       return
     }
     otherRouterAdvertisementCount += 1
-    if router == nil || isInferred || otherRouterAdvertisementCount >= 3 {
-      (router, isInferred, otherRouterAdvertisementCount) = (source, false, 0)
+    if router == nil || isRouterInferred || otherRouterAdvertisementCount >= 3 {
+      (router, isRouterInferred, otherRouterAdvertisementCount) = (source, false, 0)
     }
   }
 
   /// Assumes that the link's only neighbor is the router, because some routers send no advertisements.
   mutating func inferRouter(from neighbors: [IPv6Address]) {
     guard router == nil, neighbors.count == 1, let only = neighbors.first else { return }
-    (router, isInferred) = (only, true)
+    (router, isRouterInferred) = (only, true)
   }
 
   /// Handles a router solicitation.
   mutating func handleSolicitation(now: ContinuousClock.Instant) {
-    let earliest = lastAdvertisement.map { $0 + Self.minimumAdvertisementInterval } ?? now
-    nextAdvertisement = min(nextAdvertisement, max(now, earliest))
+    let earliest = lastAdvertisementTime.map { $0 + Self.minimumAdvertisementInterval } ?? now
+    nextAdvertisementTime = min(nextAdvertisementTime, max(now, earliest))
   }
 
   /// Returns whether an advertisement is due, and if so, records it as sent.
   mutating func takeDueAdvertisement(now: ContinuousClock.Instant) -> Bool {
-    guard now >= nextAdvertisement else { return false }
+    guard now >= nextAdvertisementTime else { return false }
     advertisementCount += 1
-    lastAdvertisement = now
-    nextAdvertisement =
+    lastAdvertisementTime = now
+    nextAdvertisementTime =
       now
       + (advertisementCount < Self.initialAdvertisementCount
         ? Self.initialAdvertisementInterval : Self.advertisementInterval)

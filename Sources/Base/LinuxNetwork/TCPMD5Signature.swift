@@ -16,11 +16,11 @@ package enum TCPMD5Signature {
     /// The peers' addresses. If several blocks contain a peer, the most specific block applies.
     package var block: CIDRBlock
     /// The interface index of the VRF device, or 0 for no VRF.
-    package var vrf: Int32
+    package var vrfIndex: Int32
 
-    package init(_ block: CIDRBlock, vrf: Int32 = 0) {
+    package init(_ block: CIDRBlock, vrfIndex: Int32 = 0) {
       self.block = block
-      self.vrf = vrf
+      self.vrfIndex = vrfIndex
     }
   }
 
@@ -36,21 +36,22 @@ package enum TCPMD5Signature {
       throw LinuxError(
         "\(operation) (the key is longer than \(maximumKeyLength) bytes)", code: EINVAL)
     }
-    try set(bytes, for: peers, on: descriptor, operation)
+    try updateKey(bytes, for: peers, on: descriptor, operation: operation)
   }
 
   /// Removes a key, so that unsigned connections from these peers are accepted again unless a larger block has a key.
   package static func removeKey(for peers: Peers, on descriptor: Int32) throws(LinuxError) {
-    try set([], for: peers, on: descriptor, "remove TCP MD5 key for \(peers.block)")
+    try updateKey(
+      [], for: peers, on: descriptor, operation: "remove TCP MD5 key for \(peers.block)")
   }
 
-  private static func set(
-    _ key: [UInt8], for peers: Peers, on descriptor: Int32, _ operation: String
+  private static func updateKey(
+    _ key: [UInt8], for peers: Peers, on descriptor: Int32, operation: String
   ) throws(LinuxError) {
-    var address = TransportAddress(peers.block.address, port: 0).raw
+    var address = TransportAddress(peers.block.address, port: 0).cAddress
     _ = try LinuxError.check(
       cln_set_tcp_key(
         descriptor, &address, UInt8(truncatingIfNeeded: peers.block.prefixLength),
-        UInt32(bitPattern: peers.vrf), key, UInt32(key.count)), operation)
+        UInt32(bitPattern: peers.vrfIndex), key, UInt32(key.count)), operation)
   }
 }

@@ -4,9 +4,9 @@ import Synchronization
 /// Wakes a thread that waits in a ``Poller``, from any thread or task.
 package final class ThreadSignal: Sendable {
   private let eventFD: OwnedDescriptor
-  private let stopped = Atomic<Bool>(false)
+  private let isStopRequested = Atomic<Bool>(false)
   /// Whether a wake-up is pending.
-  private let isPending = Atomic<Bool>(false)
+  private let isWakeUpPending = Atomic<Bool>(false)
 
   package init() throws(LinuxError) {
     eventFD = try OwnedDescriptor(cln_event_create(), "create event")
@@ -16,18 +16,18 @@ package final class ThreadSignal: Sendable {
   package var descriptor: Int32 { eventFD.rawValue }
 
   /// Whether ``stop()`` was called.
-  package var isStopped: Bool { stopped.load(ordering: .acquiring) }
+  package var isStopped: Bool { isStopRequested.load(ordering: .acquiring) }
 
   /// Wakes the thread. Multiple calls before ``clear()`` are coalesced.
   package func wake() {
     // Thousands of calls may come while the thread is busy, and each system call is expensive.
-    guard !isPending.exchange(true, ordering: .sequentiallyConsistent) else { return }
+    guard !isWakeUpPending.exchange(true, ordering: .sequentiallyConsistent) else { return }
     _ = cln_event_signal(eventFD.rawValue)
   }
 
   /// Asks the thread to exit.
   package func stop() {
-    stopped.store(true, ordering: .releasing)
+    isStopRequested.store(true, ordering: .releasing)
     wake()
   }
 
@@ -35,6 +35,6 @@ package final class ThreadSignal: Sendable {
   package func clear() {
     _ = cln_event_clear(eventFD.rawValue)
     // This must come last. Otherwise, the event of a new call could be cleared, and further calls would not wake the thread.
-    isPending.store(false, ordering: .sequentiallyConsistent)
+    isWakeUpPending.store(false, ordering: .sequentiallyConsistent)
   }
 }

@@ -5,8 +5,8 @@ package import NetworkAddresses
 package struct TransportAddress: Hashable, Sendable {
   // The address is stored as two halves instead of an `IPAddress`. In debug builds, Swift 6.3 misaligns a value with
   // one 128-bit field and two small fields when passing it on the stack.
-  private var high: UInt64
-  private var low: UInt64
+  private var highBits: UInt64
+  private var lowBits: UInt64
   private var isIPv6: Bool
   package var port: UInt16
   /// The interface index for a link-local address, or 0 for any other address.
@@ -14,10 +14,10 @@ package struct TransportAddress: Hashable, Sendable {
 
   package init(_ address: IPAddress, port: UInt16, scopeID: Int32 = 0) {
     switch address {
-    case .v4(let address): (high, low, isIPv6) = (0, UInt64(address.rawValue), false)
+    case .v4(let address): (highBits, lowBits, isIPv6) = (0, UInt64(address.rawValue), false)
     case .v6(let address):
-      high = UInt64(truncatingIfNeeded: address.rawValue >> 64)
-      low = UInt64(truncatingIfNeeded: address.rawValue)
+      highBits = UInt64(truncatingIfNeeded: address.rawValue >> 64)
+      lowBits = UInt64(truncatingIfNeeded: address.rawValue)
       isIPv6 = true
     }
     self.port = port
@@ -26,14 +26,14 @@ package struct TransportAddress: Hashable, Sendable {
 
   package var address: IPAddress {
     isIPv6
-      ? .v6(IPv6Address(rawValue: UInt128(high) << 64 | UInt128(low)))
-      : .v4(IPv4Address(rawValue: UInt32(truncatingIfNeeded: low)))
+      ? .v6(IPv6Address(rawValue: UInt128(highBits) << 64 | UInt128(lowBits)))
+      : .v4(IPv4Address(rawValue: UInt32(truncatingIfNeeded: lowBits)))
   }
 
   /// Converts a C address, turning an IPv4-mapped address into IPv4. Returns nil if it is neither IPv4 nor IPv6.
-  init?(_ raw: cln_address) {
-    let address: IPAddress? = withUnsafeBytes(of: raw.bytes) { bytes in
-      switch raw.length {
+  init?(_ cAddress: cln_address) {
+    let address: IPAddress? = withUnsafeBytes(of: cAddress.bytes) { bytes in
+      switch cAddress.length {
       case 4: .v4(IPv4Address(rawValue: UInt32(bigEndian: bytes.loadUnaligned(as: UInt32.self))))
       case 16:
         .v6(IPv6Address(rawValue: UInt128(bigEndian: bytes.loadUnaligned(as: UInt128.self))))
@@ -42,10 +42,10 @@ package struct TransportAddress: Hashable, Sendable {
     }
     guard let address else { return nil }
     self.init(
-      address.unmapped, port: raw.port, scopeID: Int32(truncatingIfNeeded: raw.scope))
+      address.unmapped, port: cAddress.port, scopeID: Int32(truncatingIfNeeded: cAddress.scope))
   }
 
-  var raw: cln_address {
+  var cAddress: cln_address {
     var raw = cln_address()
     withUnsafeMutableBytes(of: &raw.bytes) { bytes in
       switch address {

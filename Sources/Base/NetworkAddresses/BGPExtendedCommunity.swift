@@ -45,14 +45,14 @@ extension BGPExtendedCommunity {
     else { throw ParsingError() }
     let number: UInt32 = try Self.parseNumber(sections[2])
     if let address = IPv4Address(sections[1]) {
-      try self.init(kind, .ipv4Address, address.rawValue, short: number)
+      try self.init(kind, .ipv4Address, address.rawValue, localAdministrator: number)
       return
     }
     let asn: UInt32 = try Self.parseNumber(sections[1])
     if asn <= UInt16.max {
       self.init(kind, .asNumber, UInt64(asn) << 32 | UInt64(number))
     } else {
-      try self.init(kind, .fourOctetASNumber, asn, short: number)
+      try self.init(kind, .fourOctetASNumber, asn, localAdministrator: number)
     }
   }
 
@@ -66,7 +66,7 @@ extension BGPExtendedCommunity {
 
   /// - Throws: ``ParsingError`` if `number` does not fit in 16 bits.
   private init(
-    _ kind: Kind, _ administrator: Administrator, _ value: UInt32, short number: UInt32
+    _ kind: Kind, _ administrator: Administrator, _ value: UInt32, localAdministrator number: UInt32
   ) throws(ParsingError) {
     guard number <= UInt16.max else { throw ParsingError() }
     self.init(kind, administrator, UInt64(value) << 16 | UInt64(number))

@@ -3,13 +3,13 @@
 /// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is the value to
 /// store in that field.
 package enum InternetChecksum {
-  package static func of(_ bytes: RawSpan) -> UInt16 { foldAndComplement(sum(bytes)) }
+  package static func of(_ bytes: RawSpan) -> UInt16 { foldAndComplement(sumOfWords(bytes)) }
 
   /// The checksum of a message with its pseudo-header (RFC 8200 §8.1, RFC 9293 §3.1).
   package static func of(
     _ message: RawSpan, from source: IPAddress, to destination: IPAddress, protocolNumber: UInt8
   ) -> UInt16 {
-    var total = sum(message) + UInt32(message.byteCount) + UInt32(protocolNumber)
+    var total = sumOfWords(message) + UInt32(message.byteCount) + UInt32(protocolNumber)
     for address in [source.number, destination.number] {
       for shift in stride(from: 0, to: 128, by: 16) {
         total += UInt32(UInt16(truncatingIfNeeded: address >> UInt128(shift)))
@@ -19,7 +19,7 @@ package enum InternetChecksum {
   }
 
   /// A message is at most 65,535 bytes, so 32 bits hold the sum of all words.
-  private static func sum(_ bytes: RawSpan) -> UInt32 {
+  private static func sumOfWords(_ bytes: RawSpan) -> UInt32 {
     var sum: UInt32 = 0
     for offset in 0..<bytes.byteCount {
       let byte = UInt32(bytes.unsafeLoad(fromByteOffset: offset, as: UInt8.self))

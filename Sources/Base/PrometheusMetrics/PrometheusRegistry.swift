@@ -47,7 +47,7 @@ package final class PrometheusRegistry: Sendable {
     for (name, family) in snapshot.sorted(by: { $0.key < $1.key }) {
       guard let kind = family.kind, !family.series.isEmpty else { continue }
       if let help = family.help {
-        output += "# HELP \(name) \(escaped(help, quotes: false))\n"
+        output += "# HELP \(name) \(escaped(help, includingQuotes: false))\n"
       }
       output += "# TYPE \(name) \(kind.rawValue)\n"
       for (labels, series) in family.series.sorted(by: { $0.key < $1.key }) {

@@ -17,22 +17,22 @@ protocol RenderableSeries: AnyObject, Sendable {
 final class ScalarSeries: RenderableSeries {
   let key: SeriesKey
   /// The bit pattern of a `Double`, which is what Prometheus stores.
-  private let bits = Atomic<UInt64>(0)
+  private let valueBitPattern = Atomic<UInt64>(0)
 
   init(key: SeriesKey) {
     self.key = key
   }
 
   func render(name: String, labels: LabelSet, into output: inout String) {
-    let value = Double(bitPattern: bits.load(ordering: .relaxed))
+    let value = Double(bitPattern: valueBitPattern.load(ordering: .relaxed))
     output += "\(name)\(labels) \(formatSampleValue(value))\n"
   }
 
   private func add(_ amount: Double) {
-    var current = bits.load(ordering: .relaxed)
+    var current = valueBitPattern.load(ordering: .relaxed)
     while true {
       let desired = (Double(bitPattern: current) + amount).bitPattern
-      let (exchanged, original) = bits.compareExchange(
+      let (exchanged, original) = valueBitPattern.compareExchange(
         expected: current, desired: desired, ordering: .relaxed)
       if exchanged { return }
       current = original
@@ -40,7 +40,7 @@ final class ScalarSeries: RenderableSeries {
   }
 
   private func store(_ value: Double) {
-    bits.store(value.bitPattern, ordering: .relaxed)
+    valueBitPattern.store(value.bitPattern, ordering: .relaxed)
   }
 }
 
@@ -64,24 +64,24 @@ extension ScalarSeries: MeterHandler, RecorderHandler {
 final class HistogramSeries: RenderableSeries {
   private struct State {
     /// The non-cumulative number of observations in each bucket. The last bucket has no upper bound.
-    var counts: [UInt64]
+    var bucketCounts: [UInt64]
     var sum = 0.0
   }
 
   let key: SeriesKey
-  private let bounds: [Double]
+  private let upperBounds: [Double]
   private let state: Mutex<State>
 
-  init(key: SeriesKey, bounds: [Double]) {
+  init(key: SeriesKey, upperBounds: [Double]) {
     self.key = key
-    self.bounds = bounds
-    state = Mutex(State(counts: Array(repeating: 0, count: bounds.count + 1)))
+    self.upperBounds = upperBounds
+    state = Mutex(State(bucketCounts: Array(repeating: 0, count: upperBounds.count + 1)))
   }
 
   func render(name: String, labels: LabelSet, into output: inout String) {
     let state = state.withLock { $0 }
     var total: UInt64 = 0
-    for (bound, count) in zip(bounds + [.infinity], state.counts) {
+    for (bound, count) in zip(upperBounds + [.infinity], state.bucketCounts) {
       total += count
       output += "\(name)_bucket\(labels.adding("le", formatSampleValue(bound))) \(total)\n"
     }
@@ -92,9 +92,9 @@ final class HistogramSeries: RenderableSeries {
 
 extension HistogramSeries: RecorderHandler, TimerHandler {
   func record(_ value: Double) {
-    let bucket = bounds.firstIndex { value <= $0 } ?? bounds.count
+    let bucket = upperBounds.firstIndex { value <= $0 } ?? upperBounds.count
     state.withLock { state in
-      state.counts[bucket] += 1
+      state.bucketCounts[bucket] += 1
       state.sum += value
     }
   }

@@ -40,19 +40,19 @@ extension LabelSet: CustomStringConvertible {
   /// The labels as `{name="value",…}`, or an empty string if there are none.
   var description: String {
     guard !labels.isEmpty else { return "" }
-    let pairs = labels.map { "\($0.name)=\"\(escaped($0.value, quotes: true))\"" }
+    let pairs = labels.map { "\($0.name)=\"\(escaped($0.value, includingQuotes: true))\"" }
     return "{\(pairs.joined(separator: ","))}"
   }
 }
 
-/// Escapes backslashes and line feeds. For label values, `quotes` also escapes double quotes.
-func escaped(_ text: String, quotes: Bool) -> String {
+/// Escapes backslashes and line feeds. For label values, `includingQuotes` also escapes double quotes.
+func escaped(_ text: String, includingQuotes: Bool) -> String {
   var result = ""
   for scalar in text.unicodeScalars {
     switch scalar {
     case "\\": result += "\\\\"
     case "\n": result += "\\n"
-    case "\"" where quotes: result += "\\\""
+    case "\"" where includingQuotes: result += "\\\""
     default: result.unicodeScalars.append(scalar)
     }
   }

@@ -25,20 +25,20 @@ final class DeadlineScheduler: Sendable {
       if isEarliest { state.nextWakeUp = deadline }
       return (state.lastID, isEarliest)
     }
-    if isEarliest { sleep(until: deadline) }
+    if isEarliest { scheduleWakeUp(at: deadline) }
     return id
   }
 
   func remove(_ id: UInt64) { state.withLock { $0.entries[id] = nil } }
 
-  private func sleep(until deadline: ContinuousClock.Instant) {
+  private func scheduleWakeUp(at deadline: ContinuousClock.Instant) {
     Task.detached {
       try? await ContinuousClock().sleep(until: deadline)
-      self.wake(at: deadline)
+      self.fireExpiredDeadlines(wakeUpTime: deadline)
     }
   }
 
-  private func wake(at deadline: ContinuousClock.Instant) {
+  private func fireExpiredDeadlines(wakeUpTime deadline: ContinuousClock.Instant) {
     let now = ContinuousClock.now
     let (expired, next) = state.withLock { state in
       // An earlier deadline was added, and its task has taken over.
@@ -50,7 +50,7 @@ final class DeadlineScheduler: Sendable {
       state.nextWakeUp = state.entries.values.map(\.deadline).min()
       return (expired.values.map(\.expire), state.nextWakeUp)
     }
-    if let next { sleep(until: next) }
+    if let next { scheduleWakeUp(at: next) }
     for expire in expired { expire() }
   }
 }

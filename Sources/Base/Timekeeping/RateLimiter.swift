@@ -6,7 +6,7 @@ package struct RateLimiter: Sendable {
   /// How far events may run ahead of the steady rate.
   private let tolerance: Duration
   /// The time at which the bucket is full again, or nil before the first event.
-  private var fullAt: ContinuousClock.Instant?
+  private var refillTime: ContinuousClock.Instant?
 
   /// - Parameters:
   ///   - burst: The number of events that may happen back to back. Values below 1 count as 1.
@@ -17,7 +17,7 @@ package struct RateLimiter: Sendable {
   }
 
   /// The earliest time at which the next event is allowed, or nil before the first event.
-  package var nextAllowedTime: ContinuousClock.Instant? { fullAt.map { $0 - tolerance } }
+  package var nextAllowedTime: ContinuousClock.Instant? { refillTime.map { $0 - tolerance } }
 
   /// Returns whether an event is allowed, without recording it.
   package func allows(at now: ContinuousClock.Instant) -> Bool {
@@ -26,7 +26,7 @@ package struct RateLimiter: Sendable {
 
   /// Records an event, even if it exceeds the limit.
   package mutating func record(at now: ContinuousClock.Instant) {
-    fullAt = max(fullAt ?? now, now) + interval
+    refillTime = max(refillTime ?? now, now) + interval
   }
 
   /// Records an event if it is allowed, and returns whether it was.
@@ -48,7 +48,7 @@ package struct BackoffLimiter: Sendable {
   private let burstInterval: Duration
   private let intervals: ClosedRange<Duration>
   private let resetAfter: Duration
-  private var count = 0
+  private var eventCount = 0
   /// The time of the latest event.
   package private(set) var lastEventTime: ContinuousClock.Instant?
 
@@ -70,16 +70,16 @@ package struct BackoffLimiter: Sendable {
   package func delay(at now: ContinuousClock.Instant) -> Duration {
     guard let lastEventTime, now - lastEventTime < resetAfter else { return .zero }
     let interval =
-      count < burst
+      eventCount < burst
       ? burstInterval
-      : min(intervals.upperBound, intervals.lowerBound * (1 << min(30, count - burst)))
+      : min(intervals.upperBound, intervals.lowerBound * (1 << min(30, eventCount - burst)))
     return max(.zero, lastEventTime + interval - now)
   }
 
   /// Records an event.
   package mutating func record(at now: ContinuousClock.Instant) {
-    if let lastEventTime, now - lastEventTime >= resetAfter { count = 0 }
-    count += 1
+    if let lastEventTime, now - lastEventTime >= resetAfter { eventCount = 0 }
+    eventCount += 1
     lastEventTime = now
   }
 }

@@ -11,27 +11,27 @@ package struct TimeSource: Sendable {
   private let readWallClock: @Sendable () -> Duration
   private let sleepUntil: @Sendable (ContinuousClock.Instant) async throws -> Void
   /// The shared scheduler for timeouts, or nil when a test supplies a manual clock.
-  private var deadlines: DeadlineScheduler?
+  private var deadlineScheduler: DeadlineScheduler?
 
-  /// - Parameter sinceEpoch: A closure that returns the wall-clock time since the Unix epoch.
+  /// - Parameter timeSinceEpoch: A closure that returns the wall-clock time since the Unix epoch.
   package init<C: Clock>(
-    clock: C, sinceEpoch: @escaping @Sendable () -> Duration = Self.systemTime
+    clock: C, timeSinceEpoch: @escaping @Sendable () -> Duration = Self.systemTime
   ) where C.Instant == ContinuousClock.Instant {
     readNow = { clock.now }
-    readWallClock = sinceEpoch
+    readWallClock = timeSinceEpoch
     sleepUntil = { try await clock.sleep(until: $0, tolerance: nil) }
   }
 
   /// The system's clocks.
   package static let system: TimeSource = {
     var time = TimeSource(clock: ContinuousClock())
-    time.deadlines = DeadlineScheduler()
+    time.deadlineScheduler = DeadlineScheduler()
     return time
   }()
 
   package var now: ContinuousClock.Instant { readNow() }
   /// The wall-clock time since the Unix epoch.
-  package var sinceEpoch: Duration { readWallClock() }
+  package var timeSinceEpoch: Duration { readWallClock() }
 
   /// Sleeps until the deadline. Throws `CancellationError` if the task is canceled.
   package func sleep(until deadline: ContinuousClock.Instant) async throws {
@@ -56,12 +56,12 @@ package struct TimeSource: Sendable {
   ) async throws -> Value? {
     let alarm = Alarm(deadline: now.advanced(by: duration))
     do {
-      guard let deadlines else {
+      guard let deadlineScheduler else {
         async let _ = fireAtDeadline(alarm)
         return try await body(alarm)
       }
-      let id = deadlines.add(alarm.deadline) { alarm.fire() }
-      defer { deadlines.remove(id) }
+      let id = deadlineScheduler.add(alarm.deadline) { alarm.fire() }
+      defer { deadlineScheduler.remove(id) }
       return try await body(alarm)
     } catch {
       guard alarm.hasFired, !Task.isCancelled else { throw error }

@@ -30,13 +30,13 @@ package struct ClusterOptions: ParsableArguments {
     }
   }
 
-  var commands: CommandBuilder {
+  var commandBuilder: CommandBuilder {
     CommandBuilder(
       invokedAs: CommandLine.arguments.first ?? "metallb", context: context, kubeconfig: kubeconfig,
       metalLBNamespace: metalLBNamespace)
   }
 
-  func client(_ verb: String) throws -> APIClient {
+  func makeClient(_ verb: String) throws -> APIClient {
     APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig, context: context),
       userAgent: "metallb-\(verb)")
@@ -47,14 +47,14 @@ package struct ClusterOptions: ParsableArguments {
     do {
       return try await body()
     } catch {
-      writeToStandardError("error: \(text(of: error))")
+      writeToStandardError("error: \(errorMessage(for: error))")
       throw ExitCode.failure
     }
   }
 
   /// Describes an error. If the server does not respond, the text starts with the server's address, because a wrong
   /// address is the most likely cause.
-  private func text(of error: any Error) -> String {
+  private func errorMessage(for error: any Error) -> String {
     guard let failure = error as? KubernetesError,
       [.connection, .timeout].contains(failure.failure),
       let configuration = try? ClientConfiguration.automatic(
@@ -70,7 +70,7 @@ package struct ClusterOptions: ParsableArguments {
     if let name = name ?? specifiedNamespace, !name.isEmpty { return name }
     let reader = ClusterReader(client: client)
     let location = try await MetalLBLocation(named: nil, reader: reader)
-    try reader.checkServer()
+    try reader.throwIfServerUnresponsive()
     // Fail instead of guessing, because the wrong namespace would look like an installation without any objects.
     guard location.isKnown || reader.failedKinds.isEmpty else {
       let kinds = reader.failedKinds.map(\.plural).sorted().formattedList()
@@ -81,11 +81,11 @@ package struct ClusterOptions: ParsableArguments {
     return location.namespace
   }
 
-  func inspector(
-    _ verb: String, probes: Bool = true
+  func makeInspector(
+    _ verb: String, sendsProbes: Bool = true
   ) throws -> Inspector {
     Inspector(
-      client: try client(verb), commands: commands, sendsProbes: probes,
+      client: try makeClient(verb), commands: commandBuilder, sendsProbes: sendsProbes,
       metalLBNamespace: specifiedNamespace)
   }
 }
@@ -136,7 +136,7 @@ struct InspectionOptions: ParsableArguments {
   /// - Throws: `ExitCode` if no cluster connection is configured.
   func makeInspector(_ verb: String) throws -> Inspector {
     do {
-      return try cluster.inspector(verb, probes: !noProbe)
+      return try cluster.makeInspector(verb, sendsProbes: !noProbe)
     } catch {
       writeToStandardError("error: \(error.plainText)")
       throw ExitCode(InspectionResult.unclear.exitStatus)

@@ -67,7 +67,7 @@ package struct ConvertCommand: AsyncParsableCommand {
 
   package func run() async throws {
     do {
-      try await input().writeConverted(
+      try await readInput().writeConverted(
         namespace: namespace, createsSecrets: secrets, to: output.map { URL(filePath: $0) })
     } catch {
       writeToStandardError("error: \(error.plainText)")
@@ -75,9 +75,9 @@ package struct ConvertCommand: AsyncParsableCommand {
     }
   }
 
-  private func input() async throws -> ConversionInput {
+  private func readInput() async throws -> ConversionInput {
     guard let filename else {
-      let client = try cluster.client("convert")
+      let client = try cluster.makeClient("convert")
       return try await ConversionInput(
         reading: client,
         namespace: try await cluster.resolveNamespace(client, preferring: namespace))

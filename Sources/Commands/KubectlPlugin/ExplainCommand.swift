@@ -112,7 +112,8 @@ package struct ExplainCommand: AsyncParsableCommand {
           history: history, save: save, of: explanations.map(\.service.service), style, inspector)
     }
     try await options.present(
-      "Checking \(target)", changes: changes, preview: { try await inspect(inspector.passive) }
+      "Checking \(target)", changes: changes,
+      preview: { try await inspect(inspector.withoutProbes) }
     ) { try await inspect(inspector) }
   }
 }
@@ -121,11 +122,11 @@ extension InspectionOutput {
   /// Adds each Service's history of moves between nodes. If `path` is set, also saves the first available packet
   /// capture, which covers that Service's last move.
   fileprivate func adding(
-    history isWanted: Bool, save path: String?, of services: [NamespacedName],
+    history includesHistory: Bool, save path: String?, of services: [NamespacedName],
     _ style: TerminalStyle, _ inspector: Inspector
   ) async throws -> InspectionOutput {
     // With `--no-probe`, no speaker is queried.
-    guard isWanted || path != nil, inspector.sendsProbes else { return self }
+    guard includesHistory || path != nil, inspector.sendsProbes else { return self }
     var inspection = self
     var capture: PacketCapture?
     var queryFailure: ProbeReport.QueryFailure?
@@ -135,7 +136,7 @@ extension InspectionOutput {
       let (history, now) = try await inspector.history(of: service)
       capture = capture ?? history.capture
       queryFailure = queryFailure ?? history.queryFailure
-      guard isWanted else { continue }
+      guard includesHistory else { continue }
       inspection.text += history.text(style, now: now)
       objects[index]["history"] = history.json
     }

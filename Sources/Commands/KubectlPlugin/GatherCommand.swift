@@ -42,9 +42,9 @@ package struct GatherCommand: AsyncParsableCommand {
 
   package func run() async throws {
     try await cluster.exitingOnError {
-      let inspector = try cluster.inspector("gather")
+      let inspector = try cluster.makeInspector("gather")
       let bundle = try await ProgressIndicator.showing("Collecting diagnostic data") {
-        try await inspector.gather(limit: limit * 1_000_000)
+        try await inspector.gatherSupportBundle(sizeLimit: limit * 1_000_000)
       }
       let now = Timestamp(seconds: Int64(Date().timeIntervalSince1970))
       let name = "metallb-\(now.rfc3339.replacing(":", with: ""))"

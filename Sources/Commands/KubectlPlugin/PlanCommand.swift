@@ -85,8 +85,8 @@ package struct PlanCommand: AsyncParsableCommand {
   package func run() async throws {
     if let drain { return try await showDrain(of: drain) }
     let report = try await cluster.exitingOnError {
-      let changes = try changes()
-      let client = try cluster.client("plan")
+      let changes = try readChanges()
+      let client = try cluster.makeClient("plan")
       let namespace = try await cluster.resolveNamespace(client, preferring: namespace)
       let state = try await ClusterState(reading: client, namespace: namespace)
       return try PlanReport(changes, to: state, namespace: namespace)
@@ -100,7 +100,7 @@ package struct PlanCommand: AsyncParsableCommand {
     let plan = try await cluster.exitingOnError {
       var cluster = cluster
       if let namespace { cluster.metalLBNamespace = namespace }
-      let inspector = try cluster.inspector("plan")
+      let inspector = try cluster.makeInspector("plan")
       guard let timeout = wait?.duration else { return try await inspector.drainPlan(for: node) }
       return try await ProgressIndicator.showing("Waiting for \(node) to drain") {
         try await inspector.waitUntilDrained(node, timeout: timeout)
@@ -111,7 +111,7 @@ package struct PlanCommand: AsyncParsableCommand {
     if plan.isDisruptive { throw ExitCode(2) }
   }
 
-  private func changes() throws -> [ConfigurationChange] {
+  private func readChanges() throws -> [ConfigurationChange] {
     var changes: [ConfigurationChange] = []
     for path in filename {
       let text = try readText(path)

@@ -13,7 +13,9 @@ struct PluginCompletion {
   static let programName = "kubectl_complete-metallb"
   /// The Cobra directive: `ShellCompDirectiveDefault` if a file name is expected, or else
   /// `ShellCompDirectiveNoFileComp`.
-  private var directive: String { Self.fileOptions.contains(words.last ?? "") ? ":0" : ":4" }
+  private var directive: String {
+    Self.fileOptions.contains(precedingWords.last ?? "") ? ":0" : ":4"
+  }
   private static let fileOptions: Set = [
     "-f", "--filename", "--file", "--kubeconfig", "--save", "--values",
   ]
@@ -25,11 +27,11 @@ struct PluginCompletion {
   }
 
   /// The words that precede the word being completed.
-  private let words: [String]
+  private let precedingWords: [String]
   private let prefix: String
 
   init(_ arguments: [String]) {
-    words = Array(arguments.dropLast())
+    precedingWords = Array(arguments.dropLast())
     prefix = arguments.last ?? ""
   }
 
@@ -44,13 +46,13 @@ struct PluginCompletion {
   }
 
   private var command: (any ParsableCommand.Type)? {
-    PluginCommand.subcommands.first { $0.configuration.commandName == words.first }
+    PluginCommand.subcommands.first { $0.configuration.commandName == precedingWords.first }
   }
 
   private var candidates: [Candidate] {
     get async {
       guard let command else {
-        return words.isEmpty
+        return precedingWords.isEmpty
           ? PluginCommand.subcommands.map {
             Candidate(
               word: $0.configuration.commandName ?? "", description: $0.configuration.abstract)
@@ -58,16 +60,17 @@ struct PluginCompletion {
       }
       if let value = await optionValueCandidates { return value }
       if prefix.hasPrefix("-") { return Self.options(of: command).map(\.candidate) }
-      return await names(for: command)
+      return await argumentCandidates(for: command)
     }
   }
 
   /// The possible values of the preceding option, or nil if the word being completed is not an option value.
   private var optionValueCandidates: [Candidate]? {
     get async {
-      switch words.last {
-      case "-n", "--namespace", "--metallb-namespace": await names(of: Namespace.resource, in: nil)
-      case "--drain": await names(of: Node.resource, in: nil)
+      switch precedingWords.last {
+      case "-n", "--namespace", "--metallb-namespace":
+        await fetchNames(of: Namespace.resource, in: nil)
+      case "--drain": await fetchNames(of: Node.resource, in: nil)
       case "-o", "--output": OutputFormat.allCases.map { Candidate(word: $0.rawValue) }
       case "--context", "--wait": []
       case let word? where Self.fileOptions.contains(word): []
@@ -109,49 +112,54 @@ struct PluginCompletion {
 
   /// The arguments of the command that are neither options nor their values.
   private func positionalArguments(of command: any ParsableCommand.Type) -> [String] {
-    let valued = Set(Self.options(of: command).filter(\.takesValue).flatMap(\.names))
-    return words.indices.dropFirst()
-      .filter { !words[$0].hasPrefix("-") && !valued.contains(words[$0 - 1]) }.map { words[$0] }
+    let optionsWithValues = Set(Self.options(of: command).filter(\.takesValue).flatMap(\.names))
+    return precedingWords.indices.dropFirst()
+      .filter {
+        !precedingWords[$0].hasPrefix("-") && !optionsWithValues.contains(precedingWords[$0 - 1])
+      }.map { precedingWords[$0] }
   }
 
   // MARK: Names in the cluster
 
-  private func names(for command: any ParsableCommand.Type) async -> [Candidate] {
+  private func argumentCandidates(for command: any ParsableCommand.Type) async -> [Candidate] {
     let positionalArguments = positionalArguments(of: command)
     switch command {
     case is ExplainCommand.Type:
-      if prefix.hasPrefix("pool/") { return await pools.map { $0.prefixed("pool/") } }
+      if prefix.hasPrefix("pool/") { return await poolCandidates.map { $0.prefixed("pool/") } }
       if prefix.hasPrefix("node/") {
-        return await names(of: Node.resource, in: nil).map { $0.prefixed("node/") }
+        return await fetchNames(of: Node.resource, in: nil).map { $0.prefixed("node/") }
       }
       if let slash = prefix.firstIndex(of: "/") {
         let place = String(prefix[..<slash])
         let isKind = ["svc", "service"].contains(place)
-        return await names(of: Service.resource, in: isKind ? namespace : place)
+        return await fetchNames(of: Service.resource, in: isKind ? namespace : place)
           .map { $0.prefixed("\(place)/") }
       }
-      return await names(of: Service.resource, in: namespace) + [
+      return await fetchNames(of: Service.resource, in: namespace) + [
         Candidate(word: "pool/", description: "Show the usage of a pool"),
         Candidate(word: "node/", description: "Show the Services that a node announces"),
       ]
     case is StatusCommand.Type:
       switch positionalArguments.last {
-      case "services": return await names(of: Service.resource, in: namespace)
-      case "pools": return await pools
-      case "nodes": return await names(of: Node.resource, in: nil)
+      case "services": return await fetchNames(of: Service.resource, in: namespace)
+      case "pools": return await poolCandidates
+      case "nodes": return await fetchNames(of: Node.resource, in: nil)
       default: return StatusView.allCases.map { Candidate(word: $0.rawValue) }
       }
     case is PeersCommand.Type:
-      return await names(of: BGPPeer.resource, in: nil) + names(of: Node.resource, in: nil)
+      return await fetchNames(of: BGPPeer.resource, in: nil)
+        + fetchNames(of: Node.resource, in: nil)
     default: return []
     }
   }
 
-  private var pools: [Candidate] { get async { await names(of: IPAddressPool.resource, in: nil) } }
+  private var poolCandidates: [Candidate] {
+    get async { await fetchNames(of: IPAddressPool.resource, in: nil) }
+  }
 
-  private func value(_ names: String...) -> String? {
-    for (index, word) in words.enumerated() {
-      if names.contains(word), index + 1 < words.count { return words[index + 1] }
+  private func optionValue(_ names: String...) -> String? {
+    for (index, word) in precedingWords.enumerated() {
+      if names.contains(word), index + 1 < precedingWords.count { return precedingWords[index + 1] }
       for name in names where word.hasPrefix("\(name)=") {
         return String(word.dropFirst(name.count + 1))
       }
@@ -160,18 +168,18 @@ struct PluginCompletion {
   }
 
   /// The namespace in which to look up Services, or nil to use the namespace of the kubeconfig context.
-  private var namespace: String? { value("-n", "--namespace") }
+  private var namespace: String? { optionValue("-n", "--namespace") }
 
-  private func names(of kind: ResourceKind, in namespace: String?) async -> [Candidate] {
+  private func fetchNames(of kind: ResourceKind, in namespace: String?) async -> [Candidate] {
     guard
       let configuration = try? ClientConfiguration.automatic(
-        kubeconfig: value("--kubeconfig"), context: value("--context"))
+        kubeconfig: optionValue("--kubeconfig"), context: optionValue("--context"))
     else { return [] }
     let client = APIClient(configuration: configuration, userAgent: "metallb-complete")
       .withTimeout(Self.timeout)
-    let isOwn = kind == Service.resource
+    let usesContextNamespace = kind == Service.resource
     let list = try? await client.list(
-      kind, namespace: namespace ?? (isOwn ? client.namespace : nil),
+      kind, namespace: namespace ?? (usesContextNamespace ? client.namespace : nil),
       options: ListOptions(representation: .metadata))
     return (list?.items ?? []).compactMap { $0[path: ["metadata", "name"]]?.stringValue }.sorted()
       .map { Candidate(word: $0) }

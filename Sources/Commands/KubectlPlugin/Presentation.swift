@@ -117,7 +117,7 @@ enum ProgressIndicator {
       }
       defer {
         group.cancelAll()
-        writeToStandardError(style.clearLine, terminator: "")
+        writeToStandardError(style.clearLineSequence, terminator: "")
       }
       return try await body()
     }

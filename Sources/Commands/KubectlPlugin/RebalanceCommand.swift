@@ -34,7 +34,7 @@ package struct RebalanceCommand: AsyncParsableCommand {
   package func run() async throws {
     var hasPendingMoves = false
     try await cluster.exitingOnError {
-      try await cluster.inspector("rebalance", probes: false).rebalance { plan in
+      try await cluster.makeInspector("rebalance", sendsProbes: false).rebalance { plan in
         hasPendingMoves = !plan.moves.isEmpty && !yes
         let text = plan.text(.standardOutput())
         print(try output.render(text: text, json: plan.json), terminator: "")

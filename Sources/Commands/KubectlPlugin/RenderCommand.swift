@@ -104,18 +104,19 @@ struct RenderOptions: ParsableArguments {
       platform: platform,
       namespace: namespace ?? options.namespace ?? Installation.defaultNamespace,
       image: try image ?? ImageReference(Installation.defaultImage))
-    installation.overrides.controller = try controllerImage ?? reference(options.controllerImage)
-    installation.overrides.speaker = try speakerImage ?? reference(options.speakerImage)
-    installation.overrides.frr = try frrImage ?? reference(options.frrImage)
-    installation.overrides.frrK8s = try frrK8sImage ?? reference(options.frrK8sImage)
+    installation.imageOverrides.controller =
+      try controllerImage ?? parseImage(options.controllerImage)
+    installation.imageOverrides.speaker = try speakerImage ?? parseImage(options.speakerImage)
+    installation.imageOverrides.frr = try frrImage ?? parseImage(options.frrImage)
+    installation.imageOverrides.frrK8s = try frrK8sImage ?? parseImage(options.frrK8sImage)
     installation.replicas = replicas
-    installation.variables = options.environment
+    installation.additionalVariables = options.environment
     installation.namespaceLabels = options.namespaceLabels
     installation.validationFailurePolicy = options.validationFailurePolicy
     installation.apiServerPorts = apiPorts
     for (component, option, used) in [
-      (ComponentName.controller, controllerImage, installation.overrides.controller),
-      (ComponentName.speaker, speakerImage, installation.overrides.speaker),
+      (ComponentName.controller, controllerImage, installation.imageOverrides.controller),
+      (ComponentName.speaker, speakerImage, installation.imageOverrides.speaker),
     ] {
       guard option == nil, let used, used != installation.image else { continue }
       writeToStandardError(
@@ -134,12 +135,12 @@ struct RenderOptions: ParsableArguments {
       let text = try readText(path)
       do {
         let objects = try JSONValue.objects(manifest: text)
-        let own = objects.filter { $0["kind"] == "MetalLB" }
-        guard let document = own.first, own.count == 1 else {
+        let metalLBDocuments = objects.filter { $0["kind"] == "MetalLB" }
+        guard let document = metalLBDocuments.first, metalLBDocuments.count == 1 else {
           throw ValidationError(
-            own.isEmpty
+            metalLBDocuments.isEmpty
               ? "no MetalLB resource found"
-              : "expected one MetalLB resource, but found \(own.count)")
+              : "expected one MetalLB resource, but found \(metalLBDocuments.count)")
         }
         object = try document.decode(MetalLB.self)
         for other in objects where other["kind"] != "MetalLB" {
@@ -156,7 +157,7 @@ struct RenderOptions: ParsableArguments {
     return object
   }
 
-  private func reference(_ text: String?) throws -> ImageReference? {
+  private func parseImage(_ text: String?) throws -> ImageReference? {
     guard let text else { return nil }
     do {
       return try ImageReference(text)

@@ -62,7 +62,7 @@ package struct ShadowCommand: AsyncParsableCommand {
         BGPAdvertisement.resource, ServiceL2Status.resource, Node.resource,
       ], externalEvents: externalEvents)
     try await options.present("Reading cluster state", changes: changes) {
-      var report = try await inspector.shadow(with: proposed)
+      var report = try await inspector.shadowReport(with: proposed)
       report.record(moves())
       return InspectionOutput(
         result: report.hasDifferences ? .broken : .looksHealthy, text: report.text(style),

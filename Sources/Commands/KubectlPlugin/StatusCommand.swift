@@ -45,8 +45,8 @@ package struct StatusCommand: AsyncParsableCommand {
 
   package func run() async throws {
     let inspector = try options.makeInspector("status")
-    let own = scope.namespace ?? inspector.namespace
-    let namespace = scope.allNamespaces ? nil : own
+    let serviceNamespace = scope.namespace ?? inspector.namespace
+    let namespace = scope.allNamespaces ? nil : serviceNamespace
     let (view, name, isWide, showsProblems) = (view, name, options.isWide, problems)
     let style = TerminalStyle.standardOutput()
     let changes = ClusterWatcher(
@@ -58,7 +58,7 @@ package struct StatusCommand: AsyncParsableCommand {
       ])
     try await options.present("Reading cluster state", changes: changes) {
       let report = try await inspector.status(
-        queriesSpeakers: view == .nodes, fallbackNamespace: own)
+        queriesSpeakers: view == .nodes, fallbackNamespace: serviceNamespace)
       let text =
         if showsProblems {
           report.allProblemsText(style, commands: inspector.commands)

@@ -51,16 +51,16 @@ extension ArgumentHelp {
   static func tlsCipherSuites(variable: String? = nil) -> Self {
     Self(
       "Comma-separated IANA names of TLS 1.2 cipher suites. Requires minimum version VersionTLS12."
-        + defaultSentence(variable), valueName: "suites")
+        + defaultValueSentence(variable), valueName: "suites")
   }
 
   static func tlsCurvePreferences(variable: String? = nil) -> Self {
     Self(
       "Comma-separated IANA numbers of TLS key exchange groups in order of preference, such as 29,23."
-        + defaultSentence(variable), valueName: "groups")
+        + defaultValueSentence(variable), valueName: "groups")
   }
 
-  private static func defaultSentence(_ variable: String?) -> String {
+  private static func defaultValueSentence(_ variable: String?) -> String {
     variable.map { " Defaults to $\($0)." } ?? ""
   }
 }

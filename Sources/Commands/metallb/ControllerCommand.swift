@@ -79,8 +79,8 @@ struct ControllerCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-controller")
     ignoredFlags.logWarnings(to: logger)
-    let client = try process.client(component: "controller")
-    let options = options(namespace: ownNamespace(namespace, client: client))
+    let client = try process.makeClient(component: "controller")
+    let options = options(namespace: effectiveNamespace(namespace, client: client))
     let servesWebhooks = options.webhookMode != .disabled
     let registry = PrometheusRegistry.withHelpTexts()
     let readiness = Readiness(["controller"] + (servesWebhooks ? WebhookService.Check.all : []))

@@ -101,12 +101,12 @@ struct FRRMetricsCommand: AsyncParsableCommand {
       address: .init(host: address, port: port), security: .tls(source, tlsOptions), path: path,
       authorizer: MetricsAuthorizer(client: client), logger: logger
     ) { try await exporter.renderMetrics() }
-    endpoint.liveness = ("/livez", { try await Self.health(exporter) })
+    endpoint.liveness = ("/livez", { try await Self.livenessFailure(of: exporter) })
     try await runUntilSignaled([endpoint], gracePeriod: .seconds(2), logger: logger)
   }
 
   /// Returns a message that lists the daemons that are not running, or nil if all are running.
-  private static func health(_ exporter: FRRExporter) async throws -> String? {
+  private static func livenessFailure(of exporter: FRRExporter) async throws -> String? {
     let missing = try await exporter.missingDaemons()
     return missing.isEmpty ? nil : "not running: \(missing.sorted().joined(separator: ", "))"
   }

@@ -65,7 +65,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
     let sessions = FRRSessionStateFile(
       directory: directory, startupFile: reloader.startupFile, sockets: sockets ?? "/var/run/frr")
     await withTaskGroup(of: Void.self) { group in
-      group.addTask { await Self.report(sessions, logger) }
+      group.addTask { await Self.pollSessionStates(sessions, logger: logger) }
       for await signal in signals {
         guard signal == .sighup else { break }
         await Self.reload(&reloader, logger)
@@ -90,7 +90,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
 
   /// Polls the session states, because FRR does not notify other processes of changes. FRR handles a poll in a
   /// millisecond.
-  private static func report(_ sessions: FRRSessionStateFile, _ logger: Logger) async {
+  private static func pollSessionStates(_ sessions: FRRSessionStateFile, logger: Logger) async {
     var sessions = sessions
     var hasLoggedFailure = false
     while !Task.isCancelled {

@@ -75,7 +75,7 @@ struct GossipArguments: ParsableArguments {
         profile.lowercased() != GossipOptions.Profile.upstream.rawValue && !isWAN
       options.secretDirectory = secretDirectory
       options.secret = environment("METALLB_ML_SECRET_KEY")
-      options.isWAN = isWAN
+      options.usesWANProfile = isWAN
       return options
     }
   }

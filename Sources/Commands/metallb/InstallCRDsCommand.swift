@@ -34,16 +34,16 @@ struct InstallCRDsCommand: AsyncParsableCommand {
 
   /// The path of Helm's resource policy annotation. Unless it is set to `keep`, an upgrade deletes objects that are no
   /// longer part of the release.
-  private static let resourcePolicy = ["metadata", "annotations", "helm.sh/resource-policy"]
+  private static let resourcePolicyPath = ["metadata", "annotations", "helm.sh/resource-policy"]
 
   func run() async throws {
     let client = APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-install-crds")
-    let namespace = ownNamespace(namespace, client: client)
+    let namespace = effectiveNamespace(namespace, client: client)
     let resource = CustomResourceDefinitions.resource
     for (_, text) in CustomResourceDefinitions.packaged(namespace: namespace) {
       var definition = try JSONValue(yaml: text)
-      definition[path: Self.resourcePolicy] = "keep"
+      definition[path: Self.resourcePolicyPath] = "keep"
       _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager, force: true)
       print("applied \(definition[path: ["metadata", "name"]]?.stringValue ?? "")")
     }
@@ -54,7 +54,7 @@ struct InstallCRDsCommand: AsyncParsableCommand {
         let annotations = try await client.get(resource, name)[path: ["metadata", "annotations"]]
         guard annotations?["meta.helm.sh/release-namespace"] == .string(namespace) else { continue }
         var patch: JSONValue = [:]
-        patch[path: Self.resourcePolicy] = "keep"
+        patch[path: Self.resourcePolicyPath] = "keep"
         _ = try await client.patch(resource, name, .merge(patch))
       } catch let error as KubernetesError where error.isNotFound {
         continue

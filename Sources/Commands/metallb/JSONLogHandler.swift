@@ -14,7 +14,7 @@ struct JSONLogHandler: LogHandler {
   var logLevel: Logger.Level
 
   /// Keeps lines intact when several threads log at once.
-  private static let output = Mutex(())
+  private static let outputLock = Mutex(())
 
   subscript(metadataKey key: String) -> Logger.Metadata.Value? {
     get { metadata[key] }
@@ -34,7 +34,7 @@ struct JSONLogHandler: LogHandler {
     if let error = event.error { line["error"] = .string(error.plainText) }
     var bytes = JSONValue.object(line).jsonBytes
     bytes.append(UInt8(ascii: "\n"))
-    Self.output.withLock { _ in writeAll(bytes, to: STDOUT_FILENO) }
+    Self.outputLock.withLock { _ in writeAll(bytes, to: STDOUT_FILENO) }
   }
 
   private static func json(_ value: Logger.MetadataValue) -> JSONValue {

@@ -1,11 +1,11 @@
 import ArgumentParser
 import Logging
 
-/// The values of `--log-level`.
+/// The values of `--log-loggerLevel`.
 enum LogLevel: String, ExpressibleByArgument, CaseIterable {
   case all, debug, info, warn, error, none
 
-  private var level: Logger.Level {
+  private var loggerLevel: Logger.Level {
     switch self {
     case .all: .trace
     case .debug: .debug
@@ -18,7 +18,7 @@ enum LogLevel: String, ExpressibleByArgument, CaseIterable {
 
   /// Makes this process log JSON lines to standard output.
   func startLogging(label: String) -> Logger {
-    let (level, isSilent) = (level, self == .none)
+    let (level, isSilent) = (loggerLevel, self == .none)
     LoggingSystem.bootstrap { _ in
       if isSilent {
         SwiftLogNoOpLogHandler()

@@ -60,7 +60,7 @@ struct MetalLBCommand: AsyncParsableCommand {
       arguments.insert(command, at: 0)
     }
     do {
-      var command = try await asyncParseAsRoot(arguments.compactMap(withoutBooleanValue))
+      var command = try await asyncParseAsRoot(arguments.compactMap(normalizeBooleanFlag))
       if var command = command as? any AsyncParsableCommand {
         try await command.run()
       } else {
@@ -89,7 +89,7 @@ struct MetalLBCommand: AsyncParsableCommand {
   }
 
   /// Rewrites a Go-style `--flag=true` as `--flag`, and returns nil for `--flag=false`. Existing manifests use both.
-  private static func withoutBooleanValue(_ argument: String) -> String? {
+  private static func normalizeBooleanFlag(_ argument: String) -> String? {
     for flag in booleanFlags
     where argument.hasPrefix("--\(flag)=") || argument.hasPrefix("-\(flag)=") {
       return argument.hasSuffix("=false") ? nil : "--\(flag)"

@@ -75,8 +75,8 @@ struct OperatorCommand: AsyncParsableCommand {
     options.restartsWebhookServers = restartsWebhookServers
     let installer = Operator(client: client, options: options, metrics: registry, logger: logger)
     let readiness = Readiness(["operator"] + WebhookService.Check.all)
-    readiness.register("operator") { installer.failure }
-    readiness.checkAuthentication(of: client)
+    readiness.register("operator") { installer.readinessFailure }
+    readiness.registerAuthenticationCheck(for: client)
     let health = HealthEndpoint(
       address: .wildcard(port: port), readiness: readiness, logger: logger)
     if !environment.tls.cipherSuites.isEmpty,
@@ -84,7 +84,7 @@ struct OperatorCommand: AsyncParsableCommand {
     {
       logger.warning("TLS_CIPHER_SUITES has no effect without TLS_MIN_VERSION=VersionTLS12")
     }
-    let servers = RestartingServiceGroup(installer.tls, logger: logger) { tls in
+    let servers = RestartingServiceGroup(installer.tlsUpdates, logger: logger) { tls in
       let tlsOptions = try ServerTLSOptions(
         minimumVersion: tls.minVersion, cipherSuites: tls.cipherSuites,
         curvePreferences: tls.curvePreferences)
@@ -92,7 +92,7 @@ struct OperatorCommand: AsyncParsableCommand {
         registry: registry, tlsOptions: tlsOptions, client: client, logger: logger)
       let webhookServer = WebhookService(
         options: webhooks.options(
-          .operator.renamed(environment.names), namespace: environment.namespace,
+          .operator.renamed(environment.nameAffixes), namespace: environment.namespace,
           tlsOptions: tlsOptions),
         handlers: OperatorWebhooks(client: client, environment: environment).handlers,
         client: client, readiness: readiness, logger: logger)

@@ -13,7 +13,7 @@ import UnixSignals
 func environment(_ name: String) -> String { processEnvironment()[name] ?? "" }
 
 /// Returns the namespace from the flag or, if the flag is empty, the namespace of the Pod or the kubeconfig.
-func ownNamespace(_ flag: String, client: APIClient) -> String {
+func effectiveNamespace(_ flag: String, client: APIClient) -> String {
   flag.isEmpty ? client.namespace : flag
 }
 
@@ -65,19 +65,19 @@ struct ProcessOptions: ParsableArguments {
         "--port must be from 0 to 65535, and --health-probe-port from 1 to 65535.")
     }
     do {
-      _ = try tls
+      _ = try parsedTLSSettings
     } catch {
       throw ValidationError(error.plainText)
     }
   }
 
   var tlsOptions: ServerTLSOptions {
-    get throws(TLSOptionsError) { try tls.options }
+    get throws(TLSOptionsError) { try parsedTLSSettings.options }
   }
 
   /// The TLS options, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
   /// variable is only ignored, because it may come from a ConfigMap that is intended for other software.
-  private var tls: (options: ServerTLSOptions, ignored: [TLSOptionsError]) {
+  private var parsedTLSSettings: (options: ServerTLSOptions, ignored: [TLSOptionsError]) {
     get throws(TLSOptionsError) {
       var problems: [TLSOptionsError] = []
       let options = ServerTLSOptions(
@@ -94,7 +94,7 @@ struct ProcessOptions: ParsableArguments {
     }
   }
 
-  func client(component: String) throws -> APIClient {
+  func makeClient(component: String) throws -> APIClient {
     APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-\(component)")
   }
@@ -104,11 +104,11 @@ struct ProcessOptions: ParsableArguments {
     healthAddress: ListenAddress, readiness: Readiness, registry: PrometheusRegistry,
     client: APIClient, logger: Logger
   ) throws -> [any Service] {
-    let tls = try tls
+    let tls = try parsedTLSSettings
     for problem in tls.ignored {
       logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
-    readiness.checkAuthentication(of: client)
+    readiness.registerAuthenticationCheck(for: client)
     let health = HealthEndpoint(address: healthAddress, readiness: readiness, logger: logger)
     guard port != 0 else { return [health] }
     let source: CertificateSource =
@@ -126,7 +126,7 @@ struct ProcessOptions: ParsableArguments {
 
 extension Readiness {
   /// Makes the process unready while the API server keeps rejecting the client's credentials.
-  func checkAuthentication(of client: APIClient) {
+  func registerAuthenticationCheck(for client: APIClient) {
     register("authentication") { client.authenticationFailure }
   }
 }

@@ -88,9 +88,9 @@ struct SpeakerCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-speaker")
     ignoredFlags.logWarnings(to: logger)
-    let client = try process.client(component: "speaker")
+    let client = try process.makeClient(component: "speaker")
     var options = SpeakerOptions(
-      namespace: ownNamespace(namespace, client: client), nodeName: nodeName)
+      namespace: effectiveNamespace(namespace, client: client), nodeName: nodeName)
     options.podName = podName
     options.configMapName = config
     options.loadBalancerClass = loadBalancerClass
@@ -112,7 +112,7 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.hasConnectionHandover =
       environment(SpeakerOptions.connectionHandoverVariable) == FeatureState.enabled.rawValue
     let registry = PrometheusRegistry.withHelpTexts()
-    let readiness = Readiness(MetalLBSpeakerService.Check.allCases.map(\.rawValue))
+    let readiness = Readiness(MetalLBSpeakerService.ReadinessCheck.allCases.map(\.rawValue))
     let speaker = try MetalLBSpeakerService(
       options: options, client: client, metrics: registry, logger: logger
     ) { readiness.markReady($0.rawValue) }

@@ -11,7 +11,7 @@ struct ChartValuesBuilder {
   var images: [ImageComponent: ImageParts] = [:]
   /// The log levels of the controller and the speaker. The MetalLB resource has a single level for both.
   var logLevels: [String: String] = [:]
-  var monitors: Set<String> = []
+  var enabledMonitorKinds: Set<String> = []
   /// The additional labels of each `prometheus` section, keyed by section name, such as `podMonitor`.
   var prometheusLabels: [String: [String: String]] = [:]
   var isFRREnabled: Bool?
@@ -39,7 +39,7 @@ struct ChartValuesBuilder {
     }
 
     /// Whether this project provides its own image for the component.
-    var isReplaced: Bool {
+    var hasReplacementImage: Bool {
       switch self {
       case .controller, .speaker: true
       case .frr, .frrK8s: false
@@ -87,14 +87,18 @@ struct ChartValuesBuilder {
     options.frrImage = image(.frr)
     options.frrK8sImage = image(.frrK8s)
     if areNetworkPoliciesDisabled { options.environment["DISABLE_NETWORK_POLICIES"] = "true" }
-    if let kind = monitors.first { options.environment["MONITOR_LABELS"] = labels(of: kind) }
+    if let kind = enabledMonitorKinds.first {
+      options.environment["MONITOR_LABELS"] = labels(of: kind)
+    }
     if hasPrometheusRules {
       options.environment["PROMETHEUSRULE_LABELS"] = labels(of: "prometheusRule")
       options.environment["DEPLOY_PROMETHEUSRULES"] = "true"
     }
     if ignoresExclusionLabel { options.environment["IGNORE_EXCLUDE_LB"] = "true" }
-    if monitors == ["serviceMonitor"] { options.environment["DEPLOY_SERVICEMONITORS"] = "true" }
-    if monitors == ["podMonitor"] { options.environment["DEPLOY_PODMONITORS"] = "true" }
+    if enabledMonitorKinds == ["serviceMonitor"] {
+      options.environment["DEPLOY_SERVICEMONITORS"] = "true"
+    }
+    if enabledMonitorKinds == ["podMonitor"] { options.environment["DEPLOY_PODMONITORS"] = "true" }
     if let port = healthPorts.values.first, port != 17472 {
       options.environment["OPERAND_LIVENESS_PORT"] = String(port)
     }
@@ -120,7 +124,7 @@ struct ChartValuesBuilder {
 
   /// Returns whether the values set an image tag but no repository for a component that this project replaces.
   private func hasOnlyUpstreamTag(_ component: ImageComponent) -> Bool {
-    guard component.isReplaced, let parts = images[component] else { return false }
+    guard component.hasReplacementImage, let parts = images[component] else { return false }
     return parts.repository == nil && parts.tag != nil
   }
 
@@ -168,7 +172,7 @@ struct ChartValuesBuilder {
     if isFRRK8sEnabled == true, !isSpeakerEnabled {
       reject("frrk8s.enabled", "requires speaker.enabled to be true")
     }
-    if monitors.count > 1 {
+    if enabledMonitorKinds.count > 1 {
       reject(
         "prometheus.podMonitor.enabled",
         "cannot be combined with prometheus.serviceMonitor.enabled; disable one of them")

@@ -8,7 +8,7 @@ struct HelmRelease {
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
   /// The ConfigMaps and Secrets that values were read from, in the form `ConfigMap values`.
-  private(set) var sources: Set<String> = []
+  private(set) var valueSources: Set<String> = []
   /// The chart's name or location.
   private var chart = ""
   private var kind: Kind
@@ -67,9 +67,9 @@ struct HelmRelease {
     case .kustomization: try readKustomize(document)
     case .configMap, .secret:
       guard !documents.contains(where: { Self.isRelease($0) }) else { return nil }
-      guard let text = self.text(of: document, "values.yaml") else { return nil }
-      merge(try Self.mapping(text, "data[values.yaml]"))
-      sources.insert("\(kind.rawValue) \(name)")
+      guard let text = self.text(of: document, forKey: "values.yaml") else { return nil }
+      merge(try Self.parseMapping(text, at: "data[values.yaml]"))
+      valueSources.insert("\(kind.rawValue) \(name)")
     }
   }
 
@@ -80,7 +80,8 @@ struct HelmRelease {
       try readKustomize(document)
     } else if let helm = document["helm"], helm["values"] != nil || helm["valuesFiles"] != nil {
       self.init(.helmRelease, "", [])
-      try reject(helm, ["valuesFiles", "valuesFrom", "templateValues"], at: "helm")
+      try rejectExternalValues(
+        in: helm, keys: ["valuesFiles", "valuesFrom", "templateValues"], at: "helm")
       merge(helm["values"] ?? .null)
       namespace = (document["namespace"] ?? document["defaultNamespace"])?.stringValue
     } else if document["releases"]?.arrayValue != nil {
@@ -107,7 +108,7 @@ struct HelmRelease {
     values = isOverride ? values.merging(other.values) : other.values.merging(values)
     namespace = namespace ?? other.namespace
     problems += other.problems
-    sources.formUnion(other.sources)
+    valueSources.formUnion(other.valueSources)
     if kind == .helmChartConfig { (kind, chart) = (other.kind, other.chart) }
   }
 
@@ -119,14 +120,15 @@ struct HelmRelease {
       [spec[path: ["chart", "spec", "chart"]], spec[path: ["chartRef", "name"]]]
       .compactMap { $0?.stringValue }.joined(separator: " ")
     self.namespace = spec["targetNamespace"]?.stringValue ?? namespace
-    try reject(spec[path: ["chart", "spec"]], ["valuesFiles"], at: "spec.chart.spec")
+    try rejectExternalValues(
+      in: spec[path: ["chart", "spec"]], keys: ["valuesFiles"], at: "spec.chart.spec")
     for (index, reference) in (spec["valuesFrom"]?.arrayValue ?? []).enumerated() {
       let location = "spec.valuesFrom[\(index)]"
       guard let text = try text(referencedBy: reference, location) else { continue }
       if let target = reference["targetPath"]?.stringValue, !target.isEmpty {
-        try set(target, .scalar(text), location)
+        try set(target, to: .scalar(text), location: location)
       } else {
-        merge(try Self.mapping(text, location))
+        merge(try Self.parseMapping(text, at: location))
       }
     }
     merge(spec["values"] ?? .null)
@@ -142,7 +144,7 @@ struct HelmRelease {
     chart = spec["chart"]?.stringValue ?? ""
     namespace = spec["targetNamespace"]?.stringValue
     if let text = spec["valuesContent"]?.stringValue {
-      merge(try Self.mapping(text, "spec.valuesContent"))
+      merge(try Self.parseMapping(text, at: "spec.valuesContent"))
     }
     for (index, secret) in (spec["valuesSecrets"]?.arrayValue ?? []).enumerated() {
       for key in secret["keys"]?.arrayValue ?? [] {
@@ -151,11 +153,11 @@ struct HelmRelease {
         ]
         let location = "spec.valuesSecrets[\(index)]"
         guard let text = try text(referencedBy: reference, location) else { continue }
-        merge(try Self.mapping(text, location))
+        merge(try Self.parseMapping(text, at: location))
       }
     }
     for (path, value) in spec["set"]?.objectValue ?? [:] {
-      try set(path, value.stringValue.map { .scalar($0) } ?? value, "spec.set")
+      try set(path, to: value.stringValue.map { .scalar($0) } ?? value, location: "spec.set")
     }
   }
 
@@ -182,18 +184,19 @@ struct HelmRelease {
     chart = (source["chart"] ?? source["path"])?.stringValue ?? ""
     let helm = source["helm"] ?? .null
     let location = spec["sources"] == nil ? "spec.source.helm" : "spec.sources[].helm"
-    try reject(helm, ["valueFiles", "fileParameters"], at: location)
+    try rejectExternalValues(in: helm, keys: ["valueFiles", "fileParameters"], at: location)
     // Argo CD reads the `values` string only if `valuesObject` is not set.
     if let object = helm["valuesObject"], !object.isNull {
       merge(object)
     } else if let text = helm["values"]?.stringValue {
-      merge(try Self.mapping(text, "\(location).values"))
+      merge(try Self.parseMapping(text, at: "\(location).values"))
     }
     for parameter in helm["parameters"]?.arrayValue ?? [] {
       let text = parameter["value"]?.stringValue ?? ""
       try set(
         parameter["name"]?.stringValue ?? "",
-        parameter["forceString"] == true ? .string(text) : .scalar(text), "\(location).parameters")
+        to: parameter["forceString"] == true ? .string(text) : .scalar(text),
+        location: "\(location).parameters")
     }
   }
 
@@ -212,7 +215,8 @@ struct HelmRelease {
     }
     self.chart = chart["name"]?.stringValue ?? ""
     namespace = (chart["namespace"] ?? document["namespace"])?.stringValue
-    try reject(chart, ["valuesFile", "additionalValuesFiles"], at: "helmCharts[]")
+    try rejectExternalValues(
+      in: chart, keys: ["valuesFile", "additionalValuesFiles"], at: "helmCharts[]")
     merge(chart["valuesInline"] ?? .null)
   }
 
@@ -221,7 +225,7 @@ struct HelmRelease {
   private mutating func merge(_ other: JSONValue) { values = values.merging(other) }
 
   /// Rejects references to values in other files, because those values are not available.
-  private func reject(_ parent: JSONValue?, _ keys: [String], at location: String)
+  private func rejectExternalValues(in parent: JSONValue?, keys: [String], at location: String)
     throws(ChartProblem)
   {
     for key in keys {
@@ -234,7 +238,7 @@ struct HelmRelease {
   }
 
   private mutating func set(
-    _ path: String, _ value: JSONValue, _ location: String
+    _ path: String, to value: JSONValue, location: String
   ) throws(ChartProblem) {
     guard !path.isEmpty, !path.contains("[") else {
       throw ChartProblem(
@@ -245,7 +249,7 @@ struct HelmRelease {
     values[path: path.helmKeys] = value
   }
 
-  private static func mapping(_ text: String, _ location: String) throws -> JSONValue {
+  private static func parseMapping(_ text: String, at location: String) throws -> JSONValue {
     let value: JSONValue
     do {
       value = try JSONValue(yaml: text)
@@ -269,8 +273,8 @@ struct HelmRelease {
     let source = documents.first {
       $0["kind"]?.stringValue == kind && $0[path: ["metadata", "name"]]?.stringValue == name
     }
-    if let text = source.flatMap({ text(of: $0, key) }) {
-      sources.insert("\(kind) \(name)")
+    if let text = source.flatMap({ text(of: $0, forKey: key) }) {
+      valueSources.insert("\(kind) \(name)")
       return text
     }
     let reason = "key \(key) of the referenced \(kind) \(name) was not found in the file"
@@ -282,7 +286,7 @@ struct HelmRelease {
     return nil
   }
 
-  private func text(of document: JSONValue, _ key: String) -> String? {
+  private func text(of document: JSONValue, forKey key: String) -> String? {
     if let text = (document["stringData"]?[key] ?? document["data"]?[key])?.stringValue {
       guard document["kind"] == "Secret", document["stringData"]?[key] == nil else { return text }
       return decodeBase64(text).map { String(decoding: $0, as: UTF8.self) }

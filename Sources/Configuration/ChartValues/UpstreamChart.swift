@@ -4,7 +4,8 @@ import MetalLBAPI
 /// The translation rules for the values of upstream's `metallb` Helm chart.
 enum UpstreamChart {
   static let rules =
-    general + monitoring + alertingRules + controller + speaker + backends + policies
+    generalRules + monitoringRules + alertingRules + controllerRules + speakerRules + backendRules
+    + networkPolicyRules
 
   static let walker = ValueWalker(
     rules,
@@ -13,7 +14,7 @@ enum UpstreamChart {
     ],
     subcharts: ["frr-k8s": "only alwaysBlock and the images can be set for the frr-k8s subchart"])
 
-  private static let general: [ChartValueRule] = [
+  private static let generalRules: [ChartValueRule] = [
     .init(
       "imagePullSecrets",
       .ignored(default: [], "add the pull secrets to the ServiceAccounts instead")),
@@ -49,7 +50,7 @@ enum UpstreamChart {
   private static let metricsCertificatesMessage =
     "metrics certificates are self-signed, or issued by the service CA on OpenShift"
 
-  private static let monitoring: [ChartValueRule] =
+  private static let monitoringRules: [ChartValueRule] =
     [
       .init(
         "prometheus.scrapeAnnotations",
@@ -61,16 +62,16 @@ enum UpstreamChart {
       .init(
         "prometheus.rbacProxy",
         .ignored(default: [:], "each component authorizes metrics requests without a proxy")),
-    ] + monitor("podMonitor") + monitor("serviceMonitor")
+    ] + monitorRules(for: "podMonitor") + monitorRules(for: "serviceMonitor")
 
   private static let manualRBACMessage =
     "grant RBAC permissions to the Prometheus ServiceAccount separately"
 
-  private static func monitor(_ kind: String) -> [ChartValueRule] {
+  private static func monitorRules(for kind: String) -> [ChartValueRule] {
     let path = "prometheus.\(kind)"
     var rules = [
       ChartValueRule.flag("\(path).enabled") { builder, isEnabled in
-        if isEnabled { builder.monitors.insert(kind) }
+        if isEnabled { builder.enabledMonitorKinds.insert(kind) }
       }
     ]
     let common: [(String, JSONValue)] = [
@@ -80,7 +81,7 @@ enum UpstreamChart {
     let perComponent: [(String, JSONValue)] = [
       ("annotations", [:]), ("tlsConfig", ["insecureSkipVerify": true]),
     ]
-    rules += [path, "\(path).speaker", "\(path).controller"].map { labels(in: $0, of: kind) }
+    rules += [path, "\(path).speaker", "\(path).controller"].map { labelsRule(in: $0, of: kind) }
     for (name, defaultValue) in common + perComponent {
       rules.append(.init("\(path).\(name)", .ignored(default: defaultValue, fixedMonitorsMessage)))
     }
@@ -94,7 +95,7 @@ enum UpstreamChart {
     return rules
   }
 
-  private static func labels(in group: String, of kind: String) -> ChartValueRule {
+  private static func labelsRule(in group: String, of kind: String) -> ChartValueRule {
     .init(
       "\(group).additionalLabels",
       .read { builder, value, _ throws(ChartValueError) in
@@ -111,7 +112,7 @@ enum UpstreamChart {
   private static let alertingRules: [ChartValueRule] =
     [
       ChartValueRule.flag("prometheus.prometheusRule.enabled") { $0.hasPrometheusRules = $1 },
-      labels(in: "prometheus.prometheusRule", of: "prometheusRule"),
+      labelsRule(in: "prometheus.prometheusRule", of: "prometheusRule"),
       .init("prometheus.prometheusRule.annotations", .ignored(default: [:], fixedRulesMessage)),
       .init("prometheus.prometheusRule.extraAlerts", .ignored(default: [], fixedRulesMessage)),
       .init(
@@ -139,7 +140,7 @@ enum UpstreamChart {
   private static let fixedMonitorsMessage =
     "the operator configures monitors automatically for the platform"
 
-  private static let policies: [ChartValueRule] = [
+  private static let networkPolicyRules: [ChartValueRule] = [
     .flag("networkpolicies.enabled") { $0.areNetworkPoliciesDisabled = !$1 },
     .init(
       "networkpolicies.defaultDeny",
@@ -153,8 +154,8 @@ enum UpstreamChart {
       }),
   ]
 
-  private static let controller: [ChartValueRule] =
-    component("controller", .controller, pods: \.controllerConfig)
+  private static let controllerRules: [ChartValueRule] =
+    componentRules("controller", .controller, podConfig: \.controllerConfig)
     + [
       .init(
         "controller.webhookMode",
@@ -173,8 +174,8 @@ enum UpstreamChart {
       .specField("controller.tolerations", \.controllerTolerations, "a list of tolerations"),
     ]
 
-  private static let speaker: [ChartValueRule] =
-    component("speaker", .speaker, pods: \.speakerConfig)
+  private static let speakerRules: [ChartValueRule] =
+    componentRules("speaker", .speaker, podConfig: \.speakerConfig)
     + [
       .specField("speaker.nodeSelector", \.nodeSelector, "a map of labels with string values"),
       .specField("speaker.tolerations", \.speakerTolerations, "a list of tolerations"),
@@ -232,7 +233,7 @@ enum UpstreamChart {
   private static let fixedPathMessage = "the path is not configurable"
   private static let fixedProbesMessage = "probe settings other than the port are not configurable"
 
-  private static let backends: [ChartValueRule] = [
+  private static let backendRules: [ChartValueRule] = [
     .flag("speaker.frr.enabled") { $0.isFRREnabled = $1 },
     .port("speaker.frr.metricsPort", "FRR_METRICS_PORT", defaultValue: 9121),
     .init(
@@ -276,9 +277,9 @@ enum UpstreamChart {
     "the default Kubernetes pull policy for the image tag applies"
 
   /// Returns the rules for the values that the controller and the speaker have in common.
-  private static func component(
+  private static func componentRules(
     _ name: String, _ component: ChartValuesBuilder.ImageComponent,
-    pods: any WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig?> & Sendable
+    podConfig: any WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig?> & Sendable
   ) -> [ChartValueRule] {
     var rules: [ChartValueRule] = [
       .init(
@@ -313,15 +314,15 @@ enum UpstreamChart {
         "\(name).revisionHistoryLimit",
         .ignored(default: 10, "the Kubernetes default of 10 revisions applies")),
       .init("\(name).extraContainers", .ignored(default: [], "extra containers are not supported")),
-      .podSetting("\(name).resources", pods, \.resources, "resource requirements") { $0 },
-      .podSetting("\(name).affinity", pods, \.affinity, "an affinity") { $0 },
-      .podSetting("\(name).podAnnotations", pods, \.annotations, "a map of strings") {
+      .podSetting("\(name).resources", podConfig, \.resources, "resource requirements") { $0 },
+      .podSetting("\(name).affinity", podConfig, \.affinity, "an affinity") { $0 },
+      .podSetting("\(name).podAnnotations", podConfig, \.annotations, "a map of strings") {
         try $0.decode([String: String].self)
       },
-      .podSetting("\(name).priorityClassName", pods, \.priorityClassName, "a string") {
+      .podSetting("\(name).priorityClassName", podConfig, \.priorityClassName, "a string") {
         try $0.decode(String.self)
       },
-      .podSetting("\(name).runtimeClassName", pods, \.runtimeClassName, "a string") {
+      .podSetting("\(name).runtimeClassName", podConfig, \.runtimeClassName, "a string") {
         try $0.decode(String.self)
       },
     ]

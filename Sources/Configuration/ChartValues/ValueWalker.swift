@@ -33,7 +33,7 @@ struct ChartValueError: Error {
 struct ValueWalker {
   private let rules: [[String]: ChartValueRule.Effect]
   /// All prefixes of known paths. These are not reported as unknown values.
-  private let branches: Set<[String]>
+  private let knownPrefixes: Set<[String]>
   /// Groups of values that have no effect unless their `enabled` member is true.
   private let toggledGroups: Set<[String]>
   /// The subcharts, each with the message to report for values that have no rule.
@@ -45,7 +45,7 @@ struct ValueWalker {
     self.toggledGroups = Set(toggledGroups.map { $0.split(separator: ".").map(String.init) })
     self.subcharts = subcharts
     self.rules = Dictionary(rules.map { ($0.path, $0.effect) }, uniquingKeysWith: { $1 })
-    branches = Set(rules.flatMap { rule in rule.path.indices.map { Array(rule.path[..<$0]) } })
+    knownPrefixes = Set(rules.flatMap { rule in rule.path.indices.map { Array(rule.path[..<$0]) } })
   }
 
   /// Applies the matching rule to each value in the tree.
@@ -62,7 +62,7 @@ struct ValueWalker {
     let location = (prefix + path).joined(separator: ".")
     if let effect = rules[path] {
       apply(effect, value, location, &builder)
-    } else if branches.contains(path) {
+    } else if knownPrefixes.contains(path) {
       guard let members = value.objectValue else {
         builder.report(.invalid, location, "expected a YAML mapping")
         return

@@ -25,7 +25,7 @@ struct ValuesFile {
   init(yaml text: String) throws {
     let documents = try JSONValue.objects(manifest: text)
     guard documents.contains(where: \.isKubernetesObject) else {
-      try readPlain(documents)
+      try readPlainValues(documents)
       return
     }
     if let plain = documents.first(where: { !$0.isKubernetesObject }) {
@@ -56,7 +56,7 @@ struct ValuesFile {
     }
   }
 
-  private mutating func readPlain(_ documents: [JSONValue]) throws {
+  private mutating func readPlainValues(_ documents: [JSONValue]) throws {
     guard documents.count <= 1 else {
       throw ChartProblem(
         .invalid, path: "",
@@ -112,7 +112,7 @@ struct ValuesFile {
     let group = (document["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let name = "\(kind) \(document[path: ["metadata", "name"]]?.stringValue ?? "")"
     // Skip Flux chart sources, and the ConfigMaps and Secrets that the values were read from.
-    guard group != "source.toolkit.fluxcd.io", !release.sources.contains(name) else { return }
+    guard group != "source.toolkit.fluxcd.io", !release.valueSources.contains(name) else { return }
     if group == "metallb.io", kind != "MetalLB" {
       objects.append(document)
     } else {

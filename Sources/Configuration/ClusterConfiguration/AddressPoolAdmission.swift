@@ -20,7 +20,7 @@ package struct AddressPoolAdmission: Sendable {
 
   /// The decisions, sorted by pool name.
   package private(set) var decisions: [Decision] = []
-  private var space = AddressSpace()
+  private var addressSpace = AddressSpace()
   /// The source object of each accepted pool.
   private var owners: [String: ConfigurationObject] = [:]
 
@@ -33,7 +33,7 @@ package struct AddressPoolAdmission: Sendable {
   ) {
     let previous = Dictionary(rendered.map { ($0.name, $0) }) { first, _ in first }
     let candidates = pools.sortedByPrecedence.map {
-      Candidate($0, previous: previous[$0.metadata.name])
+      Candidate($0, previousVersion: previous[$0.metadata.name])
     }
     var decisions: [Decision] = []
     for candidate in candidates where candidate.isUpToDate { decisions.append(decide(candidate)) }
@@ -58,19 +58,19 @@ package struct AddressPoolAdmission: Sendable {
   private struct Candidate {
     var pool: AddressPool
     var version: Result<Version, FieldError>
-    var previous: Version?
+    var previousVersion: Version?
 
-    init(_ pool: AddressPool, previous entry: LegacyPool?) {
+    init(_ pool: AddressPool, previousVersion entry: LegacyPool?) {
       self.pool = pool
-      previous = entry.flatMap { try? Version($0) }
+      previousVersion = entry.flatMap { try? Version($0) }
       version = Result { () throws(FieldError) in try Version(pool) }
     }
 
     /// Whether the existing ConfigMap entry needs no change. Conflicts are not considered.
     var isUpToDate: Bool {
-      guard let previous else { return false }
+      guard let previousVersion else { return false }
       switch version {
-      case .success(let version): return version.entry == previous.entry
+      case .success(let version): return version.entry == previousVersion.entry
       case .failure: return true
       }
     }
@@ -110,7 +110,7 @@ package struct AddressPoolAdmission: Sendable {
     case .failure(let validationError):
       error = validationError
     }
-    guard let previous = candidate.previous, conflict(of: previous.parsed) == nil else {
+    guard let previous = candidate.previousVersion, conflict(of: previous.parsed) == nil else {
       return Decision(pool: candidate.pool, error: error, entry: nil)
     }
     accept(previous.parsed, from: source)
@@ -124,7 +124,7 @@ package struct AddressPoolAdmission: Sendable {
         "\(other) has the same name: rename one of the pools")
     }
     for (index, range) in pool.ranges.enumerated() {
-      guard let other = space.claim(overlapping: range) else { continue }
+      guard let other = addressSpace.claim(overlapping: range) else { continue }
       let owner = owners[other.pool].map(\.description) ?? "pool \(other.pool)"
       return FieldError(
         .overlappingAddresses, field: "spec.addresses[\(index)]",
@@ -136,7 +136,7 @@ package struct AddressPoolAdmission: Sendable {
 
   private mutating func accept(_ pool: ParsedPool, from object: ConfigurationObject) {
     for (range, notation) in zip(pool.ranges, pool.notations) {
-      space.insert(AddressSpace.Claim(range: range, notation: notation, pool: pool.name))
+      addressSpace.insert(AddressSpace.Claim(range: range, notation: notation, pool: pool.name))
     }
     owners[pool.name] = object
   }

@@ -40,7 +40,7 @@ extension Candidate {
 struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
   private(set) var lastValid: [CandidateKey: Version] = [:]
   /// Entries of a ConfigMap that a user deleted or the operator adopted. They are kept until an object replaces them.
-  private(set) var orphaned: [OrphanedEntry] = []
+  private(set) var orphanedEntries: [OrphanedEntry] = []
 
   struct OrphanedEntry: Sendable {
     var key: CandidateKey
@@ -89,7 +89,7 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
       }
     }
     lastValid = accepted
-    orphaned = orphaned.filter { admit($0.version, $0.object) == nil }
+    orphanedEntries = orphanedEntries.filter { admit($0.version, $0.object) == nil }
     return problems
   }
 
@@ -103,11 +103,12 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     let removed = lastValid.filter { $0.key.kind == kind && !present.contains($0.key.name) }
     for (key, version) in removed.sorted(by: { $0.key.name < $1.key.name }) {
       lastValid[key] = nil
-      orphaned.append(OrphanedEntry(key: key, object: object(key, version), version: version))
+      orphanedEntries.append(
+        OrphanedEntry(key: key, object: object(key, version), version: version))
     }
   }
 
   mutating func removeOrphaned(_ shouldRemove: (OrphanedEntry) -> Bool = { _ in true }) {
-    orphaned.removeAll(where: shouldRemove)
+    orphanedEntries.removeAll(where: shouldRemove)
   }
 }

@@ -21,18 +21,20 @@ package struct ConfigurationAdmission: Sendable {
     isNew: Bool = false
   ) {
     var (old, new) = (ConfigurationAssembler(), ConfigurationAssembler())
-    let known = old.assemble(before)
+    let previousAssessment = old.assemble(before)
     let assessment = new.assemble(after)
-    let existingErrors = Set(known.problems.map { ErrorKey($0) })
-    let existingWarnings = Set(known.warnings)
+    let existingErrors = Set(previousAssessment.problems.map { ErrorKey($0) })
+    let existingWarnings = Set(previousAssessment.warnings)
     let newProblems = assessment.problems.filter { problem in
       object.map { problem.object.isSameObject(as: $0) } == true
         || !existingErrors.contains(ErrorKey(problem))
     }
     let blocking = newProblems.filter { !$0.error.isMissingReference }
-    let own = object.flatMap { object in blocking.first { $0.object.isSameObject(as: object) } }
-    denial = (own ?? blocking.first).map { problem in
-      own == nil ? "\(problem.object): \(problem.error)" : problem.error.description
+    let problemInObject = object.flatMap { object in
+      blocking.first { $0.object.isSameObject(as: object) }
+    }
+    denial = (problemInObject ?? blocking.first).map { problem in
+      problemInObject == nil ? "\(problem.object): \(problem.error)" : problem.error.description
     }
     warnings =
       isNew

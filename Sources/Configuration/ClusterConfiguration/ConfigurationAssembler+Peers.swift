@@ -19,7 +19,7 @@ extension ConfigurationAssembler {
           })
       }
       candidates += legacy.invalidCandidates(
-        .legacyBFDProfile, known: profiles, present: candidates)
+        .legacyBFDProfile, accepted: profiles, readable: candidates)
     }
     candidates += sources.bfdProfiles.sortedByPrecedence.map {
       Candidate($0, .bfdProfile, ConfiguredBFDProfile.init(_:))
@@ -65,7 +65,7 @@ extension ConfigurationAssembler {
     }
     if let legacy {
       candidates += legacy.invalidCandidates(
-        .legacyCommunities, known: communities, present: candidates)
+        .legacyCommunities, accepted: communities, readable: candidates)
     }
     candidates += sources.communities.sortedByPrecedence.map {
       Candidate($0, .community, CommunityNames.init(_:))
@@ -93,7 +93,7 @@ extension ConfigurationAssembler {
             try ConfiguredPeer(peer, name: name, source: object, references)
           })
       }
-      candidates += legacy.invalidCandidates(.legacyPeer, known: peers, present: candidates)
+      candidates += legacy.invalidCandidates(.legacyPeer, accepted: peers, readable: candidates)
     }
     let hasEntries = !candidates.isEmpty
     candidates += (sources.bgpPeers ?? []).sortedByPrecedence.map { peer in

@@ -14,7 +14,7 @@ extension ConfigurationAssembler {
       candidates = legacy.document.pools.map {
         Candidate($0, objectName: legacy.poolNames[$0.name] ?? $0.name, in: legacy.configMap)
       }
-      candidates += legacy.invalidCandidates(.legacyPool, known: pools, present: candidates)
+      candidates += legacy.invalidCandidates(.legacyPool, accepted: pools, readable: candidates)
     }
     candidates += sources.addressPools.sortedByPrecedence.map { Candidate($0) }
     candidates += sources.ipAddressPools.sortedByPrecedence.map { Candidate($0) }
@@ -29,8 +29,8 @@ extension ConfigurationAssembler {
   }
 
   /// Adds the implied advertisements to legacy pools.
-  func announceLegacyPools(
-    _ pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
+  func attachLegacyAdvertisements(
+    to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
   ) {
     for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where !pool.isOrphaned {
@@ -40,8 +40,8 @@ extension ConfigurationAssembler {
 
   /// Keeps announcing a pool as its orphaned entry did until an advertisement selects the pool, because the
   /// advertisement may be created after the pool.
-  mutating func announceOrphanedPools(
-    _ pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
+  mutating func attachOrphanedAdvertisements(
+    to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
   ) {
     for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where pool.isOrphaned {
@@ -90,9 +90,9 @@ private struct AcceptedPools {
   /// The pools, keyed by object name.
   private(set) var pools: [String: AcceptedPool] = [:]
   private(set) var warnings: [ConfigurationWarning] = []
-  private var space = AddressSpace()
+  private var addressSpace = AddressSpace()
   /// Maps the effective name of each pool to its key in `pools`.
-  private var keys: [String: String] = [:]
+  private var keysByPoolName: [String: String] = [:]
   private var namespaces: NamespaceSelection
   private let communities: [String: BGPCommunity]
 
@@ -105,7 +105,7 @@ private struct AcceptedPools {
     _ version: PoolVersion, _ object: ConfigurationObject
   ) -> FieldError? {
     let (key, pool) = (version.objectName, version.pool)
-    if let existingKey = keys[pool.name], existingKey != key {
+    if let existingKey = keysByPoolName[pool.name], existingKey != key {
       return duplicateNameError(pool, of: existingKey)
     }
     if let other = pools[key] {
@@ -117,20 +117,20 @@ private struct AcceptedPools {
         return difference.conflictError(owner: entry.source)
       }
       warnings.append(.duplicateDefinition(by: entry.source, and: object))
-      keys[other.configured.name] = nil
+      keysByPoolName[other.configured.name] = nil
     } else {
       for (index, range) in pool.ranges.enumerated() {
-        guard let other = space.claim(overlapping: range) else { continue }
+        guard let other = addressSpace.claim(overlapping: range) else { continue }
         let field = "spec.addresses[\(index)]"
         return overlapError(
           of: pool, index, in: object.isConfigMap ? field.legacyKeyPath : field, with: other,
           canReplace: version.legacy == nil)
       }
       for (range, notation) in zip(pool.ranges, pool.notations) {
-        space.insert(AddressSpace.Claim(range: range, notation: notation, pool: key))
+        addressSpace.insert(AddressSpace.Claim(range: range, notation: notation, pool: key))
       }
     }
-    keys[pool.name] = key
+    keysByPoolName[pool.name] = key
     let legacy = version.legacy.map { (pool: $0, source: object) } ?? pools[key]?.legacy
     pools[key] = AcceptedPool(
       version: version, configured: pool.configured(source: object, &namespaces), legacy: legacy)
@@ -158,10 +158,10 @@ private struct AcceptedPools {
       ImpliedAdvertisements($0, of: version.pool, source: source, communities: communities)
     }
     if own.protocol != others.protocol {
-      return EntryDifference(field: "spec.protocol", entry: .text(others.protocol.rawValue))
+      return EntryDifference(field: "spec.protocol", entryValue: .text(others.protocol.rawValue))
     }
     guard !advertisements[0].isEquivalent(to: advertisements[1]) else { return nil }
-    return EntryDifference(field: "spec.bgpAdvertisements", entry: .other)
+    return EntryDifference(field: "spec.bgpAdvertisements", entryValue: .other)
   }
 
   private func duplicateNameError(_ pool: ParsedPool, of key: String) -> FieldError {

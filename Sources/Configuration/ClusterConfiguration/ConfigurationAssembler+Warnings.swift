@@ -22,7 +22,7 @@ extension ConfigurationAssembler {
           )
         }
         if pool.isSelectable, let entry = pool.legacy?.source,
-          pool.sources.allSatisfy({ $0 == entry })
+          pool.advertisementSources.allSatisfy({ $0 == entry })
         {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
@@ -102,7 +102,7 @@ extension AcceptedPool {
   }
 
   /// The objects that announce the pool.
-  fileprivate var sources: [ConfigurationObject] {
+  fileprivate var advertisementSources: [ConfigurationObject] {
     configured.l2Advertisements.map(\.source) + configured.bgpAdvertisements.map(\.source)
   }
 }

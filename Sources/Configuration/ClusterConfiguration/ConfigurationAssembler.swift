@@ -57,11 +57,11 @@ package struct ConfigurationAssembler: Sendable {
     for name in pools.keys {
       pools[name]?.configured.formerNames = replacements.formerNames(of: name)
     }
-    announceLegacyPools(&pools, communities: names, &assessment)
+    attachLegacyAdvertisements(to: &pools, communities: names, &assessment)
     attachL2Advertisements(of: sources, to: &pools, &nodes, &assessment)
     attachBGPAdvertisements(
       of: sources, to: &pools, communities: names, peers: peers, &nodes, &assessment)
-    announceOrphanedPools(&pools, communities: names, &assessment)
+    attachOrphanedAdvertisements(to: &pools, communities: names, &assessment)
     if let legacy, legacy.isUserManaged {
       assessment.unmigratedEntries = unmigratedEntries(
         legacy, pools: pools, peers: peers, profiles: profiles, communities: communities,
@@ -75,9 +75,9 @@ package struct ConfigurationAssembler: Sendable {
         by: problem, in: assessment.configuration, sources, legacy)
     }
     assessment.warnings += warnings(about: pools, peers: peers, sources)
-    assessment.warnings += sources.occupied.warnings(about: assessment.configuration)
-    assessment.retained = sources.retained
-    assessment.occupied = sources.occupied.relevant(to: assessment.configuration)
+    assessment.warnings += sources.occupiedAddresses.warnings(about: assessment.configuration)
+    assessment.retainedAddresses = sources.retainedAddresses
+    assessment.occupiedAddresses = sources.occupiedAddresses.relevant(to: assessment.configuration)
     return assessment
   }
 
@@ -110,8 +110,8 @@ package struct ConfigurationAssembler: Sendable {
   private mutating func orphanedEntryProblems() -> [ConfigurationProblem] {
     guard let configMap = deletedConfigMap else { return [] }
     let objects =
-      pools.orphaned.map(\.object) + peers.orphaned.map(\.object)
-      + profiles.orphaned.map(\.object) + communities.orphaned.map(\.object)
+      pools.orphanedEntries.map(\.object) + peers.orphanedEntries.map(\.object)
+      + profiles.orphanedEntries.map(\.object) + communities.orphanedEntries.map(\.object)
     guard !objects.isEmpty else {
       deletedConfigMap = nil
       return []
@@ -123,7 +123,7 @@ package struct ConfigurationAssembler: Sendable {
         error: FieldError(
           .configMapGone, field: "",
           "the ConfigMap was deleted, but no resource replaces its entries for \(entries): apply the output of 'metallb convert', or restore the ConfigMap; to discard the entries, restore the ConfigMap with an empty configuration ({})"
-        ), consequence: .lastValidVersion, affectsPools: !pools.orphaned.isEmpty)
+        ), consequence: .lastValidVersion, affectsPools: !pools.orphanedEntries.isEmpty)
     ]
   }
 }

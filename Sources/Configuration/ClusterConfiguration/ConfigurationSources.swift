@@ -23,9 +23,9 @@ package struct ConfigurationSources: Sendable {
   /// The labels of all nodes. If nil, the nodes are unknown and checks that depend on them pass.
   package var nodes: [[String: String]]?
   /// The addresses that pools should not contain. Empty if they are unknown or another component reports them.
-  package var occupied = OccupiedAddresses()
+  package var occupiedAddresses = OccupiedAddresses()
   /// The stored addresses of pools that set `retainFor`. Only components that allocate or predict addresses read them.
-  package var retained: [RetainedAddresses] = []
+  package var retainedAddresses: [RetainedAddresses] = []
   /// The BGP implementation, which determines what is supported.
   package var backend: Backend
 
@@ -70,9 +70,9 @@ package struct ConfigurationAssessment: Sendable, Hashable {
   /// The components that each problem affects. A problem without an entry affects all components.
   var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]
   /// The cluster's own addresses, which are assigned only on explicit request.
-  package var occupied = OccupiedAddresses()
+  package var occupiedAddresses = OccupiedAddresses()
   /// The stored addresses of pools that set `retainFor`.
-  package var retained: [RetainedAddresses] = []
+  package var retainedAddresses: [RetainedAddresses] = []
 
   package init(
     configuration: ValidatedConfiguration = ValidatedConfiguration(),

@@ -71,7 +71,9 @@ package struct ConfiguredPool: Sendable, Hashable {
   }
 
   /// Returns whether speakers announce this pool's addresses for a Service that another controller handles.
-  package func announces(otherClass name: String?, namespace: String, labels: [String: String])
+  package func announcesService(
+    ofOtherClass name: String?, namespace: String, labels: [String: String]
+  )
     -> Bool
   {
     name.map(extensions.announceForClasses.contains) == true

@@ -9,7 +9,7 @@ struct EntryDifference: Sendable, Hashable {
   /// The path of the object's field, such as `spec.addresses`.
   var field: String
   /// The entry's value of the field.
-  var entry: Value
+  var entryValue: Value
 
   enum Value: Sendable, Hashable {
     case unset
@@ -36,7 +36,7 @@ struct EntryDifference: Sendable, Hashable {
   ) -> FieldError {
     FieldError(
       reason, field: field,
-      "\(owner) already exists and \(entry.phrase): make the two definitions match, or change the existing definition first"
+      "\(owner) already exists and \(entryValue.phrase): make the two definitions match, or change the existing definition first"
     )
   }
 }
@@ -48,31 +48,35 @@ private struct EntryComparison {
   /// Records the field as the difference, unless it matches or an earlier field differs.
   ///
   /// - Parameter value: The value in the ConfigMap entry.
-  mutating func check(
+  mutating func compare(
     _ field: String, _ isSame: Bool, _ value: @autoclosure () -> EntryDifference.Value
   ) {
     guard difference == nil, !isSame else { return }
-    difference = EntryDifference(field: "spec.\(field)", entry: value())
+    difference = EntryDifference(field: "spec.\(field)", entryValue: value())
   }
 
-  mutating func check<Value: Equatable>(_ field: String, _ own: Value, _ entryValue: Value) {
-    check(field, own == entryValue, .init(entryValue))
+  mutating func compare<Value: Equatable>(
+    _ field: String, _ resourceValue: Value, _ entryValue: Value
+  ) {
+    compare(field, resourceValue == entryValue, .init(entryValue))
   }
 
-  mutating func check<Value: Equatable>(_ field: String, _ own: Value?, _ entryValue: Value?) {
-    check(field, own == entryValue, .init(entryValue))
+  mutating func compare<Value: Equatable>(
+    _ field: String, _ resourceValue: Value?, _ entryValue: Value?
+  ) {
+    compare(field, resourceValue == entryValue, .init(entryValue))
   }
 }
 
 extension ParsedPool {
   func difference(from entry: ParsedPool) -> EntryDifference? {
     var comparison = EntryComparison()
-    comparison.check(
+    comparison.compare(
       "addresses", mergedRanges == entry.mergedRanges,
       .text(entry.notations.joined(separator: ", ")))
-    comparison.check("autoAssign", autoAssign, entry.autoAssign)
-    comparison.check("avoidBuggyIPs", avoidBuggyIPs, entry.avoidBuggyIPs)
-    comparison.check(
+    comparison.compare("autoAssign", autoAssign, entry.autoAssign)
+    comparison.compare("avoidBuggyIPs", avoidBuggyIPs, entry.avoidBuggyIPs)
+    comparison.compare(
       "serviceAllocation", serviceAllocation == entry.serviceAllocation, .unset)
     return comparison.difference
   }
@@ -96,13 +100,13 @@ extension ParsedPool {
 extension ConfiguredBFDProfile {
   func difference(from entry: ConfiguredBFDProfile) -> EntryDifference? {
     var comparison = EntryComparison()
-    comparison.check("receiveInterval", receiveInterval, entry.receiveInterval)
-    comparison.check("transmitInterval", transmitInterval, entry.transmitInterval)
-    comparison.check("detectMultiplier", detectMultiplier, entry.detectMultiplier)
-    comparison.check("echoInterval", echoInterval, entry.echoInterval)
-    comparison.check("echoMode", echoMode, entry.echoMode)
-    comparison.check("passiveMode", passiveMode, entry.passiveMode)
-    comparison.check("minimumTtl", minimumTTL, entry.minimumTTL)
+    comparison.compare("receiveInterval", receiveInterval, entry.receiveInterval)
+    comparison.compare("transmitInterval", transmitInterval, entry.transmitInterval)
+    comparison.compare("detectMultiplier", detectMultiplier, entry.detectMultiplier)
+    comparison.compare("echoInterval", echoInterval, entry.echoInterval)
+    comparison.compare("echoMode", echoMode, entry.echoMode)
+    comparison.compare("passiveMode", passiveMode, entry.passiveMode)
+    comparison.compare("minimumTtl", minimumTTL, entry.minimumTTL)
     return comparison.difference
   }
 }
@@ -111,35 +115,35 @@ extension ConfiguredPeer {
   /// Compares the peer with an entry. Names are ignored, because entries have none.
   func difference(from entry: ConfiguredPeer) -> EntryDifference? {
     var comparison = EntryComparison()
-    comparison.check("peerAddress", endpoint == entry.endpoint, .text(entry.endpoint.text))
-    comparison.check("vrf", vrf == entry.vrf, .unset)
-    comparison.check("peerPort", port, entry.port)
-    comparison.check("myASN", myASN, entry.myASN)
-    comparison.check("peerASN", peerASN == entry.peerASN, .text(entry.peerASN.text))
-    comparison.check("localASN", localASN, entry.localASN)
-    comparison.check("sourceAddress", sourceAddress, entry.sourceAddress)
-    comparison.check("routerID", routerID, entry.routerID)
+    comparison.compare("peerAddress", endpoint == entry.endpoint, .text(entry.endpoint.text))
+    comparison.compare("vrf", vrf == entry.vrf, .unset)
+    comparison.compare("peerPort", port, entry.port)
+    comparison.compare("myASN", myASN, entry.myASN)
+    comparison.compare("peerASN", peerASN == entry.peerASN, .text(entry.peerASN.text))
+    comparison.compare("localASN", localASN, entry.localASN)
+    comparison.compare("sourceAddress", sourceAddress, entry.sourceAddress)
+    comparison.compare("routerID", routerID, entry.routerID)
     if !usesDefaultTimers(like: entry) {
-      comparison.check(
+      comparison.compare(
         "holdTime", timers.hold?.goDurationString, entry.timers.hold?.goDurationString)
-      comparison.check(
+      comparison.compare(
         "keepaliveTime", timers.keepalive?.goDurationString,
         entry.timers.keepalive?.goDurationString)
     }
-    comparison.check(
+    comparison.compare(
       "connectTime", timers.connect?.goDurationString, entry.timers.connect?.goDurationString)
-    comparison.check(
+    comparison.compare(
       "nodeSelectors", nodeSelectors.normalizedSet == entry.nodeSelectors.normalizedSet,
       entry.nodeSelectors.normalizedSet.isEmpty ? .unset : .other)
-    comparison.check(
+    comparison.compare(
       "password", hasSamePassword(as: entry), entry.password == nil ? .unset : .other)
-    comparison.check("bfdProfile", hasSameProfile(as: entry), .init(entry.bfdProfile?.name))
-    comparison.check("enableGracefulRestart", gracefulRestart, entry.gracefulRestart)
-    comparison.check("ebgpMultiHop", ebgpMultiHop, entry.ebgpMultiHop)
-    comparison.check(
+    comparison.compare("bfdProfile", hasSameProfile(as: entry), .init(entry.bfdProfile?.name))
+    comparison.compare("enableGracefulRestart", gracefulRestart, entry.gracefulRestart)
+    comparison.compare("ebgpMultiHop", ebgpMultiHop, entry.ebgpMultiHop)
+    comparison.compare(
       "dualStackAddressFamily", dualStackAddressFamily, entry.dualStackAddressFamily)
-    comparison.check("extensions.ttlSecurityHops", ttlSecurityHops, entry.ttlSecurityHops)
-    comparison.check("extensions.acceptConnections", acceptsConnections, entry.acceptsConnections)
+    comparison.compare("extensions.ttlSecurityHops", ttlSecurityHops, entry.ttlSecurityHops)
+    comparison.compare("extensions.acceptConnections", acceptsConnections, entry.acceptsConnections)
     return comparison.difference
   }
 
@@ -159,7 +163,7 @@ extension ConfiguredPeer {
   private func hasSameProfile(as entry: ConfiguredPeer) -> Bool {
     switch (bfdProfile, entry.bfdProfile) {
     case (nil, nil): true
-    case (let own?, let entryValue?): own.difference(from: entryValue) == nil
+    case (let resourceValue?, let entryValue?): resourceValue.difference(from: entryValue) == nil
     case (_, _): false
     }
   }

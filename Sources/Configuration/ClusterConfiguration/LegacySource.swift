@@ -52,10 +52,10 @@ struct LegacySource {
   ///
   /// - Parameters:
   ///   - kind: The kind of the entries.
-  ///   - known: The entries that have been accepted so far.
-  ///   - present: The entries that can be read.
+  ///   - accepted: The entries that have been accepted so far.
+  ///   - readable: The entries that can be read.
   func invalidCandidates<Version: Hashable>(
-    _ kind: CandidateKey.Kind, known: LastValidVersions<Version>, present: [Candidate<Version>]
+    _ kind: CandidateKey.Kind, accepted: LastValidVersions<Version>, readable: [Candidate<Version>]
   ) -> [Candidate<Version>] {
     var candidates: [Candidate<Version>] = []
     for problem in problems {
@@ -74,8 +74,8 @@ struct LegacySource {
             key: CandidateKey(kind: kind, name: name), object: object(entry),
             version: .failure(error)))
       } else {
-        let keys = Set(present.map(\.key)).union(candidates.map(\.key))
-        candidates += known.lastValid.keys
+        let keys = Set(readable.map(\.key)).union(candidates.map(\.key))
+        candidates += accepted.lastValid.keys
           .filter { $0.kind == kind && !keys.contains($0) }
           .sorted { $0.name < $1.name }
           .map {

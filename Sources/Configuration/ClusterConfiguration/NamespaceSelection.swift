@@ -3,20 +3,20 @@ import KubernetesAPI
 /// Evaluates lists of namespace selectors. The results are cached, because many pools have the same list.
 struct NamespaceSelection {
   private let namespaces: [(name: String, labels: [String: String])]
-  private var selected: [[LabelSelector]: Set<String>] = [:]
+  private var cachedNames: [[LabelSelector]: Set<String>] = [:]
 
   init(_ namespaces: [Namespace]) {
     self.namespaces = namespaces.map { ($0.metadata.name, $0.metadata.labels) }
   }
 
   /// Returns the names of the Namespaces that match at least one selector.
-  mutating func names(_ selectors: [LabelSelector]) -> Set<String> {
-    if let known = selected[selectors] { return known }
+  mutating func names(matching selectors: [LabelSelector]) -> Set<String> {
+    if let known = cachedNames[selectors] { return known }
     var names: Set<String> = []
     for (name, labels) in namespaces where selectors.contains(where: { $0.matches(labels) }) {
       names.insert(name)
     }
-    selected[selectors] = names
+    cachedNames[selectors] = names
     return names
   }
 }

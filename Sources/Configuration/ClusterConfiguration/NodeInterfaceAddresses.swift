@@ -25,7 +25,7 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
   package init(_ states: some Sequence<ConfigurationState>, nodes: some Sequence<Node>) {
     self.nodes = Set(nodes.map(\.metadata.name))
     for state in states {
-      guard let node = state.speakerNode, exists(node),
+      guard let node = state.speakerNode, nodeExists(node),
         let addresses = state.status?.extensions?.nodeAddresses
       else { continue }
       reportingNodes.insert(node)
@@ -35,7 +35,7 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
     }
   }
 
-  private func exists(_ node: String) -> Bool { nodes.isEmpty || nodes.contains(node) }
+  private func nodeExists(_ node: String) -> Bool { nodes.isEmpty || nodes.contains(node) }
 
   /// Returns the nodes that have an address.
   ///
@@ -44,7 +44,7 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
   ///
   /// - Parameter previous: The nodes that were last known to have the address.
   package func nodeNames(with address: IPAddress, previous: Set<String>) -> Set<String> {
-    nodesByAddress[address] ?? previous.filter { exists($0) && !reportingNodes.contains($0) }
+    nodesByAddress[address] ?? previous.filter { nodeExists($0) && !reportingNodes.contains($0) }
   }
 }
 

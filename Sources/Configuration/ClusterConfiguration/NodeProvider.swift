@@ -76,18 +76,18 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
       self = Self.provider(ofIdentifier: identifier)
       return
     }
-    let hint = Self.labels.first { hint in labels.contains { $0.hasPrefix(hint.prefix) } }
+    let hint = Self.providerLabels.first { hint in labels.contains { $0.hasPrefix(hint.prefix) } }
     self = hint?.provider ?? .onPremises
   }
 
   private static func provider(ofIdentifier identifier: String) -> NodeProvider {
     // Some cloud providers omit the scheme: `ocid1.instance…`, `cn-hangzhou.i-…`.
     guard let end = identifier.firstRange(of: "://") else { return .unlisted }
-    return schemes[identifier[..<end.lowerBound].lowercased()] ?? .unlisted
+    return providersByScheme[identifier[..<end.lowerBound].lowercased()] ?? .unlisted
   }
 
   /// The part before `://` in the provider IDs of cloud controllers and Cluster API providers.
-  private static let schemes: [String: NodeProvider] = [
+  private static let providersByScheme: [String: NodeProvider] = [
     "aws": .aws, "azure": .azure, "digitalocean": .digitalOcean, "equinixmetal": .equinixMetal,
     "packet": .equinixMetal, "gce": .googleCloud, "hcloud": .hetzner, "hrobot": .hetzner,
     "ovh": .ovh, "ovhcloud": .ovh, "openstack": .openStack, "proxmox": .proxmox,
@@ -98,7 +98,7 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
     "ovirt": .onPremises, "rke2": .onPremises, "tinkerbell": .onPremises,
   ]
 
-  private static let labels: [(prefix: String, provider: NodeProvider)] = [
+  private static let providerLabels: [(prefix: String, provider: NodeProvider)] = [
     ("eks.amazonaws.com/", .aws), ("kubernetes.azure.com/", .azure),
     ("doks.digitalocean.com/", .digitalOcean), ("cloud.google.com/gke-", .googleCloud),
     ("hcloud/", .hetzner), ("vke.vultr.com/", .vultr),

@@ -4,7 +4,7 @@ import KubernetesAPI
 struct NodeSelection {
   /// The labels of every node; nil when nodes are not known.
   private let nodes: [[String: String]]?
-  private var selected: [[LabelSelector]: Set<Int>] = [:]
+  private var cachedIndices: [[LabelSelector]: Set<Int>] = [:]
 
   init(nodes: [[String: String]]?) { self.nodes = nodes }
 
@@ -16,7 +16,8 @@ struct NodeSelection {
     guard let nodes else {
       return left.isEmpty || right.isEmpty || left == right ? true : nil
     }
-    return nodes.isEmpty || !indices(left).isDisjoint(with: indices(right))
+    return nodes.isEmpty
+      || !nodeIndices(matching: left).isDisjoint(with: nodeIndices(matching: right))
   }
 
   /// Returns whether the first list matches every node that the second list matches. If there are no nodes, only the
@@ -24,21 +25,21 @@ struct NodeSelection {
   mutating func covers(_ left: [LabelSelector], _ right: [LabelSelector]) -> Bool {
     if left.isEmpty || left == right { return true }
     guard nodes?.isEmpty == false else { return false }
-    return indices(right).isSubset(of: indices(left))
+    return nodeIndices(matching: right).isSubset(of: nodeIndices(matching: left))
   }
 
   /// Whether there are nodes, and the list matches none of them.
   mutating func matchesNoNode(_ selectors: [LabelSelector]) -> Bool {
     guard !selectors.isEmpty, nodes?.isEmpty == false else { return false }
-    return indices(selectors).isEmpty
+    return nodeIndices(matching: selectors).isEmpty
   }
 
   /// Returns the indices of the selected nodes. An empty list selects all nodes.
-  private mutating func indices(_ selectors: [LabelSelector]) -> Set<Int> {
-    if let known = selected[selectors] { return known }
+  private mutating func nodeIndices(matching selectors: [LabelSelector]) -> Set<Int> {
+    if let known = cachedIndices[selectors] { return known }
     let nodes = nodes ?? []
     let found = Set(nodes.indices.filter { selectors.matches(nodes[$0]) })
-    selected[selectors] = found
+    cachedIndices[selectors] = found
     return found
   }
 }

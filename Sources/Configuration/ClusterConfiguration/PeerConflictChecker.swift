@@ -34,7 +34,7 @@ struct PeerConflictChecker {
   /// All router IDs and the local ASNs of each VRF seen so far. There is usually only one of each.
   private var routerIDs: Set<IPv4Address?> = []
   private var localASNs: [String: Set<UInt32>] = [:]
-  private var sessions: [Router: [ConfiguredPeer]] = [:]
+  private var peersByRouter: [Router: [ConfiguredPeer]] = [:]
 
   init(backend: ConfigurationSources.Backend) {
     self.backend = backend
@@ -44,13 +44,13 @@ struct PeerConflictChecker {
     peers.append(peer)
     routerIDs.insert(peer.routerID)
     localASNs[peer.vrf, default: []].insert(peer.myASN)
-    sessions[Router(vrf: peer.vrf, endpoint: peer.endpoint), default: []].append(peer)
+    peersByRouter[Router(vrf: peer.vrf, endpoint: peer.endpoint), default: []].append(peer)
   }
 
   func evaluate(_ peer: ConfiguredPeer, _ nodes: inout NodeSelection) -> Decision {
     var excludedNodeSelectors: [[LabelSelector]] = []
     var overlap: FieldError?
-    for other in sessions[Router(vrf: peer.vrf, endpoint: peer.endpoint)] ?? []
+    for other in peersByRouter[Router(vrf: peer.vrf, endpoint: peer.endpoint)] ?? []
     where isSameSession(peer, other) {
       let sharesNodes = nodes.haveCommonNode(peer.nodeSelectors, other.nodeSelectors)
       guard sharesNodes != false else { continue }

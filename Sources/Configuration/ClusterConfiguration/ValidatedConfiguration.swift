@@ -48,11 +48,11 @@ package struct ValidatedConfiguration: Sendable, Hashable {
 
   /// Returns whether an address in the Service's status belongs to a pool whose `announceForClasses` applies to the
   /// Service.
-  package func announces(otherClass service: Service) -> Bool {
+  package func announcesOtherClassService(_ service: Service) -> Bool {
     guard let name = service.spec?.loadBalancerClass else { return false }
     return service.ingressIPs.compactMap { IPAddress($0) }.contains { address in
-      pool(containing: address)?.announces(
-        otherClass: name, namespace: service.namespacedName.namespace,
+      pool(containing: address)?.announcesService(
+        ofOtherClass: name, namespace: service.namespacedName.namespace,
         labels: service.metadata.labels) ?? false
     }
   }

@@ -85,14 +85,14 @@ package struct ConfigurationInformers: Sendable {
       } : nil
   }
 
-  package var all: [any AnyInformer] {
+  package var allInformers: [any AnyInformer] {
     let optional: [(any AnyInformer)?] = [namespaces, secrets]
     return customResources.informers + optional.compactMap(\.self) + [configMaps]
   }
 
   /// Returns once every source is in sync.
   package func waitForSync() async throws {
-    for informer in all { try await informer.waitForSync() }
+    for informer in allInformers { try await informer.waitForSync() }
     try await verifyConfigMapAccess()
   }
 

@@ -62,9 +62,9 @@ extension ConfigurationSources {
       metalLB, bgpType: bgpType, reading: client, namespace, isLenient: onOmission != nil)
     try await self.init(
       legacy: legacy, nodes: nodes?.map(\.metadata.labels), backend: backend)
-    occupied = try await OccupiedAddresses(
+    occupiedAddresses = try await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [])
-    retained = RetainedAddresses.entries(of: try await retainedEntries?.first)
+    retainedAddresses = RetainedAddresses.entries(of: try await retainedEntries?.first)
     for mutation in try await mutations { mutation(&self) }
   }
 }

@@ -25,38 +25,38 @@ package final class ConfigurationTracker: Sendable {
   }
 
   private let sources: @Sendable () -> ConfigurationSources
-  private let retained: @Sendable () -> [RetainedAddresses]
+  private let retainedAddresses: @Sendable () -> [RetainedAddresses]
   private let time: TimeSource
   private let state = Mutex(State())
   private let assessment = Mutex<ConfigurationAssessment?>(nil)
 
   /// - Parameters:
   ///   - nodes: Returns the labels of all nodes, or nil while they are unknown.
-  ///   - occupied: Returns the addresses that pools should not contain. Only the component that warns about them sets
+  ///   - occupiedAddresses: Returns the addresses that pools should not contain. Only the component that warns about them sets
   ///     it.
-  ///   - retained: Returns the stored addresses of pools that set `retainFor`, for the component that allocates
+  ///   - retainedAddresses: Returns the stored addresses of pools that set `retainFor`, for the component that allocates
   ///     addresses. Only the first assessment includes them, because the allocator keeps track of them from then on.
   ///   - bgpType: The value of `METALLB_BGP_TYPE`, or empty for the native backend.
   package convenience init(
     _ informers: ConfigurationInformers, nodes: @escaping @Sendable () -> [[String: String]]?,
     occupied: @escaping @Sendable () -> OccupiedAddresses = { OccupiedAddresses() },
-    retained: @escaping @Sendable () -> [RetainedAddresses] = { [] },
+    retainedAddresses: @escaping @Sendable () -> [RetainedAddresses] = { [] },
     bgpType: String, time: TimeSource
   ) {
     let backend = ConfigurationSources.Backend(nil, bgpType: bgpType)
-    self.init(time: time, retained: retained) {
+    self.init(time: time, retainedAddresses: retainedAddresses) {
       var sources = informers.sources(nodes: nodes(), backend: backend)
-      sources.occupied = occupied()
+      sources.occupiedAddresses = occupied()
       return sources
     }
   }
 
   /// - Parameter sources: Returns the current sources.
   package init(
-    time: TimeSource, retained: @escaping @Sendable () -> [RetainedAddresses] = { [] },
+    time: TimeSource, retainedAddresses: @escaping @Sendable () -> [RetainedAddresses] = { [] },
     sources: @escaping @Sendable () -> ConfigurationSources
   ) {
-    self.retained = retained
+    self.retainedAddresses = retainedAddresses
     self.time = time
     self.sources = sources
   }
@@ -71,7 +71,7 @@ package final class ConfigurationTracker: Sendable {
     // Hold the lock for the whole update, so that a later update never uses older sources.
     state.withLock { state in
       var sources = sources()
-      if current == nil { sources.retained = retained() }
+      if current == nil { sources.retainedAddresses = retainedAddresses() }
       var new = state.assembler.assemble(sources)
       if let consumer { new = new.affecting(consumer) }
       let old = assessment.withLock { exchange(&$0, with: new) }

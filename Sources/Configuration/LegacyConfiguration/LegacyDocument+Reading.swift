@@ -38,15 +38,15 @@ extension LegacyDocument {
 }
 
 extension LegacyDocument {
-  private static let keys: Set = [
+  private static let topLevelKeys: Set = [
     "peers", "address-pools", "communities", "bgp-communities", "bfd-profiles",
   ]
 
   /// Returns whether the text has a top-level key from any version of the format.
   package static func isDocument(_ text: String) -> Bool {
-    guard let root = try? LegacyReader.compose(text), case .mapping(let mapping) = root.content
+    guard let root = try? LegacyReader.parseYAML(text), case .mapping(let mapping) = root.content
     else { return false }
-    return mapping.contains { keys.contains($0.key.text ?? "") }
+    return mapping.contains { topLevelKeys.contains($0.key.text ?? "") }
   }
 }
 
@@ -57,8 +57,9 @@ private struct LegacyReader {
   var problems: [LegacyProblem] = []
 
   mutating func read(_ text: String) throws(LegacyProblem) {
-    guard let root = try Self.compose(text), !root.isNull else { return }
-    var mapping = try LegacyMapping(root, entry: .document, path: "", unknownKeys: unknownKeys)
+    guard let root = try Self.parseYAML(text), !root.isNull else { return }
+    var mapping = try LegacyMapping(
+      root, entry: .document, path: "", unknownKeyCollector: unknownKeys)
     if mapping.contains("communities") && mapping.contains("bgp-communities") {
       problems.append(
         mapping.problem(
@@ -93,7 +94,7 @@ private struct LegacyReader {
         (mapping) throws(LegacyProblem) in try BFDProfileEntry(reading: &mapping)
       }.map { document.bfdProfiles.append($0) }
     }
-    try mapping.finish()
+    try mapping.checkForUnknownKeys()
   }
 
   private mutating func readEntry<Value>(
@@ -101,9 +102,10 @@ private struct LegacyReader {
     _ read: (inout LegacyMapping) throws(LegacyProblem) -> Value
   ) -> Value? {
     do {
-      var mapping = try LegacyMapping(node, entry: entry, path: path, unknownKeys: unknownKeys)
+      var mapping = try LegacyMapping(
+        node, entry: entry, path: path, unknownKeyCollector: unknownKeys)
       let value = try read(&mapping)
-      try mapping.finish()
+      try mapping.checkForUnknownKeys()
       return value
     } catch {
       problems.append(error)
@@ -111,7 +113,7 @@ private struct LegacyReader {
     }
   }
 
-  static func compose(_ text: String) throws(LegacyProblem) -> YAMLNode? {
+  static func parseYAML(_ text: String) throws(LegacyProblem) -> YAMLNode? {
     do throws(YAMLError) {
       let documents = try YAMLNode.documents(in: text, limit: 2)
       guard documents.count < 2 else {

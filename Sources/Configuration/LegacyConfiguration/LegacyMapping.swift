@@ -15,13 +15,13 @@ struct LegacyMapping {
   private let keys: [(name: String, line: Int?)]
   private var readKeys: Set<String> = []
   /// Collects unknown keys. If nil, an unknown key is an error.
-  private let unknownKeys: UnknownKeyCollector?
+  private let unknownKeyCollector: UnknownKeyCollector?
 
   init(
     _ node: YAMLNode, entry: LegacyProblem.Entry, path: String,
-    unknownKeys: UnknownKeyCollector? = nil
+    unknownKeyCollector: UnknownKeyCollector? = nil
   ) throws(LegacyProblem) {
-    self.unknownKeys = unknownKeys
+    self.unknownKeyCollector = unknownKeyCollector
     guard case .mapping(let mapping) = node.content else {
       throw LegacyProblem(
         .wrongType, entry: entry, path: path, line: node.line,
@@ -55,16 +55,16 @@ struct LegacyMapping {
       message: message)
   }
 
-  /// Throws for the first unread key. If there is an `unknownKeys` collector, adds all unread keys to it instead.
-  func finish() throws(LegacyProblem) {
+  /// Throws for the first unread key. If there is an `unknownKeyCollector` collector, adds all unread keys to it instead.
+  func checkForUnknownKeys() throws(LegacyProblem) {
     for key in keys where !readKeys.contains(key.name) {
       let suggestion = readKeys.first { Self.normalized($0) == Self.normalized(key.name) }
       let hint = suggestion.map { ": did you mean \($0)?" } ?? ": remove it"
       let problem = LegacyProblem(
         .unknownKey, entry: entry, path: keyPath(key.name), line: key.line,
         message: "unknown key \"\(key.name)\"\(hint)")
-      guard let unknownKeys else { throw problem }
-      unknownKeys.problems.append(problem)
+      guard let unknownKeyCollector else { throw problem }
+      unknownKeyCollector.problems.append(problem)
     }
   }
 
@@ -86,7 +86,7 @@ struct LegacyMapping {
     switch try string(node, keyPath(key)).lowercased() {
     case "true", "yes", "on", "y": return true
     case "false", "no", "off", "n": return false
-    default: throw wrongType(node, keyPath(key), "true or false")
+    default: throw typeMismatch(node, at: keyPath(key), expected: "true or false")
     }
   }
 
@@ -95,7 +95,8 @@ struct LegacyMapping {
   ) throws(LegacyProblem) -> Value? {
     guard let node = read(key) else { return nil }
     guard let value = Value(try string(node, keyPath(key))) else {
-      throw wrongType(node, keyPath(key), "an integer between \(Value.min) and \(Value.max)")
+      throw typeMismatch(
+        node, at: keyPath(key), expected: "an integer between \(Value.min) and \(Value.max)")
     }
     return value
   }
@@ -113,7 +114,7 @@ struct LegacyMapping {
   mutating func readDuration(_ key: String) throws(LegacyProblem) -> Duration? {
     guard let node = read(key) else { return nil }
     guard let value = Duration(goDuration: try string(node, keyPath(key))), value >= .zero else {
-      throw wrongType(node, keyPath(key), "a duration such as 90s or 1m30s")
+      throw typeMismatch(node, at: keyPath(key), expected: "a duration such as 90s or 1m30s")
     }
     return value
   }
@@ -142,7 +143,7 @@ struct LegacyMapping {
   mutating func readNodes(_ key: String) throws(LegacyProblem) -> [YAMLNode]? {
     guard let node = read(key) else { return nil }
     guard case .sequence(let items) = node.content else {
-      throw wrongType(node, keyPath(key), "a list")
+      throw typeMismatch(node, at: keyPath(key), expected: "a list")
     }
     return items
   }
@@ -155,9 +156,10 @@ struct LegacyMapping {
     var items: [Item] = []
     for (index, node) in nodes.enumerated() {
       var mapping = try LegacyMapping(
-        node, entry: entry, path: "\(keyPath(key))[\(index)]", unknownKeys: unknownKeys)
+        node, entry: entry, path: "\(keyPath(key))[\(index)]",
+        unknownKeyCollector: unknownKeyCollector)
       items.append(try read(&mapping))
-      try mapping.finish()
+      try mapping.checkForUnknownKeys()
     }
     return items
   }
@@ -171,12 +173,15 @@ struct LegacyMapping {
   private func keyPath(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
   private func string(_ node: YAMLNode, _ location: String) throws(LegacyProblem) -> String {
-    guard let text = node.text else { throw wrongType(node, location, "a scalar value") }
+    guard let text = node.text else {
+      throw typeMismatch(node, at: location, expected: "a scalar value")
+    }
     return text
   }
 
   /// Creates an error that includes the value's type but never its text, which could be a password.
-  private func wrongType(_ node: YAMLNode, _ location: String, _ expected: String) -> LegacyProblem
+  private func typeMismatch(_ node: YAMLNode, at location: String, expected: String)
+    -> LegacyProblem
   {
     LegacyProblem(
       .wrongType, entry: entry, path: location, line: node.line,

@@ -21,7 +21,10 @@ extension LegacyPool {
       var current = EffectiveAdvertisement(index: index, advertisement: entry)
       let earlier = effective.first { other in
         (other.advertisement.localPref ?? 0) != (entry.localPref ?? 0)
-          && families.contains { other.advertisement.length(for: $0) == entry.length(for: $0) }
+          && families.contains {
+            other.advertisement.effectiveAggregationLength(for: $0)
+              == entry.effectiveAggregationLength(for: $0)
+          }
       }
       if let earlier {
         current.advertisement.localPref = earlier.advertisement.localPref
@@ -35,7 +38,7 @@ extension LegacyPool {
 
 extension LegacyAdvertisement {
   /// The aggregation length for a family.
-  package func length(for family: AddressFamily) -> Int32 {
+  package func effectiveAggregationLength(for family: AddressFamily) -> Int32 {
     switch family {
     case .ipv4: aggregationLength ?? 32
     case .ipv6: aggregationLengthV6 ?? 128

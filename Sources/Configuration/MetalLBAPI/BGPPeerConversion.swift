@@ -36,13 +36,15 @@ package enum BGPPeerConversion {
       result["spec"] = .object(downgraded)
       result.setAnnotation(extras.isEmpty ? nil : JSONValue.object(extras).jsonText)
     case .v1beta2:
-      result["spec"] = .object(upgraded(spec, extras: try extras(of: object)))
+      result["spec"] = .object(upgraded(spec, extras: try preservedFields(of: object)))
       result.setAnnotation(nil)
     }
     return result
   }
 
-  private static func extras(of object: JSONValue) throws(BGPPeerConversionError) -> JSONObject {
+  private static func preservedFields(of object: JSONValue) throws(BGPPeerConversionError)
+    -> JSONObject
+  {
     guard let text = object["metadata"]?["annotations"]?[annotation]?.stringValue else {
       return [:]
     }
@@ -83,7 +85,7 @@ package enum BGPPeerConversion {
     for field in sharedFields {
       if let extra = extras[field] {
         let original: JSONValue? = extra.isNull ? .none : .some(extra)
-        if isSame(spec[field], downgraded(original, of: field), of: field) {
+        if areEquivalent(spec[field], downgraded(original, of: field), of: field) {
           result[field] = original
           continue
         }
@@ -137,7 +139,9 @@ package enum BGPPeerConversion {
   }
 
   /// Returns whether two v1beta1 values are equivalent. An absent duration is treated as `0s`.
-  private static func isSame(_ left: JSONValue?, _ right: JSONValue?, of field: String) -> Bool {
+  private static func areEquivalent(_ left: JSONValue?, _ right: JSONValue?, of field: String)
+    -> Bool
+  {
     if left == right { return true }
     guard durationFields.contains(field), let left = duration(left), let right = duration(right)
     else {

@@ -33,14 +33,14 @@ extension ConfigurationState {
 
   /// Returns one message for each distinct rejection, prefixed with the affected nodes: `worker-1, worker-2: …`.
   package static func frrRejections(in states: [ConfigurationState]) -> [String] {
-    grouped(states, \.frrRejection)
+    groupedMessages(states, \.frrRejection)
   }
 
   package static func hostRulesFailures(in states: [ConfigurationState]) -> [String] {
-    grouped(states, \.hostRulesFailure)
+    groupedMessages(states, \.hostRulesFailure)
   }
 
-  private static func grouped(
+  private static func groupedMessages(
     _ states: [ConfigurationState], _ message: (ConfigurationState) -> String?
   ) -> [String] {
     var nodes: [String: [String]] = [:]

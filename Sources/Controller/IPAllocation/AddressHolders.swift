@@ -28,26 +28,26 @@ struct AddressHolders: Sendable {
     var portCounts: [ServicePort: Int] = [:]
   }
 
-  private var exclusive = AddressMap<ServiceKey>()
-  private var shared = AddressMap<SharedAddress>()
-  private var groups: [SharingIdentity: [PoolFamily: SharingGroup]] = [:]
+  private var exclusiveHolders = AddressMap<ServiceKey>()
+  private var sharedAddresses = AddressMap<SharedAddress>()
+  private var sharingGroups: [SharingIdentity: [PoolFamily: SharingGroup]] = [:]
 }
 
 // MARK: - Queries
 
 extension AddressHolders {
   func services(on address: IPAddress) -> [ServiceKey] {
-    if let service = exclusive[address] { return [service] }
-    return shared[address]?.services.sorted() ?? []
+    if let service = exclusiveHolders[address] { return [service] }
+    return sharedAddresses[address]?.services.sorted() ?? []
   }
 
   /// Checks that the Service may hold the address: either it is free, or the Service can share it with all its holders.
   func check(_ address: IPAddress, for request: ServiceRequest) throws(AllocationError) {
-    if let holder = exclusive[address] {
+    if let holder = exclusiveHolders[address] {
       guard holder != request.service else { return }
       throw .held(address, by: holder, .holderDoesNotShare)
     }
-    guard let existing = shared[address] else { return }
+    guard let existing = sharedAddresses[address] else { return }
     let others = existing.services.subtracting([request.service])
     guard let holder = others.min() else { return }
     guard let sharing = request.sharing else {
@@ -68,27 +68,27 @@ extension AddressHolders {
 
   /// Returns the pools in which a sharing identity holds addresses of a family, in order of preference.
   func pools(sharedBy sharing: SharingIdentity, _ family: AddressFamily) -> [Int] {
-    groups[sharing]?.keys.filter { $0.family == family }.map(\.pool).sorted() ?? []
+    sharingGroups[sharing]?.keys.filter { $0.family == family }.map(\.pool).sorted() ?? []
   }
 
   /// Returns the most preferred address that a sharing identity holds in a pool.
   func firstSlot(
     sharedBy sharing: SharingIdentity, in pool: Int, _ family: AddressFamily
   ) -> PoolSlot? {
-    groups[sharing]?[PoolFamily(pool: pool, family: family)]?.slots.first
+    sharingGroups[sharing]?[PoolFamily(pool: pool, family: family)]?.slots.first
   }
 
   /// Returns the pool's most preferred address that the Service can share with Services of the same sharing identity.
-  func firstShareable(
+  func firstShareableSlot(
     in pool: Int, _ family: AddressFamily, for request: ServiceRequest, table: PoolTable
   ) -> PoolSlot? {
     guard let sharing = request.sharing,
-      let group = groups[sharing]?[PoolFamily(pool: pool, family: family)],
+      let group = sharingGroups[sharing]?[PoolFamily(pool: pool, family: family)],
       // When a port is in use on every address, there is no need to search.
       !request.ports.contains(where: { group.portCounts[$0] == group.slots.count })
     else { return nil }
     return group.slots.first { slot in
-      guard let existing = shared[table.address(at: slot)] else { return false }
+      guard let existing = sharedAddresses[table.address(at: slot)] else { return false }
       return !request.ports.contains { existing.ports[$0] != nil }
     }
   }
@@ -102,18 +102,18 @@ extension AddressHolders {
     _ service: ServiceKey, _ claim: Claim, to address: IPAddress, at slot: PoolSlot, pool: Int
   ) {
     guard let sharing = claim.sharing else {
-      exclusive[address] = service
+      exclusiveHolders[address] = service
       return
     }
     let poolFamily = PoolFamily(pool: pool, family: address.family)
-    if shared[address] == nil {
-      shared[address] = SharedAddress(sharing: sharing, services: [], ports: [:])
-      groups[sharing, default: [:]][poolFamily, default: SharingGroup()].insert(slot)
+    if sharedAddresses[address] == nil {
+      sharedAddresses[address] = SharedAddress(sharing: sharing, services: [], ports: [:])
+      sharingGroups[sharing, default: [:]][poolFamily, default: SharingGroup()].insert(slot)
     }
-    shared[address]?.services.insert(service)
-    for port in claim.ports where shared[address]?.ports[port] == nil {
-      shared[address]?.ports[port] = service
-      groups[sharing]?[poolFamily]?.portCounts[port, default: 0] += 1
+    sharedAddresses[address]?.services.insert(service)
+    for port in claim.ports where sharedAddresses[address]?.ports[port] == nil {
+      sharedAddresses[address]?.ports[port] = service
+      sharingGroups[sharing]?[poolFamily]?.portCounts[port, default: 0] += 1
     }
   }
 
@@ -122,20 +122,22 @@ extension AddressHolders {
     _ service: ServiceKey, _ claim: Claim, from address: IPAddress, at slot: PoolSlot, pool: Int
   ) -> Bool {
     guard let sharing = claim.sharing else {
-      exclusive[address] = nil
+      exclusiveHolders[address] = nil
       return true
     }
     let poolFamily = PoolFamily(pool: pool, family: address.family)
-    for port in claim.ports where shared[address]?.ports[port] == service {
-      shared[address]?.ports[port] = nil
-      groups[sharing]?[poolFamily]?.release(port)
+    for port in claim.ports where sharedAddresses[address]?.ports[port] == service {
+      sharedAddresses[address]?.ports[port] = nil
+      sharingGroups[sharing]?[poolFamily]?.release(port)
     }
-    shared[address]?.services.remove(service)
-    guard shared[address]?.services.isEmpty ?? true else { return false }
-    shared[address] = nil
-    groups[sharing]?[poolFamily]?.remove(slot)
-    if groups[sharing]?[poolFamily]?.slots.isEmpty ?? true { groups[sharing]?[poolFamily] = nil }
-    if groups[sharing]?.isEmpty ?? true { groups[sharing] = nil }
+    sharedAddresses[address]?.services.remove(service)
+    guard sharedAddresses[address]?.services.isEmpty ?? true else { return false }
+    sharedAddresses[address] = nil
+    sharingGroups[sharing]?[poolFamily]?.remove(slot)
+    if sharingGroups[sharing]?[poolFamily]?.slots.isEmpty ?? true {
+      sharingGroups[sharing]?[poolFamily] = nil
+    }
+    if sharingGroups[sharing]?.isEmpty ?? true { sharingGroups[sharing] = nil }
     return true
   }
 }

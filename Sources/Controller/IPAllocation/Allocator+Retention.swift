@@ -5,12 +5,12 @@ package struct Retention: Sendable, Hashable {
   package var service: ServiceKey
   package var addresses: [IPAddress]
   /// When the Service was deleted, measured from the Unix epoch.
-  package var since: Duration
+  package var deletionTime: Duration
 
-  package init(service: ServiceKey, addresses: [IPAddress], since: Duration) {
+  package init(service: ServiceKey, addresses: [IPAddress], deletionTime: Duration) {
     self.service = service
     self.addresses = addresses
-    self.since = since
+    self.deletionTime = deletionTime
   }
 }
 
@@ -72,7 +72,7 @@ extension Allocator {
     let hasPool = retention.addresses.first.flatMap { table.slot(of: $0) } != nil
     let period =
       hasPool ? retentionPeriod(of: retention.addresses) : Self.retentionPeriodWithoutPool
-    return retention.since + (period ?? .zero)
+    return retention.deletionTime + (period ?? .zero)
   }
 
   /// Ends the retentions that expire at or before `now`, which is measured from the Unix epoch.
@@ -99,7 +99,8 @@ extension Allocator {
       let slots = retention.addresses.compactMap { address in
         externalUsers[address].isEmpty ? selectableSlot(of: address, for: request) : nil
       }
-      return slots.isEmpty ? nil : (order: (retention.since, retention.service), slots: slots)
+      return slots.isEmpty
+        ? nil : (order: (retention.deletionTime, retention.service), slots: slots)
     }
     let slots = candidates.sorted { $0.order < $1.order }.flatMap(\.slots)
     var tried: Set<Int> = []
@@ -138,10 +139,10 @@ extension Allocator {
       externalUsers.remove(service, at: address)
       unblock(address)
     }
-    if let new { index(new, by: service) }
+    if let new { indexExternalUse(new, by: service) }
   }
 
-  mutating func index(_ use: ExternalUse, by service: ServiceKey) {
+  mutating func indexExternalUse(_ use: ExternalUse, by service: ServiceKey) {
     for address in use.addresses {
       guard let slot = table.slot(of: address) else { continue }
       let allocation = table.pool(table.pool(of: slot)).serviceAllocation

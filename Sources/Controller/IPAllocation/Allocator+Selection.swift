@@ -45,7 +45,7 @@ extension Allocator {
   /// Returns the slot of an address if the Service could get it without requesting it, disregarding retentions and
   /// external uses.
   func selectableSlot(of address: IPAddress, for request: ServiceRequest) -> PoolSlot? {
-    guard request.families.families.contains(address.family), !reserved.contains(address),
+    guard request.families.families.contains(address.family), !reservedAddresses.contains(address),
       let placement = try? placement(of: [address], requestedPool: request.requestedPool),
       (try? verify(request, placement)) != nil
     else { return nil }
@@ -159,10 +159,10 @@ extension Allocator {
     for request: ServiceRequest, in pool: Int, _ family: AddressFamily
   ) -> PoolSlot? {
     let free =
-      table.firstFree(in: pool, family)
-      ?? (request.requestedPool == nil ? nil : table.firstFreeReserved(in: pool, family))
+      table.firstFreeSlot(in: pool, family)
+      ?? (request.requestedPool == nil ? nil : table.firstFreeReservedSlot(in: pool, family))
     guard request.sharing != nil else { return free }
-    let shareable = holders.firstShareable(in: pool, family, for: request, table: table)
+    let shareable = holders.firstShareableSlot(in: pool, family, for: request, table: table)
     guard let free, let shareable else { return free ?? shareable }
     return min(free, shareable)
   }
@@ -190,7 +190,7 @@ extension Allocator {
       guard
         let address = table.soleAddress(of: pool, family) ?? shared.map({ table.address(at: $0) })
       else { continue }
-      if quarantined.contains(address) { return .quarantined(address) }
+      if quarantinedAddresses.contains(address) { return .quarantined(address) }
       do {
         try holders.check(address, for: request)
       } catch {

@@ -32,13 +32,13 @@ package struct Allocator: Sendable {
   var table = PoolTable([])
   var holders = AddressHolders()
   /// Addresses that are not allocated automatically because another host on the link uses them.
-  package private(set) var quarantined: Set<IPAddress> = []
+  package private(set) var quarantinedAddresses: Set<IPAddress> = []
   /// The cluster's own addresses, which are allocated only if a Service requests them explicitly.
-  package private(set) var reserved: Set<IPAddress> = []
+  package private(set) var reservedAddresses: Set<IPAddress> = []
   /// The addresses that are kept for deleted Services.
   package internal(set) var retentions: [ServiceKey: Retention] = [:]
   var retainingServices = AddressIndex()
-  /// The retentions that each Service's last allocation canceled. ``clearDisplaced(by:)`` removes them.
+  /// The retentions that each Service's last allocation canceled. ``clearDisplacedRetentions(for:)`` removes them.
   package private(set) var displacedRetentions: [ServiceKey: [Retention]] = [:]
   var externalUses: [ServiceKey: ExternalUse] = [:]
   /// An index of ``externalUses``, limited to Services that are allowed to use the address's pool.
@@ -84,7 +84,7 @@ package struct Allocator: Sendable {
     availabilityGeneration += 1
     externalUsers = AddressIndex()
     for address in excludedAddresses { block(address) }
-    for (service, use) in externalUses { index(use, by: service) }
+    for (service, use) in externalUses { indexExternalUse(use, by: service) }
     var lostClaims: [LostClaim] = []
     for (service, claim) in claims {
       do {
@@ -176,7 +176,7 @@ package struct Allocator: Sendable {
     preferredPlacement(request) != nil
   }
 
-  package mutating func clearDisplaced(by service: ServiceKey) {
+  package mutating func clearDisplacedRetentions(for service: ServiceKey) {
     displacedRetentions[service] = nil
   }
 
@@ -221,7 +221,7 @@ package struct Allocator: Sendable {
   /// Quarantines an address and releases the claims of the Services that hold it.
   /// - Returns: The Services that held the address, which now have no claim.
   package mutating func quarantine(_ address: IPAddress) -> [ServiceKey] {
-    guard quarantined.insert(address).inserted else { return [] }
+    guard quarantinedAddresses.insert(address).inserted else { return [] }
     let holders = services(on: address)
     for service in holders { release(service) }
     block(address)
@@ -230,7 +230,7 @@ package struct Allocator: Sendable {
 
   /// Makes the address available again.
   package mutating func endQuarantine(of address: IPAddress) {
-    guard quarantined.remove(address) != nil else { return }
+    guard quarantinedAddresses.remove(address) != nil else { return }
     unblock(address)
   }
 
@@ -244,20 +244,21 @@ package struct Allocator: Sendable {
       // The pools stay the same, so no claim is lost.
       _ = replaceTable(PoolTable(table.pools, reservedNetworks: networks))
     }
-    let old = reserved
-    reserved = addresses
+    let old = reservedAddresses
+    reservedAddresses = addresses
     for address in addresses.subtracting(old) { block(address) }
     for address in old.subtracting(addresses) { unblock(address) }
   }
 
   /// The individual addresses that automatic allocation skips even if no Service has a claim on them.
   package var excludedAddresses: Set<IPAddress> {
-    quarantined.union(reserved).union(retainingServices.addresses).union(externalUsers.addresses)
+    quarantinedAddresses.union(reservedAddresses).union(retainingServices.addresses).union(
+      externalUsers.addresses)
   }
 
   /// Returns whether automatic allocation must skip the address even if no Service has a claim on it.
   private func isExcluded(_ address: IPAddress) -> Bool {
-    quarantined.contains(address) || reserved.contains(address)
+    quarantinedAddresses.contains(address) || reservedAddresses.contains(address)
       || !retainingServices[address].isEmpty
       || !externalUsers[address].isEmpty
   }
@@ -281,19 +282,20 @@ package struct Allocator: Sendable {
   /// Returns the reason why automatic allocation skips one of the pool's unassigned addresses, or `nil` if none of them
   /// is reserved or used externally.
   func exclusionError(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
-    if let address = firstUnassigned(of: externalUsers.addresses, in: pool, families),
+    if let address = firstUnassignedAddress(of: externalUsers.addresses, in: pool, families),
       let user = externalUsers[address].min()
     {
       return .usedExternally(address, by: user)
     }
-    let inNetwork = families.lazy.compactMap { table.firstFreeReserved(in: pool, $0) }.first
+    let inNetwork = families.lazy.compactMap { table.firstFreeReservedSlot(in: pool, $0) }.first
     let address =
-      inNetwork.map { table.address(at: $0) } ?? firstUnassigned(of: reserved, in: pool, families)
+      inNetwork.map { table.address(at: $0) }
+      ?? firstUnassignedAddress(of: reservedAddresses, in: pool, families)
     return address.map { .onlyReservedLeft($0) }
   }
 
   /// Returns the lowest of these addresses that is in the pool and has no holder.
-  func firstUnassigned(
+  func firstUnassignedAddress(
     of addresses: some Collection<IPAddress>, in pool: Int, _ families: [AddressFamily]
   ) -> IPAddress? {
     addresses.lazy.filter { address in
@@ -311,7 +313,7 @@ package struct Allocator: Sendable {
   @discardableResult
   package mutating func release(_ service: ServiceKey) -> Assignment? {
     guard let claim = removeClaim(service) else { return nil }
-    clearDisplaced(by: service)
+    clearDisplacedRetentions(for: service)
     availabilityGeneration += 1
     return assignment(claim)
   }
@@ -336,7 +338,7 @@ extension Allocator {
       if table.avoids(address, pool: pool) {
         throw .avoidedAddress(address, pool: table.pool(pool).name)
       }
-      if quarantined.contains(address) { throw .quarantined(address) }
+      if quarantinedAddresses.contains(address) { throw .quarantined(address) }
       if let requestedPool, table.pool(pool).name != requestedPool {
         throw .notInRequestedPool(address, owner: table.pool(pool).name, requested: requestedPool)
       }
@@ -345,7 +347,7 @@ extension Allocator {
       } else if placement?.second == nil {
         placement?.second = slot
       } else {
-        placement?.additional.append(slot)
+        placement?.additionalSlots.append(slot)
       }
     }
     guard let placement else { throw .familyMismatch(addresses: addresses, expected: []) }

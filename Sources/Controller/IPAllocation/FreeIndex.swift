@@ -16,7 +16,7 @@ struct FreeIndex: Sendable {
   }
 
   private let last: UInt128
-  private let levels: Int
+  private let levelCount: Int
   /// The last octet of the address at position 0. If non-`nil`, addresses ending in `.0` or `.255` are treated as
   /// taken.
   private let firstOctet: UInt8?
@@ -33,15 +33,15 @@ struct FreeIndex: Sendable {
   init(last: UInt128, firstOctet: UInt8? = nil) {
     self.last = last
     self.firstOctet = firstOctet
-    levels = max(1, (UInt128.bitWidth - last.leadingZeroBitCount + 5) / 6)
-    _ = makeNode(level: levels - 1, prefix: 0)
+    levelCount = max(1, (UInt128.bitWidth - last.leadingZeroBitCount + 5) / 6)
+    _ = makeNode(level: levelCount - 1, prefix: 0)
   }
 
   /// The lowest free position.
   var firstFree: UInt128? {
     var position: UInt128 = 0
     var node: Int32 = 0
-    for level in stride(from: levels - 1, through: 0, by: -1) {
+    for level in stride(from: levelCount - 1, through: 0, by: -1) {
       let taken =
         if node == Self.noChild {
           initialBitmap(level: level, prefix: position)
@@ -62,7 +62,7 @@ struct FreeIndex: Sendable {
   func isFree(_ position: UInt128) -> Bool {
     guard position <= last else { return false }
     var node: Int32 = 0
-    for level in stride(from: levels - 1, to: 0, by: -1) {
+    for level in stride(from: levelCount - 1, to: 0, by: -1) {
       node = children[Int(node) * 64 + digit(position, level)]
       if node == Self.noChild { break }
     }
@@ -74,13 +74,13 @@ struct FreeIndex: Sendable {
   /// Marks a position as taken. Does nothing if it is already taken.
   mutating func markUsed(_ position: UInt128) {
     guard position <= last else { return }
-    _ = markUsed(position, level: levels - 1, node: 0)
+    _ = markUsed(position, level: levelCount - 1, node: 0)
   }
 
   /// Marks a position as free. It must have been taken with ``markUsed(_:)``.
   mutating func markFree(_ position: UInt128) {
     guard position <= last else { return }
-    _ = markFree(position, level: levels - 1, node: 0)
+    _ = markFree(position, level: levelCount - 1, node: 0)
   }
 
   /// Returns whether the node has no free position left.

@@ -16,16 +16,17 @@ struct PoolSlot: Hashable, Comparable {
 struct Placement {
   var first: PoolSlot
   var second: PoolSlot?
-  var additional: [PoolSlot] = []
+  var additionalSlots: [PoolSlot] = []
 
-  var all: [PoolSlot] { [first] + (second.map { [$0] } ?? []) + additional }
+  var all: [PoolSlot] { [first] + (second.map { [$0] } ?? []) + additionalSlots }
 }
 
 extension Placement {
   /// Returns `nil` if there are no slots.
   init?(_ slots: [PoolSlot]) {
     guard let first = slots.first else { return nil }
-    self.init(first: first, second: slots.dropFirst().first, additional: Array(slots.dropFirst(2)))
+    self.init(
+      first: first, second: slots.dropFirst().first, additionalSlots: Array(slots.dropFirst(2)))
   }
 }
 

@@ -131,7 +131,9 @@ extension Allocator {
     case .poolMissingFamilies(_, let families):
       return table.avoidsAny(of: pool, families) ? .onlyAvoidedLeft : .missingFamilies(families)
     case .poolExhausted(_, let families):
-      if firstUnassigned(of: quarantined, in: pool, families) != nil { return .onlyQuarantinedLeft }
+      if firstUnassignedAddress(of: quarantinedAddresses, in: pool, families) != nil {
+        return .onlyQuarantinedLeft
+      }
       return table.avoidsAny(of: pool, families)
         ? .onlyAvoidedLeft : .full(families, count: table.capacity(of: pool, families))
     // The other errors concern requested addresses or several pools.

@@ -11,7 +11,7 @@ struct PoolTable: Sendable {
     var range: CIDRBlock
     var pool: Int
     /// The free addresses, as offsets from the block's first address.
-    var free: FreeIndex
+    var freeOffsets: FreeIndex
     /// Whether the block is in a reserved network, which automatic allocation skips.
     var isReserved: Bool
   }
@@ -22,7 +22,7 @@ struct PoolTable: Sendable {
     /// The unreserved blocks that have a free address, indexed relative to the first block.
     var availableBlocks = FreeIndex(last: 0)
     var capacity: UInt128 = 0
-    var assigned: UInt128 = 0
+    var assignedCount: UInt128 = 0
 
     var hasFreeAddress: Bool { availableBlocks.firstFree != nil }
   }
@@ -32,7 +32,7 @@ struct PoolTable: Sendable {
     var families: PerFamily<FamilyState>
   }
 
-  private var states: [State] = []
+  private var poolStates: [State] = []
   private var blocks: [Block] = []
   /// The sorted first addresses of each family's blocks, for finding the block that contains an address.
   private var blockStarts = PerFamily<[UInt128]>(ipv4: [], ipv6: [])
@@ -54,8 +54,8 @@ struct PoolTable: Sendable {
 
   init(_ pools: [Pool], reservedNetworks: [CIDRBlock] = []) {
     self.reservedNetworks = reservedNetworks
-    let ordered = Self.disjoint(Self.ordered(pools))
-    states.reserveCapacity(ordered.count)
+    let ordered = Self.removingOverlaps(Self.sortedByPreference(pools))
+    poolStates.reserveCapacity(ordered.count)
     for pool in ordered { add(pool) }
     let firstUnpinned = ordered.firstIndex { $0.autoAssign && $0.serviceAllocation == nil }
     let firstManual = ordered.firstIndex { !$0.autoAssign } ?? ordered.count
@@ -74,7 +74,7 @@ struct PoolTable: Sendable {
   }
 
   /// Sorts pinned pools first, by priority (0 last) and name, then general pools and manual pools, each by name.
-  private static func ordered(_ pools: [Pool]) -> [Pool] {
+  private static func sortedByPreference(_ pools: [Pool]) -> [Pool] {
     let rank = { (pool: Pool) in
       guard pool.autoAssign else { return (2, 0) }
       guard let allocation = pool.serviceAllocation else { return (1, 0) }
@@ -87,7 +87,7 @@ struct PoolTable: Sendable {
 
   /// Drops blocks that overlap another block. Validated pools have no overlaps, but this guarantees that each address
   /// belongs to only one pool.
-  private static func disjoint(_ pools: [Pool]) -> [Pool] {
+  private static func removingOverlaps(_ pools: [Pool]) -> [Pool] {
     var result = pools
     for index in result.indices { result[index].blocks = [] }
     let all = pools.enumerated().flatMap { pool in
@@ -105,8 +105,8 @@ struct PoolTable: Sendable {
   }
 
   private mutating func add(_ pool: Pool) {
-    let index = states.count
-    states.append(
+    let index = poolStates.count
+    poolStates.append(
       State(pool: pool, families: PerFamily(ipv4: FamilyState(), ipv6: FamilyState())))
     poolsByName[pool.name] = index
     for family in AddressFamily.allCases {
@@ -129,7 +129,7 @@ struct PoolTable: Sendable {
       blocks.append(
         Block(
           range: range, pool: index,
-          free: FreeIndex(
+          freeOffsets: FreeIndex(
             last: range.last.number - range.first.number, firstOctet: avoids ? octet : nil),
           isReserved: reservedNetworks.contains { $0.contains(range) }))
       let usable = range.count - (avoids ? Self.avoidedCount(in: range) : 0)
@@ -139,10 +139,11 @@ struct PoolTable: Sendable {
     let range = start..<blocks.count
     var available = FreeIndex(last: UInt128(max(range.count, 1) - 1))
     if range.isEmpty { available.markUsed(0) }
-    for block in range where blocks[block].isReserved || blocks[block].free.firstFree == nil {
+    for block in range where blocks[block].isReserved || blocks[block].freeOffsets.firstFree == nil
+    {
       available.markUsed(UInt128(block - start))
     }
-    states[index].families[family] = FamilyState(
+    poolStates[index].families[family] = FamilyState(
       blocks: range, availableBlocks: available, capacity: capacity)
   }
 
@@ -177,11 +178,11 @@ struct PoolTable: Sendable {
 // MARK: - Queries
 
 extension PoolTable {
-  var poolCount: Int { states.count }
+  var poolCount: Int { poolStates.count }
 
-  var pools: [Pool] { states.map(\.pool) }
+  var pools: [Pool] { poolStates.map(\.pool) }
 
-  func pool(_ index: Int) -> Pool { states[index].pool }
+  func pool(_ index: Int) -> Pool { poolStates[index].pool }
 
   func index(ofPool name: String) -> Int? { poolsByName[name] }
 
@@ -210,32 +211,35 @@ extension PoolTable {
 
   /// Whether the pool excludes the address because it ends in `.0` or `.255`.
   func avoids(_ address: IPAddress, pool: Int) -> Bool {
-    guard states[pool].pool.avoidBuggyIPs, case .v4(let address) = address else { return false }
+    guard poolStates[pool].pool.avoidBuggyIPs, case .v4(let address) = address else { return false }
     let octet = address.rawValue & 0xff
     return octet == 0 || octet == 255
   }
 
   /// Returns the pool's first free address, trying its blocks in configuration order.
-  func firstFree(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
-    let blocks = states[pool].families[family].blocks
-    guard let distance = states[pool].families[family].availableBlocks.firstFree else { return nil }
+  func firstFreeSlot(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
+    let blocks = poolStates[pool].families[family].blocks
+    guard let distance = poolStates[pool].families[family].availableBlocks.firstFree else {
+      return nil
+    }
     let block = blocks.lowerBound + Int(distance)
-    guard let offset = self.blocks[block].free.firstFree else { return nil }
+    guard let offset = self.blocks[block].freeOffsets.firstFree else { return nil }
     return PoolSlot(block: block, offset: offset)
   }
 
   /// Returns the pool's first free address in a reserved network.
-  func firstFreeReserved(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
+  func firstFreeReservedSlot(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
     guard !reservedNetworks.isEmpty else { return nil }
-    return states[pool].families[family].blocks.lazy.filter { blocks[$0].isReserved }
-      .compactMap { block in blocks[block].free.firstFree.map { PoolSlot(block: block, offset: $0) }
+    return poolStates[pool].families[family].blocks.lazy.filter { blocks[$0].isReserved }
+      .compactMap { block in
+        blocks[block].freeOffsets.firstFree.map { PoolSlot(block: block, offset: $0) }
       }
       .first
   }
 
   /// Returns the pool's only address of a family, or `nil` if it does not have exactly one.
   func soleAddress(of pool: Int, _ family: AddressFamily) -> IPAddress? {
-    let blocks = states[pool].families[family].blocks
+    let blocks = poolStates[pool].families[family].blocks
     guard blocks.count == 1, let block = blocks.first, self.blocks[block].range.count == 1 else {
       return nil
     }
@@ -243,14 +247,14 @@ extension PoolTable {
   }
 
   func hasFamily(_ family: AddressFamily, pool: Int) -> Bool {
-    states[pool].families[family].capacity > 0
+    poolStates[pool].families[family].capacity > 0
   }
 
   /// The number of addresses of these families that the pool may assign.
   func capacity(of pool: Int, _ families: [AddressFamily]) -> Int64 {
     families.reduce(0) { sum, family in
       let (total, overflow) = sum.addingReportingOverflow(
-        Int64(clamping: states[pool].families[family].capacity))
+        Int64(clamping: poolStates[pool].families[family].capacity))
       return overflow ? .max : total
     }
   }
@@ -258,8 +262,8 @@ extension PoolTable {
   /// Whether `avoidBuggyIPs` excludes any of the pool's addresses of these families.
   func avoidsAny(of pool: Int, _ families: [AddressFamily]) -> Bool {
     families.contains { family in
-      let all = states[pool].families[family].blocks.lazy.map { blocks[$0].range }
-      return states[pool].pool.avoidBuggyIPs && family == .ipv4
+      let all = poolStates[pool].families[family].blocks.lazy.map { blocks[$0].range }
+      return poolStates[pool].pool.avoidBuggyIPs && family == .ipv4
         && all.contains { Self.avoidedCount(in: $0) > 0 }
     }
   }
@@ -277,7 +281,7 @@ extension PoolTable {
   func isReserved(_ slot: PoolSlot) -> Bool { blocks[slot.block].isReserved }
 
   func isFree(_ slot: PoolSlot) -> Bool {
-    blocks[slot.block].free.isFree(slot.offset)
+    blocks[slot.block].freeOffsets.isFree(slot.offset)
   }
 
   /// Returns the pinned auto-assign pools that include this namespace or do not restrict namespaces, in order.
@@ -290,10 +294,10 @@ extension PoolTable {
 
   func counters(of pool: Int) -> PoolCounters {
     let family = { (family: AddressFamily) in
-      let state = states[pool].families[family]
+      let state = poolStates[pool].families[family]
       return PoolCounters.Family(
-        capacity: Int64(clamping: state.capacity), assigned: Int64(clamping: state.assigned),
-        available: Int64(clamping: state.capacity - min(state.assigned, state.capacity)))
+        capacity: Int64(clamping: state.capacity), assigned: Int64(clamping: state.assignedCount),
+        available: Int64(clamping: state.capacity - min(state.assignedCount, state.capacity)))
     }
     return PoolCounters(ipv4: family(.ipv4), ipv6: family(.ipv6))
   }
@@ -303,14 +307,16 @@ extension PoolTable {
 
 extension PoolTable {
   mutating func markUsed(_ slot: PoolSlot) {
-    blocks[slot.block].free.markUsed(slot.offset)
+    blocks[slot.block].freeOffsets.markUsed(slot.offset)
     let pool = blocks[slot.block].pool
     let family = blocks[slot.block].range.family
-    states[pool].families[family].assigned += 1
-    guard !blocks[slot.block].isReserved, blocks[slot.block].free.firstFree == nil else { return }
-    let distance = slot.block - states[pool].families[family].blocks.lowerBound
-    states[pool].families[family].availableBlocks.markUsed(UInt128(distance))
-    if unpinnedPools.contains(pool), !states[pool].families[family].hasFreeAddress {
+    poolStates[pool].families[family].assignedCount += 1
+    guard !blocks[slot.block].isReserved, blocks[slot.block].freeOffsets.firstFree == nil else {
+      return
+    }
+    let distance = slot.block - poolStates[pool].families[family].blocks.lowerBound
+    poolStates[pool].families[family].availableBlocks.markUsed(UInt128(distance))
+    if unpinnedPools.contains(pool), !poolStates[pool].families[family].hasFreeAddress {
       markUnpinnedPoolFull(
         at: UInt128(pool - unpinnedPools.lowerBound), available: availableFamilies(of: pool))
     }
@@ -319,12 +325,12 @@ extension PoolTable {
   mutating func markFree(_ slot: PoolSlot) {
     let pool = blocks[slot.block].pool
     let family = blocks[slot.block].range.family
-    let hadFreeAddress = states[pool].families[family].hasFreeAddress
-    blocks[slot.block].free.markFree(slot.offset)
-    states[pool].families[family].assigned -= 1
+    let hadFreeAddress = poolStates[pool].families[family].hasFreeAddress
+    blocks[slot.block].freeOffsets.markFree(slot.offset)
+    poolStates[pool].families[family].assignedCount -= 1
     guard !blocks[slot.block].isReserved else { return }
-    let distance = slot.block - states[pool].families[family].blocks.lowerBound
-    states[pool].families[family].availableBlocks.markFree(UInt128(distance))
+    let distance = slot.block - poolStates[pool].families[family].blocks.lowerBound
+    poolStates[pool].families[family].availableBlocks.markFree(UInt128(distance))
     guard unpinnedPools.contains(pool), !hadFreeAddress else { return }
     let position = UInt128(pool - unpinnedPools.lowerBound)
     availableUnpinnedPools[family].markFree(position)
@@ -334,8 +340,8 @@ extension PoolTable {
 
   private func availableFamilies(of pool: Int) -> PerFamily<Bool> {
     PerFamily(
-      ipv4: states[pool].families.ipv4.hasFreeAddress,
-      ipv6: states[pool].families.ipv6.hasFreeAddress)
+      ipv4: poolStates[pool].families.ipv4.hasFreeAddress,
+      ipv6: poolStates[pool].families.ipv6.hasFreeAddress)
   }
 
   private mutating func markUnpinnedPoolFull(at position: UInt128, available: PerFamily<Bool>) {

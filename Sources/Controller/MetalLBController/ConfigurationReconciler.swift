@@ -20,7 +20,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   private let metrics: ControllerMetrics
   private let time: TimeSource
   private let logger: Logger
-  private let warnings = Mutex(DelayedWarnings())
+  private let delayedWarnings = Mutex(DelayedWarnings())
 
   init(
     _ informers: ControllerInformers, tracker: ConfigurationTracker, recorder: EventRecorder,
@@ -42,7 +42,7 @@ final class ConfigurationReconciler: SingletonReconciler {
       // Retained addresses are restored when the first configuration is applied, so this cache must have synced by
       // then.
       .changes(of: informers.retainedAddresses) { _ in false },
-      .changes(of: informers.services) { [weak self] in self?.changesClusterIPInPool($0) ?? false },
+      .changes(of: informers.services) { [weak self] in self?.affectsClusterIPInPool($0) ?? false },
       .changes(of: informers.speakerStates, waitsForSync: false) {
         $0.old?.status?.extensions?.nodeAddresses != $0.new?.status?.extensions?.nodeAddresses
       },
@@ -55,7 +55,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     ]
   }
 
-  private func changesClusterIPInPool(_ change: Change<Service>) -> Bool {
+  private func affectsClusterIPInPool(_ change: Change<Service>) -> Bool {
     guard change.old?.spec?.clusterIPs != change.new?.spec?.clusterIPs,
       let configuration = current?.configuration
     else { return false }
@@ -87,7 +87,7 @@ final class ConfigurationReconciler: SingletonReconciler {
 
   /// Logs and records new problems. Returns whether other problems are still pending and may need reporting later.
   private func reportProblems(_ update: ConfigurationTracker.Update) -> Bool {
-    let (due, hasPendingReports) = warnings.withLock { warnings in
+    let (due, hasPendingReports) = delayedWarnings.withLock { warnings in
       (warnings.takeDue(update.assessment.warnings, now: time.now), warnings.hasPendingReports)
     }
     for problem in update.newProblems {

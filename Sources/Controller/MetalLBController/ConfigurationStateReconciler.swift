@@ -40,7 +40,7 @@ final class ConfigurationStateReconciler: Reconciler {
 
   private struct State {
     var quarantines: [IPAddress: Quarantine] = [:]
-    var contested: [NamespacedName: ContestedService] = [:]
+    var contestedServices: [NamespacedName: ContestedService] = [:]
     /// Whether access to ConfigurationStates is forbidden, as in upstream installations.
     var isForbidden = false
   }
@@ -96,13 +96,15 @@ final class ConfigurationStateReconciler: Reconciler {
     queue.add(.allocation)
   }
 
-  func addContested(_ name: NamespacedName, _ service: ContestedService) {
-    state.withLock { $0.contested[name] = service }
+  func addContestedService(_ name: NamespacedName, _ service: ContestedService) {
+    state.withLock { $0.contestedServices[name] = service }
     queue.add(.allocation)
   }
 
-  func retainContested(where isContested: (NamespacedName) -> Bool) {
-    state.withLock { state in state.contested = state.contested.filter { isContested($0.key) } }
+  func retainContestedServices(where isContested: (NamespacedName) -> Bool) {
+    state.withLock { state in
+      state.contestedServices = state.contestedServices.filter { isContested($0.key) }
+    }
     queue.add(.allocation)
   }
 
@@ -111,7 +113,7 @@ final class ConfigurationStateReconciler: Reconciler {
   private func writeAllocationStatus() async throws -> ReconcileResult {
     let current = state.withLock { $0 }
     let quarantines = current.quarantines.sorted { $0.key < $1.key }.map(\.value)
-    let contested = current.contested.sorted { $0.key < $1.key }.prefix(
+    let contested = current.contestedServices.sorted { $0.key < $1.key }.prefix(
       Self.maximumContestedServices
     ).map(
       \.value)

@@ -24,11 +24,11 @@ extension ConfigurationWebhooks {
       let name =
         request.oldObject?[path: ["metadata", "name"]]?.stringValue ?? request.name
       let new = try request.object?.decode(R.self)
-      let before = try await sources()
+      let before = try await fetchSources()
       var after = before
       after.remove(NamespacedName(namespace: request.namespace, name: name), from: list)
       if let new { after[keyPath: list].append(new) }
-      return .allowed(warnings: try await disruptions(from: before, to: after))
+      return .allowed(warnings: try await disruptionWarnings(from: before, to: after))
     } catch {
       // This webhook is only advisory. The validating webhook reports errors in the object.
       return .allowed()
@@ -37,7 +37,7 @@ extension ConfigurationWebhooks {
 
   /// Returns one warning for each Service whose address an update would disrupt. As with upstream, the update is still
   /// allowed. The result is empty without RBAC permission to list Services, as in upstream installations.
-  func disruptions(
+  func disruptionWarnings(
     from before: ConfigurationSources, to after: ConfigurationSources
   ) async throws -> [String] {
     async let allNamespaces = client.listIfReadable(Namespace.self, nil)

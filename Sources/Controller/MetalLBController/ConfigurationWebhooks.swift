@@ -42,7 +42,7 @@ package struct ConfigurationWebhooks: Sendable {
   }
 
   /// Reads the cluster's current configuration from the API server.
-  func sources() async throws -> ConfigurationSources {
+  func fetchSources() async throws -> ConfigurationSources {
     try await ConfigurationSources(
       reading: client, namespace: options.namespace, configMapName: options.configMapName,
       bgpType: options.bgpType)
@@ -70,7 +70,7 @@ package struct ConfigurationWebhooks: Sendable {
       object.metadata.name = (object.metadata.generateName ?? "") + "…"
     }
     do {
-      let before = try await sources()
+      let before = try await fetchSources()
       var after = before
       after.upsert(object, in: list)
       let admission = ConfigurationAdmission(
@@ -78,7 +78,7 @@ package struct ConfigurationWebhooks: Sendable {
         isNew: request.operation == .create)
       if let denial = admission.denial { return .denied(denial, warnings: admission.warnings) }
       guard request.operation == .update else { return .allowed(warnings: admission.warnings) }
-      let disruptions = try await disruptions(from: before, to: after)
+      let disruptions = try await disruptionWarnings(from: before, to: after)
       return .allowed(warnings: disruptions + admission.warnings)
     } catch {
       return .failed(

@@ -12,7 +12,7 @@ import Timekeeping
 struct ControllerInformers: Sendable {
   let services: Informer<KubernetesAPI.Service>
   let configuration: ConfigurationInformers
-  let states: Informer<ConfigurationState>
+  let controllerState: Informer<ConfigurationState>
   /// The speakers' ConfigurationStates. The node addresses that they report are excluded from automatic allocation.
   let speakerStates: Informer<ConfigurationState>
   /// The Nodes. Their labels are used to find selectors that match no node and objects that select the same nodes.
@@ -41,7 +41,7 @@ struct ControllerInformers: Sendable {
     configuration = ConfigurationInformers(
       client: client, namespace: options.namespace, configMapName: options.configMapName,
       options: informerOptions, time: time, logger: logger)
-    states = Informer(
+    controllerState = Informer(
       client: client, namespace: options.namespace,
       fieldSelector: "metadata.name=\(ConfigurationStateWriter.Component.controller.name)",
       isOptional: true,
@@ -100,17 +100,18 @@ struct ControllerInformers: Sendable {
   var all: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
     return [
-      services, states, speakerStates, nodes, serviceCIDRs, apiServerSlices, retainedAddresses,
+      services, controllerState, speakerStates, nodes, serviceCIDRs, apiServerSlices,
+      retainedAddresses,
       layer2Statuses,
     ]
-      + configuration.all + secrets
+      + configuration.allInformers + secrets
   }
 
   /// Creates the tracker that assembles the configuration from the caches.
   func makeTracker(bgpType: String, time: TimeSource) -> ConfigurationTracker {
     ConfigurationTracker(
       configuration, nodes: { nodeLabels }, occupied: { occupiedAddresses },
-      retained: { RetainedAddresses.entries(of: retainedAddresses.store.values.first) },
+      retainedAddresses: { RetainedAddresses.entries(of: retainedAddresses.store.values.first) },
       bgpType: bgpType,
       time: time)
   }

@@ -12,8 +12,8 @@ final class ControllerMetrics: Sendable {
   /// The number of reconciles that failed.
   let updateErrors: Counter
   let deadNodePods: Counter
-  private let isLoaded: Gauge
-  private let isStale: Gauge
+  private let configLoadedGauge: Gauge
+  private let configStaleGauge: Gauge
   private let factory: any MetricsFactory
   private let poolGauges = Mutex<[String: PoolGauges]>([:])
 
@@ -22,17 +22,17 @@ final class ControllerMetrics: Sendable {
     updates = Counter(label: "metallb_k8s_client_updates_total", factory: factory)
     updateErrors = Counter(label: "metallb_k8s_client_update_errors_total", factory: factory)
     deadNodePods = Counter(label: "metallb_node_failure_pods_total", factory: factory)
-    isLoaded = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
-    isStale = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
-    isLoaded.record(0)
-    isStale.record(0)
+    configLoadedGauge = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
+    configStaleGauge = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
+    configLoadedGauge.record(0)
+    configStaleGauge.record(0)
   }
 
-  /// Records that a configuration is loaded. `isStale` is `true` if the latest version of at least one object could not
+  /// Records that a configuration is loaded. `configStaleGauge` is `true` if the latest version of at least one object could not
   /// be applied.
   func recordConfiguration(isStale: Bool) {
-    isLoaded.record(1)
-    self.isStale.record(isStale ? 1 : 0)
+    configLoadedGauge.record(1)
+    self.configStaleGauge.record(isStale ? 1 : 0)
   }
 
   /// Counts a call to a floating IP hook endpoint.

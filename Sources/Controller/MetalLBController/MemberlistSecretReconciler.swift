@@ -35,13 +35,13 @@ struct MemberlistSecretReconciler: SingletonReconciler {
     if let existing = try await client.find(Secret.self, name, namespace: options.namespace) {
       try await addMissingOwners(to: existing)
     } else {
-      try await create(name)
+      try await createSecret(named: name)
     }
     return .done
   }
 
-  private func create(_ name: String) async throws {
-    guard let owners = try await owners() else {
+  private func createSecret(named name: String) async throws {
+    guard let owners = try await fetchOwnerReferences() else {
       // The Secret was deleted because MetalLB is being uninstalled.
       logger.info(
         "not creating the memberlist Secret because the controller Deployment does not exist")
@@ -65,7 +65,7 @@ struct MemberlistSecretReconciler: SingletonReconciler {
     let existing = secret.metadata.ownerReferences
     guard
       existing.contains(where: { $0.kind == "Deployment" && $0.name == options.deploymentName }),
-      let owners = try await owners()
+      let owners = try await fetchOwnerReferences()
     else { return }
     let missing = owners.filter { owner in
       owner.kind != "Deployment" && !existing.contains { $0.uid == owner.uid }
@@ -84,7 +84,7 @@ struct MemberlistSecretReconciler: SingletonReconciler {
 
   /// Returns references to the Deployment and its owners. The result is empty if no Deployment is configured, and `nil`
   /// if the Deployment is deleted or terminating.
-  private func owners() async throws -> [OwnerReference]? {
+  private func fetchOwnerReferences() async throws -> [OwnerReference]? {
     guard !options.deploymentName.isEmpty else { return [] }
     guard
       let deployment = try await client.find(

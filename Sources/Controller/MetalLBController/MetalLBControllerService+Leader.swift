@@ -22,7 +22,7 @@ extension MetalLBControllerService {
       options: options, informer: informers.memberlistSecret, client: client, logger: logger,
       trigger: manager.makeTrigger())
     let state = ConfigurationStateReconciler(
-      options, states: informers.states, configuration: configuration, client: client,
+      options, states: informers.controllerState, configuration: configuration, client: client,
       manager: manager)
     let services = ServiceReconciler(
       options, informers: informers, configuration: configuration, stateReconciler: state,

@@ -18,7 +18,7 @@ final class RetentionReconciler: SingletonReconciler {
   private let services: ServiceReconciler
   private let client: APIClient
   /// The ConfigMap's data as of the last reconcile, or `nil` before the first reconcile.
-  private let stored = Mutex<[String: String]?>(nil)
+  private let lastKnownData = Mutex<[String: String]?>(nil)
 
   init(
     namespace: String, configMaps: Informer<ConfigMap>, services: ServiceReconciler,
@@ -35,10 +35,10 @@ final class RetentionReconciler: SingletonReconciler {
 
   func reconcile() async throws -> ReconcileResult {
     let cached = configMaps.store[name]?.data ?? [:]
-    let known = stored.withLock { $0 } ?? cached
+    let known = lastKnownData.withLock { $0 } ?? cached
     guard var state = services.updateRetentions(releasing: []) else { return .done }
     var current = known
-    if Self.data(state.entries) != known || cached != known {
+    if Self.configMapData(for: state.entries) != known || cached != known {
       // The cache may not include the last write yet, which would look like a removal by an administrator.
       let object = try await client.find(ConfigMap.self, name.name, namespace: name.namespace)
       current = object?.data ?? [:]
@@ -47,10 +47,11 @@ final class RetentionReconciler: SingletonReconciler {
       state = services.updateRetentions(releasing: removed) ?? state
       // Record the current data first, so that if the write fails, its new entries are not later mistaken for removed
       // entries.
-      stored.withLock { [current] in $0 = current }
-      current = try await write(Self.data(state.entries), over: current, exists: object != nil)
+      lastKnownData.withLock { [current] in $0 = current }
+      current = try await write(
+        Self.configMapData(for: state.entries), over: current, exists: object != nil)
     }
-    stored.withLock { [current] in $0 = current }
+    lastKnownData.withLock { [current] in $0 = current }
     return state.nextExpiry.map { .requeue(after: $0) } ?? .done
   }
 
@@ -73,7 +74,7 @@ final class RetentionReconciler: SingletonReconciler {
     return desired
   }
 
-  private static func data(_ entries: [RetainedAddresses]) -> [String: String] {
+  private static func configMapData(for entries: [RetainedAddresses]) -> [String: String] {
     Dictionary(entries.map { ($0.key, $0.value) }) { first, _ in first }
   }
 }

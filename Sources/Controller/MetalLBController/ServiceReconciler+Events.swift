@@ -30,7 +30,7 @@ extension ServiceReconciler {
     recorder.record(
       .warning, reason: reason,
       ConfigurationState.ContestedService.message(for: [conflict]), on: service)
-    stateReconciler.addContested(name, conflict)
+    stateReconciler.addContestedService(name, conflict)
   }
 
   /// Records the events of a decision and logs its outcome.

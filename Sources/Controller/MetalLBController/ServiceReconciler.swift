@@ -39,9 +39,9 @@ final class ServiceReconciler: Reconciler {
   /// How long to wait after an address is released before retrying the waiting Services.
   private static let pendingRetryDelay = Duration.milliseconds(5)
   /// How often to check whether contested Services are still contested.
-  private static let contentionInterval = Duration.seconds(15)
+  private static let contentionCheckInterval = Duration.seconds(15)
   /// The delay before a conflicting write is retried, unless a watch event triggers the retry sooner.
-  private static let conflictDelay = Duration.milliseconds(100)
+  private static let conflictRetryDelay = Duration.milliseconds(100)
   /// The queue priority of user changes, which are handled before the backlog caused by a restart or a configuration
   /// change.
   static let changePriority = 1
@@ -112,7 +112,8 @@ final class ServiceReconciler: Reconciler {
   var watches: [Watch<Key>] {
     [
       .handling(configuration.changes) { [weak self] in self?.configure($0) },
-      .handling(configuration.assessments) { [weak self] in self?.setOccupied($0.occupied) },
+      .handling(configuration.assessments) { [weak self] in self?.setOccupied($0.occupiedAddresses)
+      },
       .handling(informers.services) { [weak self] in self?.handleChange($0) },
       .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in
         self?.handleStatus($0.new)
@@ -156,7 +157,7 @@ final class ServiceReconciler: Reconciler {
   /// Updates the cluster's own addresses, which are assigned only on request.
   private func setOccupied(_ occupied: OccupiedAddresses) {
     let (holders, hasCapacity) = state.withLock { state in
-      (state.convergence.setOccupied(occupied), state.convergence.shouldRetryPending)
+      (state.convergence.setOccupiedAddresses(occupied), state.convergence.shouldRetryPending)
     }
     for holder in holders { queue.add(.service(holder.namespacedName)) }
     if hasCapacity { queue.add(.pendingServices) }
@@ -207,10 +208,10 @@ final class ServiceReconciler: Reconciler {
         state.isContentionCheckScheduled = state.contention.removeExpired(now: now)
         return (state.contention, state.isContentionCheckScheduled)
       }
-      stateReconciler.retainContested {
+      stateReconciler.retainContestedServices {
         services[$0].map { contention.isContested($0, now: now) } ?? false
       }
-      return hasRecords ? .requeue(after: Self.contentionInterval) : .done
+      return hasRecords ? .requeue(after: Self.contentionCheckInterval) : .done
     case .service(let name):
       do {
         return try await reconcile(name)
@@ -225,7 +226,8 @@ final class ServiceReconciler: Reconciler {
   private func propagateAllocationChanges() {
     let (ended, hasCapacity) = state.withLock { state in
       // A quarantine also ends when a Service requests the address.
-      let ended = state.reportedQuarantines.subtracting(state.convergence.allocator.quarantined)
+      let ended = state.reportedQuarantines.subtracting(
+        state.convergence.allocator.quarantinedAddresses)
       state.reportedQuarantines.subtract(ended)
       return (ended, state.convergence.shouldRetryPending)
     }
@@ -245,7 +247,7 @@ final class ServiceReconciler: Reconciler {
       decided = state.withLock { decide(name, in: &$0) }
     }
     guard let (service, decision) = decided else { return .done }
-    for evicted in decision.evicted {
+    for evicted in decision.evictedServices {
       queue.add(.service(evicted.namespacedName), priority: Self.changePriority)
     }
     if let update = decision.update {
@@ -253,8 +255,8 @@ final class ServiceReconciler: Reconciler {
       if writeDecision.isNewConflict { await reportConflict(on: service, with: update) }
       // The claim stays in place, so the Service keeps its address while the write is postponed.
       guard writeDecision.delay == .zero else { return .requeue(after: writeDecision.delay) }
-      guard try await write(update, name) else {
-        return .requeue(after: Self.conflictDelay)
+      guard try await writeStatus(update, for: name) else {
+        return .requeue(after: Self.conflictRetryDelay)
       }
     }
     state.withLock { $0.convergence.confirm(ServiceKey(name)) }
@@ -285,7 +287,7 @@ final class ServiceReconciler: Reconciler {
   }
 
   /// Writes status and annotations in one request. Returns false after a conflict.
-  private func write(_ update: Service, _ name: NamespacedName) async throws -> Bool {
+  private func writeStatus(_ update: Service, for name: NamespacedName) async throws -> Bool {
     state.withLock { $0.pendingWrites.begin(name) }
     // Changes that arrive while the request is in flight are not queued, so requeue the Service if there were any.
     var hasMissedChanges = false
@@ -305,7 +307,7 @@ final class ServiceReconciler: Reconciler {
         hasMissedChanges = state.pendingWrites.finish(name, written: stored)
         return exchange(&state.isContentionCheckScheduled, with: true)
       }
-      if !isScheduled { queue.add(.contention, after: Self.contentionInterval) }
+      if !isScheduled { queue.add(.contention, after: Self.contentionCheckInterval) }
       return true
     } catch {
       hasMissedChanges = state.withLock { $0.pendingWrites.fail(name) }

@@ -76,15 +76,15 @@ package struct AssignmentPlan: Sendable, Hashable {
     }
     for service in services
     where !service.hasClass(loadBalancerClass) && !service.hasClass(newClass) {
-      let wasAnnounced = before.configuration.announces(otherClass: service)
-      guard wasAnnounced, !after.configuration.announces(otherClass: service),
+      let wasAnnounced = before.configuration.announcesOtherClassService(service)
+      guard wasAnnounced, !after.configuration.announcesOtherClassService(service),
         let change = Change(
           service, service, reason: "no pool would announce it for its load balancer class",
           before: before.configuration, after: nil)
       else { continue }
       changes.append(change)
     }
-    sort()
+    sortChanges()
   }
 
   /// Computes the effects of taking over Services whose addresses were assigned by another controller, such as
@@ -102,10 +102,10 @@ package struct AssignmentPlan: Sendable, Hashable {
         before[name] ?? service, service, reason: simulation.reasons[name] ?? "",
         before: configuration, after: configuration)
     }
-    sort()
+    sortChanges()
   }
 
-  private mutating func sort() {
+  private mutating func sortChanges() {
     let order = Change.Kind.allCases
     changes.sort {
       (order.firstIndex(of: $0.kind) ?? 0, $0.service)
@@ -221,7 +221,7 @@ private struct AssignmentSimulation {
     if case .failed(let failure) = decision.outcome {
       reasons[name] = [reasons[name], "\(failure)"].compactMap(\.self).joined(separator: "; ")
     }
-    return decision.evicted.map(\.namespacedName)
+    return decision.evictedServices.map(\.namespacedName)
   }
 }
 

@@ -24,7 +24,7 @@ package struct RecentAssignments: Sendable {
   }
 
   private var entries: [IPAddress: Entry] = [:]
-  private var replacements: [ServiceKey: [ContinuousClock.Instant]] = [:]
+  private var replacementTimes: [ServiceKey: [ContinuousClock.Instant]] = [:]
   private var lastCleanup: ContinuousClock.Instant?
 
   package init() {}
@@ -35,7 +35,7 @@ package struct RecentAssignments: Sendable {
   ) {
     if now - (lastCleanup ?? now) > Self.lifetime {
       entries = entries.filter { now - $0.value.assignedAt < Self.lifetime }
-      replacements = replacements.compactMapValues { times in
+      replacementTimes = replacementTimes.compactMapValues { times in
         let recent = times.filter { now - $0 < Self.lifetime }
         return recent.isEmpty ? nil : recent
       }
@@ -74,9 +74,9 @@ package struct RecentAssignments: Sendable {
     _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
   ) -> Bool {
     guard isNew(address, of: service, now: now) else { return false }
-    let recent = (replacements[service] ?? []).filter { now - $0 < Self.lifetime }
+    let recent = (replacementTimes[service] ?? []).filter { now - $0 < Self.lifetime }
     guard recent.count < Self.maximumReplacements else { return false }
-    replacements[service] = recent + [now]
+    replacementTimes[service] = recent + [now]
     entries[address] = nil
     return true
   }

@@ -27,8 +27,8 @@ extension ServiceConvergence {
     let previous = ConfiguredOnNodesAnnotation(intent.annotations)
     var annotation = ConfiguredOnNodesAnnotation()
     // Skip addresses that appear in a Node's status, because speakers read those directly.
-    for address in addresses where occupied.nodes[address] == nil {
-      let holders = occupied.interfaceAddresses.nodeNames(
+    for address in addresses where occupiedAddresses.nodes[address] == nil {
+      let holders = occupiedAddresses.interfaceAddresses.nodeNames(
         with: address, previous: previous.nodesByAddress[address] ?? [])
       guard !holders.isEmpty, holders.count <= Self.anycastNodeThreshold else { continue }
       annotation.nodesByAddress[address] = holders
@@ -39,13 +39,15 @@ extension ServiceConvergence {
   }
 
   /// Whether any speaker reports an address that is configured on its node.
-  package var hasConfiguredAddresses: Bool { !occupied.interfaceAddresses.nodesByAddress.isEmpty }
+  package var hasConfiguredAddresses: Bool {
+    !occupiedAddresses.interfaceAddresses.nodesByAddress.isEmpty
+  }
 
   /// Returns the Service's addresses that are configured on a node, unless they are shared or were requested.
   package func unrequestedNodeAddresses(of service: Service) -> [IPAddress] {
     let key = ServiceKey(service.namespacedName)
     return (allocator.assignment(of: key)?.addresses ?? []).filter { address in
-      occupied.interfaceAddresses.nodesByAddress[address] != nil
+      occupiedAddresses.interfaceAddresses.nodesByAddress[address] != nil
         && allocator.services(on: address) == [key]
         && request(of: service)?.requestedAddresses.isEmpty == true
     }

@@ -10,7 +10,7 @@ extension ServiceConvergence {
     let deleted = allocator.retentions.values.map { retention in
       RetainedAddresses(
         service: retention.service.namespacedName, addresses: retention.addresses,
-        retainedSince: Timestamp(seconds: retention.since.components.seconds))
+        retainedSince: Timestamp(seconds: retention.deletionTime.components.seconds))
     }
     guard configuration.pools.contains(where: { $0.extensions.retainFor != nil }) else {
       return deleted
@@ -26,8 +26,8 @@ extension ServiceConvergence {
   /// Ends the retentions that have expired, and returns the time until the next one expires.
   package mutating func expireRetentions() -> Duration? {
     guard now != nil else { return nil }
-    allocator.expireRetentions(now: sinceEpoch)
-    return allocator.retentions.values.map { allocator.expiry(of: $0) - sinceEpoch }.min()
+    allocator.expireRetentions(now: timeSinceEpoch)
+    return allocator.retentions.values.map { allocator.expiry(of: $0) - timeSinceEpoch }.min()
   }
 
   /// Releases the addresses retained for a deleted Service.
@@ -36,12 +36,12 @@ extension ServiceConvergence {
   }
 
   /// Retains the addresses of all entries. ``adopt(_:)`` then ends the retentions of the Services that still exist.
-  mutating func restore(_ entries: [RetainedAddresses]) {
+  mutating func restoreRetentions(_ entries: [RetainedAddresses]) {
     for entry in entries {
       allocator.retain(
         Retention(
           service: ServiceKey(entry.service), addresses: entry.addresses,
-          since: entry.retainedSince.map { .seconds($0.seconds) } ?? sinceEpoch))
+          deletionTime: entry.retainedSince.map { .seconds($0.seconds) } ?? timeSinceEpoch))
     }
   }
 
@@ -52,7 +52,7 @@ extension ServiceConvergence {
     pendingRequests[key] = nil
     records[key] = nil
     guard let addresses else { return }
-    allocator.retain(Retention(service: key, addresses: addresses, since: sinceEpoch))
+    allocator.retain(Retention(service: key, addresses: addresses, deletionTime: timeSinceEpoch))
   }
 
   /// Retains the addresses of a deleted pool that set `retainFor`, because tools may delete the pool before its Services.
@@ -61,7 +61,7 @@ extension ServiceConvergence {
     for loss in lostClaims where before.retentionPeriod(of: loss.addresses) != nil {
       guard case .notInAnyPool = loss.cause else { continue }
       allocator.retain(
-        Retention(service: loss.service, addresses: loss.addresses, since: sinceEpoch))
+        Retention(service: loss.service, addresses: loss.addresses, deletionTime: timeSinceEpoch))
     }
   }
 
@@ -85,5 +85,5 @@ extension ServiceConvergence {
     return addresses
   }
 
-  private var sinceEpoch: Duration { .seconds(now?.seconds ?? 0) }
+  private var timeSinceEpoch: Duration { .seconds(now?.seconds ?? 0) }
 }

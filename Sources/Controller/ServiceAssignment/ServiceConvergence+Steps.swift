@@ -18,7 +18,7 @@ extension ServiceConvergence {
     records[key]?.pendingEvent = nil
     let intent = intent(of: service)
     var context = DecisionContext(
-      service: service, key: key, intent: intent, view: statusView(of: service, intent))
+      service: service, key: key, intent: intent, statusView: statusView(of: service, intent))
     let outcome = decide(&context)
     var holders = ConfiguredOnNodesAnnotation()
     if case .assigned(let assignment) = outcome {
@@ -26,8 +26,9 @@ extension ServiceConvergence {
       if records[key]?.pendingEvent == nil {
         warnIfOccupied(assignment.addresses, holders, &context)
       }
-      if records[key]?.pendingEvent == nil, !context.view.unmanagedAddresses.isEmpty {
-        let entries = context.view.unmanagedAddresses.map { "\"\($0)\"" }.joined(separator: ", ")
+      if records[key]?.pendingEvent == nil, !context.statusView.unmanagedAddresses.isEmpty {
+        let entries = context.statusView.unmanagedAddresses.map { "\"\($0)\"" }.joined(
+          separator: ", ")
         reportOnce(
           .foreignIngress,
           "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(statusCleanupCommand(key, assignment.addresses))",
@@ -35,13 +36,13 @@ extension ServiceConvergence {
       }
     }
     var decision = ServiceDecision(
-      outcome: outcome, events: context.events, evicted: context.evicted,
+      outcome: outcome, events: context.events, evictedServices: context.evictedServices,
       retryAfter: context.retryAfter)
     switch outcome {
     case .ignored, .kept: break
     case .assigned(let assignment):
-      decision.update = context.view.assigning(assignment.addresses, pool: assignment.pool)
-      let outdated = context.view.staleAddresses.map { "\"\($0)\"" }.joined(separator: " ")
+      decision.update = context.statusView.assigning(assignment.addresses, pool: assignment.pool)
+      let outdated = context.statusView.staleAddresses.map { "\"\($0)\"" }.joined(separator: " ")
       if decision.update != nil, !outdated.isEmpty {
         decision.events.append(
           ServiceEvent(
@@ -54,12 +55,12 @@ extension ServiceConvergence {
         decision.update = update
       }
     case .released:
-      decision.update = context.view.cleared()
+      decision.update = context.statusView.cleared()
     case .failed:
       if let kept = context.keptAssignment {
-        decision.update = context.view.assigning(kept.addresses, pool: kept.pool)
+        decision.update = context.statusView.assigning(kept.addresses, pool: kept.pool)
       } else if !context.keepsStatus {
-        decision.update = context.view.cleared()
+        decision.update = context.statusView.cleared()
       }
     }
     decision.events += newWarnings(for: context, outcome)
@@ -97,7 +98,7 @@ extension ServiceConvergence {
   ) {
     let advice = "request a different address unless this is intended"
     for address in addresses {
-      if let node = occupied.nodes[address] {
+      if let node = occupiedAddresses.nodes[address] {
         return reportOnce(
           .addressOfNode,
           "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
@@ -107,13 +108,13 @@ extension ServiceConvergence {
           .addressOfNode,
           "\(address) is configured on a network interface of \(nodes.sorted().joined(separator: ", ")): no other node will announce it, and traffic to it on the Service's ports goes to the Service; \(advice)",
           &context)
-      } else if occupied.apiServers.contains(address) {
+      } else if occupiedAddresses.apiServers.contains(address) {
         return reportOnce(
           .addressOfAPIServer,
           "\(address) is an address of the API server: announcing it can cut off the nodes from the control plane; \(advice)",
           &context)
-      } else if occupied.clusterIPs.contains(address)
-        || occupied.serviceNetworks.contains(where: { $0.contains(address) })
+      } else if occupiedAddresses.clusterIPs.contains(address)
+        || occupiedAddresses.serviceNetworks.contains(where: { $0.contains(address) })
       {
         return reportOnce(
           .addressInServiceNetwork,
@@ -152,9 +153,9 @@ extension ServiceConvergence {
     let service: Service
     let key: ServiceKey
     let intent: ServiceIntent
-    let view: ServiceStatusView
+    let statusView: ServiceStatusView
     var events: [ServiceEvent] = []
-    var evicted: [ServiceKey] = []
+    var evictedServices: [ServiceKey] = []
     /// Whether a failure leaves the status as it is.
     var keepsStatus = false
     /// The addresses that the Service keeps despite a failure.
@@ -191,7 +192,7 @@ extension ServiceConvergence {
     _ families: FamilyRequirement, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     let intent = context.intent
-    if case .ambiguous = context.view.addresses {
+    if case .ambiguous = context.statusView.addresses {
       releaseClaim(context.key)
       return .kept([])
     }
@@ -202,7 +203,7 @@ extension ServiceConvergence {
     }
     var current = currentAddresses(families, &context)
     if !current.isEmpty {
-      switch claimCurrentAddresses(current, intent.request(families), &context) {
+      switch claimCurrentAddresses(current, intent.baseRequest(families), &context) {
       case .success(let assignment):
         if let requested = intent.requestedPool, requested != assignment.pool { current = [] }
       case .failure(.notInAnyPool) where mayBeMissingPools:
@@ -222,7 +223,7 @@ extension ServiceConvergence {
     case .success(let addresses): requested = addresses
     case .failure(let error):
       // Do not keep an address that is claimed but not yet written to the status.
-      if !current.isEmpty, context.view.addresses != .none {
+      if !current.isEmpty, context.statusView.addresses != .none {
         context.keptAssignment = allocator.assignment(of: context.key)
       } else {
         releaseClaim(context.key)
@@ -230,7 +231,7 @@ extension ServiceConvergence {
       return fail(.request(error), &context)
     }
     if !requested.isEmpty, Set(requested) != Set(current) { current = [] }
-    let request = intent.request(families, addresses: requested)
+    let request = intent.baseRequest(families, addresses: requested)
     guard !current.isEmpty else {
       return allocate(request, as: requestingExternalIPs(of: context.service, request), &context)
     }
@@ -248,17 +249,17 @@ extension ServiceConvergence {
     guard let now, let pool = context.intent.annotations.allocatedFromPool,
       configuration.pool(named: pool) == nil, allocator.assignment(of: context.key) == nil,
       let record = records[context.key],
-      record.keptAddressesWithoutPools || context.view.addresses == .none,
+      record.keptAddressesWithoutPools || context.statusView.addresses == .none,
       context.intent.requestedPool == nil, context.intent.requestedAddresses == .success([])
     else { return nil }
-    let previous = context.intent.request(families).preferredAddresses
+    let previous = context.intent.baseRequest(families).preferredAddresses
     guard !previous.isEmpty, previous.allSatisfy({ allocator.pool(of: $0) == nil }) else {
       return nil
     }
     let since = record.waitingSince ?? now
     records[context.key]?.waitingSince = since
     let remaining =
-      Self.poolGracePeriod - now.duration(since: max(since, lastPoolAddition ?? since))
+      Self.poolGracePeriod - now.duration(since: max(since, lastPoolAddedAt ?? since))
     return remaining > .zero ? (pool, remaining) : nil
   }
 
@@ -268,7 +269,7 @@ extension ServiceConvergence {
     _ families: FamilyRequirement, _ context: inout DecisionContext
   ) -> [IPAddress] {
     let addresses: [IPAddress]
-    switch context.view.addresses {
+    switch context.statusView.addresses {
     case .none:
       // A claim without a status either has not been written yet or was cleared by another client.
       guard records[context.key]?.needsStatusWrite == true else { return [] }
@@ -303,14 +304,14 @@ extension ServiceConvergence {
           return .failure(.held(address, by: holder, conflict))
         }
         allocator.release(holder)
-        context.evicted.append(holder)
+        context.evictedServices.append(holder)
       } catch {
         return .failure(error)
       }
     }
   }
 
-  /// - Parameter first: The request for the first addresses, if it is narrower than `request`.
+  /// - Parameter first: The request for the first addresses, if it is narrower than `baseRequest`.
   private mutating func allocate(
     _ request: ServiceRequest, as first: ServiceRequest? = nil, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {

@@ -35,12 +35,12 @@ package struct ServiceConvergence: Sendable {
   /// Service waits for a missing pool.
   package var now: Timestamp?
   /// When a pool was last added.
-  private(set) var lastPoolAddition: Timestamp?
+  private(set) var lastPoolAddedAt: Timestamp?
   /// The most recently reported warnings for each Service of another load balancer class.
   var otherClassEvents: [ServiceKey: [ServiceEvent]] = [:]
 
   /// The cluster's own addresses. They are assigned only on explicit request, with a warning event.
-  private(set) var occupied = OccupiedAddresses()
+  private(set) var occupiedAddresses = OccupiedAddresses()
   /// The nodes on which each address is configured, including nodes whose speaker is restarting.
   var nodesByConfiguredAddress: [IPAddress: Set<String>] = [:]
 
@@ -89,15 +89,15 @@ package struct ServiceConvergence: Sendable {
   /// Replaces the pools. Every Service has to be adopted and converged afterwards.
   /// - Returns: The claims that no pool covers anymore.
   package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
-    if !isConfigured { restore(assessment.retained) }
+    if !isConfigured { restoreRetentions(assessment.retainedAddresses) }
     isConfigured = true
     mayBeMissingPools = assessment.mayBeMissingAddresses
     if assessment.configuration.pools.contains(where: { configuration.pool(named: $0.name) == nil })
     {
-      lastPoolAddition = now
+      lastPoolAddedAt = now
     }
     configuration = assessment.configuration
-    _ = setOccupied(assessment.occupied)
+    _ = setOccupiedAddresses(assessment.occupiedAddresses)
     let before = allocator
     let lostClaims = allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
     retain(lostClaims, from: before)
@@ -124,7 +124,7 @@ package struct ServiceConvergence: Sendable {
         let intent = intent(of: service)
         let current = statusView(of: service, intent).addresses
         if case .held(let addresses) = current, case .success(let families) = intent.families {
-          _ = try? allocator.assign(intent.request(families), to: addresses)
+          _ = try? allocator.assign(intent.baseRequest(families), to: addresses)
         }
         guard current == .none else { continue }
       }
@@ -164,13 +164,13 @@ package struct ServiceConvergence: Sendable {
   /// Replaces the cluster's own addresses. Services that hold such an address keep it.
   /// - Returns: The Services that must be converged because they hold a newly added address, or because one of their
   ///   addresses is now configured on a different set of nodes.
-  package mutating func setOccupied(_ new: OccupiedAddresses) -> [ServiceKey] {
-    guard new != occupied else { return [] }
+  package mutating func setOccupiedAddresses(_ new: OccupiedAddresses) -> [ServiceKey] {
+    guard new != occupiedAddresses else { return [] }
     let moved = updateInterfaceAddresses(new.interfaceAddresses)
     let reserved = new.clusterIPs.union(new.apiServers).union(new.nodes.nodeByAddress.keys)
       .union(nodesByConfiguredAddress.keys)
-    let added = reserved.subtracting(allocator.reserved).union(moved)
-    occupied = new
+    let added = reserved.subtracting(allocator.reservedAddresses).union(moved)
+    occupiedAddresses = new
     allocator.reserve(reserved, networks: new.serviceNetworks)
     return added.flatMap { allocator.services(on: $0) }
   }
@@ -204,7 +204,7 @@ package struct ServiceConvergence: Sendable {
     record.reportedEvent = record.pendingEvent
     record.reportedWarnings = record.pendingWarnings
     records[key] = record
-    allocator.clearDisplaced(by: key)
+    allocator.clearDisplacedRetentions(for: key)
   }
 
   /// Whether capacity has become available since the waiting Services were last retried.
@@ -253,7 +253,7 @@ package struct ServiceConvergence: Sendable {
     guard let families = try? intent.families.get(),
       let addresses = try? intent.requestedAddresses.get()
     else { return nil }
-    return requestingExternalIPs(of: service, intent.request(families, addresses: addresses))
+    return requestingExternalIPs(of: service, intent.baseRequest(families, addresses: addresses))
   }
 
   /// Returns what a Service requests, with the pool name resolved. A ConfigMap pool may have a name that is not a valid

@@ -33,7 +33,7 @@ package struct ServiceDecision: Sendable, Equatable {
   /// The events to record once `update` is written.
   package var events: [ServiceEvent] = []
   /// The Services that lost their address to this Service and must be converged again.
-  package var evicted: [ServiceKey] = []
+  package var evictedServices: [ServiceKey] = []
   /// The time after which the Service has to be converged again even if nothing changes.
   package var retryAfter: Duration?
 }

@@ -32,8 +32,8 @@ package struct ServiceIntent: Sendable, Hashable {
   let annotations: ServiceAnnotations
   var families: Result<FamilyRequirement, FamilyError>
   var requestedAddresses: Result<[IPAddress], RequestError>
-  /// The base request, which ``request(_:addresses:)`` completes with families and requested addresses.
-  private var request: ServiceRequest
+  /// The base request, which ``baseRequest(_:addresses:)`` completes with families and requested addresses.
+  private var baseRequest: ServiceRequest
 
   init(_ service: Service) {
     let spec = service.spec ?? Service.Spec()
@@ -43,7 +43,7 @@ package struct ServiceIntent: Sendable, Hashable {
     requestedAddresses = Result { () throws(RequestError) in
       try Self.requestedAddresses(spec.loadBalancerIP, annotations)
     }
-    request = ServiceRequest(
+    baseRequest = ServiceRequest(
       service: ServiceKey(service.namespacedName), labels: service.metadata.labels,
       ports: (spec.ports ?? []).map(ServicePort.init),
       sharing: SharingIdentity(
@@ -51,19 +51,20 @@ package struct ServiceIntent: Sendable, Hashable {
         backendKey: Self.backendKey(of: spec)),
       families: .single(.ipv4),
       requestedPool: annotations.pool)
-    request.addressesPerFamily = (try? Self.count(annotations)) ?? Self.maximumAddressesPerFamily
+    baseRequest.addressesPerFamily =
+      (try? Self.addressCount(in: annotations)) ?? Self.maximumAddressesPerFamily
     if let last = annotations.lastAddresses.flatMap(LastAddresses.init),
       last.service == service.namespacedName
     {
-      request.preferredAddresses = last.addresses
+      baseRequest.preferredAddresses = last.addresses
     }
   }
 
   /// The number of addresses per family that the Service may keep. If the count annotation is invalid, this is the
   /// maximum, so that no address is lost.
-  var addressLimit: Int { request.addressesPerFamily }
+  var addressLimit: Int { baseRequest.addressesPerFamily }
 
-  private static func count(_ annotations: ServiceAnnotations) throws(RequestError) -> Int {
+  private static func addressCount(in annotations: ServiceAnnotations) throws(RequestError) -> Int {
     guard let count = annotations.addressCount, 1...maximumAddressesPerFamily ~= count else {
       throw .invalidCount(annotations.rawAddressCount ?? "")
     }
@@ -71,15 +72,15 @@ package struct ServiceIntent: Sendable, Hashable {
   }
 
   var requestedPool: String? {
-    get { request.requestedPool }
-    set { request.requestedPool = newValue }
+    get { baseRequest.requestedPool }
+    set { baseRequest.requestedPool = newValue }
   }
 
   /// Returns the allocator request for the given families and requested addresses.
-  func request(
+  func baseRequest(
     _ families: FamilyRequirement, addresses: [IPAddress] = []
   ) -> ServiceRequest {
-    var request = request
+    var request = baseRequest
     request.families = families
     request.requestedAddresses = addresses
     return request
@@ -114,7 +115,7 @@ package struct ServiceIntent: Sendable, Hashable {
   ) throws(RequestError) -> [IPAddress] {
     let field = field.flatMap { $0.isEmpty ? nil : $0 }
     let annotation = annotations.addresses
-    if try count(annotations) > 1 {
+    if try addressCount(in: annotations) > 1 {
       // Sharing is not supported with multiple addresses, because Services that share an address must be on the same
       // node.
       guard annotations.sharingKey == nil else {
@@ -160,7 +161,7 @@ extension ServicePort {
   /// Converts a port. The API server has already validated its protocol and number.
   fileprivate init(_ port: Service.Port) {
     self.init(
-      Transport(rawValue: port.transport.rawValue) ?? .tcp, UInt16(clamping: port.port))
+      Transport(rawValue: port.effectiveProtocol.rawValue) ?? .tcp, UInt16(clamping: port.port))
   }
 }
 

@@ -30,14 +30,14 @@ package struct StatusContentionTracker: Sendable {
     var fingerprint: Int
     var writtenAt: ContinuousClock.Instant
     /// When the status may be restored, or `nil` if the last write is still in place.
-    var nextWrite: ContinuousClock.Instant?
-    var overwrites = 0
-    var quickOverwrites = 0
+    var nextWriteAt: ContinuousClock.Instant?
+    var overwriteCount = 0
+    var quickOverwriteCount = 0
 
-    var isContested: Bool { overwrites >= overwriteThreshold }
+    var isContested: Bool { overwriteCount >= overwriteThreshold }
 
     func isExpired(at now: ContinuousClock.Instant) -> Bool {
-      now - (nextWrite ?? writtenAt) >= contentionWindow
+      now - (nextWriteAt ?? writtenAt) >= contentionWindow
     }
   }
 
@@ -49,9 +49,9 @@ package struct StatusContentionTracker: Sendable {
   package mutating func recordWrite(of service: Service, now: ContinuousClock.Instant) {
     var record = Record(
       uid: service.metadata.uid, fingerprint: Self.fingerprint(of: service), writtenAt: now)
-    if let previous = currentRecord(of: service, now: now), previous.nextWrite != nil {
-      record.overwrites = previous.overwrites
-      record.quickOverwrites = previous.quickOverwrites
+    if let previous = currentRecord(of: service, now: now), previous.nextWriteAt != nil {
+      record.overwriteCount = previous.overwriteCount
+      record.quickOverwriteCount = previous.quickOverwriteCount
     }
     records[service.namespacedName] = record
   }
@@ -64,17 +64,20 @@ package struct StatusContentionTracker: Sendable {
     guard service.spec?.type == .loadBalancer, var record = currentRecord(of: service, now: now),
       record.fingerprint != Self.fingerprint(of: service)
     else { return WriteDecision() }
-    if let nextWrite = record.nextWrite { return WriteDecision(delay: max(nextWrite - now, .zero)) }
-    record.overwrites += 1
-    record.quickOverwrites =
-      now - record.writtenAt < Self.reactionTime ? record.quickOverwrites + 1 : 0
-    let doublings = record.quickOverwrites - Self.overwriteThreshold
+    if let nextWrite = record.nextWriteAt {
+      return WriteDecision(delay: max(nextWrite - now, .zero))
+    }
+    record.overwriteCount += 1
+    record.quickOverwriteCount =
+      now - record.writtenAt < Self.reactionTime ? record.quickOverwriteCount + 1 : 0
+    let doublings = record.quickOverwriteCount - Self.overwriteThreshold
     let delay =
       doublings < 0
       ? .zero : min(Self.reactionTime * (1 << min(doublings, 8)), Self.contentionWindow)
-    record.nextWrite = now + delay
+    record.nextWriteAt = now + delay
     records[service.namespacedName] = record
-    return WriteDecision(delay: delay, isNewConflict: record.overwrites == Self.overwriteThreshold)
+    return WriteDecision(
+      delay: delay, isNewConflict: record.overwriteCount == Self.overwriteThreshold)
   }
 
   /// Returns whether another client keeps overwriting the status of the Service.

@@ -16,7 +16,7 @@ package struct ClusterPKI: Sendable {
   private static let lifetime: Int64 = 30 * 86_400
 
   let directory: String
-  private let authority: Certificate
+  private let caCertificate: Certificate
   private let key: PrivateKey
   private let validity: Range<Int64>
   private let server: String
@@ -28,14 +28,14 @@ package struct ClusterPKI: Sendable {
   package init(directory: String, server: String, addresses: [IPAddress]) throws {
     self.directory = directory
     try LabFiles.makeDirectory(directory, mode: 0o700)
-    let now = TimeSource.system.sinceEpoch.components.seconds
+    let now = TimeSource.system.timeSinceEpoch.components.seconds
     validity = now - 3600..<now + Self.lifetime
     key = try PrivateKey.generateP256()
-    authority = try CertificateTemplate(
+    caCertificate = try CertificateTemplate(
       .authority, CertificateSubject(commonName: "lab"), validity: validity
     ).selfSigned(with: key)
     self.server = server
-    try LabFiles.write(authority.pem, to: "\(directory)/ca.crt")
+    try LabFiles.write(caCertificate.pem, to: "\(directory)/ca.crt")
     var template = CertificateTemplate(
       .server, CertificateSubject(commonName: "kube-apiserver"),
       dnsNames: ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"],
@@ -60,7 +60,7 @@ package struct ClusterPKI: Sendable {
     let text = """
       apiVersion: v1
       kind: Config
-      clusters: [{name: lab, cluster: {server: "\(server)", certificate-authority-data: \(encoded(authority.pem))}}]
+      clusters: [{name: lab, cluster: {server: "\(server)", certificate-authority-data: \(encoded(caCertificate.pem))}}]
       users: [{name: \(name), user: {client-certificate-data: \(encoded(certificate)), client-key-data: \(encoded(key))}}]
       contexts: [{name: lab, context: {cluster: lab, user: \(name)}}]
       current-context: lab
@@ -74,7 +74,7 @@ package struct ClusterPKI: Sendable {
     _ template: CertificateTemplate, to name: String
   ) throws -> (certificate: String, key: String) {
     let own = try PrivateKey.generateP256()
-    let certificate = try template.signed(for: own, by: authority, key: key)
+    let certificate = try template.issue(for: own, issuer: caCertificate, issuerKey: key)
     try LabFiles.write(certificate.pem, to: "\(directory)/\(name).crt")
     try LabFiles.write(own.pem, to: "\(directory)/\(name).key", mode: 0o600)
     return (certificate.pem, own.pem)

@@ -21,7 +21,7 @@ package struct ClusterTopology: Sendable, Hashable {
     package let ipv6: NodeIPv6Addresses?
 
     /// The node's addresses in the format that the kubelet accepts.
-    var addresses: String {
+    var kubeletNodeIPs: String {
       ([address] + (ipv6.map { [$0.address] } ?? [])).map { "\($0.address)" }
         .joined(separator: ",")
     }

@@ -107,7 +107,7 @@ package struct ImageArchive: Sendable {
 
   /// Copies files and the libraries that `ldd` lists for them. Each input line contains a path and a source, separated
   /// by a tab.
-  private static let script = #"""
+  private static let buildLayerScript = #"""
     set -eu
     root=$1/root layer=$1/layer base=$1/../0/root
     umask 022
@@ -160,7 +160,7 @@ package struct ImageArchive: Sendable {
     try LabFiles.makeDirectory(root)
     let output = try await namespace.run(
       [
-        "sh", "-c", Self.script, "sh", directory, sharedFiles,
+        "sh", "-c", Self.buildLayerScript, "sh", directory, sharedFiles,
       ],
       input: layer.files.sorted { $0.key < $1.key }.map { "\($0.key)\t\($0.value)\n" }.joined())
     return try await move("\(directory)/layer", output: output, to: blobs)

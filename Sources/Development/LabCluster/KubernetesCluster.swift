@@ -146,7 +146,7 @@ package final class KubernetesCluster: Sendable {
   /// - Parameter address: The new address, or nil to restore the node's original addresses.
   package func setAddress(of name: String, _ address: IPAddress?) async throws {
     let node = try node(name)
-    try await node.set(.address, to: address.map { "\($0)" } ?? node.spec.addresses)
+    try await node.set(.address, to: address.map { "\($0)" } ?? node.spec.kubeletNodeIPs)
   }
 
   // MARK: Processes and logs

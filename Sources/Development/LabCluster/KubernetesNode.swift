@@ -60,7 +60,7 @@ final class KubernetesNode: Sendable {
         """, NodeScript.text,
       ], environment: environment, logPath: "\(self.directory)/node.log")
     try LabFiles.makeDirectory(self.directory)
-    try write(spec.addresses, to: .address)
+    try write(spec.kubeletNodeIPs, to: .address)
     try write(proxyMode.rawValue, to: .proxyMode)
   }
 

@@ -3,10 +3,10 @@ import NetworkLab
 
 /// The BGP sessions between the nodes and a router, reconstructed from a packet capture on the router's link.
 struct CapturedSessions: Sendable, Hashable {
-  private static let port: UInt16 = 179
+  private static let bgpPort: UInt16 = 179
 
   /// The number of sessions that each node opened.
-  private(set) var counts: [IPv4Address: Int] = [:]
+  private(set) var sessionCounts: [IPv4Address: Int] = [:]
   /// The nodes that opened a session before their previous session was closed, which indicates two speakers.
   private(set) var overlappingNodes: Set<IPv4Address> = []
 
@@ -14,17 +14,19 @@ struct CapturedSessions: Sendable, Hashable {
   init(in frames: [CapturedFrame], with router: IPv4Address) {
     var open: [IPv4Address: Set<UInt16>] = [:]
     for frame in frames {
-      guard let segment = Segment(frame.bytes), segment.ports.contains(Self.port) else { continue }
+      guard let segment = Segment(frame.bytes), segment.ports.contains(Self.bgpPort) else {
+        continue
+      }
       let isFromNode = segment.source != router
       let node = isFromNode ? segment.source : segment.destination
       // Either side may have initiated the connection, so identify it by its ephemeral port.
-      let connection = segment.ports.first { $0 != Self.port } ?? Self.port
+      let connection = segment.ports.first { $0 != Self.bgpPort } ?? Self.bgpPort
       if segment.isClosing {
         open[node]?.remove(connection)
       } else if isFromNode, segment.isOpenMessage,
         open[node, default: []].insert(connection).inserted
       {
-        counts[node, default: 0] += 1
+        sessionCounts[node, default: 0] += 1
         if open[node, default: []].count > 1 { overlappingNodes.insert(node) }
       }
     }

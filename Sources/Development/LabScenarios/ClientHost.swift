@@ -73,7 +73,7 @@ struct ClientHost: Sendable {
   }
 
   /// Returns the MAC address in the client's neighbor table, or nil if there is none.
-  func neighbor(_ address: String) async throws -> MACAddress? {
+  func neighborMACAddress(of address: String) async throws -> MACAddress? {
     let output = try await CommandRunner.run(
       ["ip", "-n", namespace.name, "neighbor", "show", "to", address, "dev", "eth0"])
     return MACAddress(after: "lladdr", in: output)

@@ -26,7 +26,7 @@ package struct EchoServer: ServiceLifecycle.Service {
   package func run() async throws {
     let (node, pod) = (node, pod)
     let server = RequestServer(
-      address: ListenAddress(host: host, port: port), connections: .http1(),
+      address: ListenAddress(host: host, port: port), serverBuilder: .http1(),
       limits: ConnectionLimits(total: 10_000, perClient: 10_000, idleTimeout: .seconds(600)),
       logger: logger
     ) { request, client in

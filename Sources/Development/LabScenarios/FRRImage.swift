@@ -42,7 +42,7 @@ enum FRRImage {
       layer.files["/bin/\(name)"] = LabRequirements.searchPath.map { "\($0)/\(name)" }
         .first(where: LabFiles.exists)
     }
-    for path in try await modules() { layer.files[path] = path }
+    for path in try await runtimeModulePaths() { layer.files[path] = path }
     layer.directories = ["etc/frr", "run/frr", "var/log/frr", "var/lib/frr", "var/tmp/frr"]
       .map { "/\($0)" }
     layer.links = ["/var/run": "../run"]
@@ -64,7 +64,7 @@ enum FRRImage {
 
   /// Returns the files that `ldd` does not list: the modules that FRR's reload tool imports, and the PAM module that
   /// lets any user run vtysh.
-  private static func modules() async throws -> [String] {
+  private static func runtimeModulePaths() async throws -> [String] {
     let script = """
       names = ["encodings", "glob", "os", "runpy", "sys"]
       encodings, glob, os, runpy, sys = map(__import__, names)

@@ -155,7 +155,7 @@ extension LabEnvironment {
     if let running = session.router {
       router = Router(
         software: running.software, namespace: running.namespace.name,
-        enterCommand: try await running.enterCommand())
+        enterCommand: try await running.nsenterPrefix())
     }
   }
 }

@@ -30,7 +30,7 @@ extension LabScenario {
     let routes = RouteMonitor()
     return try await router.namespace.withCapture(on: "eth0", filter: "tcp port 179") { capture in
       try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { [host] in try await load.run(host, "\(address)") }
+        group.addTask { [clientHost] in try await load.run(clientHost, "\(address)") }
         group.addTask { try await routes.run(router, address) }
         defer { group.cancelAll() }
         try await load.waitForResponse()
@@ -44,10 +44,10 @@ extension LabScenario {
         let (attempts, losses) = load.takeCounts()
         let sessions = CapturedSessions(in: capture.frames, with: router.configuration.address)
         guard sessions.overlappingNodes.isEmpty,
-          sessions.counts.count == session.topology.nodes.count
+          sessions.sessionCounts.count == session.topology.nodes.count
         else {
           throw ScenarioError.failed(
-            "expected one BGP session at a time from each node, but \(sessions.counts.count) nodes connected; nodes with overlapping sessions: "
+            "expected one BGP session at a time from each node, but \(sessions.sessionCounts.count) nodes connected; nodes with overlapping sessions: "
               + sessions.overlappingNodes.sorted().map(\.description).joined(separator: ", "))
         }
         return RouterResults.BackendSwitch(

@@ -14,12 +14,12 @@ extension LabScenario {
   ) async throws {
     let (next, elapsed) = try await timeline.step("crash \(owner)") {
       let oldMAC = try await self.owner(of: address).macAddress
-      return try await host.withARPCapture {
+      return try await clientHost.withARPCapture {
         capture -> ((String, Duration), Timeline.Outcome) in
         let wall = Self.wallTime
         let begin = ContinuousClock.now
         try await session.cluster.crash(owner)
-        let (response, observedAt, failures) = try await host.fetchUntilSuccess(address)
+        let (response, observedAt, failures) = try await clientHost.fetchUntilSuccess(address)
         let elapsed = observedAt - begin
         let next = try await self.owner(of: address)
         guard next.node != owner else {
@@ -52,7 +52,7 @@ extension LabScenario {
   func restartCrashedNode(_ node: String, _ address: String) async throws {
     try await timeline.step("restart \(node)") {
       try await restore(node)
-      _ = try await host.fetchUntilSuccess(address)
+      _ = try await clientHost.fetchUntilSuccess(address)
       let owner = try await self.owner(of: address)
       return ((), .init("ready; \(address) is at \(owner.macAddress) (\(owner.node))"))
     }
@@ -98,15 +98,15 @@ extension LabScenario {
         throw ScenarioError.failed(
           "the following were not removed: \(names.sorted().joined(separator: ", "))")
       }
-      let responders = try await host.resolve(address)
+      let responders = try await clientHost.resolve(address)
       guard responders.isEmpty else {
         throw ScenarioError.failed(
           "ARP requests for \(address) still get replies from "
             + responders.map(\.description).sorted().joined(separator: ", "))
       }
       // The nodes would still forward traffic for a client that has one of them in its neighbor table.
-      try await host.flushNeighbor(address)
-      guard try await host.fetch(address) == nil else {
+      try await clientHost.flushNeighbor(address)
+      guard try await clientHost.fetch(address) == nil else {
         throw ScenarioError.failed("\(address) is still reachable")
       }
       return (
@@ -134,7 +134,7 @@ extension LabScenario {
       let left = now.entries.subtracting(before.entries).filter {
         !belongsToUser($0) && !belongsToOperator($0)
       }
-      .union(now.labeled.filter { !belongsToOperator($0) }).union(now.owned)
+      .union(now.labeledEntries.filter { !belongsToOperator($0) }).union(now.ownedEntries)
       if left.isEmpty || ContinuousClock.now >= deadline { return left.sorted() }
       try await Task.sleep(for: .milliseconds(100))
     }
@@ -142,7 +142,7 @@ extension LabScenario {
 
   /// Returns whether the object belongs to the operator itself, and therefore exists even without a MetalLB object.
   private func belongsToOperator(_ entry: ObjectSnapshot.Entry) -> Bool {
-    entry.kind == ConfigMap.resource.kind && entry.name.name == ObjectName.tlsSettings
+    entry.kind == ConfigMap.resource.kind && entry.name.name == ObjectName.tlsConfigMap
       || entry.kind == CustomResourceDefinitions.resource.kind
   }
 

@@ -71,10 +71,10 @@ extension LabScenario {
     _ cause: FailoverResults.Cause, _ address: String, _ owner: String
   ) async throws -> FailoverResults.Trial {
     let macAddress = try await self.owner(of: address).macAddress
-    return try await host.withARPCapture { capture in
+    return try await clientHost.withARPCapture { capture in
       let load = LoadGenerator()
       return try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { [host] in try await load.run(host, address) }
+        group.addTask { [clientHost] in try await load.run(clientHost, address) }
         try await load.waitForResponse()
         let speaker = try self.speakerProcessID(on: owner)
         let (wall, begin) = (Self.wallTime, ContinuousClock.now)
@@ -122,7 +122,7 @@ extension LabScenario {
         try await load.waitForResponse()
         let failbackLosses = load.takeCounts().losses
         group.cancelAll()
-        let responders = try await host.resolve(address)
+        let responders = try await clientHost.resolve(address)
         guard responders == [macAddress] else {
           throw ScenarioError.failed(
             "expected ARP replies for \(address) only from \(macAddress), but received them from \(responders.map(\.description).sorted())"
@@ -211,7 +211,7 @@ final class LoadGenerator: Sendable {
     var attempts = 0
     var losses = FailoverResults.Losses()
     var lastResponseTime = ContinuousClock.now
-    var lastLoss: ContinuousClock.Instant?
+    var lastLossTime: ContinuousClock.Instant?
     var waiters:
       [(after: ContinuousClock.Instant, continuation: CheckedContinuation<Void, Never>)] = []
     var hasEnded = false
@@ -238,7 +238,7 @@ final class LoadGenerator: Sendable {
         case .interrupted: state.losses.interrupted += 1
         case .failedToConnect: state.losses.failedToConnect += 1
         }
-        state.lastLoss = .now
+        state.lastLossTime = .now
         return []
       }
       for continuation in ready { continuation.resume() }
@@ -270,7 +270,7 @@ final class LoadGenerator: Sendable {
 
   var lastResponseTime: ContinuousClock.Instant { state.withLock { $0.lastResponseTime } }
   /// The time of the last failed request.
-  var lastLossTime: ContinuousClock.Instant? { state.withLock { $0.lastLoss } }
+  var lastLossTime: ContinuousClock.Instant? { state.withLock { $0.lastLossTime } }
 
   /// Returns the number of requests and losses since the last call.
   func takeCounts() -> (attempts: Int, losses: FailoverResults.Losses) {

@@ -15,11 +15,11 @@ extension LabScenario {
   func runFaultTrial(
     _ fault: FailoverResults.Fault, _ address: String, _ owner: String
   ) async throws -> FailoverResults.FaultTrial {
-    let services = try await addresses()
+    let services = try await serviceAddresses()
     var speakers = try speakerProcesses()
     let load = LoadGenerator()
     return try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { [host] in try await load.run(host, address) }
+      group.addTask { [clientHost] in try await load.run(clientHost, address) }
       try await load.waitForResponse()
       _ = load.takeCounts()
       switch fault {
@@ -44,7 +44,7 @@ extension LabScenario {
         throw ScenarioError.failed("the speaker on \(node) exited")
       }
       for (name, before) in services {
-        let after = try await addresses()[name]
+        let after = try await serviceAddresses()[name]
         guard after == before else {
           throw ScenarioError.failed(
             "the address of Service \(name) changed from \(before) to \(after ?? "<none>")")
@@ -93,7 +93,7 @@ extension LabScenario {
   /// Assigns a Service an address that is announced only on an interface that no node has, and then adds that interface
   /// to all nodes.
   private func addInterfaceAfterAssignment() async throws {
-    let late = objects.lateObjects
+    let late = objects.lateInterfaceObjects
     _ = try await client.create(late.pool)
     _ = try await client.create(late.advertisement)
     let service = try await client.create(late.service)
@@ -116,7 +116,7 @@ extension LabScenario {
         "the address of the Service changed from \(assigned) to \(kept ?? "<none>") when the interface appeared"
       )
     }
-    _ = try await host.fetchUntilSuccess(assigned)
+    _ = try await clientHost.fetchUntilSuccess(assigned)
     try await requireOneOwner(of: assigned)
     try await client.delete(service)
     try await client.delete(late.advertisement)
@@ -129,7 +129,7 @@ extension LabScenario {
   // MARK: Invariants
 
   private func requireOneOwner(of address: String) async throws {
-    let responders = try await host.resolve(address)
+    let responders = try await clientHost.resolve(address)
     guard responders.count == 1 else {
       throw ScenarioError.failed(
         "expected ARP replies for \(address) from one host, but received them from \(responders.map(\.description).sorted())"
@@ -137,7 +137,7 @@ extension LabScenario {
     }
   }
 
-  private func addresses() async throws -> [String: String] {
+  private func serviceAddresses() async throws -> [String: String] {
     let services = try await client.list(Service.self).items
     return Dictionary(
       services.compactMap { service in

@@ -24,13 +24,13 @@ extension LabScenario {
     }
     let last = nodes[nodes.count - 1]
     let drain = try await measureNodeLoss(last, of: address, router, by: "drain") { node in
-      try await cordon(node, true)
+      try await setCordoned(node, to: true)
     } restore: { node in
-      try await cordon(node, false)
+      try await setCordoned(node, to: false)
     }
     return RouterResults(
       address: address, timeToRoutes: timeToRoutes, crash: crash, drain: drain,
-      switches: changes.contains(.backend) ? try await switchBackends(address, router) : [])
+      backendSwitches: changes.contains(.backend) ? try await switchBackends(address, router) : [])
   }
 
   func announce(to router: LabRouter) async throws -> (IPAddress, Duration) {
@@ -72,7 +72,7 @@ extension LabScenario {
     try await timeline.step("send requests over ECMP") {
       var responses: [String: Int] = [:]
       try await poll(for: "a response from every node", every: .zero) {
-        if let response = try await host.fetch("\(address)") {
+        if let response = try await clientHost.fetch("\(address)") {
           responses[response.node ?? "unknown", default: 0] += 1
         }
         let isComplete = responses.count >= session.topology.nodes.count
@@ -101,7 +101,7 @@ extension LabScenario {
       let load = LoadGenerator()
       let all = session.topology.nodes.map(\.name)
       let loss = try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { [host] in try await load.run(host, "\(address)") }
+        group.addTask { [clientHost] in try await load.run(clientHost, "\(address)") }
         defer { group.cancelAll() }
         try await load.waitForResponse()
         _ = load.takeCounts()
@@ -130,7 +130,7 @@ extension LabScenario {
   }
 
   /// Cordons or uncordons a node, like `kubectl cordon`.
-  private func cordon(_ node: String, _ isCordoned: Bool) async throws {
+  private func setCordoned(_ node: String, to isCordoned: Bool) async throws {
     _ = try await client.patch(
       Node.self, node, .merge(["spec": ["unschedulable": isCordoned ? true : nil]]))
   }

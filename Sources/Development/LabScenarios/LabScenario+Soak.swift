@@ -29,7 +29,9 @@ extension LabScenario {
     results.stableNodes = Set(session.topology.nodes.map(\.name)).subtracting(crashing)
     try await withThrowingTaskGroup(of: Void.self) { group in
       for (load, address) in loads {
-        group.addTask { [host] in try await load.run(host, address, pause: Self.requestInterval) }
+        group.addTask { [clientHost] in
+          try await load.run(clientHost, address, pause: Self.requestInterval)
+        }
       }
       group.addTask { try await churn.run() }
       defer { group.cancelAll() }
@@ -79,7 +81,7 @@ extension LabScenario {
 
   private static func text(of sample: [ProcessUsage]) -> String {
     sample.map {
-      "\($0.binary) (\(BinaryMemoryUsage.format(bytes: $0.memory.privateBytes)) private, \($0.descriptors) file descriptors)"
+      "\($0.binary) (\(BinaryMemoryUsage.format(bytes: $0.memory.privateBytes)) private, \($0.descriptorCount) file descriptors)"
     }.sorted().joined(separator: ", ")
   }
 
@@ -136,7 +138,7 @@ extension LabScenario {
 private final class ServiceChurn: Sendable {
   private static let name = "churn"
   /// The number of Services that exist at the same time.
-  private static let count = 7
+  private static let concurrentServiceCount = 7
   /// The time between changes. A higher rate would overload the lab, which starts a process for every step.
   private static let interval = Duration.seconds(3)
 
@@ -156,7 +158,9 @@ private final class ServiceChurn: Sendable {
     while !Task.isCancelled {
       _ = try await scenario.create(service(number))
       state.withLock { $0.created += 1 }
-      if number >= Self.count { try await delete(service(number - Self.count)) }
+      if number >= Self.concurrentServiceCount {
+        try await delete(service(number - Self.concurrentServiceCount))
+      }
       if number.isMultiple(of: 5) {
         let replicas = number.isMultiple(of: 2) ? 1 : scenario.objects.replicas
         _ = try await client.patch(

@@ -18,7 +18,7 @@ package struct LabScenario: Sendable {
   /// The installation manifest as it is shipped, in YAML.
   let manifest: String
   let objects: ScenarioObjects
-  let host: ClientHost
+  let clientHost: ClientHost
   let changes: Set<Change>
 
   /// A setting that a scenario may change in the running cluster.
@@ -36,11 +36,12 @@ package struct LabScenario: Sendable {
     self.session = session
     self.timeline = timeline
     self.manifest = manifest
-    host = ClientHost(namespace: session.network.client)
+    clientHost = ClientHost(namespace: session.network.client)
     objects = ScenarioObjects(
       operatorNamespace: Installation.defaultNamespace,
       addresses: session.topology.loadBalancers,
-      lateAddresses: session.topology.secondaryLoadBalancers, replicas: session.topology.nodes.count
+      secondaryAddresses: session.topology.secondaryLoadBalancers,
+      replicas: session.topology.nodes.count
     )
   }
 
@@ -232,9 +233,9 @@ package struct LabScenario: Sendable {
     _ address: String, since assigned: ContinuousClock.Instant?, _ summary: inout ScenarioSummary
   ) async throws -> String {
     let (owner, elapsed) = try await timeline.step("send a request") {
-      try await host.withARPCapture { capture -> ((String, Duration), Timeline.Outcome) in
+      try await clientHost.withARPCapture { capture -> ((String, Duration), Timeline.Outcome) in
         let begin = ContinuousClock.now
-        let (response, observedAt, _) = try await host.fetchUntilSuccess(address)
+        let (response, observedAt, _) = try await clientHost.fetchUntilSuccess(address)
         let owner = try await self.owner(of: address)
         let elapsed = observedAt - (assigned ?? begin)
         var text = "response after \(elapsed.secondsText): \(response)"
@@ -247,7 +248,7 @@ package struct LabScenario: Sendable {
           measurements["arpMilliseconds"] = .double(
             (exchange.duration.inSeconds * 1e5).rounded() / 100)
         }
-        let responders = try await host.resolve(address)
+        let responders = try await clientHost.resolve(address)
         guard responders == [owner.macAddress] else {
           throw ScenarioError.failed(
             "expected ARP replies for \(address) only from \(owner.macAddress), but received \(responders.count): "
@@ -262,7 +263,7 @@ package struct LabScenario: Sendable {
   }
 
   func owner(of address: String) async throws -> (node: String, macAddress: MACAddress) {
-    guard let macAddress = try await host.neighbor(address),
+    guard let macAddress = try await clientHost.neighborMACAddress(of: address),
       let node = try await session.network.node(owning: macAddress)
     else {
       throw ScenarioError.failed("the client's neighbor table does not map \(address) to a node")

@@ -17,9 +17,9 @@ struct ObjectSnapshot: Sendable, Hashable {
 
   var entries: Set<Entry> = []
   /// The objects labeled as part of a MetalLB installation.
-  var labeled: Set<Entry> = []
+  var labeledEntries: Set<Entry> = []
   /// The objects owned by the owner that was passed to ``take(_:label:owner:)``.
-  var owned: Set<Entry> = []
+  var ownedEntries: Set<Entry> = []
 
   /// Kinds that only record history, or that are derived from other objects (such as the `IPAddress` of a Service).
   static let ignoredKinds: Set<String> = ["Event", "IPAddress"]
@@ -29,13 +29,13 @@ struct ObjectSnapshot: Sendable, Hashable {
   /// Lists the objects of every kind that the API server serves.
   ///
   /// - Parameters:
-  ///   - label: The label that selects objects for `labeled`.
-  ///   - owner: The owner UID that selects objects for `owned`.
+  ///   - label: The label that selects objects for `labeledEntries`.
+  ///   - owner: The owner UID that selects objects for `ownedEntries`.
   static func take(
     _ client: APIClient, label: String, owner: String?
   ) async throws -> ObjectSnapshot {
     var snapshot = ObjectSnapshot()
-    for kind in try await kinds(client) {
+    for kind in try await discoverKinds(using: client) {
       let list: ResourceList<JSONValue>
       do {
         list = try await client.list(kind, options: ListOptions(representation: .metadata))
@@ -48,9 +48,9 @@ struct ObjectSnapshot: Sendable, Hashable {
         let entry = Entry(
           kind: kind.kind, name: metadata.namespacedName, uid: metadata.uid ?? "")
         snapshot.entries.insert(entry)
-        if metadata.labels[label] != nil { snapshot.labeled.insert(entry) }
+        if metadata.labels[label] != nil { snapshot.labeledEntries.insert(entry) }
         if let owner, metadata.ownerReferences.contains(where: { $0.uid == owner }) {
-          snapshot.owned.insert(entry)
+          snapshot.ownedEntries.insert(entry)
         }
       }
     }
@@ -58,7 +58,7 @@ struct ObjectSnapshot: Sendable, Hashable {
   }
 
   /// Returns the kinds that can be listed, each in its preferred version.
-  static func kinds(_ client: APIClient) async throws -> [ResourceKind] {
+  static func discoverKinds(using client: APIClient) async throws -> [ResourceKind] {
     var documents = [try await client.getJSON("/api/v1")]
     for group in try await client.getJSON("/apis")["groups"]?.arrayValue ?? [] {
       if let version = group[path: ["preferredVersion", "groupVersion"]]?.stringValue {

@@ -9,10 +9,10 @@ struct ProcessUsage: Sendable, Hashable {
   /// One of ``binaries``.
   var binary: String
   var node: String
-  var process: Int32
+  var processID: Int32
   var memory: BinaryMemoryUsage.Usage
-  var descriptors: Int
-  var threads: Int
+  var descriptorCount: Int
+  var threadCount: Int
 
   /// Measures the processes in all Pods, excluding shells and other helpers.
   static func measure(in session: LabSession) -> [ProcessUsage] {
@@ -24,9 +24,9 @@ struct ProcessUsage: Sendable, Hashable {
           let memory = BinaryMemoryUsage.Usage(inStatus: status)
         else { return nil }
         return ProcessUsage(
-          binary: binary, node: node.name, process: process, memory: memory,
-          descriptors: LabFiles.list("/proc/\(process)/fd").count,
-          threads: LabFiles.list("/proc/\(process)/task").count)
+          binary: binary, node: node.name, processID: process, memory: memory,
+          descriptorCount: LabFiles.list("/proc/\(process)/fd").count,
+          threadCount: LabFiles.list("/proc/\(process)/task").count)
       }
     }
   }

@@ -60,13 +60,13 @@ package struct RouterResults: Sendable, Hashable {
   package var timeToRoutes: Duration
   package var crash: NodeLoss
   package var drain: NodeLoss
-  package var switches: [BackendSwitch] = []
+  package var backendSwitches: [BackendSwitch] = []
 
   var json: JSONValue {
     [
       "address": .string("\(address)"), "routesSeconds": .double(timeToRoutes.roundedSeconds),
       "crash": .object(crash.measurements), "drain": .object(drain.measurements),
-      "switches": .array(switches.map { .object($0.measurements) }),
+      "switches": .array(backendSwitches.map { .object($0.measurements) }),
     ]
   }
 }

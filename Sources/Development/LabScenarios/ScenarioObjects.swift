@@ -12,7 +12,7 @@ struct ScenarioObjects: Sendable {
   let operatorNamespace: String
   let addresses: AddressRange
   /// The addresses of a second pool.
-  let lateAddresses: AddressRange
+  let secondaryAddresses: AddressRange
   let replicas: Int
 
   var metalLB: MetalLB {
@@ -28,7 +28,8 @@ struct ScenarioObjects: Sendable {
   }
 
   /// A Service whose address is announced only on `ext0`, with its pool and advertisement.
-  var lateObjects: (pool: IPAddressPool, advertisement: L2Advertisement, service: Service) {
+  var lateInterfaceObjects: (pool: IPAddressPool, advertisement: L2Advertisement, service: Service)
+  {
     let metadata = ObjectMeta(name: "late", namespace: operatorNamespace)
     var advertisement = L2Advertisement.Spec()
     advertisement.ipAddressPools = [metadata.name]
@@ -39,7 +40,7 @@ struct ScenarioObjects: Sendable {
     return (
       IPAddressPool(
         metadata: metadata,
-        spec: IPAddressPool.Spec(addresses: [lateAddresses.description], autoAssign: false)),
+        spec: IPAddressPool.Spec(addresses: [secondaryAddresses.description], autoAssign: false)),
       L2Advertisement(metadata: metadata, spec: advertisement), service
     )
   }

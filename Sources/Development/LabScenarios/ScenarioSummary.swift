@@ -30,7 +30,7 @@ package struct ScenarioSummary: Sendable, Hashable {
         ("BGP node crash", $0.crash.losses.text(of: $0.crash.attempts)),
         ("BGP node drain", $0.drain.losses.text(of: $0.drain.attempts)),
       ]
-        + $0.switches.map {
+        + $0.backendSwitches.map {
           ("Switch to \($0.backend) backend", $0.losses.text(of: $0.attempts))
         }
     }

@@ -68,10 +68,11 @@ package struct SoakResults: Sendable, Hashable {
 
   var processTrends: [ProcessTrends] {
     guard let first = samples.first, let last = samples.last else { return [] }
-    return first.filter { usage in last.contains { $0.process == usage.process } }.map { usage in
+    return first.filter { usage in last.contains { $0.processID == usage.processID } }.map {
+      usage in
       func trend(_ value: (ProcessUsage) -> Int) -> Trend {
         let values = samples.compactMap { sample in
-          sample.first { $0.process == usage.process }.map(value)
+          sample.first { $0.processID == usage.processID }.map(value)
         }
         let window = max(1, values.count / 6)
         return Trend(
@@ -80,11 +81,11 @@ package struct SoakResults: Sendable, Hashable {
       }
       return ProcessTrends(
         binary: usage.binary, node: usage.node, memory: trend(\.memory.privateBytes),
-        descriptors: trend(\.descriptors), threads: trend(\.threads))
+        descriptors: trend(\.descriptorCount), threads: trend(\.threadCount))
     }
   }
 
-  /// A result that fails the soak test. `process` names the component and its node.
+  /// A result that fails the soak test. `processID` names the component and its node.
   package enum Failure: Sendable, Hashable, CustomStringConvertible {
     case exited(process: String)
     case memoryGrowth(process: String)
@@ -111,7 +112,7 @@ package struct SoakResults: Sendable, Hashable {
     var failures: [Failure] = []
     for usage in samples.first ?? []
     where stableNodes.contains(usage.node)
-      && samples.last?.contains(where: { $0.process == usage.process }) != true
+      && samples.last?.contains(where: { $0.processID == usage.processID }) != true
     {
       failures.append(.exited(process: "\(usage.binary) on \(usage.node)"))
     }

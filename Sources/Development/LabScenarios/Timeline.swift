@@ -83,7 +83,7 @@ package final class Timeline: Sendable {
         try? await Task.sleep(for: .milliseconds(100))
       }
     }
-    defer { write(style.clearLine) }
+    defer { write(style.clearLineSequence) }
     return try await withBackgroundTasks([showProgress], body)
   }
 
@@ -133,15 +133,17 @@ enum TimelineText {
   static let titleWidth = 26
 
   static var header: String {
-    pad("ELAPSED", 9, right: true) + pad("DURATION", 10, right: true) + "  "
-      + pad("STEP", titleWidth) + "RESULT"
+    pad("ELAPSED", toWidth: 9, alignRight: true) + pad("DURATION", toWidth: 10, alignRight: true)
+      + "  "
+      + pad("STEP", toWidth: titleWidth) + "RESULT"
   }
 
   static func line(
     at end: Duration, duration: Duration, _ title: String, _ result: String
   ) -> String {
-    pad(end.secondsText, 9, right: true) + pad(duration.secondsText, 10, right: true) + "  "
-      + pad(title, titleWidth) + result
+    pad(end.secondsText, toWidth: 9, alignRight: true)
+      + pad(duration.secondsText, toWidth: 10, alignRight: true) + "  "
+      + pad(title, toWidth: titleWidth) + result
   }
 
   /// Formats a step. Continuation lines of a multiline result are aligned with the result column.
@@ -157,11 +159,11 @@ enum TimelineText {
   /// Formats name and value pairs, one per line.
   static func table(_ rows: [(String, String)]) -> String {
     let width = (rows.map(\.0.count).max() ?? 0) + 2
-    return rows.map { pad($0.0, width) + $0.1 }.joined(separator: "\n")
+    return rows.map { pad($0.0, toWidth: width) + $0.1 }.joined(separator: "\n")
   }
 
-  static func pad(_ text: String, _ width: Int, right: Bool = false) -> String {
+  static func pad(_ text: String, toWidth width: Int, alignRight: Bool = false) -> String {
     let space = String(repeating: " ", count: max(0, width - text.count))
-    return right ? space + text : text + space
+    return alignRight ? space + text : text + space
   }
 }

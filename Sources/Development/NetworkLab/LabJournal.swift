@@ -31,14 +31,14 @@ package struct LabJournal: Sendable, Hashable {
   }
 
   package func append(_ entry: Entry) throws(LabError) {
-    try LabFiles.append(Self.line(entry) + "\n", to: path)
+    try LabFiles.append(Self.line(for: entry) + "\n", to: path)
   }
 
   /// Returns the entries without duplicates, even if a resource of the same name was created more than once.
   package func entries() throws(LabError) -> [Entry] {
     let text = try LabFiles.read(path)
     var found: Set<Entry> = []
-    return text.split(separator: "\n").compactMap { Self.entry($0) }
+    return text.split(separator: "\n").compactMap { Self.parseEntry($0) }
       .filter { found.insert($0).inserted }
   }
 
@@ -58,7 +58,7 @@ package struct LabJournal: Sendable, Hashable {
     }
   }
 
-  static func line(_ entry: Entry) -> String {
+  static func line(for entry: Entry) -> String {
     switch entry {
     case .process(let id, let startTime): "process \(id) \(startTime)"
     case .directory(let path): "directory \(path)"
@@ -68,7 +68,7 @@ package struct LabJournal: Sendable, Hashable {
     }
   }
 
-  static func entry(_ line: Substring) -> Entry? {
+  static func parseEntry(_ line: Substring) -> Entry? {
     let words = line.split { $0 == " " }.map(String.init)
     switch (words.first, words.count) {
     case ("process", 3):

@@ -44,7 +44,7 @@ package struct LabRouter: Sendable {
 
   /// Waits until the router is running, and returns the command prefix that enters its namespaces, for use with
   /// ``RouterSoftware/showCommands``.
-  package func enterCommand() async throws -> String {
+  package func nsenterPrefix() async throws -> String {
     while true {
       if let process = try await namespace.processes().first {
         return "nsenter --target=\(process) --mount --net"
@@ -56,7 +56,7 @@ package struct LabRouter: Sendable {
   /// Resets all BGP sessions.
   package func resetSessions() async throws {
     try await CommandRunner.run([
-      "sh", "-c", "\(try await enterCommand()) \(software.resetCommand)",
+      "sh", "-c", "\(try await nsenterPrefix()) \(software.resetCommand)",
     ])
   }
 

@@ -30,7 +30,7 @@ package struct PcapParser: Sendable {
     buffer.append(contentsOf: bytes)
     if header == nil {
       guard buffer.count >= 24 else { return [] }
-      header = try Self.header(buffer)
+      header = try Self.parseHeader(buffer)
       buffer.removeFirst(24)
     }
     guard let header else { return [] }
@@ -55,7 +55,7 @@ package struct PcapParser: Sendable {
     return frames
   }
 
-  private static func header(_ bytes: [UInt8]) throws(LabError) -> Header {
+  private static func parseHeader(_ bytes: [UInt8]) throws(LabError) -> Header {
     switch Array(bytes[0..<4]) {
     case [0xa1, 0xb2, 0xc3, 0xd4]: return Header(isBigEndian: true, nanosecondsPerUnit: 1000)
     case [0xd4, 0xc3, 0xb2, 0xa1]: return Header(isBigEndian: false, nanosecondsPerUnit: 1000)

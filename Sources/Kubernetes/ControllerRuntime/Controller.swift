@@ -13,14 +13,14 @@ struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
   var concurrency = ReconcileConcurrency()
   let logger: Logger
   /// Returns when reconciliation may start.
-  var ready: @Sendable () async throws -> Void = {}
+  var waitUntilReady: @Sendable () async throws -> Void = {}
   let reconcile: @Sendable (Key) async throws -> ReconcileResult
 
   /// Runs until cancellation or graceful shutdown. A graceful shutdown lets in-flight reconciles finish.
   func run() async throws {
     try await withGracefulShutdownHandler {
       do {
-        try await cancelWhenGracefulShutdown { try await self.ready() }
+        try await cancelWhenGracefulShutdown { try await self.waitUntilReady() }
       } catch is CancellationError {
         return
       }
@@ -28,7 +28,9 @@ struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
         group.addTask { await self.queue.run() }
         await withTaskGroup(of: Void.self) { workers in
           for _ in 0..<self.concurrency.workers {
-            workers.addTask(executorPreference: self.concurrency.executor) { await self.work() }
+            workers.addTask(executorPreference: self.concurrency.executor) {
+              await self.runWorker()
+            }
           }
         }
         group.cancelAll()
@@ -38,7 +40,7 @@ struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
     }
   }
 
-  private func work() async {
+  private func runWorker() async {
     while let key = await queue.next() {
       await process(key)
       queue.done(key)

@@ -23,10 +23,12 @@ package final class CurrentPod: Sendable {
 
   /// Returns an owner reference to the Pod, or `nil` if its name is unknown or it does not exist. The Pod is cached
   /// after the first successful read.
-  package func reference() async throws -> OwnerReference? { try await read()?.reference }
+  package func reference() async throws -> OwnerReference? { try await loadReferences()?.reference }
 
   /// Returns the Pod's controller, such as a DaemonSet, or `nil` if it has none or the Pod is unknown.
-  package func controller() async throws -> OwnerReference? { try await read()?.controller }
+  package func controller() async throws -> OwnerReference? {
+    try await loadReferences()?.controller
+  }
 
   /// Returns whether the Pod currently exists and is not being deleted.
   package func existsAndIsNotTerminating() async throws -> Bool {
@@ -35,7 +37,7 @@ package final class CurrentPod: Sendable {
     return pod.metadata.deletionTimestamp == nil
   }
 
-  private func read() async throws -> References? {
+  private func loadReferences() async throws -> References? {
     if let known = cachedReferences.withLock({ $0 }) { return known }
     guard !name.isEmpty, let pod = try await client.find(Pod.self, name, namespace: namespace)
     else { return nil }

@@ -15,5 +15,5 @@ struct WatchSnapshot<R: KubernetesResource>: Sendable, Equatable {
   var version = ""
   var objects: [NamespacedName: R] = [:]
   /// The objects that exist but cannot be decoded.
-  var unreadable: Set<NamespacedName> = []
+  var unreadableKeys: Set<NamespacedName> = []
 }

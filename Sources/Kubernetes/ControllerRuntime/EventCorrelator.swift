@@ -47,7 +47,7 @@ struct EventCorrelator {
   let host: String?
   private var entries: [EventContent: Entry] = [:]
   private var budgets: [ObjectReference: Budget] = [:]
-  private var counter: UInt64 = 0
+  private var nameCounter: UInt64 = 0
 
   init(component: String, host: String?) {
     self.component = component
@@ -93,8 +93,8 @@ struct EventCorrelator {
   /// Returns the object's name with a unique suffix: the time in nanoseconds, as in other Kubernetes components, with a
   /// counter in the last digits.
   private mutating func nextName(_ content: EventContent, wallTime: Timestamp) -> String {
-    counter += 1
-    let number = UInt64(bitPattern: wallTime.microseconds) &* 1000 &+ counter % 1000
+    nameCounter += 1
+    let number = UInt64(bitPattern: wallTime.microseconds) &* 1000 &+ nameCounter % 1000
     let suffix = ".\(String(number, radix: 16))"
     let object = content.object.name ?? ""
     // Names are limited to 253 characters (RFC 1123 subdomain).

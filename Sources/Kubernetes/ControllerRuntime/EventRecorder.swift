@@ -33,7 +33,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var queue = Deque<EventContent>()
     /// The number of Normal events in the queue.
     var normalCount = 0
-    var dropped = 0
+    var droppedCount = 0
     var wakeUp: AsyncStream<Void>.Continuation?
     /// Returns whether events should wait because more urgent requests to the API server are pending.
     var isBusy: (@Sendable (_ waiting: Int) -> Bool)?
@@ -91,7 +91,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     let content = EventContent(object: object, type: type, reason: reason, message: message)
     state.withLock { state in
       if state.queue.count >= capacity {
-        state.dropped += 1
+        state.droppedCount += 1
         // A full queue drops a Normal event first.
         guard type == .warning, state.normalCount > 0,
           let last = state.queue.lastIndex(where: { $0.type == .normal })
@@ -112,7 +112,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
   }
 
   /// The number of events that were never written because of a full queue, the rate limit or a server error.
-  package var droppedCount: Int { state.withLock { $0.dropped } }
+  package var droppedCount: Int { state.withLock { $0.droppedCount } }
 
   /// Sends events until cancellation or graceful shutdown. A graceful shutdown flushes the queue for up to two seconds.
   package func run() async throws {
@@ -145,7 +145,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
         state.flushDeadline.map { now >= $0 } ?? false
           || state.suppressedUntil.map { now < $0 } ?? false
       }
-      if isSuppressed { drop() } else { await send(content, &correlator) }
+      if isSuppressed { countDroppedEvent() } else { await send(content, &correlator) }
     }
   }
 
@@ -167,7 +167,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     while true {
       do {
         switch decision {
-        case .drop: drop()
+        case .drop: countDroppedEvent()
         case .create(let event): _ = try await client.create(event)
         case .count(_, let namespace, let name, let count, let last):
           let patch: JSONValue = [
@@ -193,18 +193,18 @@ package final class EventRecorder: ServiceLifecycle.Service {
         do {
           try await time.sleep(for: max(delay, error.retryAfter ?? .zero))
         } catch {
-          return drop()
+          return countDroppedEvent()
         }
       } catch {
-        return drop()
+        return countDroppedEvent()
       }
     }
   }
 
-  private func drop() { state.withLock { $0.dropped += 1 } }
+  private func countDroppedEvent() { state.withLock { $0.droppedCount += 1 } }
 
   private func handleFailure(_ error: KubernetesError) {
-    drop()
+    countDroppedEvent()
     // A terminating namespace rejects events. That is expected, so it is not logged.
     let causes = error.status?.details?.causes ?? []
     if causes.contains(where: { $0.reason == "NamespaceTerminating" }) { return }

@@ -29,7 +29,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   private let transform: (@Sendable (inout R) -> Void)?
   private let time: TimeSource
   private let logger: Logger
-  private let synced = Latch()
+  private let syncLatch = Latch()
   private let state = Mutex(State())
 
   private struct State {
@@ -39,11 +39,13 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     var unavailableError: KubernetesError?
     var filter: InformerFilter?
     /// The length of the shortest filter that was rejected. Filters that are at least as long are ignored.
-    var rejectedLength = Int.max
+    var rejectedFilterLength = Int.max
     /// Opens when the filter changes, to restart the reflector.
     var filterChanged = Latch()
 
-    var usableFilter: InformerFilter? { filter.flatMap { $0.length < rejectedLength ? $0 : nil } }
+    var usableFilter: InformerFilter? {
+      filter.flatMap { $0.length < rejectedFilterLength ? $0 : nil }
+    }
   }
 
   /// Creates an informer.
@@ -113,14 +115,14 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   }
 
   /// Whether the initial list has been loaded into the store.
-  package var hasSynced: Bool { synced.isOpen }
+  package var hasSynced: Bool { syncLatch.isOpen }
 
   /// The error (403 or 404) that prevents reading the kind, or `nil` if the kind is readable.
   package var unavailableError: KubernetesError? { state.withLock { $0.unavailableError } }
 
   /// Returns once the store has been filled; throws `CancellationError`.
   package func waitForSync() async throws {
-    if startLatch?.isOpen ?? true { try await synced.wait() }
+    if startLatch?.isOpen ?? true { try await syncLatch.wait() }
   }
 
   /// Lists and watches until graceful shutdown or cancellation. API errors are retried and never thrown.
@@ -156,7 +158,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
         group.cancelAll()
       }
     } catch let rejection as Reflector<R>.FilterRejectedError {
-      state.withLock { $0.rejectedLength = filter?.length ?? 0 }
+      state.withLock { $0.rejectedFilterLength = filter?.length ?? 0 }
       logger.info(
         "the API server or a proxy does not accept a selector; reading all objects instead",
         metadata: ["status": "\(rejection.cause.code.map(String.init) ?? "connection reset")"])
@@ -170,7 +172,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     case .listed:
       let previous = state.withLock { exchange(&$0.unavailableError, with: nil) }
       if previous != nil { logger.info("the resource type is now available") }
-      synced.open()
+      syncLatch.open()
     case .unavailable(let error):
       let previous = state.withLock { exchange(&$0.unavailableError, with: error) }
       if previous?.failure != error.failure {
@@ -179,7 +181,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
           level: isOptional && error.isNotFound ? .info : .warning,
           "cannot read the resource type; retrying periodically", metadata: ["error": "\(error)"])
       }
-      if isOptional { synced.open() }
+      if isOptional { syncLatch.open() }
     }
   }
 }

@@ -91,7 +91,7 @@ package final class Manager: Service {
     syncLatches.withLock { $0.append(synced) }
     let controller = Controller(
       name: name, queue: queue, concurrency: reconciler.concurrency, logger: logger,
-      ready: { [weak self, elector] in
+      waitUntilReady: { [weak self, elector] in
         for watch in watches { try await watch.waitForSync() }
         synced.open()
         for latch in self?.sharedSyncLatches ?? [] { try await latch.wait() }
@@ -164,12 +164,12 @@ private struct LeaderServices: Service {
 
 /// A first-in, first-out lock that can be held across suspension points.
 private final class AsyncLock: Sendable {
-  private let last = Mutex<Latch?>(nil)
+  private let lastHolderLatch = Mutex<Latch?>(nil)
 
   /// Waits for all earlier holders. Open the returned latch to unlock.
   func lock() async throws -> Latch {
     let lockLatch = Latch()
-    try await last.withLock { exchange(&$0, with: lockLatch) }?.wait()
+    try await lastHolderLatch.withLock { exchange(&$0, with: lockLatch) }?.wait()
     return lockLatch
   }
 }

@@ -95,7 +95,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
   }
 
   /// The results of successful writes that the informer has not delivered yet, in no particular order.
-  package var written: [Object] {
+  package var writtenObjects: [Object] {
     states.values.compactMap { state in
       guard case .written(let object) = state else { return nil }
       return object

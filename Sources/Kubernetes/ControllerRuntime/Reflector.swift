@@ -62,7 +62,7 @@ actor Reflector<R: KubernetesResource> {
   private let logger: Logger
   private let notify: @Sendable (Notification) -> Void
   private let policy: ListPolicy
-  private var machine: WatchStateMachine<R>
+  private var stateMachine: WatchStateMachine<R>
   /// Whether the last list succeeded, so that the next one is a relist.
   private var hasListed = false
   /// Whether the next list is compressed. A truncated or oversized response is indistinguishable from a lost connection,
@@ -83,7 +83,7 @@ actor Reflector<R: KubernetesResource> {
     self.selection = selection
     self.policy = policy
     acceptsGzip = policy.isCompressed
-    machine = WatchStateMachine(streamsLists: !policy.isCompressed)
+    stateMachine = WatchStateMachine(streamsLists: !policy.isCompressed)
     self.ownWrites = ownWrites
     self.transform = transform
     self.store = store
@@ -97,7 +97,7 @@ actor Reflector<R: KubernetesResource> {
     var operation = perform(step(.start))
     while true {
       try Task.checkCancellation()
-      if hasListed, operation == .list || machine.isStreamingList {
+      if hasListed, operation == .list || stateMachine.isStreamingList {
         hasListed = false
         let jitter = policy.relistJitter()
         if jitter > .zero { try await time.sleep(for: jitter * Double.random(in: 0...1)) }
@@ -117,7 +117,7 @@ actor Reflector<R: KubernetesResource> {
   }
 
   private func step(_ event: WatchStateMachine<R>.Event) -> [Action] {
-    machine.step(event, now: time.now, using: &generator)
+    stateMachine.step(event, now: time.now, using: &generator)
   }
 
   /// Performs the immediate actions and returns the next operation, or `nil` if the current watch continues.
@@ -156,7 +156,7 @@ actor Reflector<R: KubernetesResource> {
       for item in list.items {
         switch item {
         case .upsert(let object, _): snapshot.objects[object.namespacedName] = object
-        case .unreadable(let key, _): snapshot.unreadable.insert(key)
+        case .unreadable(let key, _): snapshot.unreadableKeys.insert(key)
         case .remove, .bookmark, .error: break
         }
       }
@@ -224,21 +224,21 @@ actor Reflector<R: KubernetesResource> {
         ownWrites == nil ? globalConcurrentExecutor : EventLoopTaskExecutor.shared
       let (operation, rest) = try await withTaskExecutorPreference(executor) {
         var events = stream.makeAsyncIterator()
-        return (try await readList(&events), events)
+        return (try await readInitialEvents(&events), events)
       }
       if let operation { return operation }
       return try await readChanges(rest)
     } catch let error as KubernetesError {
       try Task.checkCancellation()
       // A rejected streaming list is retried as a regular list, because the server may not support streaming lists.
-      if !machine.isStreamingList { try await checkFilter(error) }
+      if !stateMachine.isStreamingList { try await checkFilter(error) }
       return perform(step(.failed(error)))
     }
   }
 
   /// Reads the initial events of a streaming list. Returns immediately for a regular watch.
-  private func readList(_ events: inout WatchStream.Iterator) async throws -> Action? {
-    while machine.isStreamingList {
+  private func readInitialEvents(_ events: inout WatchStream.Iterator) async throws -> Action? {
+    while stateMachine.isStreamingList {
       guard let event = try await events.next(isolation: self) else { return try handleWatchEnd() }
       if let operation = perform(step(.received(read(event)))) { return operation }
     }
@@ -266,7 +266,7 @@ actor Reflector<R: KubernetesResource> {
   private func read(_ event: WatchEvent) -> DecodedWatchEvent<R> {
     switch event {
     case .added(let object), .modified(let object):
-      guard let ownWrites, !machine.isStreamingList else { return decode(object) }
+      guard let ownWrites, !stateMachine.isStreamingList else { return decode(object) }
       let (key, version) = object.identity
       guard let written = ownWrites.lastWrite(key) else { return decode(object) }
       if written.metadata.resourceVersion == version { return .upsert(written, version: version) }

@@ -43,7 +43,7 @@ package final class Store<R: KubernetesResource>: Sendable {
 
   /// Replaces the whole contents and returns the changes. Unreadable objects stay at their last readable version.
   func replace(_ snapshot: WatchSnapshot<R>) -> [Change<R>] {
-    contents.withLock { $0.replace(snapshot.objects, keeping: snapshot.unreadable) }
+    contents.withLock { $0.replace(snapshot.objects, keeping: snapshot.unreadableKeys) }
   }
 }
 

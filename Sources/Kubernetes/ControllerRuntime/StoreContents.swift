@@ -5,11 +5,11 @@ internal import KubernetesAPI
 struct StoreContents<R: KubernetesResource> {
   private(set) var objects: [NamespacedName: R] = [:]
   private let indexes: [StoreIndex<R>]
-  private var indexed: [String: [String: Set<NamespacedName>]] = [:]
+  private var keysByIndex: [String: [String: Set<NamespacedName>]] = [:]
 
   init(indexes: [StoreIndex<R>] = []) { self.indexes = indexes }
 
-  func keys(index: String, key: String) -> Set<NamespacedName> { indexed[index]?[key] ?? [] }
+  func keys(index: String, key: String) -> Set<NamespacedName> { keysByIndex[index]?[key] ?? [] }
 
   /// Inserts or replaces an object. Returns `nil` if the store already holds an identical object.
   mutating func upsert(_ object: R) -> Change<R>? {
@@ -52,7 +52,7 @@ struct StoreContents<R: KubernetesResource> {
   private mutating func index(_ object: R, _ key: NamespacedName) {
     for index in indexes {
       for value in index.keys(object) {
-        indexed[index.name, default: [:]][value, default: []].insert(key)
+        keysByIndex[index.name, default: [:]][value, default: []].insert(key)
       }
     }
   }
@@ -60,8 +60,10 @@ struct StoreContents<R: KubernetesResource> {
   private mutating func unindex(_ object: R, _ key: NamespacedName) {
     for index in indexes {
       for value in index.keys(object) {
-        indexed[index.name]?[value]?.remove(key)
-        if indexed[index.name]?[value]?.isEmpty ?? false { indexed[index.name]?[value] = nil }
+        keysByIndex[index.name]?[value]?.remove(key)
+        if keysByIndex[index.name]?[value]?.isEmpty ?? false {
+          keysByIndex[index.name]?[value] = nil
+        }
       }
     }
   }

@@ -68,7 +68,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   private enum State {
     case idle
     case listing
-    /// A list is being read into `collected`.
+    /// A list is being read into `partialSnapshot`.
     case streaming
     case watching(WatchState)
     case waitingToList
@@ -103,7 +103,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   private var fallsBackToList = false
   private var state = State.idle
   /// The objects of an incomplete streaming list. They are stored outside `state` so that they can be mutated in place.
-  private var collected = WatchSnapshot<R>()
+  private var partialSnapshot = WatchSnapshot<R>()
   private var failureCount = 0
   /// The number of consecutive 401 responses.
   private var unauthorizedCount = 0
@@ -169,7 +169,7 @@ struct WatchStateMachine<R: KubernetesResource> {
       return .list
     }
     state = .streaming
-    collected = WatchSnapshot()
+    partialSnapshot = WatchSnapshot()
     return watchAction(version: nil, &generator)
   }
 
@@ -197,22 +197,22 @@ struct WatchStateMachine<R: KubernetesResource> {
   ) -> [Action] {
     switch watchEvent {
     case .upsert(let object, let version):
-      collected.objects[object.namespacedName] = object
-      collected.version = version
+      partialSnapshot.objects[object.namespacedName] = object
+      partialSnapshot.version = version
     case .remove(let key, let version):
-      collected.objects[key] = nil
-      collected.unreadable.remove(key)
-      collected.version = version
+      partialSnapshot.objects[key] = nil
+      partialSnapshot.unreadableKeys.remove(key)
+      partialSnapshot.version = version
     case .unreadable(let key, let version):
-      collected.unreadable.insert(key)
-      collected.version = version
+      partialSnapshot.unreadableKeys.insert(key)
+      partialSnapshot.version = version
     case .bookmark(let version, let isEndOfInitialEvents):
-      collected.version = version
+      partialSnapshot.version = version
       guard isEndOfInitialEvents else { break }
       (failureCount, unauthorizedCount) = (0, 0)
       state = .watching(WatchState(version: version, openedAt: now, hasReceivedEvent: true))
-      defer { collected = WatchSnapshot() }
-      return [.replace(collected)]
+      defer { partialSnapshot = WatchSnapshot() }
+      return [.replace(partialSnapshot)]
     case .error(let status):
       return handleStreamingListFailure(KubernetesError(status, request: "watch"), &generator)
     }

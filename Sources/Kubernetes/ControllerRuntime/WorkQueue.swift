@@ -14,7 +14,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     var waiters: [(id: UInt64, continuation: CheckedContinuation<Key?, Never>)] = []
     /// Wakes ``run()`` when an earlier deadline appears.
     var wakeUp: AsyncStream<Void>.Continuation?
-    var nextDue: ContinuousClock.Instant?
+    var nextDueTime: ContinuousClock.Instant?
   }
 
   private let state: Mutex<State>
@@ -51,7 +51,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     let now = time.now
     var delay = Duration.zero
     update { core in
-      delay = core.nextDelay(key)
+      delay = core.recordFailure(of: key)
       core.add(key, due: now.advanced(by: delay), priority: 0)
     }
     return delay
@@ -126,7 +126,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
         of: Void.self, bufferingPolicy: .bufferingNewest(1))
       let due = state.withLock { state in
         state.wakeUp = alarm
-        return state.nextDue
+        return state.nextDueTime
       }
       await withTaskGroup(of: Void.self) { group in
         group.addTask { for await _ in wakes { return } }
@@ -144,8 +144,8 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     let hasWaiters = state.withLock { state in
       body(&state.core)
       let due = state.core.delayedCount == 0 ? nil : state.core.advance(to: time.now)
-      if due != state.nextDue {
-        state.nextDue = due
+      if due != state.nextDueTime {
+        state.nextDueTime = due
         state.wakeUp?.yield()
       }
       return state.core.queuedCount > 0 && !state.waiters.isEmpty

@@ -42,13 +42,13 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   let maximumDelay: Duration
   private var phases: [Key: Phase] = [:]
   /// The ready keys, highest priority first.
-  private var ready: [PriorityBucket] = []
-  private var delayed = Heap<DelayedEntry>()
+  private var readyBuckets: [PriorityBucket] = []
+  private var delayHeap = Heap<DelayedEntry>()
   /// The current heap entry for each delayed key. Any other entries in the heap are stale.
-  private var dueTimes: [Key: DelayedEntry] = [:]
+  private var delayedEntries: [Key: DelayedEntry] = [:]
   private var delayedKeys: [UInt64: (key: Key, priority: Int)] = [:]
-  private var failures: [Key: Int] = [:]
-  private var counter: UInt64 = 0
+  private var failureCounts: [Key: Int] = [:]
+  private var lastSequenceNumber: UInt64 = 0
   private(set) var queuedCount = 0
 
   init(baseDelay: Duration, maximumDelay: Duration) {
@@ -57,7 +57,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   }
 
   var processingCount: Int { phases.count - queuedCount }
-  var delayedCount: Int { dueTimes.count }
+  var delayedCount: Int { delayedEntries.count }
 
   mutating func add(_ key: Key, priority: Int) {
     switch phases[key] {
@@ -72,53 +72,53 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   }
 
   private mutating func enqueue(_ key: Key, priority: Int, isNew: Bool = true) {
-    counter += 1
+    lastSequenceNumber += 1
     if isNew { queuedCount += 1 }
-    phases[key] = .queued(order: counter, priority: priority)
-    let index = ready.firstIndex { $0.priority <= priority } ?? ready.count
-    if index == ready.count || ready[index].priority != priority {
-      ready.insert(PriorityBucket(priority: priority), at: index)
+    phases[key] = .queued(order: lastSequenceNumber, priority: priority)
+    let index = readyBuckets.firstIndex { $0.priority <= priority } ?? readyBuckets.count
+    if index == readyBuckets.count || readyBuckets[index].priority != priority {
+      readyBuckets.insert(PriorityBucket(priority: priority), at: index)
     }
-    ready[index].keys.append((counter, key))
+    readyBuckets[index].keys.append((lastSequenceNumber, key))
   }
 
   mutating func add(_ key: Key, due: Instant, priority: Int) {
-    if let existing = dueTimes[key] {
+    if let existing = delayedEntries[key] {
       guard due < existing.due else { return }
       delayedKeys[existing.order] = nil
     }
-    counter += 1
-    let entry = DelayedEntry(due: due, order: counter)
-    dueTimes[key] = entry
-    delayedKeys[counter] = (key, priority)
-    delayed.insert(entry)
+    lastSequenceNumber += 1
+    let entry = DelayedEntry(due: due, order: lastSequenceNumber)
+    delayedEntries[key] = entry
+    delayedKeys[lastSequenceNumber] = (key, priority)
+    delayHeap.insert(entry)
   }
 
   /// Records a failure and returns the key's delay: 1, 2, 4… times the base delay, up to the maximum.
-  mutating func nextDelay(_ key: Key) -> Duration {
-    let count = failures[key, default: 0]
-    failures[key] = count + 1
+  mutating func recordFailure(of key: Key) -> Duration {
+    let count = failureCounts[key, default: 0]
+    failureCounts[key] = count + 1
     guard count < 40 else { return maximumDelay }
     return min(baseDelay * (1 << count), maximumDelay)
   }
 
-  func failureCount(_ key: Key) -> Int { failures[key, default: 0] }
+  func failureCount(_ key: Key) -> Int { failureCounts[key, default: 0] }
 
   mutating func forget(_ key: Key) {
     // Skip hashing the key in the common case of no failures.
-    if !failures.isEmpty { failures[key] = nil }
+    if !failureCounts.isEmpty { failureCounts[key] = nil }
   }
 
   /// Queues every delayed key that is due, and returns the time of the next one.
   mutating func advance(to now: Instant) -> Instant? {
-    while let first = delayed.min {
+    while let first = delayHeap.min {
       guard let (key, priority) = delayedKeys[first.order] else {
-        delayed.removeMin()  // superseded by an earlier time
+        delayHeap.removeMin()  // superseded by an earlier time
         continue
       }
       guard first.due <= now else { return first.due }
-      delayed.removeMin()
-      (dueTimes[key], delayedKeys[first.order]) = (nil, nil)
+      delayHeap.removeMin()
+      (delayedEntries[key], delayedKeys[first.order]) = (nil, nil)
       add(key, priority: priority)
     }
     return nil
@@ -126,8 +126,8 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
 
   /// Dequeues the next key and marks it as being processed until ``done(_:)`` is called.
   mutating func next() -> Key? {
-    while let index = ready.firstIndex(where: { !$0.keys.isEmpty }) {
-      let candidate = ready[index].keys.removeFirst()
+    while let index = readyBuckets.firstIndex(where: { !$0.keys.isEmpty }) {
+      let candidate = readyBuckets[index].keys.removeFirst()
       guard case .queued(let order, _) = phases[candidate.key], order == candidate.order else {
         continue
       }
@@ -145,9 +145,11 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     case .queued, nil: assertionFailure("done(_:) was called for a key that is not being processed")
     }
     // Release the storage for the thousands of keys that arrive at startup, which can take megabytes.
-    if phases.isEmpty, phases.capacity > Self.maximumIdleCapacity { (phases, ready) = ([:], []) }
-    if dueTimes.isEmpty, dueTimes.capacity > Self.maximumIdleCapacity {
-      (delayed, dueTimes, delayedKeys) = (Heap(), [:], [:])
+    if phases.isEmpty, phases.capacity > Self.maximumIdleCapacity {
+      (phases, readyBuckets) = ([:], [])
+    }
+    if delayedEntries.isEmpty, delayedEntries.capacity > Self.maximumIdleCapacity {
+      (delayHeap, delayedEntries, delayedKeys) = (Heap(), [:], [:])
     }
   }
 }

@@ -22,9 +22,10 @@ package enum CertificateSource: Sendable {
     switch self {
     case .fixed(let certificate): return certificate
     case .directory(let path):
-      return try Self.load(path + "/tls.crt", path + "/tls.key", location: path)
+      return try Self.load(
+        certificatePath: path + "/tls.crt", keyPath: path + "/tls.key", location: path)
     case .files(let certificate, let key):
-      return try Self.load(certificate, key, location: certificate)
+      return try Self.load(certificatePath: certificate, keyPath: key, location: certificate)
     case .provider(let current):
       do {
         return try current()
@@ -37,7 +38,7 @@ package enum CertificateSource: Sendable {
 
 extension CertificateSource {
   private static func load(
-    _ certificate: String, _ key: String, location: String
+    certificatePath certificate: String, keyPath key: String, location: String
   ) throws(CertificateError) -> ServingCertificate {
     do {
       return ServingCertificate(
@@ -100,22 +101,22 @@ package struct ServingCertificate: Sendable {
 final class CertificateReloader: Sendable {
   private let source: CertificateSource
   private let logger: Logger
-  private let latest: Mutex<ServingCertificate>
+  private let latestCertificate: Mutex<ServingCertificate>
 
   init(_ source: CertificateSource, logger: Logger) throws(CertificateError) {
     self.source = source
     self.logger = logger
-    latest = Mutex(try source.load())
+    latestCertificate = Mutex(try source.load())
   }
 
   /// The last certificate that was loaded successfully.
-  var certificate: ServingCertificate { latest.withLock { $0 } }
+  var certificate: ServingCertificate { latestCertificate.withLock { $0 } }
 
   /// Reloads the certificate and returns it, or returns the previous one on failure. This may block on file I/O.
   func refresh() -> ServingCertificate {
     do {
       let current = try source.load()
-      latest.withLock { $0 = current }
+      latestCertificate.withLock { $0 = current }
       return current
     } catch {
       logger.warning(

@@ -7,7 +7,7 @@ extension HTTPServerBuilder {
   /// Returns a builder for HTTP/1.1 connections with idle timeouts.
   ///
   /// - Parameter tls: The TLS configuration, or `nil` for plain HTTP.
-  static func limited(_ limits: ConnectionLimits, _ tls: TLSConfiguration? = nil) -> Self {
+  static func http1(limits: ConnectionLimits, tls: TLSConfiguration? = nil) -> Self {
     HTTPServerBuilder { responder in
       let plain = HTTP1Channel(
         responder: responder,

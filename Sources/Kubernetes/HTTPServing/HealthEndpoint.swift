@@ -30,7 +30,7 @@ package struct HealthEndpoint: Service {
   /// Serves until shutdown. Throws if it cannot listen at startup.
   package func run() async throws {
     let server = RequestServer(
-      address: address, connections: .limited(limits), limits: limits, logger: logger,
+      address: address, serverBuilder: .http1(limits: limits), limits: limits, logger: logger,
       onListening: onListening, respond: { request, _ in respond(to: request) })
     try await server.runSupervised(name: "health")
   }

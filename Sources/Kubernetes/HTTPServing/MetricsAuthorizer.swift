@@ -20,24 +20,24 @@ package final class MetricsAuthorizer: Sendable {
     case failed(any Error)
   }
 
-  private struct Entry {
+  private struct CacheEntry {
     var decision: Decision
     var expiry: ContinuousClock.Instant
   }
 
   private static let capacity = 256
 
-  private let review: @Sendable (_ token: String) async throws -> Decision
+  private let reviewToken: @Sendable (_ token: String) async throws -> Decision
   private let time: TimeSource
-  private let cache = Mutex<[SHA256Digest: Entry]>([:])
+  private let cache = Mutex<[SHA256Digest: CacheEntry]>([:])
 
-  /// - Parameter review: Returns the decision for a token.
+  /// - Parameter reviewToken: Returns the decision for a token.
   package init(
     time: TimeSource = .system,
-    review: @escaping @Sendable (_ token: String) async throws -> Decision
+    reviewToken: @escaping @Sendable (_ token: String) async throws -> Decision
   ) {
     self.time = time
-    self.review = review
+    self.reviewToken = reviewToken
   }
 
   /// Creates an authorizer that queries the API server with a TokenReview and a SubjectAccessReview.
@@ -68,13 +68,13 @@ package final class MetricsAuthorizer: Sendable {
     if let entry = cache.withLock({ $0[key] }), entry.expiry > now { return entry.decision }
     let decision: Decision
     do {
-      decision = try await review(token)
+      decision = try await reviewToken(token)
     } catch {
       return .failed(error)
     }
     let lifetime: Duration =
       if case .allowed = decision { .seconds(60) } else { .seconds(10) }
-    let entry = Entry(decision: decision, expiry: now.advanced(by: lifetime))
+    let entry = CacheEntry(decision: decision, expiry: now.advanced(by: lifetime))
     cache.withLock { cache in
       if cache.count >= Self.capacity {
         cache = cache.filter { $0.value.expiry > now }

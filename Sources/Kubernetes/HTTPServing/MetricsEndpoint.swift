@@ -72,13 +72,14 @@ package struct MetricsEndpoint: Service {
   package func run() async throws {
     let connections: HTTPServerBuilder =
       switch security {
-      case .plain: .limited(limits)
+      case .plain: .http1(limits: limits)
       case .tls(let source, let options):
-        .limited(
-          limits, try tlsConfiguration(source: source, options: options, logger: logger))
+        .http1(
+          limits: limits,
+          tls: try tlsConfiguration(source: source, options: options, logger: logger))
       }
     let server = RequestServer(
-      address: address, connections: connections, limits: limits, logger: logger,
+      address: address, serverBuilder: connections, limits: limits, logger: logger,
       onListening: onListening, respond: { request, _ in await respond(to: request) })
     try await server.runSupervised(name: "metrics")
   }

@@ -11,7 +11,7 @@ package struct RequestServer: ServiceLifecycle.Service {
   package typealias Responder = @Sendable (Request, SocketAddress?) async -> Response
 
   private let address: ListenAddress
-  private let connections: HTTPServerBuilder
+  private let serverBuilder: HTTPServerBuilder
   private let limits: ConnectionLimits
   private let logger: Logger
   private var onListening: @Sendable (Int) async -> Void
@@ -20,15 +20,15 @@ package struct RequestServer: ServiceLifecycle.Service {
   /// Creates a server.
   ///
   /// - Parameters:
-  ///   - connections: Sets up the protocols of each connection: TLS, HTTP/1.1 or HTTP/2.
+  ///   - serverBuilder: Sets up the protocols of each connection: TLS, HTTP/1.1 or HTTP/2.
   ///   - onListening: Called with the bound port once the socket is open.
   package init(
-    address: ListenAddress, connections: HTTPServerBuilder, limits: ConnectionLimits,
+    address: ListenAddress, serverBuilder: HTTPServerBuilder, limits: ConnectionLimits,
     logger: Logger, onListening: @escaping @Sendable (Int) async -> Void = { _ in },
     respond: @escaping Responder
   ) {
     self.address = address
-    self.connections = connections
+    self.serverBuilder = serverBuilder
     self.limits = limits
     self.logger = logger
     self.onListening = onListening
@@ -39,7 +39,7 @@ package struct RequestServer: ServiceLifecycle.Service {
   /// - Throws: ``ListenError`` when the socket cannot be opened.
   package func run() async throws {
     let (respond, limits, logger, onListening) = (respond, limits, logger, onListening)
-    let server = try connections.buildServer(
+    let server = try serverBuilder.buildServer(
       configuration: ServerConfiguration(address: .hostname(address.host, port: address.port)),
       eventLoopGroup: .singletonMultiThreadedEventLoopGroup, logger: logger
     ) { request, writer, channel in

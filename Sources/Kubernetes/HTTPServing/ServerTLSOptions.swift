@@ -44,7 +44,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
     case "VersionTLS10", "VersionTLS11", "VersionTLS12": self.minimumVersion = .tlsv12
     default: problems.append(.unknownVersion(minimumVersion))
     }
-    let names = Self.items(cipherSuites)
+    let names = Self.splitList(cipherSuites)
     for name in names where !Self.tls13CipherSuites.contains(name) {
       guard let suite = Self.supportedCipherSuites[name] else {
         if !Self.insecureCipherSuites.contains(name) { problems.append(.unknownCipherSuite(name)) }
@@ -59,7 +59,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
     // No TLS 1.2 suite is left. An empty list would enable the default suites, so disable TLS 1.2 instead.
     if self.cipherSuites.isEmpty, !names.isEmpty { self.minimumVersion = .tlsv13 }
     var seen: Set<UInt16> = []
-    for text in Self.items(curvePreferences) {
+    for text in Self.splitList(curvePreferences) {
       guard let number = UInt16(text),
         Self.curves.contains(number) || Self.unsupportedCurves.contains(number)
       else {
@@ -80,7 +80,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
     if !curves.isEmpty { configuration.curves = curves }
   }
 
-  private static func items(_ list: String) -> [String] {
+  private static func splitList(_ list: String) -> [String] {
     list.split(separator: ",").map { String($0.filter { $0 != " " }) }.filter { !$0.isEmpty }
   }
 

@@ -114,7 +114,7 @@ package struct AdmissionResponse: Sendable, Hashable {
   }
 
   /// Returns the `AdmissionReview` to send as the response body.
-  package func review(uid: String) -> JSONValue {
+  package func reviewBody(uid: String) -> JSONValue {
     var response: JSONObject = ["uid": .string(uid), "allowed": .bool(rejection == nil)]
     if let rejection {
       response["status"] = [

@@ -31,7 +31,7 @@ package enum ConversionResponse: Sendable, Hashable {
   case failed(String)
 
   /// Returns the `ConversionReview` to send as the response body.
-  package func review(uid: String) -> JSONValue {
+  package func reviewBody(uid: String) -> JSONValue {
     let objects: [JSONValue]
     let result: JSONValue
     switch self {

@@ -33,18 +33,18 @@ final class JSONByteEncoder: Encoder {
   }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
-    open("{", "}")
+    openContainer("{", "}")
     return KeyedEncodingContainer(JSONKeyedEncodingContainer(output: self))
   }
 
   func unkeyedContainer() -> any UnkeyedEncodingContainer {
-    open("[", "]")
+    openContainer("[", "]")
     return JSONUnkeyedEncodingContainer(output: self)
   }
 
   func singleValueContainer() -> any SingleValueEncodingContainer { self }
 
-  private func open(_ opening: Unicode.Scalar, _ closing: Unicode.Scalar) {
+  private func openContainer(_ opening: Unicode.Scalar, _ closing: Unicode.Scalar) {
     if self.closingBracket == nil { bytes.append(UInt8(ascii: opening)) }
     self.closingBracket = UInt8(ascii: closing)
   }
@@ -74,14 +74,14 @@ extension JSONByteEncoder: SingleValueEncodingContainer {
     defer { closingBracket = outer }
     if Value.self == [String: String].self, let strings = value as? [String: String] {
       // Sort the keys so that the output is deterministic.
-      open("{", "}")
+      openContainer("{", "}")
       for (name, text) in strings.sorted(by: { $0.key < $1.key }) {
         beginElement(name).encode(text)
       }
     } else {
       try value.encode(to: self)
     }
-    if bytes.count == start { open("{", "}") }
+    if bytes.count == start { openContainer("{", "}") }
     if let closingBracket { bytes.append(closingBracket) }
   }
 

@@ -63,7 +63,7 @@ private struct JSONTextDecoder: Decoder {
   }
 
   func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
-    JSONUnkeyedDecodingContainer(array: self, rest: try elements)
+    JSONUnkeyedDecodingContainer(array: self, remainingElements: try elements)
   }
 
   func singleValueContainer() -> any SingleValueDecodingContainer { self }
@@ -167,11 +167,11 @@ private struct JSONMembers {
     if object.text.token.next - object.text.index > 2 * Self.linearSearchLimit,
       members.count(where: { _ in true }) > 2 * Self.linearSearchLimit
     {
-      table = all
+      table = valuesByName
     }
   }
 
-  var all: [String: JSONText] {
+  var valuesByName: [String: JSONText] {
     var (all, rest) = ([String: JSONText](), object.text.contents)
     while let (name, value) = rest.nextMember() { all[name] = value }
     return all
@@ -187,7 +187,7 @@ private struct JSONKeyedDecodingContainer<Key: CodingKey>: KeyedDecodingContaine
   let members: JSONMembers
   var codingPath: [any CodingKey] { members.object.codingPath }
 
-  var allKeys: [Key] { members.all.keys.sorted().compactMap { Key(stringValue: $0) } }
+  var allKeys: [Key] { members.valuesByName.keys.sorted().compactMap { Key(stringValue: $0) } }
 
   func contains(_ key: Key) -> Bool { members[key.stringValue] != nil }
 
@@ -247,15 +247,15 @@ private struct JSONKeyedDecodingContainer<Key: CodingKey>: KeyedDecodingContaine
 
 private struct JSONUnkeyedDecodingContainer: UnkeyedDecodingContainer {
   let array: JSONTextDecoder
-  var rest: JSONText.Contents
+  var remainingElements: JSONText.Contents
   var currentIndex = 0
 
   var codingPath: [any CodingKey] { array.codingPath }
   var count: Int? { nil }
-  var isAtEnd: Bool { rest.isEmpty }
+  var isAtEnd: Bool { remainingElements.isEmpty }
 
   private mutating func next() throws -> JSONTextDecoder {
-    guard let element = rest.next() else {
+    guard let element = remainingElements.next() else {
       let path = codingPath + [JSONCodingKey(intValue: currentIndex)]
       throw DecodingError.valueNotFound(
         JSONValue.self, .init(codingPath: path, debugDescription: "unexpected end of list"))

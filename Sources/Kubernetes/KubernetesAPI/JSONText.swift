@@ -26,7 +26,7 @@ package struct JSONText: Sendable {
     }
 
     /// Returns the token index of the value for `key` in an object. If the key is repeated, the last value wins.
-    func member(_ key: UnsafeBufferPointer<UInt8>, of object: Int32) -> Int32? {
+    func valueIndex(forKey key: UnsafeBufferPointer<UInt8>, in object: Int32) -> Int32? {
       let (tokens, all) = (tokens, bytes)
       let bytes = all.span
       var (name, found) = (object + 1, Int32?.none)
@@ -72,7 +72,7 @@ package struct JSONText: Sendable {
   package subscript(key: String) -> JSONText? {
     guard token.kind == .object else { return nil }
     var key = key
-    return key.withUTF8 { storage.member($0, of: index) }.map(at)
+    return key.withUTF8 { storage.valueIndex(forKey: $0, in: index) }.map(at)
   }
 
   /// The elements of an array, or the alternating names and values of an object.

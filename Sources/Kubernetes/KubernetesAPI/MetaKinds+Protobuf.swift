@@ -6,11 +6,11 @@ extension ObjectMeta: ProtobufDecodable {
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
     case 1: name = try field.string()
-    case 2: generateName = omitting("", try field.string())
-    case 3: namespace = omitting("", try field.string())
-    case 5: uid = omitting("", try field.string())
-    case 6: resourceVersion = omitting("", try field.string())
-    case 7: generation = omitting(0, try field.int64())
+    case 2: generateName = nilIfEqual("", try field.string())
+    case 3: namespace = nilIfEqual("", try field.string())
+    case 5: uid = nilIfEqual("", try field.string())
+    case 6: resourceVersion = nilIfEqual("", try field.string())
+    case 7: generation = nilIfEqual(0, try field.int64())
     case 8: creationTimestamp = try field.timestamp()
     case 9: deletionTimestamp = try field.timestamp()
     case 10: deletionGracePeriodSeconds = try field.int64()
@@ -44,8 +44,8 @@ extension ListMeta: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 2: resourceVersion = omitting("", try field.string())
-    case 3: `continue` = omitting("", try field.string())
+    case 2: resourceVersion = nilIfEqual("", try field.string())
+    case 3: `continue` = nilIfEqual("", try field.string())
     case 4: remainingItemCount = try field.int64()
     default: break
     }
@@ -61,7 +61,7 @@ extension Condition: ProtobufDecodable {
     switch field.number {
     case 1: type = try field.string()
     case 2: status = try field.openEnum()
-    case 3: observedGeneration = omitting(0, try field.int64())
+    case 3: observedGeneration = nilIfEqual(0, try field.int64())
     case 4: lastTransitionTime = try field.timestamp() ?? lastTransitionTime
     case 5: reason = try field.string()
     case 6: message = try field.string()
@@ -75,10 +75,10 @@ extension APIStatus: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 3: message = omitting("", try field.string())
-    case 4: reason = omitting("", try field.string())
+    case 3: message = nilIfEqual("", try field.string())
+    case 4: reason = nilIfEqual("", try field.string())
     case 5: details = try field.decode() as Details
-    case 6: code = omitting(0, try field.int32())
+    case 6: code = nilIfEqual(0, try field.int32())
     default: break
     }
   }
@@ -90,7 +90,7 @@ extension APIStatus.Details: ProtobufDecodable {
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
     case 4: causes.append(try field.decode())
-    case 5: retryAfterSeconds = omitting(0, try field.int32())
+    case 5: retryAfterSeconds = nilIfEqual(0, try field.int32())
     default: break
     }
   }
@@ -101,9 +101,9 @@ extension APIStatus.Cause: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: reason = omitting("", try field.string())
-    case 2: message = omitting("", try field.string())
-    case 3: self.field = omitting("", try field.string())
+    case 1: reason = nilIfEqual("", try field.string())
+    case 2: message = nilIfEqual("", try field.string())
+    case 3: self.field = nilIfEqual("", try field.string())
     default: break
     }
   }

@@ -21,9 +21,9 @@ extension Node.Spec: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: podCIDR = omitting("", try field.string())
-    case 3: providerID = omitting("", try field.string())
-    case 4: unschedulable = omitting(false, try field.bool())
+    case 1: podCIDR = nilIfEqual("", try field.string())
+    case 3: providerID = nilIfEqual("", try field.string())
+    case 4: unschedulable = nilIfEqual(false, try field.bool())
     case 5: taints.append(try field.decode())
     case 7: podCIDRs.append(try field.string())
     default: break
@@ -49,7 +49,7 @@ extension Taint: ProtobufDecodable {
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
     case 1: key = try field.string()
-    case 2: value = omitting("", try field.string())
+    case 2: value = nilIfEqual("", try field.string())
     case 3: effect = try field.openEnum()
     case 4: timeAdded = try field.timestamp()
     default: break
@@ -78,8 +78,8 @@ extension NodeCondition: ProtobufDecodable {
     case 2: status = try field.openEnum()
     case 3: lastHeartbeatTime = try field.timestamp()
     case 4: lastTransitionTime = try field.timestamp()
-    case 5: reason = omitting("", try field.string())
-    case 6: message = omitting("", try field.string())
+    case 5: reason = nilIfEqual("", try field.string())
+    case 6: message = nilIfEqual("", try field.string())
     default: break
     }
   }

@@ -140,7 +140,7 @@ extension [String: String] {
 
 /// Maps a zero value to `nil`. For a non-pointer Go field, the server writes the zero value in Protobuf but omits it in
 /// JSON, and both must decode the same way.
-func omitting<Value: Equatable>(_ zero: Value, _ value: Value) -> Value? {
+func nilIfEqual<Value: Equatable>(_ zero: Value, _ value: Value) -> Value? {
   value == zero ? nil : value
 }
 

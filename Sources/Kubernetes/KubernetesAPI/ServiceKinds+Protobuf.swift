@@ -24,15 +24,15 @@ extension Service.Spec: ProtobufDecodable {
     case 2:
       if selector == nil { selector = [:] }
       try selector?.insert(field)
-    case 3: clusterIP = omitting("", try field.string())
-    case 4: type = omitting("", try field.openEnum())
+    case 3: clusterIP = nilIfEqual("", try field.string())
+    case 4: type = nilIfEqual("", try field.openEnum())
     case 5: externalIPs.append(try field.string())
-    case 7: sessionAffinity = omitting("", try field.string())
-    case 8: loadBalancerIP = omitting("", try field.string())
+    case 7: sessionAffinity = nilIfEqual("", try field.string())
+    case 8: loadBalancerIP = nilIfEqual("", try field.string())
     case 9: loadBalancerSourceRanges.append(try field.string())
-    case 11: externalTrafficPolicy = omitting("", try field.openEnum())
-    case 12: healthCheckNodePort = omitting(0, try field.int32())
-    case 13: publishNotReadyAddresses = omitting(false, try field.bool())
+    case 11: externalTrafficPolicy = nilIfEqual("", try field.openEnum())
+    case 12: healthCheckNodePort = nilIfEqual(0, try field.int32())
+    case 13: publishNotReadyAddresses = nilIfEqual(false, try field.bool())
     case 17: ipFamilyPolicy = try field.openEnum()
     case 18: clusterIPs.append(try field.string())
     case 19: ipFamilies.append(try field.openEnum())
@@ -50,11 +50,11 @@ extension Service.Port: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: name = omitting("", try field.string())
-    case 2: `protocol` = omitting("", try field.openEnum())
+    case 1: name = nilIfEqual("", try field.string())
+    case 2: `protocol` = nilIfEqual("", try field.openEnum())
     case 3: port = try field.int32()
     case 4: targetPort = try field.intOrString()
-    case 5: nodePort = omitting(0, try field.int32())
+    case 5: nodePort = nilIfEqual(0, try field.int32())
     case 6: appProtocol = try field.string()
     default: break
     }
@@ -86,8 +86,8 @@ extension Service.LoadBalancerIngress: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: ip = omitting("", try field.string())
-    case 2: hostname = omitting("", try field.string())
+    case 1: ip = nilIfEqual("", try field.string())
+    case 2: hostname = nilIfEqual("", try field.string())
     case 3: ipMode = try field.string()
     case 4:
       let status = try field.message()
@@ -177,13 +177,13 @@ extension ObjectReference: ProtobufDecodable {
 
   mutating func read(_ field: ProtobufField) throws(ProtobufError) {
     switch field.number {
-    case 1: kind = omitting("", try field.string())
-    case 2: namespace = omitting("", try field.string())
-    case 3: name = omitting("", try field.string())
-    case 4: uid = omitting("", try field.string())
-    case 5: apiVersion = omitting("", try field.string())
-    case 6: resourceVersion = omitting("", try field.string())
-    case 7: fieldPath = omitting("", try field.string())
+    case 1: kind = nilIfEqual("", try field.string())
+    case 2: namespace = nilIfEqual("", try field.string())
+    case 3: name = nilIfEqual("", try field.string())
+    case 4: uid = nilIfEqual("", try field.string())
+    case 5: apiVersion = nilIfEqual("", try field.string())
+    case 6: resourceVersion = nilIfEqual("", try field.string())
+    case 7: fieldPath = nilIfEqual("", try field.string())
     default: break
     }
   }

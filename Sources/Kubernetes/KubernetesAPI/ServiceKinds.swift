@@ -51,7 +51,7 @@ package struct Service: KubernetesResource {
     }
 
     /// The protocol of the port, with the default applied.
-    package var transport: PortProtocol { self.protocol ?? .tcp }
+    package var effectiveProtocol: PortProtocol { self.protocol ?? .tcp }
   }
 
   package struct Status: Codable, Sendable, Hashable {

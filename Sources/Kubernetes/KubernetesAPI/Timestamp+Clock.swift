@@ -2,7 +2,7 @@ package import Timekeeping
 
 extension TimeSource {
   /// The current wall-clock time as a Kubernetes timestamp.
-  package var wallClock: Timestamp { Timestamp(microseconds: 0).advanced(by: sinceEpoch) }
+  package var wallClock: Timestamp { Timestamp(microseconds: 0).advanced(by: timeSinceEpoch) }
 }
 
 extension Timestamp {

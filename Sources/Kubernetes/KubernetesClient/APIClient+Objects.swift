@@ -188,14 +188,15 @@ extension ResourceKind {
         .invalidRequest, detail: "\(self): \"\(name)\" is not a valid object name")
     }
     return path(
-      namespace: try encoded(namespace), name: name.percentEncoded, subresource: subresource)
+      namespace: try encodedNamespace(namespace), name: name.percentEncoded,
+      subresource: subresource)
   }
 
   func collectionPath(namespace: String?) throws(KubernetesError) -> String {
-    path(namespace: try encoded(namespace))
+    path(namespace: try encodedNamespace(namespace))
   }
 
-  private func encoded(_ namespace: String?) throws(KubernetesError) -> String? {
+  private func encodedNamespace(_ namespace: String?) throws(KubernetesError) -> String? {
     if isNamespaced, (namespace ?? "").isEmpty {
       throw KubernetesError(.invalidRequest, detail: "\(self) is namespaced: specify a namespace")
     }

@@ -9,7 +9,7 @@ internal import Timekeeping
 struct RequestCredentials: Sendable {
   var token: SecretBytes?
   var tls: TLSConfiguration?
-  /// A counter that increments whenever ``tls`` changes.
+  /// A counter that increments whenever ``makeTLSConfiguration`` changes.
   var tlsGeneration = 0
 }
 
@@ -23,7 +23,7 @@ actor CredentialProvider {
   private let configuration: ClientConfiguration
   private let time: TimeSource
   private let runPlugin: ExecPluginRunner
-  private let current = Mutex<(credentials: RequestCredentials, validity: Validity)?>(nil)
+  private let cache = Mutex<(credentials: RequestCredentials, validity: Validity)?>(nil)
   private var lastTLS: (configuration: TLSConfiguration?, generation: Int) = (nil, 0)
 
   private enum Validity {
@@ -43,7 +43,7 @@ actor CredentialProvider {
 
   /// The cached credentials, or `nil` if ``credentials()`` must renew them.
   nonisolated var cachedCredentials: RequestCredentials? {
-    current.withLock { $0.flatMap { isValid($0.validity) ? $0.credentials : nil } }
+    cache.withLock { $0.flatMap { isValid($0.validity) ? $0.credentials : nil } }
   }
 
   /// Returns valid credentials, renewing them if necessary. Throws a `KubernetesError` with failure `credentials`.
@@ -60,7 +60,7 @@ actor CredentialProvider {
   }
 
   /// Discards credentials that the server rejected with 401, so that the next request renews them.
-  nonisolated func invalidate() { current.withLock { $0 = nil } }
+  nonisolated func invalidate() { cache.withLock { $0 = nil } }
 
   private nonisolated func isValid(_ validity: Validity) -> Bool {
     switch validity {
@@ -84,34 +84,34 @@ actor CredentialProvider {
       credentials.token = SecretBytes(trimmedText(try readFile(path)))
       validity = fileValidity
     case .clientCertificate(let certificate, let privateKey):
-      chain = try Self.chain(certificate.read())
-      key = try Self.key(privateKey.read())
+      chain = try Self.parseCertificateChain(certificate.read())
+      key = try Self.parsePrivateKey(privateKey.read())
       if certificate.isFile || privateKey.isFile { validity = fileValidity }
     case .exec(let plugin):
       let result = try await runPlugin(plugin, configuration)
       credentials.token = result.token
-      if let pem = result.clientCertificate { chain = try Self.chain(pem.bytes) }
-      if let pem = result.clientKey { key = try Self.key(pem.bytes) }
+      if let pem = result.clientCertificate { chain = try Self.parseCertificateChain(pem.bytes) }
+      if let pem = result.clientKey { key = try Self.parsePrivateKey(pem.bytes) }
       validity = result.expiration.map { .untilTimestamp($0) } ?? .always
     }
-    credentials.tls = try tls(chain: chain, key: key)
+    credentials.tls = try makeTLSConfiguration(chain: chain, key: key)
     if let tls = credentials.tls, lastTLS.configuration?.bestEffortEquals(tls) != true {
       lastTLS = (tls, lastTLS.generation + 1)
     }
     credentials.tlsGeneration = lastTLS.generation
-    current.withLock { [credentials, validity] in $0 = (credentials, validity) }
+    cache.withLock { [credentials, validity] in $0 = (credentials, validity) }
     return credentials
   }
 
-  private static func chain(_ pem: [UInt8]) throws -> [NIOSSLCertificateSource] {
+  private static func parseCertificateChain(_ pem: [UInt8]) throws -> [NIOSSLCertificateSource] {
     try NIOSSLCertificate.fromPEMBytes(pem).map { .certificate($0) }
   }
 
-  private static func key(_ pem: [UInt8]) throws -> NIOSSLPrivateKeySource {
+  private static func parsePrivateKey(_ pem: [UInt8]) throws -> NIOSSLPrivateKeySource {
     .privateKey(try NIOSSLPrivateKey(bytes: pem, format: .pem))
   }
 
-  private func tls(
+  private func makeTLSConfiguration(
     chain: [NIOSSLCertificateSource], key: NIOSSLPrivateKeySource?
   ) throws -> TLSConfiguration? {
     guard configuration.server.hasPrefix("https:") else { return nil }

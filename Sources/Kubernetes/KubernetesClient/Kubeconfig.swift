@@ -5,9 +5,9 @@ internal import KubernetesYAML
 /// The subset of the kubeconfig format (`v1`, kind `Config`) that this client supports.
 struct Kubeconfig: Decodable, Sendable {
   var currentContext: String?
-  var contexts: [Named<Context>]?
-  var clusters: [Named<Cluster>]?
-  var users: [Named<User>]?
+  var contexts: [NamedEntry<Context>]?
+  var clusters: [NamedEntry<Cluster>]?
+  var users: [NamedEntry<User>]?
 
   enum CodingKeys: String, CodingKey {
     case currentContext = "current-context"
@@ -15,7 +15,7 @@ struct Kubeconfig: Decodable, Sendable {
   }
 
   /// An entry in `contexts`, `clusters` or `users`. Its value is stored under the key `context`, `cluster` or `user`.
-  struct Named<Value: Decodable & Sendable>: Decodable, Sendable {
+  struct NamedEntry<Value: Decodable & Sendable>: Decodable, Sendable {
     var name: String
     var value: Value?
     /// The directory of the file that defines the entry. Relative paths are resolved against it.
@@ -117,8 +117,8 @@ struct Kubeconfig: Decodable, Sendable {
   }
 
   private static func merged<Value>(
-    _ first: [Named<Value>]?, _ second: [Named<Value>]?
-  ) -> [Named<Value>] {
+    _ first: [NamedEntry<Value>]?, _ second: [NamedEntry<Value>]?
+  ) -> [NamedEntry<Value>] {
     let known = Set((first ?? []).map(\.name))
     return (first ?? []) + (second ?? []).filter { !known.contains($0.name) }
   }

@@ -27,15 +27,16 @@ struct APIResponse: Sendable {
 /// Certificates could be passed with each request instead, but the HTTP client would then encode and hash them every
 /// time.
 final class ConnectionPool: Sendable {
-  fileprivate let http: HTTPClient
+  fileprivate let httpClient: HTTPClient
 
   fileprivate init(_ options: HTTPClient.Configuration, tls: TLSConfiguration?) {
     var options = options
     options.tlsConfiguration = tls
-    http = HTTPClient(eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
+    httpClient = HTTPClient(
+      eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
   }
 
-  deinit { _ = http.shutdown() }
+  deinit { _ = httpClient.shutdown() }
 }
 
 /// Sends requests over HTTPS. It deliberately uses HTTP/1.1, with one request per connection at a time, so that a
@@ -121,7 +122,7 @@ final class Transport: Sendable {
         url: server + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
         headers: headers, body: request.body.map { .byteBuffer(ByteBuffer(bytes: $0)) })
       guard !Task.isCancelled, !alarm.hasFired else { throw CancellationError() }
-      let task = pool.http.execute(
+      let task = pool.httpClient.execute(
         request: message,
         delegate: ResponseAccumulator(request: message, maxBodySize: Self.maximumBodySize))
       let response = try await alarm.wait {
@@ -151,7 +152,7 @@ final class Transport: Sendable {
     message.headers = headers
     do {
       let response = try await alarm.run { [message] in
-        try await pool.http.execute(message, deadline: .distantFuture)
+        try await pool.httpClient.execute(message, deadline: .distantFuture)
       }
       record(response.status)
       return (response, pool)

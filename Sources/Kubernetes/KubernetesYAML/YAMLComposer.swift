@@ -28,7 +28,7 @@ extension YAMLNode {
 /// Builds nodes from libyaml's events.
 private final class YAMLComposer {
   /// A node, with its size and height after aliases are expanded.
-  private struct Composed {
+  private struct ComposedNode {
     var node: YAMLNode
     /// The number of values in the node, including the node itself.
     var size: Int
@@ -43,7 +43,7 @@ private final class YAMLComposer {
   }
 
   private let parser: UnsafeMutablePointer<yaml_parser_t>
-  private var anchors: [String: Composed] = [:]
+  private var anchors: [String: ComposedNode] = [:]
   /// The maximum number of values. It is based on the input size, because without aliases each value takes at least one
   /// byte.
   private let maximumNodeCount: Int
@@ -74,14 +74,14 @@ private final class YAMLComposer {
     return document.node
   }
 
-  private func compose(_ event: Event, depth: Int) throws(YAMLError) -> Composed {
+  private func compose(_ event: Event, depth: Int) throws(YAMLError) -> ComposedNode {
     guard depth <= JSONValue.maximumDepth else {
       throw YAMLError(message: "nested too deeply", line: event.line, kind: .nesting)
     }
-    var composed: Composed
+    var composed: ComposedNode
     switch event.kind {
     case .scalar(let scalar):
-      composed = Composed(node: YAMLNode(content: .scalar(scalar), line: event.line), size: 1)
+      composed = ComposedNode(node: YAMLNode(content: .scalar(scalar), line: event.line), size: 1)
     case .sequenceStart: composed = try composeSequence(event, depth: depth)
     case .mappingStart: composed = try composeMapping(event, depth: depth)
     case .alias:
@@ -100,9 +100,9 @@ private final class YAMLComposer {
     return composed
   }
 
-  private func composeSequence(_ start: Event, depth: Int) throws(YAMLError) -> Composed {
+  private func composeSequence(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
     var elements: [YAMLNode] = []
-    var total = Composed(node: YAMLNode(content: .sequence([]), line: start.line), size: 1)
+    var total = ComposedNode(node: YAMLNode(content: .sequence([]), line: start.line), size: 1)
     var event = try nextEvent()
     while event.kind != .end {
       let element = try compose(event, depth: depth + 1)
@@ -114,10 +114,10 @@ private final class YAMLComposer {
     return total
   }
 
-  private func composeMapping(_ start: Event, depth: Int) throws(YAMLError) -> Composed {
+  private func composeMapping(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
     var members: [(key: YAMLNode, value: YAMLNode)] = []
     var lines: [String: Int] = [:]
-    var total = Composed(node: YAMLNode(content: .mapping([]), line: start.line), size: 1)
+    var total = ComposedNode(node: YAMLNode(content: .mapping([]), line: start.line), size: 1)
     var event = try nextEvent()
     while event.kind != .end {
       let key = try compose(event, depth: depth + 1)

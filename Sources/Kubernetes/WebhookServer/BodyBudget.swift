@@ -3,9 +3,9 @@ import Synchronization
 /// Limits the total size of the request bodies in memory across all connections. The limit is needed because any host
 /// that can reach the port can send a body without authenticating.
 final class BodyBudget: Sendable {
-  private let remaining: Mutex<Int>
+  private let remainingBytes: Mutex<Int>
 
-  init(bytes: Int) { remaining = Mutex(bytes) }
+  init(bytes: Int) { remainingBytes = Mutex(bytes) }
 
   /// The share of the budget that one request body uses. The bytes are returned to the budget when the reservation is
   /// released.
@@ -17,12 +17,12 @@ final class BodyBudget: Sendable {
 
     deinit {
       let bytes = bytes.withLock(\.self)
-      budget.remaining.withLock { $0 += bytes }
+      budget.remainingBytes.withLock { $0 += bytes }
     }
 
     /// Reserves `count` bytes. Returns `false` if the budget is exhausted.
     func reserve(_ count: Int) -> Bool {
-      let isAvailable = budget.remaining.withLock { remaining in
+      let isAvailable = budget.remainingBytes.withLock { remaining in
         guard count <= remaining else { return false }
         remaining -= count
         return true
@@ -32,5 +32,5 @@ final class BodyBudget: Sendable {
     }
   }
 
-  var available: Int { remaining.withLock(\.self) }
+  var availableBytes: Int { remainingBytes.withLock(\.self) }
 }

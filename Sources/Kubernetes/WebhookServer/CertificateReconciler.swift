@@ -30,7 +30,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   private let client: APIClient
   private let time: TimeSource
   private let logger: Logger
-  private let readiness: @Sendable (_ failure: String?) -> Void
+  private let onReadinessChange: @Sendable (_ failure: String?) -> Void
   private let onDisabled: @Sendable () -> Void
   private let secrets: Informer<Secret>
   private let targets: [(target: InjectionTarget, informer: Informer<InjectedObject>)]
@@ -38,7 +38,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   private struct State {
     /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
-    var trusted: (authority: String, since: ContinuousClock.Instant)?
+    var trustedAuthority: (authority: String, since: ContinuousClock.Instant)?
     var targetBackoffs: [InjectionTarget: BackoffLimiter] = [:]
     /// The backoff for Secret writes that an admission policy mutates. Without it, such writes could repeat in a tight
     /// loop.
@@ -58,24 +58,24 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   ///   - secret: The Secret that stores the certificates.
   ///   - names: The DNS names that API servers use to call the webhook, such as `SERVICE.NAMESPACE.svc`.
   ///   - targets: The objects that need the CA bundle. Targets that do not exist are ignored.
-  ///   - readiness: Called with the reason why the server is not ready to serve requests, or with `nil` once it is
+  ///   - onReadinessChange: Called with the reason why the server is not ready to serve requests, or with `nil` once it is
   ///     ready.
   ///   - onDisabled: Called if reading the Secret is forbidden, in which case no webhooks are served.
   package convenience init(
     secret: NamespacedName, names: [String], targets: [InjectionTarget], client: APIClient,
     time: TimeSource = .system, logger: Logger,
-    readiness: @escaping @Sendable (_ failure: String?) -> Void = { _ in },
+    onReadinessChange: @escaping @Sendable (_ failure: String?) -> Void = { _ in },
     onDisabled: @escaping @Sendable () -> Void = {}
   ) {
     self.init(
       secret: secret, planner: CertificatePlanner(names: names), targets: targets, client: client,
-      time: time, logger: logger, readiness: readiness, onDisabled: onDisabled)
+      time: time, logger: logger, onReadinessChange: onReadinessChange, onDisabled: onDisabled)
   }
 
   init(
     secret: NamespacedName, planner: CertificatePlanner, targets: [InjectionTarget],
     client: APIClient, time: TimeSource, logger: Logger,
-    readiness: @escaping @Sendable (_ failure: String?) -> Void,
+    onReadinessChange: @escaping @Sendable (_ failure: String?) -> Void,
     onDisabled: @escaping @Sendable () -> Void = {}
   ) {
     secretName = secret
@@ -83,7 +83,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     self.client = client.withTimeout(.seconds(10))
     self.time = time
     self.logger = logger
-    self.readiness = readiness
+    self.onReadinessChange = onReadinessChange
     self.onDisabled = onDisabled
     secrets = Informer(
       client: client, namespace: secret.namespace, fieldSelector: "metadata.name=\(secret.name)",
@@ -103,7 +103,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   /// Runs the reconciler and its informers until graceful shutdown or cancellation. Every replica runs them, without
   /// leader election.
   package func run() async throws {
-    readiness("waiting for a certificate")
+    onReadinessChange("waiting for a certificate")
     manager.add(services: [secrets] + targets.map(\.informer))
     manager.add(self, name: "certificates")
     try await manager.run()
@@ -140,9 +140,9 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     case .keep(let certificates, let nextCheck):
       let microseconds = nextCheck.microseconds - time.wallClock.microseconds
       var next = max(.seconds(1), Duration.microseconds(microseconds))
-      let wait = try await inject(certificates, secret)
+      let wait = try await injectCABundle(certificates, secret: secret)
       if let wait { next = min(next, wait) }
-      if let wait = try serve(certificates) { next = min(next, wait) }
+      if let wait = try updateServedCertificate(certificates) { next = min(next, wait) }
       // Poll, because an informer sends no event when its permission is restored and the target does not exist.
       if targets.contains(where: { $0.informer.unavailableError?.isForbidden == true }) {
         next = min(next, Self.checkInterval)
@@ -198,8 +198,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   /// Injects the CA bundle into all targets. Returns the delay before the next attempt, or `nil` if no update is
   /// pending.
-  private func inject(
-    _ certificates: WebhookCertificates, _ secret: Secret?
+  private func injectCABundle(
+    _ certificates: WebhookCertificates, secret: Secret?
   ) async throws -> Duration? {
     let bundle = certificates.trustBundle
     var wait: Duration?
@@ -248,7 +248,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   /// Returns a message if missing RBAC permissions prevent the CA bundle from being injected, or `nil` otherwise.
   /// Webhook calls fail without the bundle. The message is also logged whenever it changes.
-  private func permissionError() -> String? {
+  private func updatePermissionError() -> String? {
     let forbidden = state.withLock { $0.forbiddenTargets }
     let names = targets.filter { target, informer in
       forbidden.contains(target) || informer.unavailableError?.isForbidden ?? false
@@ -266,19 +266,21 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   /// Switches the server to `certificates` once all targets have trusted them for `propagationDelay`, or immediately if
   /// it has no usable certificate. Returns the remaining propagation delay, if any.
-  private func serve(_ certificates: WebhookCertificates) throws -> Duration? {
-    let authority = certificates.authority
+  private func updateServedCertificate(_ certificates: WebhookCertificates) throws -> Duration? {
+    let authority = certificates.signingAuthorityPEM
     let waiting = targets.filter { _, informer in
       informer.store.values.contains { !$0.trusts(authority: authority) }
     }
     let now = time.now
     let trustedFor: Duration? = state.withLock { state in
       guard waiting.isEmpty else {
-        state.trusted = nil
+        state.trustedAuthority = nil
         return nil
       }
-      if state.trusted?.authority != authority { state.trusted = (authority, now) }
-      return state.trusted.map { $0.since.duration(to: now) }
+      if state.trustedAuthority?.authority != authority {
+        state.trustedAuthority = (authority, now)
+      }
+      return state.trustedAuthority.map { $0.since.duration(to: now) }
     }
     let current = servedCertificate.certificates
     let isUsable = current.map { $0.isUsable(at: time.wallClock) } ?? false
@@ -302,9 +304,9 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   /// ready only while RBAC permissions are missing. Other problems are repaired automatically, and removing the server
   /// from the Service in the meantime would not help.
   private func reportReadiness(_ waiting: [InjectionTarget], isServed: Bool) {
-    if let message = permissionError() {
+    if let message = updatePermissionError() {
       state.withLock { $0.isReady = false }
-      return readiness(message)
+      return onReadinessChange(message)
     }
     let becameReady = state.withLock { state in
       guard !state.isReady, isServed, waiting.isEmpty else { return false }
@@ -312,10 +314,10 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       return true
     }
     if becameReady {
-      readiness(nil)
+      onReadinessChange(nil)
     } else if !state.withLock({ $0.isReady }) {
       let names = waiting.map(\.description).joined(separator: ", ")
-      readiness(
+      onReadinessChange(
         names.isEmpty
           ? "waiting for a certificate" : "waiting for the CA bundle to be injected into \(names)")
     }

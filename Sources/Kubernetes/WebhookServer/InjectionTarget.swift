@@ -49,7 +49,7 @@ struct InjectedObject: KubernetesResource {
 
   /// Returns whether every `caBundle` field includes this CA, possibly among others.
   func trusts(authority: String) -> Bool {
-    bundles.allSatisfy { bundle in bundle?.contains(authority) ?? false }
+    caBundles.allSatisfy { bundle in bundle?.contains(authority) ?? false }
   }
 
   /// Returns the object with `bundle` in every `caBundle` field and `service` as its conversion webhook's Service, or
@@ -57,7 +57,7 @@ struct InjectedObject: KubernetesResource {
   func injecting(_ bundle: String, service: NamespacedName? = nil) -> JSONValue? {
     let encoded = JSONValue.string(encodeBase64(Array(bundle.utf8)))
     let hasOtherService = service.map(hasConversionService(otherThan:)) ?? false
-    guard hasOtherService || bundles.contains(where: { $0 != bundle }) else {
+    guard hasOtherService || caBundles.contains(where: { $0 != bundle }) else {
       return nil
     }
     var changed = value
@@ -93,7 +93,7 @@ struct InjectedObject: KubernetesResource {
   private static let conversionClientConfigPath = ["spec", "conversion", "webhook", "clientConfig"]
 
   /// The decoded content of each `caBundle` field, with `nil` for a missing or invalid field.
-  private var bundles: [String?] {
+  private var caBundles: [String?] {
     var clientConfigs = (value["webhooks"]?.arrayValue ?? []).map { $0["clientConfig"] ?? .null }
     if let conversion = value[path: Self.conversionClientConfigPath] {
       clientConfigs.append(conversion)

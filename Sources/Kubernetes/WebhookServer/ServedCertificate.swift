@@ -5,18 +5,18 @@ import Timekeeping
 /// The certificate that a webhook server currently presents. Existing connections keep the certificate that they
 /// started with.
 package final class ServedCertificate: Sendable {
-  private struct Current: Sendable {
+  private struct CertificateState: Sendable {
     var certificates: WebhookCertificates
     var serving: ServingCertificate
   }
 
-  private let current = Mutex<Current?>(nil)
-  private let firstAvailable = Latch()
+  private let current = Mutex<CertificateState?>(nil)
+  private let availabilityLatch = Latch()
 
   package init() {}
 
   /// Waits until a certificate is available. Throws `CancellationError` if the task is canceled.
-  package func waitUntilAvailable() async throws { try await firstAvailable.wait() }
+  package func waitUntilAvailable() async throws { try await availabilityLatch.wait() }
 
   /// The certificate source for the server. Loading from it fails until there is a certificate.
   package var source: CertificateSource {
@@ -32,7 +32,7 @@ package final class ServedCertificate: Sendable {
 
   func replace(_ certificates: WebhookCertificates) throws {
     let serving = try certificates.servingCertificate
-    current.withLock { $0 = Current(certificates: certificates, serving: serving) }
-    firstAvailable.open()
+    current.withLock { $0 = CertificateState(certificates: certificates, serving: serving) }
+    availabilityLatch.open()
   }
 }

@@ -52,7 +52,7 @@ struct SigningAuthority: Sendable {
     let leaf = try CertificateTemplate(
       .server, CertificateSubject(commonName: names.first.map { String($0.prefix(64)) } ?? ""),
       dnsNames: names, validity: validity.clamped(to: certificate.validity)
-    ).signed(for: key, by: certificate, key: try PrivateKey(pem: self.key.bytes))
+    ).issue(for: key, issuer: certificate, issuerKey: try PrivateKey(pem: self.key.bytes))
     return (leaf, SecretBytes(key.pem))
   }
 }

@@ -137,7 +137,7 @@ struct StoredCertificates: Sendable {
 
 extension WebhookCertificates {
   /// The PEM-encoded certificate of the CA that signed the server certificate.
-  var authority: String {
+  var signingAuthorityPEM: String {
     let signer = authorities.first { authority in
       chain.last.map { $0.isSigned(by: authority) } ?? false
     }

@@ -25,7 +25,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   let address: ListenAddress
   /// The certificate source. It is read for each new connection, so a renewal does not restart the server or close
   /// connections.
-  let certificate: CertificateSource
+  let certificateSource: CertificateSource
   let tlsOptions: ServerTLSOptions
   /// Whether clients may negotiate HTTP/2.
   var usesHTTP2 = false
@@ -37,7 +37,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   var time = TimeSource.system
   let logger: Logger
   /// Waits until the first certificate is available, so that the server can start listening.
-  let ready: @Sendable () async throws -> Void
+  let waitUntilReady: @Sendable () async throws -> Void
   /// Called with the bound port once the socket is open.
   let onListening: @Sendable (Int) async -> Void
   private let budget = BodyBudget(bytes: 192 << 20)
@@ -53,12 +53,12 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   /// server cannot listen at startup.
   func run() async throws {
     do {
-      try await cancelWhenGracefulShutdown { try await ready() }
+      try await cancelWhenGracefulShutdown { try await waitUntilReady() }
     } catch is CancellationError {
       return
     }
     let server = RequestServer(
-      address: address, connections: try makeServerBuilder(), limits: Self.limits, logger: logger,
+      address: address, serverBuilder: try makeServerBuilder(), limits: Self.limits, logger: logger,
       onListening: onListening, respond: { request, _ in await respond(to: request) })
     try await server.runSupervised(name: "webhooks") {
       try await serve(ServiceGroup(running: [$0], logger: logger))
@@ -66,7 +66,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   }
 
   private func makeServerBuilder() throws -> HTTPServerBuilder {
-    let tls = try tlsConfiguration(source: certificate, options: tlsOptions, logger: logger)
+    let tls = try tlsConfiguration(source: certificateSource, options: tlsOptions, logger: logger)
     let http1 = HTTP1Channel.Configuration(idleTimeout: TimeAmount(Self.limits.idleTimeout))
     return HTTPServerBuilder { [usesHTTP2] responder in
       guard usesHTTP2 else {

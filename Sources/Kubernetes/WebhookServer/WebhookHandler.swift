@@ -22,10 +22,10 @@ package enum WebhookHandler: Sendable {
     switch self {
     case .admission(let validate):
       let request = try AdmissionRequest(review: body)
-      return await validate(request).review(uid: request.uid)
+      return await validate(request).reviewBody(uid: request.uid)
     case .conversion(let convert):
       let request = try ConversionRequest(review: body)
-      return Self.convert(request, convert).review(uid: request.uid)
+      return Self.convert(request, convert).reviewBody(uid: request.uid)
     }
   }
 

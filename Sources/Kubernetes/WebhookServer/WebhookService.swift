@@ -77,7 +77,7 @@ package struct WebhookService: ServiceLifecycle.Service {
     case .issued(let secret, let targets):
       let reconciler = CertificateReconciler(
         secret: secret, names: [options.dnsName], targets: targets, client: client, time: time,
-        logger: logger, readiness: { reportReadiness($0) }, onDisabled: { markDisabled() })
+        logger: logger, onReadinessChange: { reportReadiness($0) }, onDisabled: { markDisabled() })
       let endpoint = makeEndpoint(reconciler.servedCertificate.source) {
         try await reconciler.servedCertificate.waitUntilAvailable()
       }
@@ -92,10 +92,10 @@ package struct WebhookService: ServiceLifecycle.Service {
     _ source: CertificateSource, ready: @escaping @Sendable () async throws -> Void
   ) -> WebhookEndpoint {
     WebhookEndpoint(
-      address: options.address, certificate: source, tlsOptions: options.tlsOptions,
+      address: options.address, certificateSource: source, tlsOptions: options.tlsOptions,
       usesHTTP2: options.usesHTTP2, handlers: handlers, shutdownDelay: options.shutdownDelay,
       time: time,
-      logger: logger, ready: ready
+      logger: logger, waitUntilReady: ready
     ) { port in
       readiness.markReady(Check.listening)
       await onListening(port)

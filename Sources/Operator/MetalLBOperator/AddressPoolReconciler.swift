@@ -33,7 +33,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   var informers: [any AnyInformer] { [addressPools, configMaps] + customResources.informers }
 
   var watches: [Watch<Void>] {
-    let (singleton, configKey, trigger) = (metalLBs.singleton, configKey, trigger)
+    let (singleton, configKey, trigger) = (metalLBs.singletonKey, configKey, trigger)
     return [
       .changes(of: addressPools),
       customResources.watch,

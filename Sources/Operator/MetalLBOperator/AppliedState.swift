@@ -13,7 +13,7 @@ enum AppliedState {
   ///   - live: The whole object, including its `managedFields`.
   ///   - desired: The object that would be applied.
   static func isCurrent(_ live: JSONValue, desired: JSONValue, manager: String) -> Bool {
-    guard let fields = ManagedFields(live).applied(by: manager) else { return false }
+    guard let fields = ManagedFields(live).fieldsApplied(by: manager) else { return false }
     return membersMatch(of: .object(fields), live, desired, skipping: ["apiVersion", "kind"]) {
       key, fields, live, desired in
       // The name and namespace are not managed fields.
@@ -91,7 +91,7 @@ enum AppliedState {
 
   /// The defaults that the server adds inside atomic values: `fieldRef`, webhook rules, network policy ports, projected
   /// volume sources, and monitor relabelings.
-  private static let defaults: [String: JSONValue] = [
+  private static let serverDefaults: [String: JSONValue] = [
     "apiVersion": "v1", "scope": "*", "protocol": "TCP", "expirationSeconds": 3600,
     "action": "replace",
   ]
@@ -111,7 +111,7 @@ enum AppliedState {
       // Any other member of the live object, such as a label that was removed from a selector, is a difference.
       return isComplete
         && (object.isEmpty
-          || live.objectValue?.allSatisfy { object[$0] != nil || defaults[$0] == $1 } ?? false)
+          || live.objectValue?.allSatisfy { object[$0] != nil || serverDefaults[$0] == $1 } ?? false)
     case .array(let items):
       guard let live = live.arrayValue, live.count == items.count else { return false }
       return zip(live, items).allSatisfy { contains($0, $1, isQuantity: isQuantity) }

@@ -35,7 +35,7 @@ struct ClusterInfo: Sendable, Hashable {
   }
 
   private static func tls(_ client: APIClient) async throws -> OperatorEnvironment.TLSOptions? {
-    let profile: JSONValue? = try await ifReadable {
+    let profile: JSONValue? = try await readIfAccessible {
       try await client.get(TLSProfile.resource, TLSProfile.objectName)
     }
     return profile.map(TLSProfile.options)
@@ -45,7 +45,7 @@ struct ClusterInfo: Sendable, Hashable {
   private static func apiServerPorts(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> [Int] {
-    let slice: EndpointSlice? = try await ifReadable {
+    let slice: EndpointSlice? = try await readIfAccessible {
       try await client.get(EndpointSlice.self, "kubernetes", namespace: "default")
     }
     return environment.apiServerPorts(discovered: (slice?.ports ?? []).compactMap(\.port))
@@ -60,14 +60,14 @@ struct ClusterInfo: Sendable, Hashable {
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
     let target = InjectionTarget.validatingWebhooks(
-      environment.names(WebhookServerNames.operator.configuration))
-    let registration: JSONValue? = try await ifReadable {
+      environment.nameAffixes(WebhookServerNames.operator.configuration))
+    let registration: JSONValue? = try await readIfAccessible {
       try await client.get(target.resource, target.name)
     }
-    let namespace: Namespace? = try await ifReadable {
+    let namespace: Namespace? = try await readIfAccessible {
       try await client.get(Namespace.self, environment.namespace)
     }
-    let marker = Installation.namespaceMarker
+    let marker = Installation.namespaceMarkerLabel
     if let metadata = try registration?["metadata"]?.decode(ObjectMeta.self),
       metadata.labels["app.kubernetes.io/managed-by"] == "Helm"
         || namespace?.metadata.labels[marker.key] != marker.value
@@ -84,9 +84,9 @@ struct ClusterInfo: Sendable, Hashable {
   ) async throws -> OwnerReference? {
     // Both Deployments exist during an OLM upgrade. Prefer the first, because OLM then deletes the second.
     for name in [
-      OperatorDeployment.bundleDeploymentName, environment.names(OperatorDeployment.name),
+      OperatorDeployment.bundleDeploymentName, environment.nameAffixes(OperatorDeployment.name),
     ] {
-      let deployment: Deployment? = try await ifReadable {
+      let deployment: Deployment? = try await readIfAccessible {
         try await client.get(Deployment.self, name, namespace: environment.namespace)
       }
       if let deployment {
@@ -97,7 +97,7 @@ struct ClusterInfo: Sendable, Hashable {
   }
 
   /// Runs a request, and returns `nil` if the object is missing or access is forbidden.
-  private static func ifReadable<Value>(
+  private static func readIfAccessible<Value>(
     _ body: () async throws -> Value
   ) async throws -> Value? {
     do {

@@ -64,7 +64,7 @@ extension LiveObject {
   }
 
   var isRenderedConfigMap: Bool {
-    metadata.labels[LegacyConfigMap.renderedByLabel] == LegacyConfigMap.renderedBy
+    metadata.labels[LegacyConfigMap.renderedByLabel] == LegacyConfigMap.renderedByValue
   }
 
   /// Whether upstream's legacy operator wrote the ConfigMap. This is recognized by its field manager or, for the last

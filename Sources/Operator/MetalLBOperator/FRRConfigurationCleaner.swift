@@ -24,10 +24,10 @@ final class FRRConfigurationCleaner: Sendable {
 
   private struct State {
     /// The namespaces that may still contain the speakers' FRRConfigurations.
-    var pending: Set<String>
+    var pendingNamespaces: Set<String>
     /// The namespaces from the operator's environment in which the speakers of an earlier MetalLB resource may have
     /// created FRRConfigurations. They are searched only when there is no MetalLB resource.
-    var configured: Set<String>
+    var configuredNamespaces: Set<String>
   }
 
   /// - Parameters:
@@ -43,7 +43,9 @@ final class FRRConfigurationCleaner: Sendable {
     self.client = client
     self.namespace = namespace
     self.logger = logger
-    state = Mutex(State(pending: [namespace], configured: Set([external].compactMap(\.self))))
+    state = Mutex(
+      State(
+        pendingNamespaces: [namespace], configuredNamespaces: Set([external].compactMap(\.self))))
   }
 
   /// Records the namespaces that need to be cleaned up, and runs the pre-rollout sweep if one is required.
@@ -52,17 +54,17 @@ final class FRRConfigurationCleaner: Sendable {
   ///   - speaker: The DaemonSet of the running speakers.
   ///   - backend: The backend that the speakers are going to use.
   ///   - target: The namespace in which the new speakers will create FRRConfigurations, if any.
-  func run(
+  func prepareRollout(
     replacing speaker: DaemonSet?, for backend: BGPBackend, targetNamespace target: String?
   ) async throws {
     recordNamespace(of: speaker)
-    if let target { state.withLock { _ = $0.pending.insert(target) } }
+    if let target { state.withLock { _ = $0.pendingNamespaces.insert(target) } }
     guard sweepsBeforeRollout, backend == .native || backend == .frr else { return }
     try await sweepAll(isFinal: false)
   }
 
   /// Runs the final sweep. Call this after the speaker rollout has completed.
-  func finish(for backend: BGPBackend) async throws {
+  func finishRollout(for backend: BGPBackend) async throws {
     guard backend == .native || backend == .frr else { return }
     try await sweepAll(isFinal: true)
   }
@@ -75,8 +77,8 @@ final class FRRConfigurationCleaner: Sendable {
   func runWithoutBackend(replacing speaker: DaemonSet?, isFinal: Bool) async throws {
     recordNamespace(of: speaker)
     state.withLock { state in
-      state.pending.formUnion(state.configured)
-      state.configured = []
+      state.pendingNamespaces.formUnion(state.configuredNamespaces)
+      state.configuredNamespaces = []
     }
     try await sweepAll(isFinal: isFinal)
   }
@@ -86,13 +88,15 @@ final class FRRConfigurationCleaner: Sendable {
     guard let speaker, [.frrK8s, .frrK8sExternal].contains(BGPBackend(speaker: speaker)) else {
       return
     }
-    state.withLock { _ = $0.pending.insert(Self.frrK8sNamespace(of: speaker) ?? namespace) }
+    state.withLock {
+      _ = $0.pendingNamespaces.insert(Self.frrK8sNamespace(of: speaker) ?? namespace)
+    }
   }
 
   private func sweepAll(isFinal: Bool) async throws {
-    for namespace in state.withLock({ $0.pending }).sorted() {
+    for namespace in state.withLock({ $0.pendingNamespaces }).sorted() {
       try await sweep(namespace)
-      if isFinal { state.withLock { _ = $0.pending.remove(namespace) } }
+      if isFinal { state.withLock { _ = $0.pendingNamespaces.remove(namespace) } }
     }
   }
 

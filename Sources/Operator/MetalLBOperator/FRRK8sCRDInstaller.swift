@@ -12,7 +12,7 @@ final class FRRK8sCRDInstaller: Sendable {
   private let client: APIClient
   private let logger: Logger
   /// Whether the CRDs have been installed, and for which backend.
-  private let installed = Mutex<(isDone: Bool, backend: BGPBackend?)>((false, nil))
+  private let installationState = Mutex<(isDone: Bool, backend: BGPBackend?)>((false, nil))
 
   init(client: APIClient, logger: Logger) {
     self.client = client
@@ -24,7 +24,7 @@ final class FRRK8sCRDInstaller: Sendable {
   ///
   /// - Parameter backend: The backend in use, or `nil` if there is no MetalLB resource.
   func install(for backend: BGPBackend?) async throws {
-    guard !installed.withLock({ $0.isDone && $0.backend == backend }) else { return }
+    guard !installationState.withLock({ $0.isDone && $0.backend == backend }) else { return }
     for (plural, text) in CustomResourceDefinitions.frrK8s {
       let name = "\(plural).\(frrK8sGroup)"
       do {
@@ -39,7 +39,7 @@ final class FRRK8sCRDInstaller: Sendable {
           metadata: ["object": "\(name)", "error": "\(error.plainText)"])
       }
     }
-    installed.withLock { $0 = (true, backend) }
+    installationState.withLock { $0 = (true, backend) }
   }
 
   /// Returns whether the Pods that the operator deploys write objects of this kind, and therefore need the bundled
@@ -59,7 +59,7 @@ final class FRRK8sCRDInstaller: Sendable {
       let live = try await client.get(resource, name)
       let versions = ["spec", "versions"]
       guard live[path: versions] != definition[path: versions],
-        force || ManagedFields(live).applied(by: FieldManager.objects) != nil
+        force || ManagedFields(live).fieldsApplied(by: FieldManager.objects) != nil
       else { return }
     } catch let error as KubernetesError where error.isNotFound {
       // The CRD is created below.

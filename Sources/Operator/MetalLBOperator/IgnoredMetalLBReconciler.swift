@@ -11,7 +11,7 @@ struct IgnoredMetalLBReconciler: Reconciler {
 
   var watches: [Watch<NamespacedName>] {
     [
-      Watch(metalLBs.informer) { [singleton = metalLBs.singleton] in
+      Watch(metalLBs.informer) { [singleton = metalLBs.singletonKey] in
         $0.key == singleton ? nil : $0.key
       }
     ]

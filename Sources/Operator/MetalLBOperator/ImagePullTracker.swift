@@ -40,7 +40,8 @@ struct ImagePullTracker: Sendable {
     else { return .running }
     // Measure from the last apply, because the DaemonSet may be left over from an attempt with another image.
     let begin =
-      ManagedFields(pull.value).time(by: FieldManager.objects) ?? pull.metadata.creationTimestamp
+      ManagedFields(pull.value).lastApplyTime(by: FieldManager.objects)
+      ?? pull.metadata.creationTimestamp
     let pods = try await client.list(
       Pod.self, namespace: namespace, options: ListOptions(labelSelector: "component=\(name)")
     ).items.filter { $0.metadata.annotations[AppliedImage.annotation, default: image] == image }
@@ -62,7 +63,7 @@ struct ImagePullTracker: Sendable {
       """
       no node can pull the speaker image \(image): \(reason); the speakers continue to run \
       \(old); check the operator's SPEAKER_IMAGE variable and the imagePullSecrets of \
-      ServiceAccount \(settings.environment.names(ComponentName.speaker))
+      ServiceAccount \(settings.environment.nameAffixes(ComponentName.speaker))
       """)
   }
 

@@ -15,18 +15,18 @@ final class InstallationReconciler: SingletonReconciler {
   private let metalLBs: MetalLBObjects
   private let settings: OperatorSettings
   private let installer: WorkloadInstaller
-  private let imagePull: ImagePullTracker
+  private let imagePullTracker: ImagePullTracker
   private let speakers: RunningSpeakers
   private let podDiagnoser: PodDiagnoser
   private let frrConfigurationCleaner: FRRConfigurationCleaner
-  private let frrK8sCRDs: FRRK8sCRDInstaller
-  private let webhookServer: WebhookServerSettings
+  private let frrK8sCRDInstaller: FRRK8sCRDInstaller
+  private let webhookServerSettings: WebhookServerSettings
   /// The Cluster Network Operator client, or `nil` unless the cluster is OpenShift.
   private let networkOperator: NetworkOperatorClient?
-  private let addressPools: AddressPoolReconciler
+  private let addressPoolReconciler: AddressPoolReconciler
   private let reporter: MetalLBStatusReporter
-  private let takeover: TakeoverCheck
-  private let stalePods: StalePodRestarter
+  private let takeoverCheck: TakeoverCheck
+  private let stalePodRestarter: StalePodRestarter
   private let metrics: OperatorMetrics
   private let time: TimeSource
   private let deadline: Mutex<ProgressDeadline>
@@ -35,13 +35,14 @@ final class InstallationReconciler: SingletonReconciler {
 
   init(
     _ clusterInfo: ClusterInfo, options: OperatorOptions, metalLBs: MetalLBObjects,
-    objects: OwnedObjects, openShift: OpenShiftSettings?, addressPools: AddressPoolReconciler,
+    objects: OwnedObjects, openShift: OpenShiftSettings?,
+    addressPoolReconciler: AddressPoolReconciler,
     reporter: MetalLBStatusReporter, client: APIClient, metrics: OperatorMetrics, manager: Manager
   ) {
     let (environment, namespace) = (options.environment, metalLBs.namespace)
     let (time, logger) = (manager.time, manager.logger)
     self.metalLBs = metalLBs
-    self.addressPools = addressPools
+    self.addressPoolReconciler = addressPoolReconciler
     self.reporter = reporter
     self.metrics = metrics
     self.time = time
@@ -54,8 +55,8 @@ final class InstallationReconciler: SingletonReconciler {
       priorities: reporter.priorities,
       clusterOwner: ClusterOwner(
         clusterInfo.clusterOwner, client: client, environment: environment),
-      l2Advertisements: addressPools.customResources.l2Advertisements)
-    imagePull = ImagePullTracker(
+      l2Advertisements: addressPoolReconciler.customResources.l2Advertisements)
+    imagePullTracker = ImagePullTracker(
       settings: settings, objects: objects, client: client, time: time,
       onTimeout: { message in
         guard let metalLB = metalLBs.current else { return }
@@ -69,25 +70,26 @@ final class InstallationReconciler: SingletonReconciler {
     frrConfigurationCleaner = FRRConfigurationCleaner(
       client: client, namespace: namespace, external: environment.externalFRRK8sNamespace,
       sweepsBeforeRollout: environment.images.areUpstreamImages, logger: logger)
-    frrK8sCRDs = FRRK8sCRDInstaller(client: client, logger: logger)
-    webhookServer = WebhookServerSettings(
+    frrK8sCRDInstaller = FRRK8sCRDInstaller(client: client, logger: logger)
+    webhookServerSettings = WebhookServerSettings(
       settings: settings, owner: clusterInfo.deployment, objects: objects, client: client,
       restartsServers: options.restartsWebhookServers, logger: logger)
     networkOperator = openShift.map {
       NetworkOperatorClient(openShift: $0, client: client, logger: logger)
     }
-    takeover = TakeoverCheck(
+    takeoverCheck = TakeoverCheck(
       settings: settings, platform: clusterInfo.platform, objects: objects, client: client,
       logger: logger
     )
-    stalePods = StalePodRestarter(
+    stalePodRestarter = StalePodRestarter(
       settings: settings, objects: objects, client: client, time: time, logger: logger)
     deadline = Mutex(ProgressDeadline(timeout: options.progressDeadline))
   }
 
   /// The informers for the installation's objects and for the cluster settings that affect it.
   var informers: [any AnyInformer] {
-    [reporter.speakerReports.states, stalePods.accounts] + installer.objects.informers
+    [reporter.speakerReports.states, stalePodRestarter.serviceAccounts]
+      + installer.objects.informers
       + openShiftInformers
   }
 
@@ -97,7 +99,7 @@ final class InstallationReconciler: SingletonReconciler {
 
   var watches: [Watch<Void>] {
     let (singleton, configMap) = (
-      metalLBs.singleton, ObjectKey.configuration(in: metalLBs.namespace)
+      metalLBs.singletonKey, ObjectKey.configuration(in: metalLBs.namespace)
     )
     let watches: [Watch<Void>] = [
       .changes(of: metalLBs.informer) { $0.key == singleton },
@@ -109,10 +111,12 @@ final class InstallationReconciler: SingletonReconciler {
           trigger.schedule()
         }
       },
-      .changes(of: stalePods.accounts) { $0.old?.metadata.uid != $0.new?.metadata.uid },
+      .changes(of: stalePodRestarter.serviceAccounts) {
+        $0.old?.metadata.uid != $0.new?.metadata.uid
+      },
       // The network policies must allow the controller to reach the floating IP hooks in these advertisements.
       .changes(of: installer.l2Advertisements) { $0.isGenerationChange },
-      addressPools.failures.watch.compactMap { [weak self] failure in
+      addressPoolReconciler.failures.watch.compactMap { [weak self] failure in
         self?.configFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
       },
       reporter.speakerReports.watch,
@@ -128,10 +132,10 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   func reconcile() async throws -> ReconcileResult {
-    let restart = try await stalePods.run()
+    let restart = try await stalePodRestarter.run()
     let result = try await reconcile(during: restart)
-    let needsRetry = !restart.pending.isEmpty || restart.problem?.reason == .failedToSync
-    return needsRetry ? .requeue(after: StalePodRestarter.interval) : result
+    let needsRetry = !restart.pendingRestarts.isEmpty || restart.problem?.reason == .failedToSync
+    return needsRetry ? .requeue(after: StalePodRestarter.pollInterval) : result
   }
 
   private func reconcile(during restart: StalePodRestarter.Status) async throws -> ReconcileResult {
@@ -147,10 +151,10 @@ final class InstallationReconciler: SingletonReconciler {
       return .done
     }
     do {
-      try await webhookServer.apply()
+      try await webhookServerSettings.apply()
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
-      if let blocked = try await takeover.prepare(metalLB, backend) {
+      if let blocked = try await takeoverCheck.prepare(metalLB, backend) {
         try await reporter.report(metalLB, problem: blocked)
         // Poll, because the operator does not watch another installation's workloads.
         return .requeue(after: podDiagnoser.interval)
@@ -163,17 +167,18 @@ final class InstallationReconciler: SingletonReconciler {
           problem: .init(reason: .invalidEnvironment, message: text))
         return .done
       }
-      try await frrK8sCRDs.install(for: backend)
-      try await frrConfigurationCleaner.run(
+      try await frrK8sCRDInstaller.install(for: backend)
+      try await frrConfigurationCleaner.prepareRollout(
         replacing: running, for: backend,
         targetNamespace: environment.frrK8sNamespace(of: spec, backend: backend))
       let pull =
-        restart.pausesSpeakerRollout ? .finished : try await imagePull.progress(over: running)
+        restart.pausesSpeakerRollout
+        ? .finished : try await imagePullTracker.progress(over: running)
       let unknownKinds = try await installer.install(
         metalLB, backend, over: running, isAwaitingImage: pull != .finished,
         pausesSpeakerRollout: restart.pausesSpeakerRollout)
       let rolloutState = try await rolloutState(of: backend, pull).addingPendingSteps(
-        restart.pending)
+        restart.pendingRestarts)
       let missingPods =
         try await podDiagnoser.rejection(for: backend)
         ?? (rolloutState == .noMatchingNodes ? .noMatchingNodes(spec) : nil)
@@ -182,7 +187,7 @@ final class InstallationReconciler: SingletonReconciler {
         ?? installer.nodeFailureProblem(metalLB, backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
-      if rolloutState.isRolledOut { try await frrConfigurationCleaner.finish(for: backend) }
+      if rolloutState.isRolledOut { try await frrConfigurationCleaner.finishRollout(for: backend) }
       let (conflict, timeout) = (
         self.conflictProblem(), self.deadlineProblem(of: metalLB, rolloutState)
       )
@@ -207,13 +212,15 @@ final class InstallationReconciler: SingletonReconciler {
   /// Removes the installation when there is no MetalLB resource.
   private func removeAll() async throws -> ReconcileResult {
     let speaker = try await speakers.daemonSet()
-    try await webhookServer.apply()
+    try await webhookServerSettings.apply()
     try await installer.removeAll()
-    try await frrK8sCRDs.install(for: nil)
+    try await frrK8sCRDInstaller.install(for: nil)
     // Skip the cleanup if there is another MetalLB installation, because its speakers may own FRRConfigurations with
     // the same names.
     let isManaged = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
-    guard isManaged, reporter.scanner.platformInfo.otherMetalLB == nil else { return .done }
+    guard isManaged, reporter.scanner.platformInfo.otherSpeakerDaemonSet == nil else {
+      return .done
+    }
     let isFinal = try await speakers.haveExited()
     try await frrConfigurationCleaner.runWithoutBackend(replacing: speaker, isFinal: isFinal)
     return isFinal ? .done : .requeue(after: .seconds(5))
@@ -228,7 +235,7 @@ final class InstallationReconciler: SingletonReconciler {
       return pull == .finished
         ? rolloutState : .waiting("DaemonSet \(ComponentName.speakerImage): pulling the new image")
     }
-    let details = try await podDiagnoser.pendingPods(for: backend)
+    let details = try await podDiagnoser.pendingPodReasons(for: backend)
     return .waiting(([workloads] + details).joined(separator: "; "))
   }
 

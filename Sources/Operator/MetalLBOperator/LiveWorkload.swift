@@ -17,7 +17,7 @@ struct LiveWorkload: Sendable, Hashable {
   var isObserved: Bool
   var isRolledOut: Bool
   /// Why a Deployment's controller failed to create a Pod. The status of a DaemonSet has no such information.
-  var failure: String?
+  var podCreationFailure: String?
 
   /// Returns the names of the long-running workloads that MetalLB needs with the given backend.
   static func components(of backend: BGPBackend) -> [String] {
@@ -50,7 +50,7 @@ struct LiveWorkload: Sendable, Hashable {
     let condition = status?.conditions?.first {
       $0["type"]?.stringValue == "ReplicaFailure" && $0["status"]?.stringValue == "True"
     }
-    failure = condition?["message"]?.stringValue
+    podCreationFailure = condition?["message"]?.stringValue
   }
 
   var hasAllPods: Bool { createdCount >= desiredCount }

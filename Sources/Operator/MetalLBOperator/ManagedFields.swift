@@ -10,12 +10,12 @@ struct ManagedFields {
   }
 
   /// Returns the fields that `manager` owns through server-side apply, or `nil` if it has not applied the object.
-  func applied(by manager: String) -> JSONObject? {
+  func fieldsApplied(by manager: String) -> JSONObject? {
     entries.first { Self.isApplied($0, by: manager) }?["fieldsV1"]?.objectValue
   }
 
   /// Returns when a manager last changed the object with server-side apply.
-  func time(by manager: String) -> Timestamp? {
+  func lastApplyTime(by manager: String) -> Timestamp? {
     entries.first { Self.isApplied($0, by: manager) }?["time"]?.stringValue.flatMap {
       Timestamp($0)
     }
@@ -40,11 +40,11 @@ struct ManagedFields {
   /// Returns the entries with the legacy operator's fields transferred to `manager`, or `nil` if there are no such
   /// fields or `manager` has not applied the object yet.
   ///
-  /// - Parameter isFirst: Whether the object belonged to another installation until now. If so, the fields owned by
+  /// - Parameter includingInstallers: Whether the object belonged to another installation until now. If so, the fields owned by
   ///   kubectl or Helm are also transferred.
-  func takingOver(by manager: String, isFirst: Bool) -> [JSONValue]? {
+  func transferringOwnership(to manager: String, includingInstallers: Bool) -> [JSONValue]? {
     let isReplaced = { entry in
-      Self.isLegacyManager(entry) || isFirst && Self.isInstallerEntry(entry)
+      Self.isLegacyManager(entry) || includingInstallers && Self.isInstallerEntry(entry)
     }
     guard entries.contains(where: isReplaced),
       let index = entries.firstIndex(where: { Self.isApplied($0, by: manager) })

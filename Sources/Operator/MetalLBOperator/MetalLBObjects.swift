@@ -10,12 +10,12 @@ struct MetalLBObjects: Sendable {
   let namespace: String
 
   /// The key of the only MetalLB resource that takes effect.
-  var singleton: NamespacedName {
+  var singletonKey: NamespacedName {
     NamespacedName(namespace: namespace, name: MetalLB.singletonName)
   }
 
   /// The MetalLB resource that takes effect, or `nil` if it does not exist or is being deleted.
-  var current: MetalLB? { self[singleton] }
+  var current: MetalLB? { self[singletonKey] }
 
   /// The resource with the given name. This is `nil` while it is being deleted, because nothing should be installed for
   /// it.
@@ -27,7 +27,7 @@ struct MetalLBObjects: Sendable {
   }
 
   /// The reason why MetalLB resources cannot be listed, which makes the operator unready, or `nil` if they can.
-  var failure: String? {
+  var readinessFailure: String? {
     guard let error = informer.unavailableError else { return nil }
     return error.isNotFound
       ? "the MetalLB CRD is not installed; apply the CRDs from the installation manifest"

@@ -14,7 +14,7 @@ struct NetworkOperatorClient: Sendable {
   ///
   /// - Returns: The reason why frr-k8s cannot be enabled yet, or `nil` if it is enabled.
   func requestFRRK8s(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
-    switch NetworkOperator.capability(openShift.networkOperator, minimum: minimum) {
+    switch NetworkOperator.frrK8sSupport(of: openShift.networkOperator, minimumVersion: minimum) {
     case .tooOld(let text), .unknown(let text):
       return .init(reason: .waitingForNetworkOperator, message: text)
     case .supported: break

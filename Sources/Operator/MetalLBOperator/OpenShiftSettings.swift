@@ -19,7 +19,7 @@ struct OpenShiftSettings: Sendable {
         time: time, logger: logger)
     }
     apiServers = informer(TLSProfile.resource, TLSProfile.objectName)
-    clusterOperators = informer(NetworkOperator.resource, NetworkOperator.objectName)
+    clusterOperators = informer(NetworkOperator.resource, NetworkOperator.clusterOperatorName)
     networks = informer(NetworkOperator.networkResource, NetworkOperator.networkName)
   }
 

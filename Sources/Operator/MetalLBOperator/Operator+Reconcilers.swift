@@ -48,7 +48,7 @@ extension Operator {
       trigger: manager.makeTrigger(maximumDelay: Self.maximumRetryDelay))
     let installation = InstallationReconciler(
       clusterInfo, options: options, metalLBs: metalLBs, objects: objects, openShift: openShift,
-      addressPools: addressPools, reporter: reporter, client: client, metrics: metrics,
+      addressPoolReconciler: addressPools, reporter: reporter, client: client, metrics: metrics,
       manager: manager)
     let ignored = IgnoredMetalLBReconciler(
       metalLBs: metalLBs, reporter: reporter,
@@ -62,7 +62,8 @@ extension Operator {
     manager.add(ignored, name: "refusal")
     readinessCheck.withLock {
       $0 = {
-        metalLBs.failure ?? (manager.hasSynced ? nil : "waiting for informer caches to sync")
+        metalLBs.readinessFailure
+          ?? (manager.hasSynced ? nil : "waiting for informer caches to sync")
       }
     }
     return manager

@@ -24,7 +24,7 @@ package import Timekeeping
 /// and the others just watch. An operator that loses the Lease discards its state and rejoins the election.
 ///
 /// The health and metrics endpoints and the webhooks are not part of this type. The process adds them, and they get
-/// their TLS settings from ``tls``.
+/// their TLS settings from ``tlsUpdates``.
 package final class Operator: ServiceLifecycle.Service {
   /// The upper limit of the backoff after a failed reconcile.
   static let maximumRetryDelay = Duration.seconds(60)
@@ -38,7 +38,7 @@ package final class Operator: ServiceLifecycle.Service {
   let readinessCheck = Mutex<@Sendable () -> String?>({ "waiting for cluster discovery" })
   /// The TLS settings for this process's servers: the initial value, followed by every change. Supports only one
   /// consumer.
-  package let tls: AsyncStream<OperatorEnvironment.TLSOptions>
+  package let tlsUpdates: AsyncStream<OperatorEnvironment.TLSOptions>
   private let tlsContinuation: AsyncStream<OperatorEnvironment.TLSOptions>.Continuation
   private let lastTLS = Mutex<OperatorEnvironment.TLSOptions?>(nil)
 
@@ -48,7 +48,7 @@ package final class Operator: ServiceLifecycle.Service {
     logger: Logger
   ) {
     metrics = OperatorMetrics(factory: factory)
-    (tls, tlsContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+    (tlsUpdates, tlsContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     self.client = client
     self.options = options
     self.time = time
@@ -56,7 +56,7 @@ package final class Operator: ServiceLifecycle.Service {
   }
 
   /// The reason why the operator is not ready to act as the leader, or `nil` if it is ready.
-  package var failure: String? { readinessCheck.withLock { $0 }() }
+  package var readinessFailure: String? { readinessCheck.withLock { $0 }() }
 
   /// Runs until graceful shutdown or cancellation.
   /// - Throws: `LeaderElectionError.forbidden` if RBAC does not permit the use of Leases.
@@ -78,9 +78,9 @@ package final class Operator: ServiceLifecycle.Service {
     }
   }
 
-  /// Sends the TLS settings to ``tls`` if they changed.
+  /// Sends the TLS settings to ``tlsUpdates`` if they changed.
   ///
-  /// - Parameter tls: The cluster's settings, which override those from the environment.
+  /// - Parameter tlsUpdates: The cluster's settings, which override those from the environment.
   func publish(tls: OperatorEnvironment.TLSOptions?) {
     let current = (tls ?? options.environment.tls).normalizedForServers
     guard lastTLS.withLock({ exchange(&$0, with: current) }) != current else { return }

@@ -17,17 +17,17 @@ final class OwnedObjects: Sendable {
   let informers: [Informer<LiveObject>]
   private let client: APIClient
   private let logger: Logger
-  private let pending = Mutex(PendingWrites<ObjectKey, LiveObject>())
+  private let pendingWrites = Mutex(PendingWrites<ObjectKey, LiveObject>())
   private let time: TimeSource
   private let events = EventSource<(key: ObjectKey, repairDelay: Duration?)>()
-  private let history = Mutex<[ObjectKey: History]>([:])
+  private let history = Mutex<[ObjectKey: ApplyHistory]>([:])
 
   /// The content that this process last applied to an object, and the backoff state for reapplying it.
-  private struct History {
-    var applied: RenderedObject
+  private struct ApplyHistory {
+    var lastAppliedObject: RenderedObject
     /// The resource version that the last write returned.
     var version: String?
-    var repairs = BackoffLimiter.repairs
+    var repairBackoff = BackoffLimiter.repairs
     var conflict: (message: String, expiry: ContinuousClock.Instant)?
   }
 
@@ -49,7 +49,7 @@ final class OwnedObjects: Sendable {
     for informer in informers {
       informer.onChange { [weak self, kind = informer.kind] change in
         let key = ObjectKey(kind, change.key)
-        self?.pending.withLock { _ = $0.observe(key, change.new) }
+        self?.pendingWrites.withLock { _ = $0.observe(key, change.new) }
         self?.events.send((key, nil))
       }
     }
@@ -68,7 +68,7 @@ final class OwnedObjects: Sendable {
   /// Returns the last known state of an object, or `nil` if it does not exist or lacks the inventory label.
   func object(_ key: ObjectKey) -> LiveObject? {
     let store = informer(of: key.resource)?.store
-    return pending.withLock { $0.current(key, cached: store?[key.name]) }
+    return pendingWrites.withLock { $0.current(key, cached: store?[key.name]) }
   }
 
   func object<R: KubernetesResource>(_ name: String, namespace: String) throws -> R? {
@@ -93,7 +93,7 @@ final class OwnedObjects: Sendable {
     let key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
     // A policy may also have removed the annotation.
     return daemonSet.metadata.annotations[AppliedImage.annotation]
-      ?? history.withLock { $0[key]?.applied }.flatMap(AppliedAnnotations.image)
+      ?? history.withLock { $0[key]?.lastAppliedObject }.flatMap(AppliedAnnotations.image)
       ?? daemonSet.spec?.template.spec.containers?.first { $0.name == daemonSet.metadata.name }?
       .image
   }
@@ -102,19 +102,19 @@ final class OwnedObjects: Sendable {
   func apply(_ object: RenderedObject) async throws {
     let key = ObjectKey(object)
     let live = self.object(key)
-    let wasApplied = history.withLock { $0[key]?.applied == object }
+    let wasApplied = history.withLock { $0[key]?.lastAppliedObject == object }
     if let live, !ManagedFields(live.value).hasLegacyManager,
       AppliedAnnotations.isCurrent(live, object, wasApplied: wasApplied)
     {
       return
     }
     guard !postponeRepair(of: object, live) else { return }
-    pending.withLock { $0.begin(key) }
+    pendingWrites.withLock { $0.begin(key) }
     var written: LiveObject
     do {
       written = try await write(object)
-      if let entries = ManagedFields(written.value).takingOver(
-        by: FieldManager.objects, isFirst: live == nil)
+      if let entries = ManagedFields(written.value).transferringOwnership(
+        to: FieldManager.objects, includingInstallers: live == nil)
       {
         try await takeOver(written, key, entries)
         // Now that we own all fields, another apply removes those that are not rendered.
@@ -122,23 +122,23 @@ final class OwnedObjects: Sendable {
       }
       // Without a watch, the pending write would never be cleared.
       if informer(of: key.resource)?.unavailableError == nil {
-        pending.withLock { _ = $0.finish(key, written: written) }
+        pendingWrites.withLock { _ = $0.finish(key, written: written) }
       } else {
-        pending.withLock { _ = $0.fail(key) }
+        pendingWrites.withLock { _ = $0.fail(key) }
       }
     } catch {
-      pending.withLock { _ = $0.fail(key) }
+      pendingWrites.withLock { _ = $0.fail(key) }
       throw error
     }
     let version = written.metadata.resourceVersion
     let isChange = history.withLock { history in
       defer { history[key]?.version = version }
-      guard let last = history[key], last.applied == object else {
-        history[key] = History(applied: object)
+      guard let last = history[key], last.lastAppliedObject == object else {
+        history[key] = ApplyHistory(lastAppliedObject: object)
         return true
       }
       guard version != (live?.metadata.resourceVersion ?? last.version) else { return false }
-      history[key]?.repairs.record(at: time.now)
+      history[key]?.repairBackoff.record(at: time.now)
       return true
     }
     guard isChange else { return }
@@ -155,8 +155,8 @@ final class OwnedObjects: Sendable {
     }
     let writer = manager.map { "field manager \($0)" } ?? "another client or an admission policy"
     let delay = history.withLock { history -> Duration in
-      guard let last = history[key], last.applied == object else { return .zero }
-      let delay = last.repairs.delay(at: now)
+      guard let last = history[key], last.lastAppliedObject == object else { return .zero }
+      let delay = last.repairBackoff.delay(at: now)
       if delay > .zero {
         history[key]?.conflict = (
           "\(writer) keeps \(live == nil ? "deleting" : "changing") \(key)",
@@ -185,14 +185,14 @@ final class OwnedObjects: Sendable {
   /// Deletes the object with its UID as a precondition. It is not an error if the object is already gone.
   func delete(_ object: LiveObject, _ key: ObjectKey) async throws {
     history.withLock { $0[key] = nil }
-    pending.withLock { $0.begin(key) }
+    pendingWrites.withLock { $0.begin(key) }
     do {
       try await client.delete(
         key.resource, key.name.name, namespace: key.name.namespace,
         options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
-      pending.withLock { $0.finish(key, deleted: object) }
+      pendingWrites.withLock { $0.finish(key, deleted: object) }
     } catch {
-      pending.withLock { _ = $0.fail(key) }
+      pendingWrites.withLock { _ = $0.fail(key) }
       // The object is gone or was replaced. The informer will deliver the change.
       if let error = error.asKubernetesError, error.isNotFound || error.isConflict { return }
       throw error

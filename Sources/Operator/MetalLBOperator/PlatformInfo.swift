@@ -9,23 +9,23 @@ struct PlatformInfo: Sendable, Hashable {
   /// The Kubernetes version, or `nil` if it is unknown.
   var version: KubernetesVersion?
   /// The number of nodes on each infrastructure provider.
-  var providers: [NodeProvider: Int] = [:]
+  var nodeCountsByProvider: [NodeProvider: Int] = [:]
   /// A K3s server node that runs ServiceLB.
   var serviceLBNode: String?
   /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. If several objects match a finding, the name that
   /// sorts first is kept.
   var serviceLBWorkload: String?
   /// A workload that runs keepalived, which fails over IP addresses with VRRP.
-  var ipFailover: String?
+  var ipFailoverWorkload: String?
   /// The speaker DaemonSet of another MetalLB installation.
-  var otherMetalLB: String?
+  var otherSpeakerDaemonSet: String?
   /// Whether kube-proxy runs in IPVS mode without strict ARP, so that every node replies to ARP requests for every Service.
   var isStrictARPMissing = false
 
   mutating func add(_ node: Node) {
-    providers[NodeProvider(node), default: 0] += 1
+    nodeCountsByProvider[NodeProvider(node), default: 0] += 1
     if Self.runsServiceLB(node) {
-      serviceLBNode = Self.first(serviceLBNode, node.metadata.name)
+      serviceLBNode = Self.smallerName(serviceLBNode, node.metadata.name)
     }
   }
 
@@ -38,17 +38,17 @@ struct PlatformInfo: Sendable, Hashable {
     guard let metadata = try? workload["metadata"]?.decode(ObjectMeta.self) else { return }
     let name = "\(kind.kind) \(metadata.namespacedName)"
     if metadata.labels["svccontroller.k3s.cattle.io/svcname"] != nil {
-      serviceLBWorkload = Self.first(serviceLBWorkload, name)
+      serviceLBWorkload = Self.smallerName(serviceLBWorkload, name)
     }
     let template = workload[path: ["spec", "template"]]
     let containers = template?[path: ["spec", "containers"]]?.arrayValue ?? []
     if containers.contains(where: Self.runsKeepalived) {
-      ipFailover = Self.first(ipFailover, name)
+      ipFailoverWorkload = Self.smallerName(ipFailoverWorkload, name)
     }
     let isOwn =
       metadata.namespacedName == NamespacedName(namespace: namespace, name: ComponentName.speaker)
     if kind.kind == "DaemonSet", !isOwn, Self.isSpeaker(template, containers) {
-      otherMetalLB = Self.first(otherMetalLB, name)
+      otherSpeakerDaemonSet = Self.smallerName(otherSpeakerDaemonSet, name)
     }
   }
 
@@ -111,7 +111,7 @@ struct PlatformInfo: Sendable, Hashable {
   }
 
   /// The name that sorts first, so that the result does not depend on the order in which objects are read.
-  private static func first(_ one: String?, _ other: String) -> String {
+  private static func smallerName(_ one: String?, _ other: String) -> String {
     one.map { min($0, other) } ?? other
   }
 }

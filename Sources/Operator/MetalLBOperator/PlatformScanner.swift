@@ -25,7 +25,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
   private struct State {
     var platformInfo: PlatformInfo
     /// The resources that the last scan was forbidden to read.
-    var unreadable: Set<String> = []
+    var forbiddenResources: Set<String> = []
   }
 
   /// - Parameter client: The API client, which is used only for reading.
@@ -111,9 +111,9 @@ final class PlatformScanner: ServiceLifecycle.Service {
   {
     do {
       try await body()
-      _ = state.withLock { $0.unreadable.remove(resource) }
+      _ = state.withLock { $0.forbiddenResources.remove(resource) }
     } catch let error as KubernetesError where error.isForbidden {
-      guard state.withLock({ $0.unreadable.insert(resource).inserted }) else { return }
+      guard state.withLock({ $0.forbiddenResources.insert(resource).inserted }) else { return }
       logger.warning(
         "skipping part of the platform check: missing RBAC permissions",
         metadata: ["what": "\(resource)", "error": "\(error.plainText)"])

@@ -121,7 +121,7 @@ extension PlatformSupport {
         """)
     }
     for provider in NodeProvider.allCases {
-      guard let count = platformInfo.providers[provider], count > 0 else { continue }
+      guard let count = platformInfo.nodeCountsByProvider[provider], count > 0 else { continue }
       let subject = "\(count == 1 ? "1 node is" : "\(count) nodes are") on \(provider.rawValue)"
       switch provider.support {
       case .supported: continue
@@ -131,7 +131,7 @@ extension PlatformSupport {
       case .unknown(let advice): add(.unknown, .cloudUnknown, "\(subject): \(advice)")
       }
     }
-    if let name = platformInfo.otherMetalLB {
+    if let name = platformInfo.otherSpeakerDaemonSet {
       add(
         .unsupported, .otherMetalLBPresent,
         """
@@ -139,7 +139,7 @@ extension PlatformSupport {
         addresses and use the same host ports; remove one of the installations
         """)
     }
-    if let name = platformInfo.ipFailover {
+    if let name = platformInfo.ipFailoverWorkload {
       add(
         .unsupported, .ipFailoverPresent,
         """

@@ -71,7 +71,7 @@ final class PodDiagnoser: Sendable {
   }
 
   /// Returns, for each workload that is not ready, why one of its Pods cannot be scheduled or started.
-  func pendingPods(for backend: BGPBackend) async throws -> [String] {
+  func pendingPodReasons(for backend: BGPBackend) async throws -> [String] {
     var messages: [String] = []
     for workload in try workloads(backend) where !workload.isRolledOut && workload.createdCount > 0
     {
@@ -96,18 +96,18 @@ final class PodDiagnoser: Sendable {
   }
 
   private func rejection(of workload: LiveWorkload, wasRejected: Bool) async throws -> String? {
-    guard workload.key.resource == DaemonSet.resource || workload.failure != nil,
+    guard workload.key.resource == DaemonSet.resource || workload.podCreationFailure != nil,
       let pod = try pod(of: workload)
     else { return nil }
     let error = try await client.dryRun(pod: pod)
-    if error == nil, wasRejected { try await retry(workload) }
+    if error == nil, wasRejected { try await requestRetry(workload) }
     stalls.withLock { $0[workload.metadata.name]?.wasRejected = error != nil }
     // Server errors are included because an unavailable admission webhook causes one.
     let rejections: [KubernetesError.Failure] = [.forbidden, .invalid, .badRequest, .serverError]
     guard let error, rejections.contains(error.failure), !error.deniesPodCreation else {
-      return workload.failure
+      return workload.podCreationFailure
     }
-    return workload.failure ?? error.message
+    return workload.podCreationFailure ?? error.message
   }
 
   /// Returns a Pod with the stored template, including any fields that policies have added to it.
@@ -130,7 +130,7 @@ final class PodDiagnoser: Sendable {
 
   /// Makes the workload's controller create the missing Pods now. After repeated failures, the controller would
   /// otherwise wait for up to 17 minutes.
-  private func retry(_ workload: LiveWorkload) async throws {
+  private func requestRetry(_ workload: LiveWorkload) async throws {
     let annotations = [Self.retryAnnotation: workload.metadata.resourceVersion ?? ""]
     _ = try await client.patch(
       workload.key.resource, workload.metadata.name, namespace: namespace,

@@ -11,7 +11,7 @@ struct PriorityClassResolver: Sendable {
   let client: APIClient
   let namespace: String
 
-  /// Sets `input.priorities` to the default priority settings that the namespace admits for each workload.
+  /// Sets `input.priorityAdmissions` to the default priority settings that the namespace admits for each workload.
   ///
   /// - Parameter running: The DaemonSet of the running speakers, which may belong to a previous installation.
   func resolve(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
@@ -20,7 +20,7 @@ struct PriorityClassResolver: Sendable {
         try component == ComponentName.speaker
         ? running.map { LiveWorkload($0) } : objects.workload(component, namespace: namespace)
       let admission = try await admission(component, live, input)
-      input.priorities[component] = admission
+      input.priorityAdmissions[component] = admission
     }
   }
 
@@ -46,7 +46,7 @@ struct PriorityClassResolver: Sendable {
 
     func sample(_ admission: PriorityAdmission) -> Pod {
       var input = input
-      input.priorities[component] = admission
+      input.priorityAdmissions[component] = admission
       return Workloads.dryRunPod(of: component, input)
     }
     // Try the best outcome that is still possible first, and then the fallbacks.

@@ -45,8 +45,8 @@ extension RolloutState.Workload {
   fileprivate var pendingDescription: String? {
     let (subject, reason) =
       switch self {
-      case .deployment(let name, let object): ("Deployment \(name)", Self.reason(object))
-      case .daemonSet(let name, let object): ("DaemonSet \(name)", Self.reason(object))
+      case .deployment(let name, let object): ("Deployment \(name)", Self.pendingReason(object))
+      case .daemonSet(let name, let object): ("DaemonSet \(name)", Self.pendingReason(object))
       }
     return reason.map { subject + $0 }
   }
@@ -59,7 +59,7 @@ extension RolloutState.Workload {
   private static let missingMessage = " does not exist yet"
   private static let notObservedMessage = ": waiting for the spec update to be observed"
 
-  private static func reason(_ deployment: Deployment?) -> String? {
+  private static func pendingReason(_ deployment: Deployment?) -> String? {
     guard let deployment else { return missingMessage }
     guard let status = deployment.status,
       status.observedGeneration == deployment.metadata.generation
@@ -70,7 +70,7 @@ extension RolloutState.Workload {
     return ": \(ready)/\(desired) Pods ready, \(updated) up to date"
   }
 
-  private static func reason(_ daemonSet: DaemonSet?) -> String? {
+  private static func pendingReason(_ daemonSet: DaemonSet?) -> String? {
     guard let daemonSet else { return missingMessage }
     guard let status = daemonSet.status,
       status.observedGeneration == daemonSet.metadata.generation

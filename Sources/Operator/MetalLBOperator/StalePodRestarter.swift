@@ -15,7 +15,7 @@ import Timekeeping
 final class StalePodRestarter: Sendable {
   struct Status: Sendable, Hashable {
     /// A description of each workload that still has stale Pods.
-    var pending: [String] = []
+    var pendingRestarts: [String] = []
     /// Whether the speakers' template must stay unchanged until their restart has finished.
     var pausesSpeakerRollout = false
     /// A problem that keeps the Pods from getting a valid token, such as a missing ServiceAccount or an API error.
@@ -32,9 +32,9 @@ final class StalePodRestarter: Sendable {
   }
 
   /// The interval for polling the progress of a restart. Polling is needed because the operator does not watch Pods.
-  static let interval = Duration.seconds(5)
+  static let pollInterval = Duration.seconds(5)
 
-  let accounts: Informer<ServiceAccount>
+  let serviceAccounts: Informer<ServiceAccount>
   private let settings: OperatorSettings
   private let objects: OwnedObjects
   private let client: APIClient
@@ -47,7 +47,7 @@ final class StalePodRestarter: Sendable {
     settings: OperatorSettings, objects: OwnedObjects, client: APIClient, time: TimeSource,
     logger: Logger
   ) {
-    accounts = Informer(
+    serviceAccounts = Informer(
       client: client, namespace: settings.namespace, isOptional: true, time: time, logger: logger)
     self.settings = settings
     self.objects = objects
@@ -60,7 +60,7 @@ final class StalePodRestarter: Sendable {
   /// so that they do not block other changes.
   func run() async throws -> Status {
     var status = Status()
-    guard accounts.unavailableError == nil else { return status }
+    guard serviceAccounts.unavailableError == nil else { return status }
     for workload in try workloads() {
       do {
         try await restart(workload, &status)
@@ -76,7 +76,8 @@ final class StalePodRestarter: Sendable {
 
   private func restart(_ workload: Workload, _ status: inout Status) async throws {
     let namespace = settings.namespace
-    let account = accounts.store[NamespacedName(namespace: namespace, name: workload.account)]
+    let account = serviceAccounts.store[
+      NamespacedName(namespace: namespace, name: workload.account)]
     let uid = account?.metadata.uid ?? ""
     guard checkedAccountUIDs.withLock({ $0[workload.description] }) != uid else { return }
     let pods = try await client.list(
@@ -101,7 +102,7 @@ final class StalePodRestarter: Sendable {
     guard stale.count > 0 else {
       return checkedAccountUIDs.withLock { $0[workload.description] = uid }
     }
-    status.pending.append(
+    status.pendingRestarts.append(
       """
       \(workload.description): restarting Pods because ServiceAccount \(workload.account) was \
       recreated, \(stale.count) remaining
@@ -119,7 +120,7 @@ final class StalePodRestarter: Sendable {
     func selector(_ selector: LabelSelector) -> String {
       (selector.matchLabels ?? [:]).map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
     }
-    let (namespace, names) = (settings.namespace, settings.environment.names)
+    let (namespace, names) = (settings.namespace, settings.environment.nameAffixes)
     var workloads = [
       Workload(
         description: "the webhook server", account: names(ServiceAccountName.webhookServer),

@@ -10,7 +10,7 @@ final class StatusWriter: Sendable {
   private let client: APIClient
   private let time: TimeSource
   /// The pending writes, keyed by object UID.
-  private let pending = Mutex(PendingWrites<String, LiveObject>())
+  private let pendingWrites = Mutex(PendingWrites<String, LiveObject>())
   /// The conditions that were last sent and those that the API server stored, keyed by object UID. They differ if
   /// admission changes the status or another client adds conditions.
   private let lastWrites = Mutex<[String: (sent: [Condition], stored: [Condition])]>([:])
@@ -33,7 +33,7 @@ final class StatusWriter: Sendable {
   ) async throws -> StatusChange? {
     let uid = object.metadata.uid ?? ""
     let stored =
-      try pending.withLock { $0.lastWrite(of: uid, newerThan: object.metadata) }?.conditions
+      try pendingWrites.withLock { $0.lastWrite(of: uid, newerThan: object.metadata) }?.conditions
       ?? existing ?? []
     let last = lastWrites.withLock { $0[uid] }
     let previous = last.flatMap { $0.stored == stored ? $0.sent : nil } ?? stored
@@ -48,15 +48,15 @@ final class StatusWriter: Sendable {
       ],
       "status": ["conditions": .array(try conditions.map { try JSONValue(encoding: $0) })],
     ]
-    pending.withLock { $0.begin(uid) }
+    pendingWrites.withLock { $0.begin(uid) }
     do {
       let response = try await apply(value, R.resource, observedGeneration: observedGeneration)
       let written = try LiveObject(response)
       let result = try written.conditions
       lastWrites.withLock { $0[uid] = (conditions, result) }
-      pending.withLock { _ = $0.finish(uid, written: written) }
+      pendingWrites.withLock { _ = $0.finish(uid, written: written) }
     } catch {
-      pending.withLock { _ = $0.fail(uid) }
+      pendingWrites.withLock { _ = $0.fail(uid) }
       if let rejection = error as? KubernetesError, rejection.isNotFound { return nil }
       throw error
     }
@@ -81,7 +81,7 @@ final class StatusWriter: Sendable {
 
   /// Discards the state for all objects except those with the given UIDs.
   func removeAll(except uids: Set<String>) {
-    pending.withLock { $0.removeAll { !uids.contains($0) } }
+    pendingWrites.withLock { $0.removeAll { !uids.contains($0) } }
     lastWrites.withLock { $0 = $0.filter { uids.contains($0.key) } }
   }
 }

@@ -31,7 +31,9 @@ struct TakeoverCheck: Sendable {
       )
       guard takeover.lostSettings.isEmpty else { return Self.problem(takeover) }
     }
-    if let source = speaker?.gossipKey { try await copyGossipKey(from: source, owner: metalLB) }
+    if let source = speaker?.gossipKeySource {
+      try await copyGossipKey(from: source, owner: metalLB)
+    }
     return nil
   }
 

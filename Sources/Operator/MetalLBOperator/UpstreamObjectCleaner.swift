@@ -23,7 +23,7 @@ final class UpstreamObjectCleaner: Sendable {
 
   func removeObsoleteObjects(namespace: String, keeping kept: Set<ObjectKey>) async throws {
     guard !isDone.withLock({ $0 }) else { return }
-    for (kind, names) in Self.names(on: platform) {
+    for (kind, names) in Self.upstreamObjectNames(on: platform) {
       for name in names {
         let key = ObjectKey(kind, name, namespace: namespace)
         if !kept.contains(key) { try await remove(key) }
@@ -55,7 +55,7 @@ final class UpstreamObjectCleaner: Sendable {
     }
   }
 
-  private static func names(on platform: Platform) -> [(ResourceKind, [String])] {
+  private static func upstreamObjectNames(on platform: Platform) -> [(ResourceKind, [String])] {
     var names: [(ResourceKind, [String])] = [
       // The webhook configuration comes first, because it rejects every change once its server is gone.
       (FRRK8sWebhook.resource, [ObjectName.frrK8sWebhookConfiguration]),

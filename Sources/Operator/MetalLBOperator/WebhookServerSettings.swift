@@ -50,7 +50,7 @@ final class WebhookServerSettings: Sendable {
   /// Returns when the settings last changed, or `nil` if they have always been empty, so that no server can be
   /// outdated.
   private static func lastChange(_ settings: LiveObject) -> Timestamp? {
-    let changed = ManagedFields(settings.value).time(by: FieldManager.objects)
+    let changed = ManagedFields(settings.value).lastApplyTime(by: FieldManager.objects)
     let isEmpty = (settings.value["data"]?.objectValue ?? [:]).allSatisfy { $0.value == "" }
     return isEmpty && changed == settings.metadata.creationTimestamp ? nil : changed
   }

@@ -29,17 +29,17 @@ struct WorkloadInstaller: Sendable {
     _ metalLB: MetalLB, _ backend: BGPBackend, over running: DaemonSet?, isAwaitingImage: Bool,
     pausesSpeakerRollout: Bool
   ) async throws -> [String] {
-    var input = input(metalLB, backend)
+    var input = renderingInput(metalLB, backend)
     try await priorities.resolve(&input, over: running)
     input.capabilitiesInUse = capabilitiesInUse(by: running)
-    input.pullsSpeakerImage = isAwaitingImage
+    input.prepullsSpeakerImage = isAwaitingImage
     var rendered = try Workloads.render(input)
     if rendered.contains(where: {
       !$0.resource.isNamespaced && objects.object(ObjectKey($0)) == nil
     }) {
       // A cluster-scoped object is missing. It may have been garbage collected because its owner was recreated.
       try await clusterOwner.refresh()
-      input.clusterOwner = clusterOwner.reference
+      input.clusterScopedOwner = clusterOwner.reference
       rendered = try Workloads.render(input)
     }
     let speaker = ObjectKey(DaemonSet.resource, ComponentName.speaker, namespace: namespace)
@@ -87,7 +87,8 @@ struct WorkloadInstaller: Sendable {
     let speakers = try objects.workload(ComponentName.speaker, namespace: namespace)
     let hasOldSpeakers = defersSpeakers || speakers?.hasOutdatedPods == true
     if hasOldSpeakers {
-      kept.insert(ObjectKey(ConfigMap.resource, ObjectName.frrStartup, namespace: namespace))
+      kept.insert(
+        ObjectKey(ConfigMap.resource, ObjectName.frrStartupConfigMap, namespace: namespace))
     }
     if defersSpeakers {
       // Without this DaemonSet, the next reconcile would start to pull the image again.
@@ -106,20 +107,20 @@ struct WorkloadInstaller: Sendable {
     return unknownKinds.sorted()
   }
 
-  private func input(_ metalLB: MetalLB, _ backend: BGPBackend) -> RenderingInput {
+  private func renderingInput(_ metalLB: MetalLB, _ backend: BGPBackend) -> RenderingInput {
     var input = RenderingInput(
       metalLB: metalLB, environment: settings.environment, platform: clusterInfo.platform,
       backend: backend, apiServerPorts: clusterInfo.apiServerPorts,
-      clusterOwner: clusterOwner.reference)
+      clusterScopedOwner: clusterOwner.reference)
     input.floatingIPPorts = l2Advertisements.store.values.floatingIPPorts
-    input.hasAdmissionPolicies =
+    input.supportsAdmissionPolicies =
       objects.isServed(NodeFailure.policy) && objects.isServed(NodeFailure.policyBinding)
     return input
   }
 
   /// Returns why the `nodeFailure` option cannot be enabled even though the resource sets it.
   func nodeFailureProblem(_ metalLB: MetalLB, _ backend: BGPBackend) -> String? {
-    NodeFailure.unsupportedReason(input(metalLB, backend))
+    NodeFailure.unsupportedReason(renderingInput(metalLB, backend))
   }
 
   // MARK: Switching backends
@@ -193,6 +194,6 @@ extension ObjectKey {
 
   /// Whether the object is needed even when there is no MetalLB resource.
   var belongsToOperator: Bool {
-    resource == ConfigMap.resource && name.name == ObjectName.tlsSettings
+    resource == ConfigMap.resource && name.name == ObjectName.tlsConfigMap
   }
 }

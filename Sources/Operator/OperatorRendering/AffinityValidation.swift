@@ -3,8 +3,8 @@ import KubernetesAPI
 /// Checks the `core/v1 Affinity` rules that the MetalLB schema does not enforce: weights, operators and topology keys.
 /// The API server would reject workloads that violate them.
 enum AffinityValidation {
-  private static let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
-  private static let required = "requiredDuringSchedulingIgnoredDuringExecution"
+  private static let preferredKey = "preferredDuringSchedulingIgnoredDuringExecution"
+  private static let requiredKey = "requiredDuringSchedulingIgnoredDuringExecution"
   private static let labelOperators = ["In", "NotIn", "Exists", "DoesNotExist"]
   private static let nodeOperators = labelOperators + ["Gt", "Lt"]
 
@@ -13,15 +13,15 @@ enum AffinityValidation {
     let root = FieldValue(value: affinity, field: field)
     let node = root["nodeAffinity"]
     let pods = ["podAffinity", "podAntiAffinity"].map { root[$0] }
-    var problems = node[preferred].items.flatMap {
+    var problems = node[preferredKey].items.flatMap {
       weightProblems($0) + nodeTermProblems($0["preference"])
     }
-    problems += node[required]["nodeSelectorTerms"].items.flatMap(nodeTermProblems)
+    problems += node[requiredKey]["nodeSelectorTerms"].items.flatMap(nodeTermProblems)
     for pod in pods {
-      problems += pod[preferred].items.flatMap {
+      problems += pod[preferredKey].items.flatMap {
         weightProblems($0) + podTermProblems($0["podAffinityTerm"])
       }
-      problems += pod[required].items.flatMap(podTermProblems)
+      problems += pod[requiredKey].items.flatMap(podTermProblems)
     }
     return problems
   }

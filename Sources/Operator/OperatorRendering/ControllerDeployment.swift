@@ -6,7 +6,7 @@ enum ControllerDeployment {
   static func render(_ input: RenderingInput) -> Deployment {
     let configuration = input.spec.controllerConfig
     var pod = PodSpec()
-    pod.serviceAccountName = input.environment.names(ComponentName.controller)
+    pod.serviceAccountName = input.environment.nameAffixes(ComponentName.controller)
     pod.terminationGracePeriodSeconds = 10
     pod.nodeSelector = PodSpec.nodeSelector(adding: input.spec.controllerNodeSelector)
     pod.tolerations = input.spec.controllerTolerations
@@ -49,7 +49,8 @@ enum ControllerDeployment {
         EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name"),
         EnvVar(name: "METALLB_ML_SECRET_NAME", value: ObjectName.memberlistSecret),
         EnvVar(name: "METALLB_DEPLOYMENT", value: ComponentName.controller),
-      ] + input.backendVariables + (input.usesFastNodeFailure ? [NodeFailure.variable] : [])
+      ] + input.backendVariables
+      + (input.usesFastNodeFailure ? [NodeFailure.environmentVariable] : [])
     container.ports = [
       ContainerPort(
         name: "metricshttps", containerPort: input.environment.ports.metrics, protocol: .tcp)

@@ -6,12 +6,12 @@ package enum Dashboard {
   package static let text = embedded_dashboard().map { String(cString: $0) } ?? ""
 
   /// Grafana's sidecar loads ConfigMaps with this label.
-  private static let label = "grafana_dashboard"
+  private static let sidecarLabel = "grafana_dashboard"
 
   package static func configMap(namespace: String) throws -> JSONValue {
     try ConfigMap(
       metadata: ObjectMeta(
-        name: "metallb-dashboard", namespace: namespace, labels: [label: "1"]),
+        name: "metallb-dashboard", namespace: namespace, labels: [sidecarLabel: "1"]),
       data: ["metallb.json": text]
     ).jsonValue()
   }

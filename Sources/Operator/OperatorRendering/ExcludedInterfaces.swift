@@ -11,12 +11,12 @@ enum ExcludedInterfaces {
   ]
 
   /// The Pod annotation that restarts the speakers when the list changes, because they read it only at startup.
-  static let annotation = "metallb.io/excluded-interfaces"
+  static let checksumAnnotation = "metallb.io/excluded-interfaces"
 
   private static let fileName = "excludel2.yaml"
-  private static let key = "announcedInterfacesToExclude"
+  private static let patternsKey = "announcedInterfacesToExclude"
 
-  /// Returns the value of ``annotation``, or `nil` for the default list.
+  /// Returns the value of ``checksumAnnotation``, or `nil` for the default list.
   static func checksum(_ input: RenderingInput) -> String? {
     let added = additionalPatterns(input)
     return added.isEmpty ? nil : String(JSONValue.strings(added).jsonBytes.stableHash, radix: 16)
@@ -25,7 +25,7 @@ enum ExcludedInterfaces {
   /// Returns the patterns that a ConfigMap lists, or an empty array if the ConfigMap has no valid list.
   static func patterns(in configMap: ConfigMap) -> [String] {
     let document = try? JSONValue(yaml: configMap.data?[fileName] ?? "")
-    return document?[key]?.arrayValue?.compactMap(\.stringValue) ?? []
+    return document?[patternsKey]?.arrayValue?.compactMap(\.stringValue) ?? []
   }
 
   private static func additionalPatterns(_ input: RenderingInput) -> [String] {
@@ -33,9 +33,10 @@ enum ExcludedInterfaces {
   }
 
   static func configMap(_ input: RenderingInput) throws -> ConfigMap {
-    let document: JSONValue = [key: .strings(patterns + additionalPatterns(input))]
+    let document: JSONValue = [patternsKey: .strings(patterns + additionalPatterns(input))]
     return ConfigMap(
-      metadata: input.metadata(ObjectName.excludedInterfaces, component: ComponentName.speaker),
+      metadata: input.metadata(
+        ObjectName.excludedInterfacesConfigMap, component: ComponentName.speaker),
       data: [fileName: try document.yamlText()])
   }
 }

@@ -15,7 +15,7 @@ struct FRRContainers {
   /// Whether frr-metrics comes from one of upstream's releases that serve metrics over HTTP.
   var usesPlainHTTP = false
   /// Whether OpenShift issues a serving certificate for the metrics.
-  private var hasCertificates: Bool { input.platform == .openshift }
+  private var hasServingCertificate: Bool { input.platform == .openshift }
 
   private var image: String { input.environment.images.effectiveFRR }
 
@@ -32,7 +32,8 @@ struct FRRContainers {
     context.runAsGroup = 101
     container.securityContext = context
     container.volumeMounts = [
-      VolumeMount(name: Directory.startup, mountPath: "/tmp/frr"), Directory.mount(Directory.conf),
+      VolumeMount(name: Directory.startupVolumeName, mountPath: "/tmp/frr"),
+      Directory.mount(Directory.conf),
     ]
     return container
   }
@@ -83,7 +84,7 @@ struct FRRContainers {
     container.securityContext = context
     container.volumeMounts = [Directory.sockets, Directory.conf, Directory.metrics]
       .map(Directory.mount)
-    if hasCertificates { container.volumeMounts?.append(input.certificateMount) }
+    if hasServingCertificate { container.volumeMounts?.append(input.certificateMount) }
     return container
   }
 
@@ -95,7 +96,7 @@ struct FRRContainers {
   }()
 
   private var certificateArguments: [String] {
-    guard hasCertificates else { return [] }
+    guard hasServingCertificate else { return [] }
     let directory = MountPath.metricsCertificates
     return [
       "--tls-cert-file=\(directory)/tls.crt", "--tls-private-key-file=\(directory)/tls.key",
@@ -122,7 +123,7 @@ struct FRRContainers {
     static let temporary = Directory(name: "frr-tmp", path: "/var/tmp/frr")
     static let library = Directory(name: "frr-lib", path: "/var/lib/frr")
     static let log = Directory(name: "frr-log", path: "/var/log/frr")
-    static let startup = "frr-startup"
+    static let startupVolumeName = "frr-startup"
 
     static func mount(_ directory: Directory) -> VolumeMount {
       VolumeMount(name: directory.name, mountPath: directory.path)
@@ -131,7 +132,10 @@ struct FRRContainers {
 
   /// The volumes that FRR needs in both the speaker Pod and the frr-k8s Pod.
   var volumes: [Volume] {
-    [Volume(name: Directory.startup, configMap: .init(name: ObjectName.frrStartup))]
+    [
+      Volume(
+        name: Directory.startupVolumeName, configMap: .init(name: ObjectName.frrStartupConfigMap))
+    ]
       + [
         Directory.sockets, Directory.conf, Directory.reloader, Directory.metrics,
         Directory.temporary, Directory.library, Directory.log,

@@ -12,7 +12,7 @@ enum FRRK8sDaemonSet {
     pod.priorityClassName = priority.className
     let parts = FRRContainers(
       input: input, metricsPort: ports.frrK8sFRRMetrics, resources: priority.resources)
-    pod.serviceAccountName = input.environment.names(ServiceAccountName.frrK8s)
+    pod.serviceAccountName = input.environment.nameAffixes(ServiceAccountName.frrK8s)
     pod.hostNetwork = true
     pod.shareProcessNamespace = true
     pod.terminationGracePeriodSeconds = 0
@@ -20,9 +20,9 @@ enum FRRK8sDaemonSet {
     pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
     pod.initContainers = [
       parts.copyFilesContainer,
-      copyContainer("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
-      copyContainer("cp-metrics", "/frr-metrics", to: .metrics, input),
-      copyContainer("cp-frr-status", "/frr-status", to: .status, input),
+      copyToolContainer("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
+      copyToolContainer("cp-metrics", "/frr-metrics", to: .metrics, input),
+      copyToolContainer("cp-frr-status", "/frr-status", to: .status, input),
     ]
     pod.containers = [
       container(input, resources: configuration?.resources ?? priority.resources),
@@ -105,7 +105,7 @@ enum FRRK8sDaemonSet {
     return container
   }
 
-  private static func copyContainer(
+  private static func copyToolContainer(
     _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
     var container = Container(name: name, image: input.environment.images.effectiveFRRK8s)

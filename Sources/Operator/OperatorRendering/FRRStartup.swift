@@ -8,9 +8,10 @@ enum FRRStartup {
       input.backend == .frrK8s
       ? ObjectLabel.frrK8sObject : ObjectLabel.object(ComponentName.speaker)
     return ConfigMap(
-      metadata: ObjectMeta(name: ObjectName.frrStartup, namespace: input.namespace, labels: labels),
+      metadata: ObjectMeta(
+        name: ObjectName.frrStartupConfigMap, namespace: input.namespace, labels: labels),
       data: [
-        "daemons": daemons(retainsRoutes: input.backend == .frrK8s),
+        "daemons": daemonsFile(retainsRoutes: input.backend == .frrK8s),
         "vtysh.conf": "service integrated-vtysh-config\n",
         "frr.conf": initialConfiguration,
       ])
@@ -26,7 +27,7 @@ enum FRRStartup {
 
   /// - Parameter retainsRoutes: Whether zebra keeps the existing kernel routes for two minutes after it starts, so that
   ///   restarting FRR does not interrupt traffic.
-  private static func daemons(retainsRoutes: Bool) -> String {
+  private static func daemonsFile(retainsRoutes: Bool) -> String {
     let zebra = retainsRoutes ? " -K 120" : ""
     let running = """
       # MetalLB needs bgpd for BGP and bfdd for BFD. FRR always starts zebra, staticd and watchfrr.

@@ -13,23 +13,23 @@ extension Installation {
   ///
   /// - Parameter manifest: The applied manifest, or the output of `helm get manifest` for a release.
   package func obsoleteObjects(in manifest: [JSONValue]) throws -> [JSONValue] {
-    let used = try usedObjects()
+    let used = try usedObjectKeys()
     let references = manifest.filter { !Self.isPreserved($0) }.map(reference).filter {
-      !used.contains(Self.key($0))
+      !used.contains(Self.key(for: $0))
     }
-    return references.sorted { Self.deletionOrder($0) < Self.deletionOrder($1) }
+    return references.sorted { Self.deletionOrder(of: $0) < Self.deletionOrder(of: $1) }
   }
 
   /// Returns the keys of all objects in use: the installation's objects, the objects rendered for a MetalLB resource,
   /// and the Secret and ConfigMaps that the components read.
-  private func usedObjects() throws -> Set<String> {
+  private func usedObjectKeys() throws -> Set<String> {
     let metalLB = MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName, namespace: namespace))
     let workloads = try Workloads.render(
       RenderingInput(
         metalLB: metalLB, environment: OperatorEnvironment(namespace: namespace, images: images),
         platform: platform))
     let read: [JSONValue] = [
-      ("Secret", ObjectName.memberlistSecret), ("ConfigMap", ObjectName.memberlistSettings),
+      ("Secret", ObjectName.memberlistSecret), ("ConfigMap", ObjectName.memberlistConfigMap),
       ("ConfigMap", LegacyDocument.configMapName),
     ].map { kind, name in
       [
@@ -37,7 +37,7 @@ extension Installation {
         "metadata": ["name": .string(name), "namespace": .string(namespace)],
       ]
     }
-    return Set((try objects() + workloads).map { Self.key($0.value) } + read.map(Self.key))
+    return Set((try objects() + workloads).map { Self.key(for: $0.value) } + read.map(Self.key))
   }
 
   private static func isPreserved(_ object: JSONValue) -> Bool {
@@ -48,7 +48,7 @@ extension Installation {
       || ["CustomResourceDefinition", "Namespace", "PodSecurityPolicy"].contains(kind)
   }
 
-  private func reference(_ object: JSONValue) -> JSONValue {
+  private func reference(to object: JSONValue) -> JSONValue {
     let metadata = object["metadata"]
     var reference: JSONValue = [
       "apiVersion": object["apiVersion"] ?? "v1", "kind": object["kind"] ?? "",
@@ -67,13 +67,13 @@ extension Installation {
     "ValidatingWebhookConfiguration", "PriorityClass", "SecurityContextConstraints",
   ]
 
-  private static func key(_ object: JSONValue) -> String {
+  private static func key(for object: JSONValue) -> String {
     let metadata = object["metadata"]
     return [object["kind"], metadata?["namespace"], metadata?["name"]]
       .map { $0?.stringValue ?? "" }.joined(separator: "/")
   }
 
-  private static func deletionOrder(_ reference: JSONValue) -> Int {
+  private static func deletionOrder(of reference: JSONValue) -> Int {
     switch reference["kind"]?.stringValue {
     case "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration": 0
     case "DaemonSet", "Deployment": 1

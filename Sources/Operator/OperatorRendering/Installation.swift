@@ -21,11 +21,11 @@ package struct Installation: Sendable {
   /// The image for the operator, the controller and the speakers.
   package var image: ImageReference
   /// Image overrides for individual components.
-  package var overrides = ImageOverrides()
+  package var imageOverrides = ImageOverrides()
   /// The replica count for both the operator and the webhook server. Only one operator replica is the leader.
   package var replicas = 1
   /// Additional environment variables for the operator's container, such as `METRICS_PORT`.
-  package var variables: [String: String] = [:]
+  package var additionalVariables: [String: String] = [:]
   /// Additional labels for the namespace.
   package var namespaceLabels: [String: String] = [:]
   /// Whether the manifest contains the Namespace. Deleting such a manifest deletes everything in the namespace.
@@ -81,7 +81,7 @@ package struct Installation: Sendable {
         egress: [.apiServer(apiServerPorts), .dns(platform)],
         ingress: ["webhook", "metricshttps"])
     }
-    policies.append(NetworkPolicies.tools(namespace: namespace))
+    policies.append(NetworkPolicies.toolsPolicy(namespace: namespace))
     let namespaces = createsNamespace ? [try RenderedObject(namespaceObject)] : []
     return try namespaces + accounts
       + Roles(platform: platform, namespace: namespace).objects()
@@ -99,8 +99,8 @@ package struct Installation: Sendable {
   /// The image of each component.
   var images: OperatorEnvironment.Images {
     OperatorEnvironment.Images(
-      controller: overrides.controller ?? image, speaker: overrides.speaker ?? image,
-      frr: overrides.frr, frrK8s: overrides.frrK8s)
+      controller: imageOverrides.controller ?? image, speaker: imageOverrides.speaker ?? image,
+      frr: imageOverrides.frr, frrK8s: imageOverrides.frrK8s)
   }
 
   /// The operator's environment variables whose values are known at rendering time.
@@ -112,7 +112,7 @@ package struct Installation: Sendable {
     ]
     variables["FRR_IMAGE"] = images.frr?.description
     variables["FRRK8S_IMAGE"] = images.frrK8s?.description
-    return variables.merging(platformVariables) { $1 }.merging(self.variables) { $1 }
+    return variables.merging(platformVariables) { $1 }.merging(self.additionalVariables) { $1 }
   }
 
   /// Platform-specific variables. OpenShift nodes already use some of the default ports, and OpenShift has the
@@ -156,12 +156,12 @@ package struct Installation: Sendable {
   }
 
   /// The label that marks a Namespace as part of a manifest, as in upstream's operator manifest.
-  package static let namespaceMarker = (key: "control-plane", value: "controller-manager")
+  package static let namespaceMarkerLabel = (key: "control-plane", value: "controller-manager")
 
   /// The Namespace. Speakers need host networking and raw sockets, which only the `privileged` Pod Security level
   /// allows.
   var namespaceObject: Namespace {
-    var labels = [Self.namespaceMarker.key: Self.namespaceMarker.value]
+    var labels = [Self.namespaceMarkerLabel.key: Self.namespaceMarkerLabel.value]
     for mode in ["enforce", "audit", "warn"] {
       labels["pod-security.kubernetes.io/\(mode)"] = "privileged"
     }

@@ -6,7 +6,7 @@ import KubernetesAPI
 package enum LegacyConfigMap {
   /// The label on a ConfigMap that the operator renders. A ConfigMap without it belongs to a user.
   package static let renderedByLabel = LegacyDocument.renderedByLabel
-  package static let renderedBy = LegacyDocument.renderedByOperator
+  package static let renderedByValue = LegacyDocument.renderedByOperator
 
   /// The annotation that, when set to `true` on a user's ConfigMap, allows the operator to adopt it.
   package static let adoptAnnotation = "metallb.io/adopt"
@@ -19,7 +19,7 @@ package enum LegacyConfigMap {
     let configMap = ConfigMap(
       metadata: ObjectMeta(
         name: LegacyDocument.configMapName, namespace: namespace,
-        labels: [renderedByLabel: renderedBy, Inventory.label: namespace],
+        labels: [renderedByLabel: renderedByValue, Inventory.label: namespace],
         ownerReferences: [
           metalLB.ownerReference(controller: true, blockOwnerDeletion: true)
         ]),

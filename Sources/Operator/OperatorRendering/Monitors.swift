@@ -22,7 +22,7 @@ package enum Monitors {
     case .pods: objects += MetricsTarget.all(input).map { podMonitor($0, input) }
     case .services: objects += MetricsTarget.all(input).map { serviceMonitor($0, input) }
     }
-    if input.environment.hasPrometheusRules { objects.append(PrometheusRules.render(input)) }
+    if input.environment.createsPrometheusRules { objects.append(PrometheusRules.render(input)) }
     return objects
   }
 
@@ -32,9 +32,9 @@ package enum Monitors {
     guard input.environment.monitors == .pods else { return nil }
     return Secret(
       metadata: ObjectMeta(
-        name: ObjectName.metricsToken, namespace: input.namespace,
+        name: ObjectName.metricsTokenSecret, namespace: input.namespace,
         annotations: [
-          "kubernetes.io/service-account.name": input.environment.names(
+          "kubernetes.io/service-account.name": input.environment.nameAffixes(
             ServiceAccountName.metricsReader)
         ]),
       type: "kubernetes.io/service-account-token")
@@ -54,7 +54,7 @@ package enum Monitors {
       if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
       return JSONValue.object(endpoint)
     }
-    return object(
+    return monitor(
       serviceMonitor, target.monitorName, target, input,
       endpoints: ("endpoints", endpoints), selector: ["name": target.serviceName])
   }
@@ -71,7 +71,7 @@ package enum Monitors {
       ]
       if endpoint["scheme"] == "https" {
         endpoint["authorization"] = [
-          "credentials": ["name": .string(ObjectName.metricsToken), "key": "token"]
+          "credentials": ["name": .string(ObjectName.metricsTokenSecret), "key": "token"]
         ]
         // A PodMonitor has no CA to verify the certificates against.
         endpoint["tlsConfig"] = ["insecureSkipVerify": true]
@@ -79,7 +79,7 @@ package enum Monitors {
       if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
       return JSONValue.object(endpoint)
     }
-    return object(
+    return monitor(
       podMonitor, target.rawValue, target, input,
       endpoints: ("podMetricsEndpoints", endpoints), selector: target.podLabels)
   }
@@ -109,7 +109,7 @@ package enum Monitors {
       ]
     })
 
-  private static func object(
+  private static func monitor(
     _ resource: ResourceKind, _ name: String, _ target: MetricsTarget, _ input: RenderingInput,
     endpoints: (field: String, values: [JSONValue]), selector: [String: String]
   ) -> RenderedObject {

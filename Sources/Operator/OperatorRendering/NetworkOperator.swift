@@ -7,14 +7,14 @@ package enum NetworkOperator {
   package static let resource = ResourceKind(
     group: "config.openshift.io", version: "v1", kind: "ClusterOperator",
     plural: "clusteroperators", isNamespaced: false)
-  package static let objectName = "network"
+  package static let clusterOperatorName = "network"
   /// The kind that configures the network operator.
   package static let networkResource = ResourceKind(
     group: "operator.openshift.io", version: "v1", kind: "Network", plural: "networks",
     isNamespaced: false)
   package static let networkName = "cluster"
 
-  package enum Capability: Sendable, Hashable {
+  package enum FRRK8sSupport: Sendable, Hashable {
     case supported
     /// The network operator is too old, so the cluster must be upgraded. The value is a user-facing message.
     case tooOld(String)
@@ -23,22 +23,23 @@ package enum NetworkOperator {
 
   /// - Parameters:
   ///   - object: The ClusterOperator, or `nil` if it does not exist.
-  ///   - minimum: The oldest version that can deploy frr-k8s, or `nil` to accept any version.
-  package static func capability(
-    _ object: JSONValue?, minimum: SemanticVersion?
-  ) -> Capability {
-    guard let minimum else { return .supported }
+  ///   - minimumVersion: The oldest version that can deploy frr-k8s, or `nil` to accept any version.
+  package static func frrK8sSupport(
+    of object: JSONValue?, minimumVersion: SemanticVersion?
+  ) -> FRRK8sSupport {
+    guard let minimumVersion else { return .supported }
     let versions = object?[path: ["status", "versions"]]?.arrayValue ?? []
     guard let text = versions.first(where: { $0["name"] == "operator" })?["version"]?.stringValue
-    else { return .unknown("ClusterOperator \(objectName) does not report a version") }
+    else { return .unknown("ClusterOperator \(clusterOperatorName) does not report a version") }
     guard let version = SemanticVersion(text) else {
-      return .unknown("ClusterOperator \(objectName) reports an invalid version \"\(text)\"")
+      return .unknown(
+        "ClusterOperator \(clusterOperatorName) reports an invalid version \"\(text)\"")
     }
-    guard version < minimum else { return .supported }
+    guard version < minimumVersion else { return .supported }
     return .tooOld(
       """
       Cluster Network Operator \(version) cannot deploy frr-k8s, which requires version \
-      \(minimum) or later; upgrade the cluster, or choose a different spec.bgpBackend
+      \(minimumVersion) or later; upgrade the cluster, or choose a different spec.bgpBackend
       """)
   }
 

@@ -34,7 +34,7 @@ enum EgressDestination: Sendable, Hashable {
 /// Pods, because the namespace may be shared. Speakers use the host's network, where policies have no effect.
 enum NetworkPolicies {
   /// Returns the controller's policy, which allows all clients to reach its metrics. It is rendered with the workloads.
-  static func controller(_ input: RenderingInput) -> NetworkPolicy {
+  static func controllerPolicy(_ input: RenderingInput) -> NetworkPolicy {
     let endpoints = input.floatingIPPorts
     return policy(
       ComponentName.controller, namespace: input.namespace,
@@ -46,7 +46,7 @@ enum NetworkPolicies {
 
   /// Returns the policy for a Pod that runs commands such as `metallb status`. It is needed if the namespace denies
   /// traffic by default. `kubectl run metallb-tools` sets the label that it selects.
-  static func tools(namespace: String) -> NetworkPolicy {
+  static func toolsPolicy(namespace: String) -> NetworkPolicy {
     policy(
       "metallb-tools", namespace: namespace, pods: ["run": "metallb-tools"], egress: [.all],
       ingress: [])
@@ -80,7 +80,7 @@ extension OperatorEnvironment {
   package func apiServerPorts(discovered: some Sequence<Int>) -> [Int] {
     var ports = Set(discovered)
     ports.formUnion(ports.isEmpty ? RenderingInput.defaultAPIServerPorts : [443])
-    ports.formUnion([apiServerPort, servicePort].compactMap(\.self))
+    ports.formUnion([additionalAPIServerPort, kubernetesServicePort].compactMap(\.self))
     return ports.sorted()
   }
 }

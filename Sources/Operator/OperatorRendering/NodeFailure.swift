@@ -18,14 +18,14 @@ package enum NodeFailure {
     isNamespaced: false)
   static let name = "metallb-node-failure"
   /// The environment variable that enables the option in the controller and the speakers.
-  static let variable = EnvVar(
+  static let environmentVariable = EnvVar(
     name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureMode.fast.lowercaseValue)
 
   /// Renders the objects. The policy comes first, so that the permission never exists without its restrictions.
   static func render(_ input: RenderingInput) throws -> [RenderedObject] {
     guard input.usesFastNodeFailure else { return [] }
-    let name = input.environment.names(Self.name)
-    let account = input.environment.names(ComponentName.controller)
+    let name = input.environment.nameAffixes(Self.name)
+    let account = input.environment.nameAffixes(ComponentName.controller)
     let binding = ClusterRoleBinding(
       metadata: ObjectMeta(name: name), roleRef: RoleReference(kind: "ClusterRole", name: name),
       subjects: [Subject(kind: "ServiceAccount", name: account, namespace: input.namespace)])
@@ -122,7 +122,7 @@ extension NodeFailure {
   package static func unsupportedReason(_ input: RenderingInput) -> String? {
     guard input.requestsFastNodeFailure, !input.usesFastNodeFailure else { return nil }
     let cause =
-      input.hasAdmissionPolicies
+      input.supportsAdmissionPolicies
       ? "the upstream controller image does not support it"
       : """
       it requires Kubernetes 1.30 or later, because a \(policy.kind) must restrict the \
@@ -144,6 +144,7 @@ extension RenderingInput {
   /// Whether the Pods of dead nodes are removed from Services immediately. Upstream's controller does not support this
   /// and cannot run with two replicas.
   var usesFastNodeFailure: Bool {
-    requestsFastNodeFailure && hasAdmissionPolicies && !environment.images.hasUpstreamController
+    requestsFastNodeFailure && supportsAdmissionPolicies
+      && !environment.images.hasUpstreamController
   }
 }

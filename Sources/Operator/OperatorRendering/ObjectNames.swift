@@ -13,25 +13,25 @@ package enum ComponentName {
 /// The names of Kubernetes objects that other components refer to.
 package enum ObjectName {
   /// The ConfigMap that lists the interfaces that speakers must not announce on. The speakers mount it.
-  package static let excludedInterfaces = "metallb-excludel2"
+  package static let excludedInterfacesConfigMap = "metallb-excludel2"
   /// The Secret with the gossip key. The controller creates it at startup, and the operator never renders it.
   package static let memberlistSecret = "metallb-memberlist"
   /// The optional, user-provided ConfigMap with gossip settings.
-  package static let memberlistSettings = "metallb-memberlist-config"
+  package static let memberlistConfigMap = "metallb-memberlist-config"
   package static let webhookCertificate = "metallb-webhook-cert"
   package static let speakerSecurityContextConstraints = "metallb-speaker"
   package static let controllerServingCertificate = "controller-certs-secret"
   package static let speakerServingCertificate = "speaker-certs-secret"
   package static let frrK8sServingCertificate = "frr-k8s-certs-secret"
   /// The ConfigMap with FRR's startup files.
-  package static let frrStartup = "frr-startup"
+  package static let frrStartupConfigMap = "frr-startup"
   package static let frrK8sWebhookCertificate = "frr-k8s-webhook-server-cert"
   package static let frrK8sWebhookService = "frr-k8s-webhook-service"
   package static let frrK8sWebhookConfiguration = "frr-k8s-validating-webhook-configuration"
   /// The Secret with the token that PodMonitors use to scrape metrics.
-  package static let metricsToken = "metrics-token"
+  package static let metricsTokenSecret = "metrics-token"
   /// The ConfigMap with the installation-wide TLS settings, which the webhook server reads.
-  package static let tlsSettings = "metallb-tls-config"
+  package static let tlsConfigMap = "metallb-tls-config"
 }
 
 /// The service accounts that are not named after a component.

@@ -5,7 +5,7 @@ extension OperatorEnvironment {
   package init(variables: [String: String]) throws(OperatorEnvironmentError) {
     var reader = VariableReader(variables: variables)
     // Legacy manifests call this variable WATCH_NAMESPACE.
-    let namespace = reader.required("OPERATOR_NAMESPACE", fallback: "WATCH_NAMESPACE")
+    let namespace = reader.requiredValue("OPERATOR_NAMESPACE", fallback: "WATCH_NAMESPACE")
     let controller = reader.image("CONTROLLER_IMAGE", isRequired: true)
     let speaker = reader.image("SPEAKER_IMAGE", isRequired: true)
     let frr = reader.image("FRR_IMAGE", isRequired: false)
@@ -29,15 +29,15 @@ extension OperatorEnvironment {
     images.upstreamOverride = upstreamOverride
     self.monitors = monitors
     serviceMonitorsAreOptional = reader.serviceMonitorsAreOptional
-    hasPrometheusRules = reader.isEnabled("DEPLOY_PROMETHEUSRULES")
+    createsPrometheusRules = reader.isEnabled("DEPLOY_PROMETHEUSRULES")
     self.monitorLabels = monitorLabels
     self.prometheusRuleLabels = prometheusRuleLabels
     runbooksURL = reader.value("RUNBOOKS_URL") ?? Self.defaultRunbooksURL
-    hasNetworkPolicies = !reader.isEnabled("DISABLE_NETWORK_POLICIES")
+    createsNetworkPolicies = !reader.isEnabled("DISABLE_NETWORK_POLICIES")
     ignoresExclusionLabel = reader.isEnabled("IGNORE_EXCLUDE_LB")
-    self.apiServerPort = apiServerPort
-    self.servicePort = servicePort
-    names = NameAffixes(
+    self.additionalAPIServerPort = apiServerPort
+    self.kubernetesServicePort = servicePort
+    nameAffixes = NameAffixes(
       account: reader.value("SERVICE_ACCOUNT_NAME") ?? "", original: ServiceAccountName.operator)
     self.tls = tls
     externalFRRK8sNamespace = reader.value("FRRK8S_EXTERNAL_NAMESPACE")
@@ -69,7 +69,7 @@ private struct VariableReader {
     return nil
   }
 
-  mutating func required(_ name: String, fallback: String) -> String {
+  mutating func requiredValue(_ name: String, fallback: String) -> String {
     if let value = value(name) ?? value(fallback) { return value }
     problems.append(.missing(name))
     return ""

@@ -7,14 +7,14 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var namespace: String
   /// The prefix and suffix that were added to the installation's object names, for example by kustomize. Objects that
   /// the operator renders have fixed names.
-  package var names = NameAffixes()
+  package var nameAffixes = NameAffixes()
   package var images: Images
   package var ports: Ports
   package var monitors = Monitors.none
   /// Whether the ServiceMonitors are skipped without an error if the cluster has no CRD for them.
   package var serviceMonitorsAreOptional = false
   /// Whether the operator creates Prometheus alerting rules.
-  package var hasPrometheusRules = false
+  package var createsPrometheusRules = false
   /// Additional labels for the ServiceMonitors and PodMonitors, so that a Prometheus instance can select them.
   package var monitorLabels: [String: String] = [:]
   /// Additional labels of the PrometheusRule.
@@ -22,11 +22,11 @@ package struct OperatorEnvironment: Sendable, Hashable {
   /// The URL of the runbooks page. Each alert links to its own section of that page.
   package var runbooksURL = Self.defaultRunbooksURL
   /// Whether the controller gets a NetworkPolicy.
-  package var hasNetworkPolicies = true
+  package var createsNetworkPolicies = true
   /// An API server port to allow in network policies, in addition to the discovered ports.
-  package var apiServerPort: Int?
+  package var additionalAPIServerPort: Int?
   /// The port of the `kubernetes` Service, from `KUBERNETES_SERVICE_PORT`.
-  package var servicePort: Int?
+  package var kubernetesServicePort: Int?
   /// Whether speakers also announce from Nodes that are labeled as excluded from external load balancers.
   package var ignoresExclusionLabel = false
   package var tls = TLSOptions()

@@ -91,7 +91,7 @@ extension Roles {
         Verbs.readAndWrite, "podmonitors", "prometheusrules", "servicemonitors",
         group: Monitors.group),
       // The operator may adopt a user's ConfigMap once these objects replace all its entries.
-      configurationRule,
+      readConfigurationRule,
       // Speakers report in these objects when FRR rejects their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),

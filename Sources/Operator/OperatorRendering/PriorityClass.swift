@@ -29,15 +29,15 @@ package enum PriorityAdmission: Sendable, Hashable {
 
   /// The workload annotation that records why its Pods run without the class, so that the result survives a restart of
   /// the operator.
-  package static let classAnnotation = "metallb.io/priority-class-refused"
+  package static let classRejectionAnnotation = "metallb.io/priority-class-refused"
   /// The workload annotation that records why its Pods run without the default CPU request.
-  package static let requestAnnotation = "metallb.io/cpu-request-rejected"
+  package static let requestRejectionAnnotation = "metallb.io/cpu-request-rejected"
 
   /// Recovers the admission result from a live workload's annotations and Pod template.
   package init(annotations: [String: String], template: PodTemplateSpec?) {
-    if let message = annotations[Self.classAnnotation] {
+    if let message = annotations[Self.classRejectionAnnotation] {
       self = .classRejected(message)
-    } else if let message = annotations[Self.requestAnnotation] {
+    } else if let message = annotations[Self.requestRejectionAnnotation] {
       self = .requestRejected(message)
     } else {
       let priority = template?.spec.priorityClassName.flatMap(CriticalPriority.init)
@@ -61,11 +61,11 @@ extension RenderingInput {
     let isPerNode = [ComponentName.speaker, ComponentName.frrK8s].contains(component)
     let defaultClass: CriticalPriority = isPerNode ? .node : .cluster
     let configured = configuredPriorityClass(of: component)
-    let admission = priorities[component] ?? .admitted
+    let admission = priorityAdmissions[component] ?? .admitted
     if configured == nil {
       if admission == .unknown { return PodPriority() }
       if case .classRejected(let message) = admission {
-        return PodPriority(annotations: [PriorityAdmission.classAnnotation: message])
+        return PodPriority(annotations: [PriorityAdmission.classRejectionAnnotation: message])
       }
     }
     let name = configured ?? defaultClass.rawValue
@@ -74,7 +74,7 @@ extension RenderingInput {
     }
     if case .requestRejected(let message) = admission {
       return PodPriority(
-        className: name, annotations: [PriorityAdmission.requestAnnotation: message])
+        className: name, annotations: [PriorityAdmission.requestRejectionAnnotation: message])
     }
     return PodPriority(className: name, resources: ["requests": ["cpu": "100m"]])
   }

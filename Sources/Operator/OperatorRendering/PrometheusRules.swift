@@ -3,7 +3,7 @@ import KubernetesAPI
 /// Renders the `metallb` PrometheusRule. Alerts that also exist in upstream's chart have the same names.
 enum PrometheusRules {
   static func render(_ input: RenderingInput) -> RenderedObject {
-    let alerts = rules.map { $0.value(runbooksURL: input.environment.runbooksURL) }
+    let alerts = rules.map { $0.render(runbooksURL: input.environment.runbooksURL) }
     let labels = ObjectLabel.object(ComponentName.controller)
       .merging(input.environment.prometheusRuleLabels) { $1 }
     return RenderedObject(
@@ -28,7 +28,7 @@ enum PrometheusRules {
     /// Further details, including the command to run for more information.
     var description: String
 
-    func value(runbooksURL: String) -> JSONValue {
+    func render(runbooksURL: String) -> JSONValue {
       var rule: JSONObject = ["alert": .string(name), "expr": .string(expression)]
       rule["for"] = duration.map { .string($0) }
       rule["labels"] = ["severity": .string(severity)]

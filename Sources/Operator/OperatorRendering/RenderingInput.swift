@@ -11,31 +11,31 @@ package struct RenderingInput: Sendable, Hashable {
   package var apiServerPorts: [Int]
   /// The owner of cluster-scoped objects, which are garbage-collected with it, or `nil` if the operator cannot read a
   /// suitable owner.
-  package var clusterOwner: OwnerReference?
+  package var clusterScopedOwner: OwnerReference?
   /// Whether each workload may have its default priority class and CPU request, keyed by name. The default is
   /// ``PriorityAdmission/admitted``.
-  package var priorities: [String: PriorityAdmission] = [:]
+  package var priorityAdmissions: [String: PriorityAdmission] = [:]
   /// The capabilities of speakers that still run with an earlier template. The SecurityContextConstraints keep allowing
   /// them.
   package var capabilitiesInUse: Set<String> = []
   /// Whether the cluster supports ``NodeFailure/policy``.
-  package var hasAdmissionPolicies = true
+  package var supportsAdmissionPolicies = true
   /// Whether to pull the speaker image onto the nodes before the speakers restart.
-  package var pullsSpeakerImage = false
+  package var prepullsSpeakerImage = false
   /// The `floatingIPHook` ports that network policies must allow.
   package var floatingIPPorts: [Int] = []
 
   package init(
     metalLB: MetalLB, environment: OperatorEnvironment, platform: Platform,
     backend: BGPBackend = .native, apiServerPorts: [Int] = defaultAPIServerPorts,
-    clusterOwner: OwnerReference? = nil
+    clusterScopedOwner: OwnerReference? = nil
   ) {
     self.metalLB = metalLB
     self.environment = environment
     self.platform = platform
     self.backend = backend
     self.apiServerPorts = apiServerPorts
-    self.clusterOwner = clusterOwner
+    self.clusterScopedOwner = clusterScopedOwner
   }
 
   /// The usual API server ports: the `kubernetes` Service port and the port that the servers listen on. Network plugins

@@ -7,7 +7,7 @@ enum SpeakerDaemonSet {
   static func render(_ input: RenderingInput) -> DaemonSet {
     let configuration = input.spec.speakerConfig
     var pod = PodSpec()
-    pod.serviceAccountName = input.environment.names(ComponentName.speaker)
+    pod.serviceAccountName = input.environment.nameAffixes(ComponentName.speaker)
     pod.hostNetwork = true
     pod.terminationGracePeriodSeconds = 30
     pod.nodeSelector = PodSpec.nodeSelector(adding: input.spec.nodeSelector)
@@ -27,7 +27,7 @@ enum SpeakerDaemonSet {
       annotations[SecurityContextConstraints.requiredAnnotation] =
         ObjectName.speakerSecurityContextConstraints
     }
-    annotations[ExcludedInterfaces.annotation] = ExcludedInterfaces.checksum(input)
+    annotations[ExcludedInterfaces.checksumAnnotation] = ExcludedInterfaces.checksum(input)
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
@@ -106,7 +106,7 @@ enum SpeakerDaemonSet {
     ] + gossipProfileVariables(input) + input.backendVariables + bgpVariables(input)
       + featureVariables(input)
       + (input.runsFRRInSpeaker ? frrVariables : [])
-      + (input.usesFastNodeFailure ? [NodeFailure.variable] : [])
+      + (input.usesFastNodeFailure ? [NodeFailure.environmentVariable] : [])
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
   }
 
@@ -167,10 +167,10 @@ enum SpeakerDaemonSet {
         secret: .init(secretName: ObjectName.memberlistSecret, defaultMode: 0o644)),
       Volume(
         name: "metallb-excludel2",
-        configMap: .init(name: ObjectName.excludedInterfaces, defaultMode: 0o400)),
+        configMap: .init(name: ObjectName.excludedInterfacesConfigMap, defaultMode: 0o400)),
       Volume(
         name: "memberlist-config",
-        configMap: .init(name: ObjectName.memberlistSettings, optional: true)),
+        configMap: .init(name: ObjectName.memberlistConfigMap, optional: true)),
     ]
     if input.platform == .openshift {
       volumes.append(input.servingCertificateVolume(secret: ObjectName.speakerServingCertificate))

@@ -6,7 +6,7 @@ import MetalLBAPI
 enum StatusCleaner {
   static func deployment(_ input: RenderingInput) -> Deployment {
     var pod = PodSpec()
-    pod.serviceAccountName = input.environment.names(ServiceAccountName.frrK8s)
+    pod.serviceAccountName = input.environment.nameAffixes(ServiceAccountName.frrK8s)
     pod.hostNetwork = true
     pod.terminationGracePeriodSeconds = 10
     pod.nodeSelector = PodSpec.nodeSelector(adding: nil)

@@ -16,13 +16,13 @@ package enum TLSProfile {
   package static func options(_ object: JSONValue) -> OperatorEnvironment.TLSOptions {
     let profile = object[path: ["spec", "tlsSecurityProfile"]]
     switch profile?["type"]?.stringValue {
-    case "Old": return options(old, "VersionTLS10")
+    case "Old": return options(oldCipherSuites, "VersionTLS10")
     case "Modern": return options(TLSNames.tls13CipherSuites, "VersionTLS13")
     case "Custom":
       let custom = profile?["custom"]
       let ciphers = custom?["ciphers"]?.arrayValue?.compactMap(\.stringValue) ?? []
       return options(ciphers, custom?["minTLSVersion"]?.stringValue ?? "VersionTLS12")
-    default: return options(intermediate, "VersionTLS12")
+    default: return options(intermediateCipherSuites, "VersionTLS12")
     }
   }
 
@@ -37,14 +37,14 @@ package enum TLSProfile {
 
   // The profiles from OpenShift's API reference, without the suites that none of our servers support.
 
-  private static let intermediate =
+  private static let intermediateCipherSuites =
     TLSNames.tls13CipherSuites + [
       "ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-RSA-AES128-GCM-SHA256",
       "ECDHE-ECDSA-AES256-GCM-SHA384", "ECDHE-RSA-AES256-GCM-SHA384",
       "ECDHE-ECDSA-CHACHA20-POLY1305", "ECDHE-RSA-CHACHA20-POLY1305",
     ]
-  private static let old =
-    intermediate + [
+  private static let oldCipherSuites =
+    intermediateCipherSuites + [
       "ECDHE-ECDSA-AES128-SHA256", "ECDHE-RSA-AES128-SHA256", "ECDHE-ECDSA-AES128-SHA",
       "ECDHE-RSA-AES128-SHA", "ECDHE-ECDSA-AES256-SHA", "ECDHE-RSA-AES256-SHA",
       "AES128-GCM-SHA256", "AES256-GCM-SHA384", "AES128-SHA256", "AES128-SHA", "AES256-SHA",
@@ -65,7 +65,7 @@ package enum TLSSettings {
     return try RenderedObject(
       ConfigMap(
         metadata: ObjectMeta(
-          name: ObjectName.tlsSettings, namespace: namespace,
+          name: ObjectName.tlsConfigMap, namespace: namespace,
           labels: [Inventory.label: namespace], ownerReferences: owner.map { [$0] } ?? []),
         data: [
           "TLS_CIPHER_SUITES": options.cipherSuites,

@@ -11,7 +11,7 @@ extension Roles {
       .allow(
         Verbs.read, "configmaps",
         named: [
-          "config", "kube-proxy", ObjectName.excludedInterfaces,
+          "config", "kube-proxy", ObjectName.excludedInterfacesConfigMap,
           IPAddressPool.retentionConfigMapName,
         ]),
       .allow(Verbs.read, "daemonsets", "deployments", group: "apps"),

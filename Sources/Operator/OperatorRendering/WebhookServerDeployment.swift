@@ -52,7 +52,7 @@ enum WebhookServerDeployment {
   ].map { name in
     var variable = EnvVar(name: name, value: "")
     var source = EnvVar.Source()
-    source.configMapKeyRef = .init(name: ObjectName.tlsSettings, key: name, optional: true)
+    source.configMapKeyRef = .init(name: ObjectName.tlsConfigMap, key: name, optional: true)
     (variable.value, variable.valueFrom) = (nil, source)
     return variable
   }

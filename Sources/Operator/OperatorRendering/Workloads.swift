@@ -16,8 +16,8 @@ package enum Workloads {
     if input.platform == .openshift {
       objects.append(SecurityContextConstraints.speaker(input))
     }
-    if input.environment.hasNetworkPolicies {
-      objects.append(try RenderedObject(NetworkPolicies.controller(input)))
+    if input.environment.createsNetworkPolicies {
+      objects.append(try RenderedObject(NetworkPolicies.controllerPolicy(input)))
     }
     objects += try NodeFailure.render(input)
     objects += try secrets(input).map { try RenderedObject($0) }
@@ -30,7 +30,7 @@ package enum Workloads {
       objects.append(try RenderedObject(FRRK8sDaemonSet.render(input)))
       objects.append(try RenderedObject(StatusCleaner.deployment(input)))
     }
-    if input.pullsSpeakerImage {
+    if input.prepullsSpeakerImage {
       objects.append(try RenderedObject(SpeakerImagePull.render(input)))
     }
     objects.append(try RenderedObject(SpeakerDaemonSet.render(input)))
@@ -44,7 +44,7 @@ package enum Workloads {
       object.setLabel(Inventory.label, input.namespace)
       if object.resource.isNamespaced {
         try object.setOwner(owner)
-      } else if let owner = input.clusterOwner {
+      } else if let owner = input.clusterScopedOwner {
         try object.setOwner(owner)
       }
       return object

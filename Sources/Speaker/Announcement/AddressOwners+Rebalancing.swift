@@ -20,8 +20,9 @@ extension AddressOwners {
     cluster.tenures = [:]
     var planner = RebalancePlanner(self, cluster, policy)
     while planner.applyNextMove() {}
-    return planner.moved.sorted { $0.key < $1.key }.compactMap { address, to in
-      guard let names = services[address], let entry = names.first.flatMap({ entries[$0] }),
+    return planner.newOwners.sorted { $0.key < $1.key }.compactMap { address, to in
+      guard let names = servicesByAddress[address],
+        let entry = names.first.flatMap({ entries[$0] }),
         let from = planner.originalOwners[address],
         from != to
       else { return nil }
@@ -39,11 +40,11 @@ extension AddressOwners {
     private var siblings: [IPAddress: [IPAddress]] = [:]
     private var currentOwners: [IPAddress: String] = [:]
     private(set) var originalOwners: [IPAddress: String] = [:]
-    private(set) var moved: [IPAddress: String] = [:]
+    private(set) var newOwners: [IPAddress: String] = [:]
 
     init(_ owners: AddressOwners, _ cluster: ClusterView, _ policy: Layer2Policy) {
       var eligibleByConstraints: [PlacementConstraints: EligibleNodes] = [:]
-      for (address, names) in owners.services {
+      for (address, names) in owners.servicesByAddress {
         guard let entry = names.first.flatMap({ owners.entries[$0] }) else { continue }
         let eligible =
           eligibleByConstraints[entry.constraints]
@@ -53,32 +54,39 @@ extension AddressOwners {
         constraintsByAddress[address] = entry.constraints
         currentOwners[address] = owner
         addressesByNode[owner, default: []].insert(address)
-        if entry.addressGroups.count > 1 { siblings[address] = entry.keys.filter { $0 != address } }
+        if entry.addressGroups.count > 1 {
+          siblings[address] = entry.groupKeys.filter { $0 != address }
+        }
       }
-      preferredNodes = eligibleByConstraints.mapValues { $0.best.sorted() }
+      preferredNodes = eligibleByConstraints.mapValues { $0.preferredNodes.sorted() }
       for name in preferredNodes.values.joined() {
         addressesByNode[name] = addressesByNode[name] ?? []
       }
       originalOwners = currentOwners
     }
 
-    private func count(_ node: String) -> Int { addressesByNode[node]?.count ?? 0 }
+    private func addressCount(on node: String) -> Int { addressesByNode[node]?.count ?? 0 }
 
     /// Performs one move that improves the balance, trying the most loaded node first. Returns false if there is none.
     mutating func applyNextMove() -> Bool {
-      let leastLoaded = preferredNodes.mapValues { nodes in nodes.min { count($0) < count($1) } }
-      for node in addressesByNode.keys.sorted(by: { (count($1), $0) < (count($0), $1) }) {
+      let leastLoaded = preferredNodes.mapValues { nodes in
+        nodes.min { addressCount(on: $0) < addressCount(on: $1) }
+      }
+      for node in addressesByNode.keys.sorted(by: {
+        (addressCount(on: $1), $0) < (addressCount(on: $0), $1)
+      }) {
         for address in (addressesByNode[node] ?? []).sorted() {
           guard let constraints = constraintsByAddress[address],
             let best = leastLoaded[constraints] ?? nil,
-            isNonPreferred(node, constraints) || count(node) - count(best) >= 2
+            isNonPreferred(node, constraints)
+              || addressCount(on: node) - addressCount(on: best) >= 2
               || hasSiblingOnNode(address, node),
             let target = target(for: address, constraints, from: node)
           else { continue }
           addressesByNode[node]?.remove(address)
           addressesByNode[target, default: []].insert(address)
           currentOwners[address] = target
-          moved[address] = target
+          newOwners[address] = target
           return true
         }
       }
@@ -100,10 +108,12 @@ extension AddressOwners {
     ) -> String? {
       let avoided = Set((siblings[address] ?? []).compactMap { currentOwners[$0] })
       let free = (preferredNodes[constraints] ?? []).filter { $0 != node && !avoided.contains($0) }
-      guard let best = free.min(by: { count($0) < count($1) }) else { return nil }
+      guard let best = free.min(by: { addressCount(on: $0) < addressCount(on: $1) }) else {
+        return nil
+      }
       let improvesBalance =
         isNonPreferred(node, constraints) || hasSiblingOnNode(address, node)
-        || count(node) - count(best) >= 2
+        || addressCount(on: node) - addressCount(on: best) >= 2
       return improvesBalance ? best : nil
     }
   }

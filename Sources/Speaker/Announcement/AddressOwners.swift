@@ -82,15 +82,15 @@ package struct AddressOwners: Sendable {
     var constraints: PlacementConstraints
 
     /// The first address of each group, which identifies the group.
-    var keys: [IPAddress] { addressGroups.compactMap(\.first) }
+    var groupKeys: [IPAddress] { addressGroups.compactMap(\.first) }
   }
 
   /// The name of the local node.
-  let node: String
+  let localNode: String
   /// The Services whose owners are recorded.
   private(set) var entries: [NamespacedName: Entry] = [:]
-  /// The Services that use each address in `Entry.keys`. Services that share an address have the same owner.
-  private(set) var services: [IPAddress: [NamespacedName]] = [:]
+  /// The Services that use each address in `Entry.groupKeys`. Services that share an address have the same owner.
+  private(set) var servicesByAddress: [IPAddress: [NamespacedName]] = [:]
   private var records: [NamespacedName: [Record]] = [:]
   /// The addresses that this node has taken over, with their terms. They take effect before other nodes have read the
   /// record.
@@ -108,7 +108,7 @@ package struct AddressOwners: Sendable {
   /// Whether recorded ownership is in effect. It requires support from all members.
   private var isActive = false
 
-  package init(node: String) { self.node = node }
+  package init(localNode: String) { self.localNode = localNode }
 
   // MARK: Inputs
 
@@ -127,17 +127,17 @@ package struct AddressOwners: Sendable {
     let old = entries[snapshot.key]
     guard old != new else { return }
     entries[snapshot.key] = new
-    let (before, after) = (Set(old?.keys ?? []), Set(new?.keys ?? []))
+    let (before, after) = (Set(old?.groupKeys ?? []), Set(new?.groupKeys ?? []))
     for address in before.subtracting(after) {
-      services[address]?.removeAll { $0 == snapshot.key }
-      if services[address]?.isEmpty == true {
-        services[address] = nil
+      servicesByAddress[address]?.removeAll { $0 == snapshot.key }
+      if servicesByAddress[address]?.isEmpty == true {
+        servicesByAddress[address] = nil
         acquiredTerms[address] = nil
       }
     }
     for address in after.subtracting(before) {
-      services[address, default: []].append(snapshot.key)
-      services[address]?.sort()
+      servicesByAddress[address, default: []].append(snapshot.key)
+      servicesByAddress[address]?.sort()
     }
     needsAssignment = true
   }
@@ -153,7 +153,9 @@ package struct AddressOwners: Sendable {
   }
 
   /// Returns whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
-  package func tracks(_ service: NamespacedName) -> Bool { entries[service] != nil }
+  package func isConfiguredForRecording(_ service: NamespacedName) -> Bool {
+    entries[service] != nil
+  }
 
   /// Returns whether recorded ownership is currently in effect for the Service.
   package func recordsOwners(_ service: NamespacedName) -> Bool {
@@ -197,15 +199,15 @@ package struct AddressOwners: Sendable {
       }
       best = RecordedOwner(node: node, term: term, successor: successor)
     }
-    for service in services[address] ?? [] {
+    for service in servicesByAddress[address] ?? [] {
       for record in records[service] ?? [] {
         guard let term = record.terms.map({ $0[address] }) ?? 0 else { continue }
         consider(record.node, term, record.successors[address])
       }
     }
     // The informer may not have this node's own record yet.
-    if let term = acquiredTerms[address], term > best?.term ?? -1 || best?.node != node {
-      consider(node, term)
+    if let term = acquiredTerms[address], term > best?.term ?? -1 || best?.node != localNode {
+      consider(localNode, term)
     }
     return best
   }
@@ -213,10 +215,11 @@ package struct AddressOwners: Sendable {
   /// Makes this node the owner of the addresses. The term is chosen only once, because two partitioned nodes would
   /// otherwise outbid each other forever.
   mutating func acquire(_ addresses: some Sequence<IPAddress>) {
-    for address in addresses where services[address] != nil && acquiredTerms[address] == nil {
+    for address in addresses
+    where servicesByAddress[address] != nil && acquiredTerms[address] == nil {
       let last = latestRecord(of: address)
       acquiredTerms[address] =
-        last.map { $0.node == node ? max(1, $0.term) : $0.term + 1 } ?? 1
+        last.map { $0.node == localNode ? max(1, $0.term) : $0.term + 1 } ?? 1
     }
   }
 
@@ -231,7 +234,7 @@ package struct AddressOwners: Sendable {
     for group in entries[service]?.addressGroups ?? [] {
       guard let key = group.first else { continue }
       let last = latestRecord(of: key)
-      guard let term = acquiredTerms[key] ?? (last?.node == node ? last?.term : nil) else {
+      guard let term = acquiredTerms[key] ?? (last?.node == localNode ? last?.term : nil) else {
         continue
       }
       for address in group { terms[address] = term }
@@ -241,7 +244,7 @@ package struct AddressOwners: Sendable {
 
   /// Whether other nodes own all addresses that a record claims.
   package func isOutdated(_ record: Record, for service: NamespacedName) -> Bool {
-    (entries[service]?.keys ?? []).allSatisfy { key in
+    (entries[service]?.groupKeys ?? []).allSatisfy { key in
       guard record.terms?[key] != nil || record.terms == nil else { return true }
       return latestRecord(of: key).map { $0.node != record.node } ?? true
     }
@@ -278,7 +281,7 @@ package struct AddressOwners: Sendable {
         pendingOwners[$0] != previousPendingOwners[$0]
           || movingAddresses.contains($0) != previousMovingAddresses.contains($0)
       }
-    return Set(addresses.flatMap { services[$0] ?? [] })
+    return Set(addresses.flatMap { servicesByAddress[$0] ?? [] })
   }
 
   private mutating func distributeUnownedAddresses(_ cluster: ClusterView, _ policy: Layer2Policy) {
@@ -287,7 +290,7 @@ package struct AddressOwners: Sendable {
     var unowned: [PlacementConstraints: [IPAddress]] = [:]
     // The owners of the addresses of each Service with several addresses.
     var siblingOwners: [NamespacedName: Set<String>] = [:]
-    for (address, names) in services {
+    for (address, names) in servicesByAddress {
       guard let name = names.first, let entry = entries[name] else { continue }
       let eligible =
         eligibleNodes[entry.constraints] ?? EligibleNodes(entry.constraints, cluster, policy)
@@ -312,8 +315,8 @@ package struct AddressOwners: Sendable {
     // Assign the addresses with the fewest eligible nodes first.
     let order = unowned.map { (constraints: $0.key, addresses: $0.value.sorted()) }.sorted {
       let counts = (
-        eligibleNodes[$0.constraints]?.best.count ?? 0,
-        eligibleNodes[$1.constraints]?.best.count ?? 0
+        eligibleNodes[$0.constraints]?.preferredNodes.count ?? 0,
+        eligibleNodes[$1.constraints]?.preferredNodes.count ?? 0
       )
       return counts.0 == counts.1
         ? ($0.addresses.first ?? .v4(.unspecified)) < ($1.addresses.first ?? .v4(.unspecified))
@@ -321,9 +324,9 @@ package struct AddressOwners: Sendable {
     }
     for (constraints, addresses) in order {
       var distributor = AddressDistributor(
-        addresses.count, to: eligibleNodes[constraints]?.best ?? [], loads: loads)
+        addresses.count, to: eligibleNodes[constraints]?.preferredNodes ?? [], loads: loads)
       for address in addresses {
-        let name = services[address]?.first
+        let name = servicesByAddress[address]?.first
         let avoided = name.flatMap { siblingOwners[$0] } ?? []
         guard let node = distributor.assign(address, avoiding: avoided) else { break }
         pendingOwners[address] = node
@@ -342,14 +345,15 @@ package struct AddressOwners: Sendable {
   private func colocatedAddresses(_ entry: Entry, _ eligible: EligibleNodes) -> [(
     IPAddress, holder: String
   )] {
-    let held = entry.keys.compactMap { key in
+    let held = entry.groupKeys.compactMap { key in
       recordedOwner(of: key, among: eligible.all).map { node in
         (address: key, node: node, term: latestRecord(of: key)?.term ?? 0)
       }
     }.sorted { ($0.term, $0.address) < ($1.term, $1.address) }
     var nodes: Set<String> = []
     let extra = held.filter { !nodes.insert($0.node).inserted }
-    let free = eligible.best.subtracting(nodes).count - (entry.addressGroups.count - held.count)
+    let free =
+      eligible.preferredNodes.subtracting(nodes).count - (entry.addressGroups.count - held.count)
     return extra.suffix(max(0, min(free, extra.count))).map { ($0.address, $0.node) }
   }
 
@@ -366,7 +370,7 @@ package struct AddressOwners: Sendable {
     var all: Set<String>
     /// The nodes that receive unowned addresses: those with the highest preference. Recently started nodes are excluded
     /// unless there are no others.
-    var best: Set<String>
+    var preferredNodes: Set<String>
 
     init(_ constraints: PlacementConstraints, _ cluster: ClusterView, _ policy: Layer2Policy) {
       var rejections: [String: NodeRejection]?
@@ -375,7 +379,7 @@ package struct AddressOwners: Sendable {
       all = Set(candidates.map(\.node))
       let preferred = Set(Layer2Election.preferred(candidates))
       let steady = preferred.filter { cluster.tenures[$0, default: .settled] == .settled }
-      best = steady.isEmpty ? preferred : steady
+      preferredNodes = steady.isEmpty ? preferred : steady
     }
   }
 }

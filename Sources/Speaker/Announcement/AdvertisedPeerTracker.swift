@@ -8,7 +8,7 @@ package struct AdvertisedPeerTracker: Sendable {
   /// How long a peer stays listed after its session goes down.
   package static let timeout = Duration.seconds(30)
 
-  private var peers: [NamespacedName: Set<String>] = [:]
+  private var peersByService: [NamespacedName: Set<String>] = [:]
   /// The peers whose session is down, with the time at which it went down.
   private var downSince: [String: ContinuousClock.Instant] = [:]
   /// The time at which the sessions were started. A Service that has not reached any peer is not reported until
@@ -20,7 +20,7 @@ package struct AdvertisedPeerTracker: Sendable {
   }
 
   /// The peers that have the routes of a Service, or nil if that is not known yet.
-  package subscript(service: NamespacedName) -> Set<String>? { peers[service] }
+  package subscript(service: NamespacedName) -> Set<String>? { peersByService[service] }
 
   /// Updates which peers have a session.
   package mutating func updateSessions(
@@ -39,21 +39,21 @@ package struct AdvertisedPeerTracker: Sendable {
   ) -> [NamespacedName] {
     let recentlyDown = Set(downSince.filter { now - $0.value < Self.timeout }.keys)
     var changed: [NamespacedName] = []
-    for service in services ?? Set(peers.keys).union(present.keys) {
-      let before = peers[service]
+    for service in services ?? Set(peersByService.keys).union(present.keys) {
+      let before = peersByService[service]
       let after = present[service].flatMap { names -> Set<String>? in
         let all = names.union((before ?? []).intersection(recentlyDown))
         return !all.isEmpty || before != nil || now - start >= Self.timeout ? all : nil
       }
       guard before != after else { continue }
-      peers[service] = after
+      peersByService[service] = after
       changed.append(service)
     }
     return changed.sorted()
   }
 
   /// Returns whether a ``timeout`` is still running, in which case the listed peers may change without further input.
-  package func isWaiting(now: ContinuousClock.Instant) -> Bool {
+  package func hasPendingTimeout(now: ContinuousClock.Instant) -> Bool {
     now - start < Self.timeout || downSince.values.contains { now - $0 < Self.timeout }
   }
 }

@@ -85,8 +85,10 @@ extension BGPAnnouncementPolicy {
 
   /// Returns the prefix length of the most specific local network that contains any of the addresses.
   private func linkPrefixLength(of addresses: [IPAddress]) -> Int? {
-    let lengths = (networks ?? []).filter { network in addresses.contains { network.contains($0) } }
-      .map(\.prefixLength)
+    let lengths = (localNetworks ?? []).filter { network in
+      addresses.contains { network.contains($0) }
+    }
+    .map(\.prefixLength)
     // DHCPv6 assigns /128 addresses on links that have the usual /64 prefix (RFC 4291 §2.5.4).
     return lengths.max().map { $0 == 128 ? 64 : $0 }
   }

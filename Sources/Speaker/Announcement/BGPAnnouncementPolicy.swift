@@ -15,7 +15,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
   package var ignoresExclusionLabel: Bool
   /// The networks on the node's links, against which aggregates are checked. If nil, the networks are unknown, and
   /// every aggregate that contains a node address is treated as more specific than the link.
-  package var networks: [CIDRBlock]?
+  package var localNetworks: [CIDRBlock]?
 
   package init(node: String, ignoresExclusionLabel: Bool = false) {
     self.node = node
@@ -29,14 +29,14 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       guard let own = cluster.nodes[node] else { throw .notOwner }
       let rejections = cluster.rejections(of: own, ignoresExclusionLabel: ignoresExclusionLabel)
       if let rejection = rejections.first { throw .node(rejection) }
-      guard cluster.nodesWithAddresses(of: service).allow(node) else {
+      guard cluster.nodesWithAddresses(of: service).allContain(node) else {
         throw .node(.addressOfOtherNode)
       }
       let endpoints = snapshot.endpoints
       guard !service.info.hasLocalTrafficPolicy || endpoints.count(on: node) > 0 else {
         throw .node(.noLocalEndpoint)
       }
-      guard endpoints.exist else { throw .noEndpoints }
+      guard endpoints.hasAny else { throw .noEndpoints }
       service.addresses.removeAll { snapshot.pendingAddresses.contains($0) }
       guard !service.addresses.isEmpty else { throw .kubeProxyPending }
       let present = advertisements.filter { drainReason($0, service, endpoints, cluster) == nil }
@@ -133,17 +133,17 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
   ) -> BGPWithholdReason? {
     guard
       advertisement.maxNextHops != nil || !advertisement.drainTriggers.isEmpty
-        || cluster.kubeProxyFailed.contains(node)
+        || cluster.kubeProxyFailedMembers.contains(node)
     else { return nil }
     let holders = cluster.nodesWithAddresses(of: service)
     let eligible = cluster.members.union([node]).filter { name in
-      guard let info = cluster.nodes[name], holders.allow(name),
+      guard let info = cluster.nodes[name], holders.allContain(name),
         cluster.rejections(of: info, ignoresExclusionLabel: ignoresExclusionLabel).isEmpty,
         !service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0
       else { return false }
       return advertisement.selectsNode(labels: info.labels)
     }
-    let serving = eligible.subtracting(cluster.kubeProxyFailed)
+    let serving = eligible.subtracting(cluster.kubeProxyFailedMembers)
     guard serving.isEmpty || serving.contains(node) else { return .node(.kubeProxyFailed) }
     let candidates = cluster.excludingDrained(
       from: serving.isEmpty ? eligible : serving, triggers: advertisement.drainTriggers)

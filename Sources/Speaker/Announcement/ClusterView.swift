@@ -69,12 +69,12 @@ package struct ClusterView: Sendable, Hashable {
   package var aliveNonMembers: Set<String> = []
   /// The members that gossip cannot reach, but whose kernels respond on the links that they announce on (see
   /// ``AnnouncedLinks``). They keep their addresses.
-  package var partitioned: Set<String> = []
+  package var partitionedMembers: Set<String> = []
   /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
   /// answers on their behalf, using these MAC addresses.
   package var restartingMembers: [String: NodeMACAddresses] = [:]
   /// The members on which kube-proxy does not forward traffic. They announce an address only if no other node can.
-  package var kubeProxyFailed: Set<String> = []
+  package var kubeProxyFailedMembers: Set<String> = []
   /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
   /// The tenure of members that are not settled yet.
@@ -98,7 +98,7 @@ package struct ClusterView: Sendable, Hashable {
   /// Only a node that is in all sets may announce the Service. The result is usually empty.
   func nodesWithAddresses(of service: EligibleService) -> [Set<String>] {
     service.addresses.compactMap { address in
-      nodeAddresses[address].map { [$0] } ?? service.info.configuredOnNodes[address]
+      nodeAddresses[address].map { [$0] } ?? service.info.nodesByConfiguredAddress[address]
     }
   }
 
@@ -157,7 +157,7 @@ package struct ClusterView: Sendable, Hashable {
       suspects: suspects)
     members.subtract(serving.failedOwners)
     if extensions.contains(.servingChecks) {
-      kubeProxyFailed = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
+      kubeProxyFailedMembers = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
     }
     for name in absentees.subtracting(serving.failedOwners) {
       // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down permanently
@@ -175,5 +175,5 @@ package struct ClusterView: Sendable, Hashable {
 
 extension [Set<String>] {
   /// Returns whether a node may announce a Service, given the result of ``ClusterView/nodesWithAddresses(of:)``.
-  func allow(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
+  func allContain(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
 }

@@ -20,7 +20,7 @@ package struct ElectionCache: Sendable {
 
   private struct Group {
     let id: Int
-    /// A counter that increases whenever a view changes ``preferred``.
+    /// A counter that increases whenever a view changes ``preferredNodes``.
     var revision = 0
     /// The generation of the last cluster view in which the group was used.
     var viewGeneration: Int
@@ -28,13 +28,13 @@ package struct ElectionCache: Sendable {
     /// The names of ``candidates``.
     var nodes: Set<String>
     /// The candidates with the highest score.
-    var preferred: Set<String>
-    /// The changes to ``preferred`` in recent revisions, oldest first.
+    var preferredNodes: Set<String>
+    /// The changes to ``preferredNodes`` in recent revisions, oldest first.
     var changes: [(removed: Set<String>, added: Set<String>)] = []
   }
 
   private struct Leader {
-    var group: Int
+    var groupID: Int
     var revision: Int
     var name: String?
     /// Whether `name` is the actual leader. If false, it is merely a node that ranks ahead of the local node.
@@ -129,17 +129,18 @@ package struct ElectionCache: Sendable {
       group = old
       group.candidates = candidates
       group.nodes = nodes
-      if best != old.preferred {
+      if best != old.preferredNodes {
         group.revision += 1
-        group.changes.append((old.preferred.subtracting(best), best.subtracting(old.preferred)))
+        group.changes.append(
+          (old.preferredNodes.subtracting(best), best.subtracting(old.preferredNodes)))
         group.changes = Array(group.changes.suffix(Self.maximumChanges))
-        group.preferred = best
+        group.preferredNodes = best
       }
     } else {
       lastGroupID += 1
       group = Group(
         id: lastGroupID, viewGeneration: viewGeneration, candidates: candidates, nodes: nodes,
-        preferred: best)
+        preferredNodes: best)
     }
     group.viewGeneration = viewGeneration
     groups[constraints] = group
@@ -153,20 +154,20 @@ package struct ElectionCache: Sendable {
   private mutating func leader(
     of address: IPAddress, _ group: Group, _ node: String?
   ) -> String? {
-    let cached = leaders[address].flatMap { $0.group == group.id ? $0 : nil }
+    let cached = leaders[address].flatMap { $0.groupID == group.id ? $0 : nil }
     if let cached, cached.revision == group.revision, cached.isExact || node != nil {
       return cached.name
     }
-    var contenders = group.preferred
+    var contenders = group.preferredNodes
     if let cached, cached.isExact, let name = cached.name {
       let missed = group.revision - cached.revision
       let changes = group.changes.suffix(missed)
       if changes.count == missed, !changes.contains(where: { $0.removed.contains(name) }) {
         contenders = changes.reduce(into: Set([name])) { $0.formUnion($1.added) }.intersection(
-          group.preferred)
+          group.preferredNodes)
       }
     }
-    var leader = Leader(group: group.id, revision: group.revision)
+    var leader = Leader(groupID: group.id, revision: group.revision)
     if let node, contenders.count > Self.approximationThreshold {
       let other =
         contenders.contains(node)

@@ -71,7 +71,8 @@ package struct EligibleService: Sendable, Hashable {
 extension ServiceInfo {
   /// Returns whether the pool allows this Service to be announced although it has a different `loadBalancerClass`.
   fileprivate func isAdmitted(by pool: ConfiguredPool?) -> Bool {
-    pool?.announces(otherClass: loadBalancerClass, namespace: key.namespace, labels: labels)
+    pool?.announcesService(
+      ofOtherClass: loadBalancerClass, namespace: key.namespace, labels: labels)
       ?? false
   }
 

@@ -15,7 +15,7 @@ package struct EndpointSliceWatchPolicy: Sendable {
   package static let nameLimit = 1_000
   /// The interval between periodic reevaluations. A burst counts as over once no further burst has occurred for this
   /// long.
-  package static let reviewInterval = Duration.seconds(300)
+  package static let reevaluationInterval = Duration.seconds(300)
   /// The number of changes within ``burstWindow`` that count as a burst.
   private static let burstSize = 10
   private static let burstWindow = Duration.seconds(60)
@@ -23,9 +23,9 @@ package struct EndpointSliceWatchPolicy: Sendable {
   private static let minimumSavings = 200
 
   package private(set) var scope = Scope.all
-  private var needed: Set<String> = []
+  private var neededNames: Set<String> = []
   /// The times of the most recent additions, oldest first.
-  private var additions: [ContinuousClock.Instant] = []
+  private var additionTimes: [ContinuousClock.Instant] = []
   private var lastBurst: ContinuousClock.Instant?
 
   package init() {}
@@ -38,13 +38,13 @@ package struct EndpointSliceWatchPolicy: Sendable {
 
   /// Records that the EndpointSlices of a Service are needed. Returns whether ``scope`` changed.
   package mutating func add(_ name: String, now: ContinuousClock.Instant) -> Bool {
-    guard needed.insert(name).inserted else { return false }
+    guard neededNames.insert(name).inserted else { return false }
     if case .names(let names) = scope, names.contains(name) { return false }
-    additions = additions.suffix(Self.burstSize - 1) + [now]
-    let isBurst = additions.count == Self.burstSize && now - additions[0] < Self.burstWindow
+    additionTimes = additionTimes.suffix(Self.burstSize - 1) + [now]
+    let isBurst = additionTimes.count == Self.burstSize && now - additionTimes[0] < Self.burstWindow
     if isBurst { lastBurst = now }
     guard scope != .all else { return false }
-    scope = isBurst || needed.count > Self.nameLimit ? .all : .names(needed)
+    scope = isBurst || neededNames.count > Self.nameLimit ? .all : .names(neededNames)
     return true
   }
 
@@ -53,16 +53,16 @@ package struct EndpointSliceWatchPolicy: Sendable {
   /// - Parameters:
   ///   - names: The names of all Services whose EndpointSlices are needed.
   ///   - total: The number of EndpointSlices in the cluster.
-  package mutating func review(_ names: Set<String>, total: Int, now: ContinuousClock.Instant)
+  package mutating func reevaluate(_ names: Set<String>, total: Int, now: ContinuousClock.Instant)
     -> Bool
   {
-    needed = names
+    neededNames = names
     let old = scope
     if !Self.isWorthwhile(names: names.count, total: total) {
       scope = .all
     } else if case .names(let current) = scope {
       if !current.isSuperset(of: names) || current.count > 2 * names.count { scope = .names(names) }
-    } else if lastBurst.map({ now - $0 >= Self.reviewInterval }) ?? true {
+    } else if lastBurst.map({ now - $0 >= Self.reevaluationInterval }) ?? true {
       scope = .names(names)
     }
     return scope != old

@@ -27,54 +27,54 @@ package struct KubeProxyHealth: Sendable {
   /// The number of consecutive successful checks after which a failure is over.
   private static let successThreshold = 3
   /// How many times a changed Service is probed. If only some of its endpoints are outdated, some connections succeed.
-  private static let serviceAttempts = 20
+  private static let maximumServiceProbes = 20
   private static let serviceFailureThreshold = 3
 
   /// The recent results of one check.
   private struct Check {
     var hasSucceeded = false
     var hasFailed = false
-    var successes = 0
-    var failures = 0
+    var consecutiveSuccesses = 0
+    var consecutiveFailures = 0
     var firstFailure: ContinuousClock.Instant?
 
     mutating func recordSuccess() {
-      (hasSucceeded, failures, firstFailure) = (true, 0, nil)
-      successes += 1
-      if successes >= KubeProxyHealth.successThreshold { hasFailed = false }
+      (hasSucceeded, consecutiveFailures, firstFailure) = (true, 0, nil)
+      consecutiveSuccesses += 1
+      if consecutiveSuccesses >= KubeProxyHealth.successThreshold { hasFailed = false }
     }
 
     /// Returns how long the check has been failing.
     mutating func recordFailure(now: ContinuousClock.Instant) -> Duration {
       let first = firstFailure ?? now
-      (successes, firstFailure) = (0, first)
-      failures += 1
+      (consecutiveSuccesses, firstFailure) = (0, first)
+      consecutiveFailures += 1
       return now - first
     }
 
     /// Whether the latest results contradict `hasFailed`.
-    var isChanging: Bool { hasFailed ? successes > 0 : failures > 0 }
+    var isChanging: Bool { hasFailed ? consecutiveSuccesses > 0 : consecutiveFailures > 0 }
   }
 
-  private var rules = Check()
-  private var liveness = Check()
+  private var rulesCheck = Check()
+  private var livenessCheck = Check()
   /// The time until which failed connections to the cluster IP are attributed to the API server.
   private var catchUpDeadline: ContinuousClock.Instant?
   /// The Services that have changed since kube-proxy last responded, with the number of probes since the change.
-  private var changedServices: [NamespacedName: Int] = [:]
+  private var probeCountsByChangedService: [NamespacedName: Int] = [:]
   private var serviceFailures = 0
 
   package init() {}
 
   package var failure: KubeProxyFailure? {
-    if rules.hasFailed { return .rulesMissing }
-    guard liveness.hasFailed else { return nil }
+    if rulesCheck.hasFailed { return .rulesMissing }
+    guard livenessCheck.hasFailed else { return nil }
     return serviceFailures >= Self.serviceFailureThreshold ? .rulesOutdated : .notResponding
   }
 
   /// The delay until the next checks.
   package var interval: Duration {
-    rules.isChanging || liveness.isChanging || failure == .notResponding
+    rulesCheck.isChanging || livenessCheck.isChanging || failure == .notResponding
       ? Self.retryInterval : Self.probeInterval
   }
 
@@ -83,64 +83,68 @@ package struct KubeProxyHealth: Sendable {
   /// Records that the endpoints of the `kubernetes` Service have changed, or that an API server is unreachable.
   package mutating func recordAPIServerChange(now: ContinuousClock.Instant) {
     catchUpDeadline = now + Self.catchUpGracePeriod
-    (rules.failures, rules.firstFailure) = (0, nil)
+    (rulesCheck.consecutiveFailures, rulesCheck.firstFailure) = (0, nil)
   }
 
   /// Whether the caller must probe the API servers directly after a connection to the cluster IP has failed.
-  package var needsDirectProbes: Bool { rules.hasSucceeded }
+  package var needsDirectProbes: Bool { rulesCheck.hasSucceeded }
 
   /// Records a connection to the cluster IP of the `kubernetes` Service.
   ///
-  /// - Parameter direct: The results of connections to the Service's endpoints. They are ignored after a success.
-  package mutating func recordClusterIP(
-    _ result: ProbeResult, direct: [ProbeResult], now: ContinuousClock.Instant
+  /// - Parameter directResults: The results of connections to the Service's endpoints. They are ignored after a success.
+  package mutating func recordClusterIPProbe(
+    _ result: ProbeResult, directResults: [ProbeResult], now: ContinuousClock.Instant
   ) {
-    guard result != .success else { return rules.recordSuccess() }
-    guard rules.hasSucceeded else { return }
-    guard result != .notSent, !direct.isEmpty, direct.allSatisfy({ $0 == .success }) else {
+    guard result != .success else { return rulesCheck.recordSuccess() }
+    guard rulesCheck.hasSucceeded else { return }
+    guard result != .notSent, !directResults.isEmpty, directResults.allSatisfy({ $0 == .success })
+    else {
       return recordAPIServerChange(now: now)
     }
     if let catchUpDeadline, now < catchUpDeadline { return }
-    let duration = rules.recordFailure(now: now)
+    let duration = rulesCheck.recordFailure(now: now)
     // kube-proxy rejects connections to a Service without endpoints, so a refusal may come from a working rule.
-    if rules.failures >= Self.failureThreshold,
+    if rulesCheck.consecutiveFailures >= Self.failureThreshold,
       result != .refused || duration >= Self.catchUpGracePeriod
     {
-      rules.hasFailed = true
+      rulesCheck.hasFailed = true
     }
   }
 
   // MARK: Liveness
 
   /// Records a request to kube-proxy's health port.
-  package mutating func recordLiveness(_ result: ProbeResult, now: ContinuousClock.Instant) {
+  package mutating func recordLivenessProbe(_ result: ProbeResult, now: ContinuousClock.Instant) {
     if result == .success {
-      liveness.recordSuccess()
-      if !liveness.hasFailed { (changedServices, serviceFailures) = ([:], 0) }
-    } else if result != .notSent, liveness.hasSucceeded {
-      let duration = liveness.recordFailure(now: now)
-      if duration >= Self.restartGracePeriod, liveness.failures >= Self.failureThreshold {
-        liveness.hasFailed = true
+      livenessCheck.recordSuccess()
+      if !livenessCheck.hasFailed { (probeCountsByChangedService, serviceFailures) = ([:], 0) }
+    } else if result != .notSent, livenessCheck.hasSucceeded {
+      let duration = livenessCheck.recordFailure(now: now)
+      if duration >= Self.restartGracePeriod,
+        livenessCheck.consecutiveFailures >= Self.failureThreshold
+      {
+        livenessCheck.hasFailed = true
       }
     }
   }
 
   /// Records a Service change that requires new rules on this node.
   package mutating func recordChange(of service: NamespacedName) {
-    if liveness.hasSucceeded { changedServices[service] = 0 }
+    if livenessCheck.hasSucceeded { probeCountsByChangedService[service] = 0 }
   }
 
   /// The Services whose rules may be outdated, in the order in which to probe them. Empty while kube-proxy responds.
   package var servicesToProbe: [NamespacedName] {
-    guard failure == .notResponding, liveness.failures > 0 else { return [] }
-    return changedServices.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
+    guard failure == .notResponding, livenessCheck.consecutiveFailures > 0 else { return [] }
+    return probeCountsByChangedService.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
   }
 
   /// Records a probe of a Service in ``servicesToProbe``.
   package mutating func recordProbe(_ result: ProbeResult, of service: NamespacedName) {
-    guard let attempts = changedServices[service] else { return }
-    changedServices[service] = attempts + 1 < Self.serviceAttempts ? attempts + 1 : nil
+    guard let attempts = probeCountsByChangedService[service] else { return }
+    probeCountsByChangedService[service] =
+      attempts + 1 < Self.maximumServiceProbes ? attempts + 1 : nil
     if result != .success, result != .notSent { serviceFailures += 1 }
-    if changedServices.isEmpty, failure != .rulesOutdated { serviceFailures = 0 }
+    if probeCountsByChangedService.isEmpty, failure != .rulesOutdated { serviceFailures = 0 }
   }
 }

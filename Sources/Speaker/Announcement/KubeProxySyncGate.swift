@@ -56,7 +56,7 @@ package struct KubeProxySyncGate: Sendable {
       return []
     }
     let endpoints = snapshot.endpoints
-    let isServed = info.hasLocalTrafficPolicy ? endpoints.count(on: node) > 0 : endpoints.exist
+    let isServed = info.hasLocalTrafficPolicy ? endpoints.count(on: node) > 0 : endpoints.hasAny
     let addresses = isServed ? service.addresses : []
     let before = servedAddresses.updateValue(addresses, forKey: key) ?? []
     if !isPreexisting, before != addresses {

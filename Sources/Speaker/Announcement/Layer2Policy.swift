@@ -43,7 +43,7 @@ package struct Layer2Policy: Sendable, Hashable {
     do throws(Layer2WithholdReason) {
       let service = try snapshot.eligibility.mapError(Layer2WithholdReason.ineligible).get()
       let endpoints = snapshot.endpoints
-      guard endpoints.exist else { throw .noUsableEndpoint }
+      guard endpoints.hasAny else { throw .noUsableEndpoint }
       let advertisements = service.l2Advertisements
       // Left nil because this decision does not need the reasons why other nodes are ineligible.
       var rejections: [String: NodeRejection]?
@@ -59,7 +59,7 @@ package struct Layer2Policy: Sendable, Hashable {
       let holders = cluster.nodesWithAddresses(of: service)
       if !holders.isEmpty {
         // Only a node to which the address belongs may announce it.
-        candidates.removeAll { !holders.allow($0.node) }
+        candidates.removeAll { !holders.allContain($0.node) }
         (cachedElection, owners) = (nil, nil)
       }
       let placement = Placement(
@@ -121,15 +121,15 @@ package struct Layer2Policy: Sendable, Hashable {
         names.insert(name)
       }
     }
-    if !cluster.kubeProxyFailed.isEmpty {
+    if !cluster.kubeProxyFailedMembers.isEmpty {
       // A node without a usable interface cannot take over.
-      let replacements = names.subtracting(cluster.kubeProxyFailed).filter { name in
+      let replacements = names.subtracting(cluster.kubeProxyFailedMembers).filter { name in
         !cluster.extensions.contains(.interfaceAvailability) || !advertisements.resolveAddresses
           || !constraints.families.isDisjoint(with: families(of: name, advertisements, cluster))
       }
       if !replacements.isEmpty {
         names.prefer(otherwise: .kubeProxyFailed, &rejections) {
-          !cluster.kubeProxyFailed.contains($0)
+          !cluster.kubeProxyFailedMembers.contains($0)
         }
       }
     }

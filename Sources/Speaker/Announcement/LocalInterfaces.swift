@@ -13,7 +13,7 @@ package struct LocalInterfaces: Sendable, Hashable {
   /// The supported families, keyed by interface name.
   package var supportByName: [String: FamilySupport]
   /// The interfaces that are used only if an advertisement names them (`ResponderInterface.requiresExplicitSelection`).
-  package var requiringExplicitSelection: Set<String> = []
+  package var explicitOnlyNames: Set<String> = []
 
   package init(_ supportByName: [String: FamilySupport]) {
     self.supportByName = supportByName
@@ -21,7 +21,7 @@ package struct LocalInterfaces: Sendable, Hashable {
 
   /// Returns whether a selection includes an interface.
   func isSelected(_ name: String, by selection: NameSelection) -> Bool {
-    requiringExplicitSelection.contains(name)
+    explicitOnlyNames.contains(name)
       ? selection.names.contains(name) : selection.contains(name)
   }
 
@@ -109,7 +109,7 @@ extension MissingInterfaces: CustomStringConvertible {
   package var descriptor: ReasonDescriptor { ReasonDescriptor("interfacesMissing", description) }
 
   /// The maximum number of interfaces to list. A node may have hundreds of bridge ports.
-  private static let maximumListed = 4
+  private static let maximumListedProblems = 4
 
   /// The reason, phrased to complete a sentence about the node.
   package var description: String {
@@ -136,7 +136,8 @@ extension MissingInterfaces: CustomStringConvertible {
   }
 
   private var problemList: String {
-    let shown = problems.prefix(Self.maximumListed).map(\.description).joined(separator: ", ")
-    return problems.count > Self.maximumListed ? "\(shown), and others" : shown
+    let shown = problems.prefix(Self.maximumListedProblems).map(\.description).joined(
+      separator: ", ")
+    return problems.count > Self.maximumListedProblems ? "\(shown), and others" : shown
   }
 }

@@ -2,7 +2,7 @@
 ///
 /// Either gossip is partitioned, or their nodes have just failed and the API server has not detected it yet. Because
 /// any host can forge frames, a frame on the link is attributed to a speaker only once that speaker is proven alive.
-/// See ``confirmedAlive(now:)``.
+/// See ``nodesConfirmedAlive(now:)``.
 package struct MissingSpeakerTracker: Sendable {
   /// How long to wait for the API server to detect a node failure. It reports the Pods of a failed node as ready for at
   /// most 50 seconds.
@@ -48,11 +48,11 @@ package struct MissingSpeakerTracker: Sendable {
   }
 
   /// Returns the nodes that are proven alive but are partitioned from gossip.
-  package func confirmedAlive(now: ContinuousClock.Instant) -> Set<String> {
+  package func nodesConfirmedAlive(now: ContinuousClock.Instant) -> Set<String> {
     Set(confirmationTimes.filter { $0.value <= now }.keys)
   }
 
-  /// Returns the next time at which ``confirmedAlive(now:)`` changes without further input.
+  /// Returns the next time at which ``nodesConfirmedAlive(now:)`` changes without further input.
   package func nextDeadline(after now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     confirmationTimes.values.filter { $0 > now }.min()
   }

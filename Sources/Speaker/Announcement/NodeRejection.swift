@@ -113,10 +113,10 @@ extension Layer2Policy {
       rejections: &rejections)
     let holders = cluster.nodesWithAddresses(of: service)
     if !holders.isEmpty {
-      for other in candidates where !holders.allow(other.node) {
+      for other in candidates where !holders.allContain(other.node) {
         rejections?[other.node] = .addressOfOtherNode
       }
-      candidates.removeAll { !holders.allow($0.node) }
+      candidates.removeAll { !holders.allContain($0.node) }
     }
     return Layer2Eligibility(
       order: Layer2Election.order(of: service.primaryAddress, among: candidates),

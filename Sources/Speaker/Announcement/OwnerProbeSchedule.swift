@@ -25,9 +25,9 @@ package struct OwnerProbeSchedule: Sendable {
 
   private struct ScheduledProbe: Sendable {
     var target: ProbeTarget
-    var due: ContinuousClock.Instant
+    var dueTime: ContinuousClock.Instant
     /// The MAC address that answered the last probe for each IP address.
-    var hosts: [IPAddress: MACAddress] = [:]
+    var lastResponders: [IPAddress: MACAddress] = [:]
   }
 
   private var entries: [NamespacedName: ScheduledProbe] = [:]
@@ -42,7 +42,7 @@ package struct OwnerProbeSchedule: Sendable {
     for service: NamespacedName, to target: ProbeTarget?, now: ContinuousClock.Instant
   ) {
     guard entries[service]?.target != target else { return }
-    entries[service] = target.map { ScheduledProbe(target: $0, due: now) }
+    entries[service] = target.map { ScheduledProbe(target: $0, dueTime: now) }
   }
 
   /// Returns the Services that are due for a check. They all use the same interfaces and have at most about `limit`
@@ -50,18 +50,18 @@ package struct OwnerProbeSchedule: Sendable {
   package func dueProbes(
     limit: Int, now: ContinuousClock.Instant
   ) -> [(service: NamespacedName, target: ProbeTarget, hosts: [IPAddress: MACAddress])] {
-    let all = entries.filter { $0.value.due <= now }
-      .sorted { ($0.value.due, $0.key) < ($1.value.due, $1.key) }
+    let all = entries.filter { $0.value.dueTime <= now }
+      .sorted { ($0.value.dueTime, $0.key) < ($1.value.dueTime, $1.key) }
     guard let interfaces = all.first?.value.target.interfaces else { return [] }
     var count = 0
     return all.filter { $0.value.target.interfaces == interfaces }.prefix { entry in
       defer { count += entry.value.target.addresses.count }
       return count < limit
-    }.map { ($0.key, $0.value.target, $0.value.hosts) }
+    }.map { ($0.key, $0.value.target, $0.value.lastResponders) }
   }
 
   /// The time at which the next check is due, or nil if no Service is probed.
-  package var nextDeadline: ContinuousClock.Instant? { entries.values.map(\.due).min() }
+  package var nextDeadline: ContinuousClock.Instant? { entries.values.map(\.dueTime).min() }
 
   /// Records which host answered for each address.
   ///
@@ -72,13 +72,13 @@ package struct OwnerProbeSchedule: Sendable {
   ) -> [IPAddress] {
     guard entries[service]?.target == target else { return [] }
     let unanswered = target.addresses.filter { hosts[$0] == nil }
-    entries[service]?.hosts = hosts
-    entries[service]?.due = now + (unanswered.isEmpty ? Self.interval : Self.retryInterval)
+    entries[service]?.lastResponders = hosts
+    entries[service]?.dueTime = now + (unanswered.isEmpty ? Self.interval : Self.retryInterval)
     return unanswered
   }
 
   /// Postpones a check because this node currently has no suitable link.
   package mutating func postpone(_ service: NamespacedName, now: ContinuousClock.Instant) {
-    entries[service]?.due = now + Self.interval
+    entries[service]?.dueTime = now + Self.interval
   }
 }

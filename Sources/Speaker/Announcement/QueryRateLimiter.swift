@@ -23,7 +23,7 @@ package struct QueryRateLimiter: Sendable {
   private var responseTimes: [ContinuousClock.Instant] = []
   private var rejectionTimes: [ContinuousClock.Instant] = []
   /// The current query and the time at which it was first seen.
-  private var current: (id: String, since: ContinuousClock.Instant)?
+  private var currentQuery: (id: String, since: ContinuousClock.Instant)?
 
   package init() {}
 
@@ -32,14 +32,14 @@ package struct QueryRateLimiter: Sendable {
   /// - Parameter query: The current query, or nil if there is none.
   package mutating func decide(_ query: SpeakerQuery?, now: ContinuousClock.Instant) -> Decision {
     guard let query else {
-      current = nil
+      currentQuery = nil
       return .ignore(requeueAfter: nil)
     }
-    if let current, current.id == query.id {
-      let age = now - current.since
+    if let currentQuery, currentQuery.id == query.id {
+      let age = now - currentQuery.since
       return age < Self.window ? .ignore(requeueAfter: Self.window - age) : .cleanUp
     }
-    current = (query.id, now)
+    currentQuery = (query.id, now)
     responseTimes.removeAll { now - $0 >= Self.window }
     rejectionTimes.removeAll { now - $0 >= Self.window }
     if responseTimes.count < Self.limit {

@@ -22,7 +22,7 @@ extension ServiceSnapshot {
       return nil
     case .failure(.noIPAllocated), .failure(.invalidIP): return .waiting
     case .failure(.ipNotAllowed), .failure(.addressOfOtherService), .success:
-      guard endpoints.exist else { return .idle }
+      guard endpoints.hasAny else { return .idle }
       return unannouncedReason == nil ? .announced : .unannounced
     }
   }

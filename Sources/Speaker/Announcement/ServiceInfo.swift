@@ -21,7 +21,7 @@ package struct ServiceInfo: Sendable, Hashable {
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasMultipleAddresses = false
   /// The nodes on which addresses of the Service are configured, according to the controller. Usually empty.
-  package var configuredOnNodes: [IPAddress: Set<String>] = [:]
+  package var nodesByConfiguredAddress: [IPAddress: Set<String>] = [:]
   package var ports = Ports()
   package var hasOnlyTCPPorts = true
 
@@ -66,12 +66,12 @@ package struct ServiceInfo: Sendable, Hashable {
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
     hasMultipleAddresses = !hasSharingAnnotation && annotations.addressCount ?? 1 > 1
-    configuredOnNodes = ConfiguredOnNodesAnnotation(annotations).nodesByAddress
-    let tcp = service.spec?.ports?.first { $0.transport == .tcp }
+    nodesByConfiguredAddress = ConfiguredOnNodesAnnotation(annotations).nodesByAddress
+    let tcp = service.spec?.ports?.first { $0.effectiveProtocol == .tcp }
     ports = Ports(
       tcp: tcp.flatMap { UInt16(exactly: $0.port) },
       healthCheck: service.spec?.healthCheckNodePort.flatMap { UInt16(exactly: $0) })
-    hasOnlyTCPPorts = (service.spec?.ports ?? []).allSatisfy { $0.transport == .tcp }
+    hasOnlyTCPPorts = (service.spec?.ports ?? []).allSatisfy { $0.effectiveProtocol == .tcp }
     addresses = []
     entriesWithoutAddress = []
     ports.sourceRanges = service.spec?.loadBalancerSourceRanges ?? []
@@ -84,16 +84,16 @@ package struct ServiceInfo: Sendable, Hashable {
     }
   }
 
-  /// Corrects ``configuredOnNodes`` with the addresses that a node has right now.
+  /// Corrects ``nodesByConfiguredAddress`` with the addresses that a node has right now.
   ///
   /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's, an
   /// announcement from the previous node could prevent the controller from ever updating it.
   package mutating func correctConfiguredAddresses(of node: String, to present: Set<IPAddress>) {
-    for (address, holders) in configuredOnNodes {
+    for (address, holders) in nodesByConfiguredAddress {
       if !present.contains(address) {
-        configuredOnNodes[address]?.remove(node)
+        nodesByConfiguredAddress[address]?.remove(node)
       } else if !holders.contains(node) {
-        configuredOnNodes[address] = [node]
+        nodesByConfiguredAddress[address] = [node]
       }
     }
   }

@@ -24,7 +24,7 @@ extension ServiceL2Status: ServiceStatusObject {
     }
     let extensions = Extensions(
       conflicts: conflicts.isEmpty ? nil : conflicts, previous: previous,
-      addresses: terms.isEmpty ? nil : terms.owned)
+      addresses: terms.isEmpty ? nil : terms.ownedAddresses)
     return Status(
       node: node, serviceName: service.name, serviceNamespace: service.namespace,
       interfaces: interfaces, extensions: extensions == Extensions() ? nil : extensions)
@@ -36,12 +36,12 @@ extension ServiceL2Status: ServiceStatusObject {
   ) -> Status {
     Status(
       node: node, serviceName: service.name, serviceNamespace: service.namespace,
-      extensions: Extensions(addresses: terms.owned, announced: false))
+      extensions: Extensions(addresses: terms.ownedAddresses, announced: false))
   }
 }
 
 extension [IPAddress: Int64] {
-  fileprivate var owned: [ServiceL2Status.OwnedAddress] {
+  fileprivate var ownedAddresses: [ServiceL2Status.OwnedAddress] {
     sorted { $0.key < $1.key }.map { .init(address: "\($0.key)", term: $0.value) }
   }
 }
@@ -54,7 +54,9 @@ extension AddressOwners.Record {
       node: node,
       terms: status.extensions?.addresses.map { addresses in
         Dictionary(
-          addresses.compactMap { owned in IPAddress(owned.address).map { ($0, owned.term) } },
+          addresses.compactMap { ownedAddresses in
+            IPAddress(ownedAddresses.address).map { ($0, ownedAddresses.term) }
+          },
           uniquingKeysWith: max)
       },
       successors: Self.successors(object.metadata.annotations[Self.successorAnnotation] ?? ""))

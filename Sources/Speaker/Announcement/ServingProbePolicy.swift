@@ -32,7 +32,7 @@ package struct ServingProbePolicy: Sendable {
 
     /// Returns nil if the owner is not expected to serve the Service, or if the Service has no port to probe.
     package init?(_ snapshot: ServiceSnapshot, owner: String) {
-      guard let eligible = try? snapshot.eligibility.get(), snapshot.endpoints.exist,
+      guard let eligible = try? snapshot.eligibility.get(), snapshot.endpoints.hasAny,
         !eligible.info.hasLocalTrafficPolicy || snapshot.endpoints.count(on: owner) > 0,
         eligible.info.ports.tcp != nil || eligible.info.ports.healthCheck != nil
       else { return nil }
@@ -72,7 +72,7 @@ package struct ServingProbePolicy: Sendable {
   private struct History {
     var hasSucceeded = false
     /// The number of consecutive failures since the owner's absence state last changed.
-    var failures = 0
+    var consecutiveFailures = 0
     var firstFailure: ContinuousClock.Instant?
     var lastResult: ProbeResult?
   }
@@ -88,7 +88,7 @@ package struct ServingProbePolicy: Sendable {
   /// All targets, keyed by owner.
   private var targets: [String: [NamespacedName: Target]] = [:]
   /// The targets that are probed, keyed by owner.
-  private var samples: [String: [Target]] = [:]
+  private var sampledTargets: [String: [Target]] = [:]
   private var histories: [Probe: History] = [:]
   private var absences: [String: ServingSummary.Absence] = [:]
   /// The absent owners that do not serve traffic. An owner is removed when its speaker returns or stops being a member.
@@ -97,7 +97,7 @@ package struct ServingProbePolicy: Sendable {
   package init() {}
 
   /// Whether a probe is still needed.
-  package func contains(_ probe: Probe) -> Bool { histories[probe] != nil }
+  package func isNeeded(_ probe: Probe) -> Bool { histories[probe] != nil }
 
   /// Updates a Service, and returns the probes to run now.
   ///
@@ -109,10 +109,10 @@ package struct ServingProbePolicy: Sendable {
     var added: [Probe] = []
     if let old {
       targets[old.owner]?[service] = nil
-      if samples[old.owner]?.contains(old) == true {
+      if sampledTargets[old.owner]?.contains(old) == true {
         removeSample(old)
         let rest = (targets[old.owner] ?? [:]).values.filter {
-          samples[old.owner]?.contains($0) != true
+          sampledTargets[old.owner]?.contains($0) != true
         }
         if let next = rest.max(by: { ($0.priority, $1.service) < ($1.priority, $0.service) }) {
           added += addSample(next)
@@ -121,7 +121,7 @@ package struct ServingProbePolicy: Sendable {
     }
     guard let target else { return added }
     targets[target.owner, default: [:]][service] = target
-    if let sample = samples[target.owner], sample.count >= Self.sampleSize {
+    if let sample = sampledTargets[target.owner], sample.count >= Self.sampleSize {
       guard let worst = sample.min(by: { $0.priority < $1.priority }),
         worst.priority < target.priority
       else {
@@ -133,13 +133,13 @@ package struct ServingProbePolicy: Sendable {
   }
 
   private mutating func addSample(_ target: Target) -> [Probe] {
-    samples[target.owner, default: []].append(target)
+    sampledTargets[target.owner, default: []].append(target)
     for probe in target.probes { histories[probe] = History() }
     return target.probes
   }
 
   private mutating func removeSample(_ target: Target) {
-    samples[target.owner]?.removeAll { $0 == target }
+    sampledTargets[target.owner]?.removeAll { $0 == target }
     for probe in target.probes { histories[probe] = nil }
   }
 
@@ -148,7 +148,7 @@ package struct ServingProbePolicy: Sendable {
     let changed = Set(absences.keys).union(new.keys).filter { absences[$0] != new[$0] }
     absences = new
     failedOwners.formIntersection(new.keys)
-    let probes = changed.sorted().flatMap { samples[$0] ?? [] }.flatMap(\.probes)
+    let probes = changed.sorted().flatMap { sampledTargets[$0] ?? [] }.flatMap(\.probes)
     for probe in probes {
       histories[probe] = History(hasSucceeded: histories[probe]?.hasSucceeded ?? false)
     }
@@ -172,7 +172,8 @@ package struct ServingProbePolicy: Sendable {
     if result == .success {
       history = History(hasSucceeded: true)
     } else {
-      history.failures = result == history.lastResult ? history.failures + 1 : 1
+      history.consecutiveFailures =
+        result == history.lastResult ? history.consecutiveFailures + 1 : 1
       if result != history.lastResult { history.firstFailure = now }
       // Stop trusting a probe that fails while the owner is healthy. One failure is tolerated, because the owner may
       // have just failed without being reported as absent yet.
@@ -188,7 +189,7 @@ package struct ServingProbePolicy: Sendable {
     }
     guard result != .success else { return Self.probeInterval }
     // A new Service may not work yet, so retry soon at first.
-    return min(.seconds(1 << min(history.failures, 8)), Self.probeInterval)
+    return min(.seconds(1 << min(history.consecutiveFailures, 8)), Self.probeInterval)
   }
 
   private func hasFailed(_ target: Target, now: ContinuousClock.Instant) -> Bool {
@@ -199,13 +200,16 @@ package struct ServingProbePolicy: Sendable {
     let (syn, health) = (history(.syn), history(.healthCheck))
     if health?.lastResult == .stalled { return true }
     guard absences[target.owner] == .down else { return false }
-    guard let syn else { return health?.lastResult == .refused && (health?.failures ?? 0) >= 2 }
+    guard let syn else {
+      return health?.lastResult == .refused && (health?.consecutiveFailures ?? 0) >= 2
+    }
     switch syn.lastResult {
     // With the `Cluster` policy, the SYN may have reached a broken Pod on another node.
-    case .refused: return syn.failures >= (target.hasLocalTrafficPolicy ? 2 : 5)
+    case .refused: return syn.consecutiveFailures >= (target.hasLocalTrafficPolicy ? 2 : 5)
     case .timedOut:
       return health?.lastResult == .refused
-        || (syn.failures > 2 && now - (syn.firstFailure ?? now) >= Self.toleratedTimeoutDuration)
+        || (syn.consecutiveFailures > 2
+          && now - (syn.firstFailure ?? now) >= Self.toleratedTimeoutDuration)
     case .success, .stalled, .notSent, nil: return false
     }
   }

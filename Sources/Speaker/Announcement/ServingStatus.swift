@@ -11,22 +11,24 @@ package struct ServingStatus: Sendable, Hashable {
   /// Whether the speaker has received SIGTERM. Other speakers then start probing its node before it leaves.
   package var isStopping = false
   /// The hashed names of the nodes that failed this speaker's probes. See ``ServingProbePolicy``.
-  private var failedOwners: [UInt32] = []
+  private var failedOwnerHashes: [UInt32] = []
 
   private static let ownerLimit = 4
   static let maximumSize = 2 + 4 * ownerLimit
   /// The kube-proxy failures, ordered by their wire codes, which start at 1.
-  private static let failures: [KubeProxyFailure] = [.notResponding, .rulesOutdated, .rulesMissing]
+  private static let failuresByCode: [KubeProxyFailure] = [
+    .notResponding, .rulesOutdated, .rulesMissing,
+  ]
 
   package init() {}
 
   /// Sets the nodes that failed this speaker's probes. At most four are published.
   package mutating func setFailedOwners(_ nodes: Set<String>) {
-    failedOwners = nodes.sorted().prefix(Self.ownerLimit).map(Self.hash)
+    failedOwnerHashes = nodes.sorted().prefix(Self.ownerLimit).map(Self.hash)
   }
 
   fileprivate func reportsFailure(of node: String) -> Bool {
-    !failedOwners.isEmpty && failedOwners.contains(Self.hash(node))
+    !failedOwnerHashes.isEmpty && failedOwnerHashes.contains(Self.hash(node))
   }
 
   private static func hash(_ name: String) -> UInt32 {
@@ -34,9 +36,9 @@ package struct ServingStatus: Sendable, Hashable {
   }
 
   var encoded: [UInt8] {
-    let code = Self.failures.firstIndex { $0 == proxyFailure }.map { UInt8($0 + 1) } ?? 0
-    var bytes = [code | (isStopping ? 0x80 : 0), UInt8(failedOwners.count)]
-    for hash in failedOwners {
+    let code = Self.failuresByCode.firstIndex { $0 == proxyFailure }.map { UInt8($0 + 1) } ?? 0
+    var bytes = [code | (isStopping ? 0x80 : 0), UInt8(failedOwnerHashes.count)]
+    for hash in failedOwnerHashes {
       bytes += [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: hash >> $0) }
     }
     return bytes
@@ -48,10 +50,10 @@ package struct ServingStatus: Sendable, Hashable {
     else { return nil }
     let index = Int(flags & 0x0f) - 1
     // Later versions may define more codes.
-    proxyFailure = Self.failures.indices.contains(index) ? Self.failures[index] : nil
+    proxyFailure = Self.failuresByCode.indices.contains(index) ? Self.failuresByCode[index] : nil
     isStopping = flags & 0x80 != 0
     for _ in 0..<count {
-      failedOwners.append(bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) })
+      failedOwnerHashes.append(bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) })
       bytes = bytes.dropFirst(4)
     }
   }

@@ -10,7 +10,7 @@ package struct SessionDetail: Sendable {
       $0.negotiated.map { .integer($0.holdTime.components.seconds) }
     },
     // The number of prefixes that the peer has announced.
-    .init("received", column: "RECEIVED", isInJSON: true) {
+    .init("received", column: "RECEIVED", appearsInJSON: true) {
       $0.counterValue($0.counters.receivedAnnouncements - $0.counters.receivedWithdrawals)
     },
     // The number of times that the session was lost.
@@ -23,17 +23,17 @@ package struct SessionDetail: Sendable {
   package let key: String
   package let column: String
   /// Whether `metallb peers -o json` also prints the field, under ``key``.
-  package let isInJSON: Bool
+  package let appearsInJSON: Bool
   private let value: @Sendable (PeerStatus) -> JSONValue?
 
   /// - Parameter value: Returns the field's value, or nil if it is unknown.
   private init(
-    _ key: String, column: String, isInJSON: Bool = false,
+    _ key: String, column: String, appearsInJSON: Bool = false,
     value: @escaping @Sendable (PeerStatus) -> JSONValue?
   ) {
     self.key = key
     self.column = column
-    self.isInJSON = isInJSON
+    self.appearsInJSON = appearsInJSON
     self.value = value
   }
 

@@ -15,14 +15,14 @@ package struct StartupGracePeriod: Sendable {
   package static let timeout = Duration.seconds(5)
 
   /// The nodes whose speaker is starting.
-  package let starting: Set<String>
+  package let startingNodes: Set<String>
   /// The time at which the grace period ends.
   package let deadline: ContinuousClock.Instant
 
-  /// - Parameter starting: The nodes whose speaker is starting.
-  package init(for starting: Set<String>, now: ContinuousClock.Instant) {
-    self.starting = starting
-    deadline = starting.isEmpty ? now : now + Self.timeout
+  /// - Parameter startingNodes: The nodes whose speaker is starting.
+  package init(for startingNodes: Set<String>, now: ContinuousClock.Instant) {
+    self.startingNodes = startingNodes
+    deadline = startingNodes.isEmpty ? now : now + Self.timeout
   }
 
   /// Waits for the speakers on ready Nodes whose Pod is not ready or is being replaced.
@@ -41,13 +41,13 @@ package struct StartupGracePeriod: Sendable {
   ///
   /// - Parameters:
   ///   - departures: The last metadata of the speakers that left before this speaker joined, by node name.
-  ///   - members: The gossip metadata of each member, by node name.
-  package func restarting(
+  ///   - addingAwaitedSpeakers: The gossip metadata of each member, by node name.
+  package func restartingSpeakers(
     among departures: [String: [UInt8]], members: [String: [UInt8]], now: ContinuousClock.Instant
   ) -> [String: [UInt8]] {
     guard now < deadline else { return [:] }
     return departures.filter { name, bytes in
-      starting.contains(name) && members[name] == nil
+      startingNodes.contains(name) && members[name] == nil
         && SpeakerMetadata(decoding: bytes)?.interfaceMACAddresses.interfaces.isEmpty == false
     }
   }
@@ -59,15 +59,15 @@ package struct StartupGracePeriod: Sendable {
   /// for the addresses of missing speakers.
   ///
   /// - Parameter metadata: The gossip metadata of each member, by node name.
-  package func members(
-    _ metadata: [String: [UInt8]], localNode: String, now: ContinuousClock.Instant
+  package func addingAwaitedSpeakers(
+    to metadata: [String: [UInt8]], localNode: String, now: ContinuousClock.Instant
   ) -> [String: [UInt8]] {
     guard now < deadline, let assumed = metadata[localNode] else { return metadata }
     let areAllStarting = metadata.allSatisfy { name, bytes in
-      name == localNode || starting.contains(name)
+      name == localNode || startingNodes.contains(name)
         || SpeakerMetadata(decoding: bytes)?.tenure == .starting
     }
     guard areAllStarting else { return metadata }
-    return metadata.merging(starting.map { ($0, assumed) }) { actual, _ in actual }
+    return metadata.merging(startingNodes.map { ($0, assumed) }) { actual, _ in actual }
   }
 }

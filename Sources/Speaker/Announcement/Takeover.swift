@@ -31,12 +31,12 @@ package struct Takeover: Sendable, Hashable {
 extension Layer2Ownership.Change {
   /// Whether this node starts to announce the Service.
   fileprivate var startsAnnouncing: Bool {
-    outcome.announcement != nil && previous?.announcement == nil && !addresses.isEmpty
+    outcome.announcement != nil && previousOutcome?.announcement == nil && !addresses.isEmpty
   }
 
   /// The last known owner.
   fileprivate var lastOwner: String? {
-    switch previous {
+    switch previousOutcome {
     case .withheld(let reason): reason.owner
     case .yielded(_, let owner): owner
     case .announced, .interfacesMissing, nil: nil
@@ -54,7 +54,7 @@ package struct TakeoverHistory: Sendable {
   private var latestByService: [NamespacedName: Takeover] = [:]
   /// The Services that this node has announced since startup and whose previous owner is unknown, with the time of the
   /// first announcement.
-  private var awaitingPreviousOwner: [NamespacedName: Timestamp] = [:]
+  private var initialAnnouncementTimes: [NamespacedName: Timestamp] = [:]
 
   package init(startTime: Timestamp) { self.startTime = startTime }
 
@@ -75,12 +75,12 @@ package struct TakeoverHistory: Sendable {
   ) -> Takeover? {
     guard change.outcome.announcement != nil else {
       latestByService[service] = nil
-      awaitingPreviousOwner[service] = nil
+      initialAnnouncementTimes[service] = nil
       return nil
     }
     guard change.startsAnnouncing else { return nil }
     guard let previous = change.lastOwner else {
-      if change.previous == nil { awaitingPreviousOwner[service] = now.time }
+      if change.previousOutcome == nil { initialAnnouncementTimes[service] = now.time }
       return nil
     }
     let cause: MoveCause
@@ -105,7 +105,7 @@ package struct TakeoverHistory: Sendable {
   package mutating func recordInitialOwner(
     of service: NamespacedName, addresses: [IPAddress], previous: String?
   ) -> Takeover? {
-    guard let time = awaitingPreviousOwner.removeValue(forKey: service), let previous else {
+    guard let time = initialAnnouncementTimes.removeValue(forKey: service), let previous else {
       return nil
     }
     // The other node answered until this one took over, so there was no gap.

@@ -34,7 +34,7 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
         ?? "the Service does not match the serviceSelectors of any advertisement for pool \(service.pool.name)"
       return
     }
-    guard snapshot.endpoints.exist else {
+    guard snapshot.endpoints.hasAny else {
       description = Layer2WithholdReason.noUsableEndpoint.descriptor.message
       return
     }

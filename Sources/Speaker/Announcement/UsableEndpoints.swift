@@ -3,45 +3,47 @@ package import KubernetesAPI
 /// The endpoints that can receive a Service's traffic, counted per node.
 package struct UsableEndpoints: Sendable, Hashable {
   /// Whether the Service has a usable endpoint anywhere.
-  package var exist: Bool
+  package var hasAny: Bool
   /// The number of usable endpoints on each node. Nodes without any are omitted.
-  private var counts: [String: Int]
+  private var countsByNode: [String: Int]
   /// The nodes whose usable endpoints are all terminating.
   private(set) var terminatingNodes: Set<String> = []
 
   /// - Parameter nodes: The nodes that host one endpoint each.
-  package init(exist: Bool, nodes: Set<String>) {
-    self.exist = exist
-    counts = Dictionary(uniqueKeysWithValues: nodes.map { ($0, 1) })
+  package init(hasAny: Bool, nodes: Set<String>) {
+    self.hasAny = hasAny
+    countsByNode = Dictionary(uniqueKeysWithValues: nodes.map { ($0, 1) })
   }
 
   /// - Parameter slices: All slices of the Service, of either family.
   package init(_ slices: some Sequence<EndpointSlice>) {
-    exist = false
+    hasAny = false
     // A dual-stack Pod is in one slice of each family.
     var families: [String: [String: Int]] = [:]
     var readyNodes: Set<String> = []
     for slice in slices {
       for endpoint in slice.endpoints ?? [] where endpoint.isUsable {
-        exist = true
+        hasAny = true
         guard let node = endpoint.nodeName else { continue }
         families[slice.addressType, default: [:]][node, default: 0] += 1
         if endpoint.conditions?.ready ?? true { readyNodes.insert(node) }
       }
     }
-    counts = families.values.reduce(into: [:]) { $0.merge($1, uniquingKeysWith: max) }
-    if readyNodes.count < counts.count { terminatingNodes = nodes.subtracting(readyNodes) }
+    countsByNode = families.values.reduce(into: [:]) { $0.merge($1, uniquingKeysWith: max) }
+    if readyNodes.count < countsByNode.count { terminatingNodes = nodes.subtracting(readyNodes) }
   }
 
   /// The nodes that host at least one usable endpoint. A node that is inserted counts as hosting one.
   package var nodes: Set<String> {
-    get { Set(counts.keys) }
-    set { counts = Dictionary(uniqueKeysWithValues: newValue.map { ($0, counts[$0] ?? 1) }) }
+    get { Set(countsByNode.keys) }
+    set {
+      countsByNode = Dictionary(uniqueKeysWithValues: newValue.map { ($0, countsByNode[$0] ?? 1) })
+    }
   }
 
-  package static let none = UsableEndpoints(exist: false, nodes: [])
+  package static let none = UsableEndpoints(hasAny: false, nodes: [])
 
-  package func count(on node: String) -> Int { counts[node, default: 0] }
+  package func count(on node: String) -> Int { countsByNode[node, default: 0] }
 }
 
 extension EndpointSlice.Endpoint {

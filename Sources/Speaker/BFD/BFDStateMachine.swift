@@ -24,7 +24,7 @@ package struct BFDStateMachine: Sendable {
   private var slotsByDiscriminator: [UInt32: Int] = [:]
   private var slotsByPeer: [IPAddress: [Int]] = [:]
   /// The interface indices by name. A session that specifies an interface accepts packets only from that interface.
-  package var interfaces: [String: Int32] = [:]
+  package var interfaceIndices: [String: Int32] = [:]
 
   /// The number of dropped packets by reason.
   package private(set) var dropCounts: [DropReason: Int] = [:]
@@ -204,7 +204,7 @@ package struct BFDStateMachine: Sendable {
       key.vrf == metadata.vrf, key.local ?? metadata.destination == metadata.destination
     else { return false }
     guard let interface = key.interface else { return true }
-    return interfaces[interface] == metadata.interface
+    return interfaceIndices[interface] == metadata.interface
   }
 
   /// Checks a packet against the state of its session.
@@ -228,7 +228,7 @@ package struct BFDStateMachine: Sendable {
         nil
       }
     guard let reason else { return }
-    entry.session.counters.dropped += 1
+    entry.session.counters.packetsDropped += 1
     entry.lastDrop = SessionStatus.Drop(reason: reason, timeToLive: metadata.timeToLive)
     throw reason
   }

@@ -20,7 +20,7 @@ struct Session: Sendable {
   private(set) var stateChangedAt: Instant
   private(set) var remote = Remote()
   var timing: SessionTiming
-  private(set) var echo = EchoTiming()
+  private(set) var echoTiming = EchoTiming()
   var counters = SessionCounters()
 
   private var detectionDeadline: Instant?
@@ -70,7 +70,7 @@ struct Session: Sendable {
   /// The time at which ``advance(now:using:into:)`` must be called next.
   var deadline: Instant? {
     var earliest = timing.nextTransmission
-    for other in [detectionDeadline, echo.nextTransmission, echo.deadline] {
+    for other in [detectionDeadline, echoTiming.nextTransmission, echoTiming.deadline] {
       guard let other else { continue }
       earliest = min(earliest ?? other, other)
     }
@@ -177,14 +177,14 @@ struct Session: Sendable {
       handleTimeout(
         .detectionTimeExpired, .detectionTimeExpired, now: now, using: &generator, into: &actions)
     }
-    if let deadline = echo.deadline, deadline <= now {
+    if let deadline = echoTiming.deadline, deadline <= now {
       handleTimeout(.echoFailed, .echoFailed, now: now, using: &generator, into: &actions)
     }
     if let next = timing.nextTransmission, next <= now {
       transmit(now: now, using: &generator, into: &actions)
     }
-    if let next = echo.nextTransmission, next <= now {
-      echo.recordTransmission(
+    if let next = echoTiming.nextTransmission, next <= now {
+      echoTiming.recordTransmission(
         now: now, multiplier: settings.detectMultiplier, using: &generator)
       counters.echoPacketsSent += 1
       actions.append(.sendEcho(session: localDiscr))
@@ -255,7 +255,7 @@ struct Session: Sendable {
     let isEchoEnabled =
       settings.isEchoEnabled && kind == .singleHop && sessionState == .up
       && remote.minEchoRxInterval != 0
-    echo.reschedule(
+    echoTiming.reschedule(
       interval: isEchoEnabled
         ? max(settings.echoInterval.wholeMicroseconds, remote.minEchoRxInterval) : nil, now: now)
   }
@@ -273,13 +273,13 @@ struct Session: Sendable {
   /// Handles an echo packet that the peer looped back.
   mutating func receivedEcho(now: Instant) {
     counters.echoPacketsReceived += 1
-    echo.recordReception(now: now, multiplier: settings.detectMultiplier)
+    echoTiming.recordReception(now: now, multiplier: settings.detectMultiplier)
   }
 
   /// Handles an echo packet that could not be sent, so that its absence does not take the session down.
   mutating func echoSendFailed() {
     counters.echoPacketsSent -= 1
-    echo.suspend()
+    echoTiming.suspend()
   }
 
   // MARK: Administration
@@ -306,6 +306,6 @@ struct Session: Sendable {
     timing.cancelPoll()
     timing.nextTransmission = remainingAdminDownPackets > 0 ? now : nil
     detectionDeadline = nil
-    echo.reschedule(interval: nil, now: now)
+    echoTiming.reschedule(interval: nil, now: now)
   }
 }

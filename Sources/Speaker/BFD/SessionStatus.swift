@@ -7,7 +7,7 @@ package struct SessionCounters: Hashable, Sendable {
   package var upEvents = 0
   package var downEvents = 0
   /// The number of packets from the peer that were dropped.
-  package var dropped = 0
+  package var packetsDropped = 0
 
   package init() {}
 }

@@ -15,9 +15,9 @@ struct SessionTiming: Hashable, Sendable {
   private var lastTransmission: Instant?
   /// The interval from which `nextTransmission` was computed, or nil if transmission is stopped.
   private var scheduledInterval: UInt32?
-  private var poll = Poll.idle
+  private var pollState = PollState.idle
 
-  private enum Poll {
+  private enum PollState {
     case idle
     /// Packets have the Poll bit set until a packet with the Final bit arrives.
     case active
@@ -36,7 +36,7 @@ struct SessionTiming: Hashable, Sendable {
     scheduledInterval = settings.isPassive ? nil : transmitInterval
   }
 
-  var isPolling: Bool { poll != .idle }
+  var isPolling: Bool { pollState != .idle }
 
   /// Advertises the intervals that the settings and the session state require.
   mutating func negotiate(_ settings: SessionSettings, isUp: Bool, hasPeer: Bool) {
@@ -49,26 +49,26 @@ struct SessionTiming: Hashable, Sendable {
     // poll.
     if !isUp || desired < transmitInterval { transmitInterval = desired }
     if !isUp || required > receiveInterval { receiveInterval = required }
-    if hasPeer { poll = poll == .idle ? .active : .outdated }
+    if hasPeer { pollState = pollState == .idle ? .active : .outdated }
   }
 
   /// Handles a packet with the Final bit. If no poll is in progress, it is a late response and is ignored.
   mutating func completePoll() {
-    switch poll {
+    switch pollState {
     case .idle:
       break
     case .active:
-      poll = .idle
+      pollState = .idle
       transmitInterval = desiredMinTxInterval
       receiveInterval = requiredMinRxInterval
     case .outdated:
-      poll = .active
+      pollState = .active
     }
   }
 
   /// Abandons the poll because the peer is gone.
   mutating func cancelPoll() {
-    poll = .idle
+    pollState = .idle
     transmitInterval = desiredMinTxInterval
     receiveInterval = requiredMinRxInterval
   }

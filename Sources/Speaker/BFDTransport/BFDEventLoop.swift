@@ -11,8 +11,8 @@ final class BFDEventLoop {
   private let daemon: BFDDaemon
   private let poller: Poller
   private var stateMachine = BFDStateMachine()
-  private var sockets = ControlSockets()
-  private var echoes = EchoSockets()
+  private var controlSockets = ControlSockets()
+  private var echoSockets = EchoSockets()
   private var generator = SystemRandomNumberGenerator()
   private var actions: [Action] = []
   private var settings: [SessionSettings] = []
@@ -97,11 +97,11 @@ final class BFDEventLoop {
     for name in Set(settings.compactMap(\.key.interface)) {
       interfaces[name] = NetworkInterface.index(of: name)
     }
-    stateMachine.interfaces = interfaces
-    sockets.listen(
+    stateMachine.interfaceIndices = interfaces
+    controlSockets.listen(
       for: settings.map(\.key), portReuseDelay: daemon.configuration.portReuseDelay, now: now,
       poller)
-    echoes.closeUnused(poller)
+    echoSockets.closeUnused(poller)
     publishStatuses()
   }
 
@@ -115,10 +115,10 @@ final class BFDEventLoop {
   private func read(_ token: UInt64, _ buffers: inout ReceiveBuffers) {
     if token == Self.signalToken {
       daemon.signal.clear()
-    } else if let listener = sockets.listener(token) {
+    } else if let listener = controlSockets.listener(token) {
       readControlPackets(listener, &buffers.datagrams)
     } else {
-      echoes.receive(token, &buffers.frames) { session in
+      echoSockets.receive(token, &buffers.frames) { session in
         stateMachine.receivedEcho(session: session, now: ContinuousClock.now)
       }
     }
@@ -155,11 +155,12 @@ final class BFDEventLoop {
     for action in actions {
       switch action {
       case .send(let packet, let session, let kind):
-        sockets.send(packet, session: session, key: stateMachine.key(of: session), kind: kind)
+        controlSockets.send(
+          packet, session: session, key: stateMachine.key(of: session), kind: kind)
       case .sendEcho(let session):
         if let key = stateMachine.key(of: session),
           let interface = stateMachine.interface(of: session),
-          echoes.send(session: session, to: key.peer, interface: interface, poller)
+          echoSockets.send(session: session, to: key.peer, interface: interface, poller)
         {
           continue
         }
@@ -167,7 +168,7 @@ final class BFDEventLoop {
       case .report(let transition):
         transitions.append(transition)
       case .close(let session):
-        sockets.close(session)
+        controlSockets.close(session)
       }
     }
     actions.removeAll(keepingCapacity: true)
@@ -183,7 +184,7 @@ final class BFDEventLoop {
   private func publishStatuses() {
     var statuses = stateMachine.statuses
     for index in statuses.indices {
-      let socketErrors = sockets.socketErrors(of: statuses[index].key, statuses[index].kind)
+      let socketErrors = controlSockets.socketErrors(of: statuses[index].key, statuses[index].kind)
       statuses[index].counters.controlPacketsSent -= socketErrors.count
       statuses[index].socketError = socketErrors.message
       statuses[index].conflictingPort = socketErrors.conflictingPort

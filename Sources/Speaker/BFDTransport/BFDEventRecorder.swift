@@ -17,7 +17,7 @@ struct BFDEventRecorder {
   private let factory: any MetricsFactory
   private var series: [SessionKey: SessionSeries] = [:]
   private var socketErrorMessages: [SessionKey: String] = [:]
-  private var dropped: [DropReason: Int] = [:]
+  private var lastDropCounts: [DropReason: Int] = [:]
 
   init(logger: Logger, metricsFactory: any MetricsFactory) {
     self.logger = logger
@@ -65,7 +65,7 @@ struct BFDEventRecorder {
       socketErrorMessages[key] = nil
     }
     for (reason, count) in dropped {
-      let delta = count - (self.dropped.updateValue(count, forKey: reason) ?? 0)
+      let delta = count - (self.lastDropCounts.updateValue(count, forKey: reason) ?? 0)
       guard delta > 0 else { continue }
       Counter(
         label: "metallb_bfd_packets_dropped_total", dimensions: [("reason", reason.rawValue)],
@@ -77,16 +77,16 @@ struct BFDEventRecorder {
 
 /// The metric series of one session, named as in upstream's FRR mode.
 private struct SessionSeries {
-  private let isUp: Gauge
+  private let upGauge: Gauge
   private let counters: [(Counter, (SessionCounters) -> Int)]
-  private var last = SessionCounters()
+  private var lastCounters = SessionCounters()
 
   init(_ key: SessionKey, _ factory: any MetricsFactory) {
     let labels = [("peer", "\(key.peer)"), ("vrf", key.vrf ?? "default")]
     func counter(_ name: String) -> Counter {
       Counter(label: "metallb_bfd_\(name)", dimensions: labels, factory: factory)
     }
-    isUp = Gauge(label: "metallb_bfd_session_up", dimensions: labels, factory: factory)
+    upGauge = Gauge(label: "metallb_bfd_session_up", dimensions: labels, factory: factory)
     counters = [
       (counter("control_packet_input"), { $0.controlPacketsReceived }),
       (counter("control_packet_output"), { $0.controlPacketsSent }),
@@ -100,17 +100,17 @@ private struct SessionSeries {
   }
 
   mutating func record(_ status: SessionStatus) {
-    isUp.record(status.state == .up ? 1 : 0)
+    upGauge.record(status.state == .up ? 1 : 0)
     for (counter, value) in counters {
-      let (old, new) = (value(last), value(status.counters))
+      let (old, new) = (value(lastCounters), value(status.counters))
       // The counters of a recreated session restart at 0.
       counter.increment(by: new >= old ? new - old : new)
     }
-    last = status.counters
+    lastCounters = status.counters
   }
 
   func destroy() {
-    isUp.destroy()
+    upGauge.destroy()
     for (counter, _) in counters { counter.destroy() }
   }
 }

@@ -148,11 +148,11 @@ private final class Sender {
   private final class SocketBox {
     let socket: DatagramSocket
     /// The scope ID (interface index) used to reach a link-local peer.
-    let scope: Int32
+    let scopeID: Int32
 
-    init(_ socket: consuming DatagramSocket, scope: Int32) {
+    init(_ socket: consuming DatagramSocket, scopeID: Int32) {
       self.socket = socket
-      self.scope = scope
+      self.scopeID = scopeID
     }
   }
 
@@ -170,7 +170,7 @@ private final class Sender {
       let socket = if let socket { socket } else { try open() }
       self.socket = socket
       try socket.socket.send(
-        bytes, to: TransportAddress(key.peer, port: kind.port, scopeID: socket.scope))
+        bytes, to: TransportAddress(key.peer, port: kind.port, scopeID: socket.scopeID))
       if socketErrors.message != nil { socketErrors.message = nil }
     } catch {
       socketErrors.count += 1
@@ -187,7 +187,7 @@ private final class Sender {
         return SocketBox(
           try DatagramSocket(
             on: TransportAddress(key.local ?? unspecified, port: port, scopeID: scope),
-            device: key.interface ?? key.vrf), scope: scope)
+            device: key.interface ?? key.vrf), scopeID: scope)
       } catch {
         guard error.isAddressInUse else { throw error }
         port = UInt16.random(in: Self.portRange)

@@ -18,8 +18,8 @@ struct EchoSockets {
   private final class Link {
     let socket: PacketSocket
     /// The last Control packet from each peer to which echo packets are sent.
-    var peers: [IPAddress: EchoFrame?] = [:]
-    var isUsed = true
+    var lastControlFrames: [IPAddress: EchoFrame?] = [:]
+    var wasRecentlyUsed = true
 
     init(_ key: Key) throws(LinuxError) {
       socket = try PacketSocket(
@@ -37,9 +37,9 @@ struct EchoSockets {
     let key = Key(interface: interface, family: peer.family)
     do throws(LinuxError) {
       let link = if let link = links[key] { link } else { try open(key, poller) }
-      link.isUsed = true
-      guard let lastControlFrame = link.peers[peer] else {
-        link.peers[peer] = .some(nil)
+      link.wasRecentlyUsed = true
+      guard let lastControlFrame = link.lastControlFrames[peer] else {
+        link.lastControlFrames[peer] = .some(nil)
         return false
       }
       guard let lastControlFrame else { return false }
@@ -79,9 +79,11 @@ struct EchoSockets {
         else { continue }
         switch frame.content {
         case .control:
-          if link.peers[frame.source] != nil { link.peers[frame.source] = frame }
+          if link.lastControlFrames[frame.source] != nil {
+            link.lastControlFrames[frame.source] = frame
+          }
         case .echo(let session):
-          if link.peers.values.contains(where: { $0?.destination == frame.source }) {
+          if link.lastControlFrames.values.contains(where: { $0?.destination == frame.source }) {
             body(session)
           }
         }
@@ -92,8 +94,8 @@ struct EchoSockets {
   /// Closes sockets from which nothing has been sent since the last call.
   mutating func closeUnused(_ poller: borrowing Poller) {
     for (key, link) in links {
-      if link.isUsed {
-        link.isUsed = false
+      if link.wasRecentlyUsed {
+        link.wasRecentlyUsed = false
       } else {
         poller.remove(link.socket.descriptor)
         links[key] = nil

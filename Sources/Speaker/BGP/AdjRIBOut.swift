@@ -12,7 +12,7 @@ struct AdjRIBOut: Sendable {
   private struct PrefixState: Sendable {
     /// The ID of the advertised attributes plus 1. It is 0 if the peer has no route, and ``needsResend`` if the route
     /// must be resent.
-    var sent: UInt32 = 0
+    var advertisedID: UInt32 = 0
     var isDirty = false
   }
 
@@ -33,25 +33,28 @@ struct AdjRIBOut: Sendable {
 
   /// Returns whether the prefix is currently advertised to the peer.
   func isAdvertised(_ slot: Slot) -> Bool {
-    Int(slot) < prefixStates.count && prefixStates[Int(slot)].sent != 0
+    Int(slot) < prefixStates.count && prefixStates[Int(slot)].advertisedID != 0
   }
 
   /// Returns the advertised attributes of the prefix, or nil if the peer has no route or the route is about to be
   /// resent.
   func attributes(of slot: Slot) -> RouteTable.AttributesID? {
     guard Int(slot) < prefixStates.count else { return nil }
-    let sent = prefixStates[Int(slot)].sent
+    let sent = prefixStates[Int(slot)].advertisedID
     return sent == 0 || sent == Self.needsResend ? nil : sent - 1
   }
 
   /// Whether the slot is advertised or dirty.
   func references(_ slot: Slot) -> Bool {
     Int(slot) < prefixStates.count
-      && (prefixStates[Int(slot)].sent != 0 || prefixStates[Int(slot)].isDirty)
+      && (prefixStates[Int(slot)].advertisedID != 0 || prefixStates[Int(slot)].isDirty)
   }
 
   var usedAttributes: Set<RouteTable.AttributesID> {
-    Set(prefixStates.lazy.map(\.sent).filter { $0 != 0 && $0 != Self.needsResend }.map { $0 - 1 })
+    Set(
+      prefixStates.lazy.map(\.advertisedID).filter { $0 != 0 && $0 != Self.needsResend }.map {
+        $0 - 1
+      })
   }
 
   // MARK: Dirty prefixes
@@ -72,9 +75,9 @@ struct AdjRIBOut: Sendable {
 
   /// Marks all routes of a family to be sent again.
   mutating func markForResend(_ family: AddressFamily, in table: RouteTable) {
-    for slot in prefixStates.indices where prefixStates[slot].sent != 0 {
+    for slot in prefixStates.indices where prefixStates[slot].advertisedID != 0 {
       guard table.prefix(of: Slot(slot))?.family == family else { continue }
-      prefixStates[slot].sent = Self.needsResend
+      prefixStates[slot].advertisedID = Self.needsResend
       markDirty(Slot(slot))
     }
   }
@@ -154,13 +157,13 @@ struct AdjRIBOut: Sendable {
       prefixStates[Int(slot)].isDirty = false
       guard let prefix = table.prefix(of: slot) else { continue }
       let hasNextHop = prefix.family == .ipv4 ? hasIPv4 : hasIPv6
-      let sent = prefixStates[Int(slot)].sent
+      let sent = prefixStates[Int(slot)].advertisedID
       if hasNextHop,
         let attributes = table.desiredAttributes(for: slot, matchingSelections: matchingSelections)
       {
         guard sent != attributes + 1 else { continue }
         if sent == 0 { announcedCount += 1 }
-        prefixStates[Int(slot)].sent = attributes + 1
+        prefixStates[Int(slot)].advertisedID = attributes + 1
         batch.announce(prefix, slot, attributes)
         continue
       }
@@ -171,7 +174,7 @@ struct AdjRIBOut: Sendable {
       }
       guard sent != 0 else { continue }
       announcedCount -= 1
-      prefixStates[Int(slot)].sent = 0
+      prefixStates[Int(slot)].advertisedID = 0
       batch.withdraw(prefix)
     }
     if nextDirtyIndex * 2 >= dirtySlots.count {
@@ -182,7 +185,7 @@ struct AdjRIBOut: Sendable {
   }
 
   /// Returns all routes advertised to the peer, for a BMP station or for display.
-  func announced(in table: RouteTable) -> [Batch.Group] {
+  func announcedGroups(in table: RouteTable) -> [Batch.Group] {
     var batch = Batch()
     for slot in prefixStates.indices.lazy.map(Slot.init) {
       guard let attributes = attributes(of: slot), let prefix = table.prefix(of: slot) else {
@@ -195,8 +198,8 @@ struct AdjRIBOut: Sendable {
 
   /// Records that the routes of a group are not advertised, because they could not be encoded.
   mutating func markNotAdvertised(_ group: Batch.Group) {
-    for slot in group.slots where prefixStates[Int(slot)].sent != 0 {
-      prefixStates[Int(slot)].sent = 0
+    for slot in group.slots where prefixStates[Int(slot)].advertisedID != 0 {
+      prefixStates[Int(slot)].advertisedID = 0
       announcedCount -= 1
     }
   }

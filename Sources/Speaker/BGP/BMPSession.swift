@@ -33,7 +33,7 @@ extension Peer {
       return []
     }
     var packer = UpdatePacker(negotiated.format)
-    for group in rib.announced(in: table) { _ = export.write(group, of: table, to: &packer) }
+    for group in rib.announcedGroups(in: table) { _ = export.write(group, of: table, to: &packer) }
     if hasSentEndOfRIB {
       for family in negotiated.families.sorted(by: { $0.bitWidth < $1.bitWidth }) {
         packer.appendEndOfRIB(for: family)

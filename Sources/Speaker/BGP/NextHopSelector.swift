@@ -31,7 +31,7 @@ package struct LocalAddress: Sendable, Hashable {
 }
 
 /// The addresses that belong to this node, and those that may move between nodes.
-package struct AddressOwnership: Sendable, Hashable {
+package struct NodeAndPoolAddresses: Sendable, Hashable {
   /// The addresses in the Node object, which never move to another node.
   package var nodeAddresses: Set<IPAddress>
   /// The ranges of Service addresses, which can be on any node.
@@ -81,20 +81,21 @@ package struct NextHopSelector: Sendable {
   package var remote: IPAddress
   package var link: PeerLink
   package var addresses: [LocalAddress]
-  package var ownership: AddressOwnership
+  package var nodeAndPoolAddresses: NodeAndPoolAddresses
   /// Whether the user configured ``local`` as the source address.
   package var isSourceAddressConfigured: Bool
 
   package init(
     from local: IPAddress, to remote: IPAddress, over link: PeerLink,
-    among addresses: [LocalAddress], _ ownership: AddressOwnership = AddressOwnership(),
+    among addresses: [LocalAddress],
+    _ nodeAndPoolAddresses: NodeAndPoolAddresses = NodeAndPoolAddresses(),
     isSourceAddressConfigured: Bool = false
   ) {
     self.local = local
     self.remote = remote
     self.link = link
     self.addresses = addresses
-    self.ownership = ownership
+    self.nodeAndPoolAddresses = nodeAndPoolAddresses
     self.isSourceAddressConfigured = isSourceAddressConfigured
   }
 
@@ -145,8 +146,9 @@ package struct NextHopSelector: Sendable {
   private func addressRank(of candidate: LocalAddress) -> Int? {
     let address = candidate.address
     guard candidate.isUsable, !address.isLoopback, !address.isLinkLocal else { return nil }
-    if ownership.nodeAddresses.contains(address) { return 0 }
-    guard !candidate.isSecondary, !ownership.poolRanges.contains(where: { $0.contains(address) })
+    if nodeAndPoolAddresses.nodeAddresses.contains(address) { return 0 }
+    guard !candidate.isSecondary,
+      !nodeAndPoolAddresses.poolRanges.contains(where: { $0.contains(address) })
     else {
       return nil
     }
@@ -164,7 +166,7 @@ package struct NextHopSelector: Sendable {
     case .onLink: return isOnPath ? 0 : hasSessionAddress ? 1 : nil
     case .remote: return hasSessionAddress ? 0 : isOnPath ? 1 : nil
     // The peer is on this node, so no interface is closer than another.
-    case .sameNode: return ownership.nodeAddresses.contains(candidate.address) ? 0 : nil
+    case .sameNode: return nodeAndPoolAddresses.nodeAddresses.contains(candidate.address) ? 0 : nil
     }
   }
 }

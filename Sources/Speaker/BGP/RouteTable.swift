@@ -18,18 +18,18 @@ struct RouteTable: Sendable {
 
   private struct Entry: Sendable {
     /// The first claim is stored inline, because nearly all prefixes have only one.
-    var first: Claim?
-    var others: [Claim] = []
+    var firstClaim: Claim?
+    var otherClaims: [Claim] = []
 
     mutating func add(_ claim: Claim) {
-      if first == nil { first = claim } else { others.append(claim) }
+      if firstClaim == nil { firstClaim = claim } else { otherClaims.append(claim) }
     }
 
     mutating func remove(_ claim: Claim) {
-      if first == claim {
-        first = others.popLast()
-      } else if let index = others.firstIndex(of: claim) {
-        others.remove(at: index)
+      if firstClaim == claim {
+        firstClaim = otherClaims.popLast()
+      } else if let index = otherClaims.firstIndex(of: claim) {
+        otherClaims.remove(at: index)
       }
     }
   }
@@ -135,13 +135,13 @@ struct RouteTable: Sendable {
   }
 
   private mutating func add(_ route: SourceRoute) {
-    if entries[Int(route.slot)]?.first == nil { unclaimedCount -= 1 }
+    if entries[Int(route.slot)]?.firstClaim == nil { unclaimedCount -= 1 }
     entries[Int(route.slot)]?.add(route.claim)
   }
 
   private mutating func remove(_ route: SourceRoute) {
     entries[Int(route.slot)]?.remove(route.claim)
-    if entries[Int(route.slot)]?.first == nil { unclaimedCount += 1 }
+    if entries[Int(route.slot)]?.firstClaim == nil { unclaimedCount += 1 }
   }
 
   // MARK: Routes for a peer
@@ -150,9 +150,9 @@ struct RouteTable: Sendable {
   ///
   /// - Parameter matchingSelections: Whether each selection includes the peer, indexed by selection ID.
   mutating func desiredAttributes(for slot: Slot, matchingSelections: [Bool]) -> AttributesID? {
-    guard let entry = entries[Int(slot)], let first = entry.first else { return nil }
+    guard let entry = entries[Int(slot)], let first = entry.firstClaim else { return nil }
     var result = matchingSelections[Int(first.selection)] ? first.attributes : nil
-    for claim in entry.others where matchingSelections[Int(claim.selection)] {
+    for claim in entry.otherClaims where matchingSelections[Int(claim.selection)] {
       result = union(result, claim.attributes)
     }
     guard isDraining, let id = result, var drained = attributes[id], !drained.isDraining else {
@@ -184,9 +184,9 @@ struct RouteTable: Sendable {
     var live = 0
     for slot in entries.indices {
       guard let entry = entries[slot] else { continue }
-      if let first = entry.first {
+      if let first = entry.firstClaim {
         used.insert(first.attributes)
-        for claim in entry.others { used.insert(claim.attributes) }
+        for claim in entry.otherClaims { used.insert(claim.attributes) }
         live += 1
       } else if !peers.contains(where: { $0.references(Slot(slot)) }) {
         entries[slot] = nil

@@ -8,35 +8,35 @@ struct ByteReader {
     position = bytes.startIndex
   }
 
-  var remaining: Int { bytes.endIndex - position }
-  var isAtEnd: Bool { remaining == 0 }
+  var remainingCount: Int { bytes.endIndex - position }
+  var isAtEnd: Bool { remainingCount == 0 }
 
   mutating func readUInt8() -> UInt8? {
-    guard remaining >= 1 else { return nil }
+    guard remainingCount >= 1 else { return nil }
     defer { position += 1 }
     return bytes[position]
   }
 
   mutating func readUInt16() -> UInt16? {
-    guard remaining >= 2 else { return nil }
+    guard remainingCount >= 2 else { return nil }
     defer { position += 2 }
     return UInt16(bytes[position]) << 8 | UInt16(bytes[position + 1])
   }
 
   mutating func readUInt32() -> UInt32? {
-    guard remaining >= 4 else { return nil }
+    guard remainingCount >= 4 else { return nil }
     defer { position += 4 }
     return bytes[position..<position + 4].reduce(0) { $0 << 8 | UInt32($1) }
   }
 
   mutating func readUInt64() -> UInt64? {
-    guard remaining >= 8 else { return nil }
+    guard remainingCount >= 8 else { return nil }
     defer { position += 8 }
     return bytes[position..<position + 8].reduce(0) { $0 << 8 | UInt64($1) }
   }
 
   mutating func readBytes(count: Int) -> ArraySlice<UInt8>? {
-    guard count >= 0, remaining >= count else { return nil }
+    guard count >= 0, remainingCount >= count else { return nil }
     defer { position += count }
     return bytes[position..<position + count]
   }

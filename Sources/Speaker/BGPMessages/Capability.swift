@@ -113,7 +113,9 @@ extension Capability {
   }
 
   private static func gracefulRestart(_ reader: inout ByteReader) -> Capability? {
-    guard let first = reader.readUInt16(), reader.remaining.isMultiple(of: 4) else { return nil }
+    guard let first = reader.readUInt16(), reader.remainingCount.isMultiple(of: 4) else {
+      return nil
+    }
     var families: [GracefulRestart.Family] = []
     while let family = reader.readRouteFamily(), let flags = reader.readUInt8() {
       families.append(.init(family, preservesForwarding: flags & 0x80 != 0))

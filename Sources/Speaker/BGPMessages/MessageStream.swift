@@ -46,19 +46,19 @@ package struct RawMessage: Sendable, Hashable {
 /// Splits a connection's byte stream into messages. It buffers at most one incomplete message.
 package struct MessageStream: Sendable {
   private var buffer: [UInt8] = []
-  private var start = 0
+  private var readerIndex = 0
 
   package init() {}
 
-  /// Appends received bytes. The caller must drain all messages with ``next(_:)`` before appending again.
+  /// Appends received bytes. The caller must drain all messages with ``takeNext(_:)`` before appending again.
   package mutating func append(_ bytes: [UInt8]) {
-    guard start < buffer.count else {
+    guard readerIndex < buffer.count else {
       buffer = bytes
-      start = 0
+      readerIndex = 0
       return
     }
-    buffer.removeFirst(start)
-    start = 0
+    buffer.removeFirst(readerIndex)
+    readerIndex = 0
     buffer.append(contentsOf: bytes)
   }
 
@@ -66,7 +66,7 @@ package struct MessageStream: Sendable {
   ///
   /// - Throws: The NOTIFICATION to send in response. The stream cannot be used afterward.
   package mutating func next(_ format: MessageFormat) throws(NotificationMessage) -> RawMessage? {
-    var header = ByteReader(buffer[start...])
+    var header = ByteReader(buffer[readerIndex...])
     guard let marker = header.readBytes(count: 16), let length = header.readUInt16(),
       let number = header.readUInt8()
     else { return nil }
@@ -79,9 +79,9 @@ package struct MessageStream: Sendable {
     guard type.validLengths(for: format).contains(Int(length)) else {
       throw .badMessageLength(length)
     }
-    let end = start + Int(length)
+    let end = readerIndex + Int(length)
     guard end <= buffer.count else { return nil }
-    defer { start = end }
-    return RawMessage(type: type, body: buffer[start + MessageHeader.length..<end])
+    defer { readerIndex = end }
+    return RawMessage(type: type, body: buffer[readerIndex + MessageHeader.length..<end])
   }
 }

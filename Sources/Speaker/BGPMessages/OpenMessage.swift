@@ -61,10 +61,10 @@ extension OpenMessage {
     let isExtended = length != 0 && bytes.first == Self.extendedLengthMarker
     if isExtended {
       _ = reader.readUInt8()
-      guard let length = reader.readUInt16(), Int(length) == reader.remaining else {
+      guard let length = reader.readUInt16(), Int(length) == reader.remainingCount else {
         throw .malformedOpen
       }
-    } else if Int(length) != reader.remaining {
+    } else if Int(length) != reader.remainingCount {
       throw .malformedOpen
     }
     while let type = reader.readUInt8() {

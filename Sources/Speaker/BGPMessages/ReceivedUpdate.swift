@@ -49,7 +49,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
     var reader = ByteReader(attributes)
     var seen = Set<AttributeType>()
     while !reader.isAtEnd {
-      let start = attributes.endIndex - reader.remaining
+      let start = attributes.endIndex - reader.remainingCount
       guard let flags = reader.readUInt8(), let number = reader.readUInt8(),
         let length = flags & 0x10 != 0
           ? reader.readUInt16().map(Int.init) : reader.readUInt8().map(Int.init),

@@ -35,12 +35,12 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// The changes that the event loop has not applied yet.
   private struct DesiredState {
     var peers: [PeerSettings]?
-    var ownership: AddressOwnership?
+    var ownership: NodeAndPoolAddresses?
     var routes: [(source: RouteSource, announcements: [RouteAnnouncement])] = []
     var hasAllRoutes = false
     var pathChanges: [(peer: String, change: PathChange)] = []
     /// The delay of the scheduled task that applies the changes, or nil if no task is scheduled.
-    var delay: TimeAmount?
+    var scheduledDelay: TimeAmount?
     var loop: BGPEventLoop?
     /// True until ``completeInitialRoutes()`` is called.
     var isStarting = true
@@ -80,7 +80,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   }
 
   /// Sets the node's addresses and the pool ranges, which are used to select next hops.
-  package func setAddressOwnership(_ ownership: AddressOwnership) {
+  package func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {
     updateDesiredState { $0.ownership = ownership }
   }
 
@@ -110,10 +110,11 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     let call: (BGPEventLoop, TimeAmount)? = desiredState.withLock { desiredState in
       change(&desiredState)
       let delay = desiredState.isStarting ? startupDelay : .zero
-      guard let loop = desiredState.loop, desiredState.delay.map({ delay < $0 }) ?? true else {
+      guard let loop = desiredState.loop, desiredState.scheduledDelay.map({ delay < $0 }) ?? true
+      else {
         return nil
       }
-      desiredState.delay = delay
+      desiredState.scheduledDelay = delay
       return (loop, delay)
     }
     guard let (loop, delay) = call else { return }
@@ -123,7 +124,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   }
 
   /// Applies all pending changes and returns the loop, or nil if the loop is not running.
-  private func updatedLoop() async -> BGPEventLoop? {
+  private func applyPendingChanges() async -> BGPEventLoop? {
     guard let loop = desiredState.withLock(\.loop) else { return nil }
     await applyDesiredState(to: loop)
     return loop
@@ -136,7 +137,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
       }
       return desiredState
     }
-    if let ownership = new.ownership { loop.setAddressOwnership(ownership) }
+    if let ownership = new.ownership { loop.setNodeAndPoolAddresses(ownership) }
     if let peers = new.peers { loop.setPeers(peers) }
     if !new.routes.isEmpty { loop.dispatch { $0.setRoutes(new.routes, now: $1) } }
     if new.hasAllRoutes { loop.dispatch { $0.completeInitialRoutes(now: $1) } }
@@ -149,12 +150,12 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   /// Returns, for each source, the peers to which at least one of its routes is advertised.
   package func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>] {
-    await updatedLoop()?.peers(announcing: sources) ?? [:]
+    await applyPendingChanges()?.peers(announcing: sources) ?? [:]
   }
 
   /// Returns the advertised routes, keyed by peer name.
   package func announcedRoutes() async -> [String: [AnnouncedRoute]] {
-    await updatedLoop()?.stateMachine.announcedRoutes ?? [:]
+    await applyPendingChanges()?.stateMachine.announcedRoutes ?? [:]
   }
 
   /// Closes all sessions and stops opening new ones. Returns when they are closed or `duration` has elapsed.
@@ -162,7 +163,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// BFD must keep running until this method returns. Some routers drop the routes that they would otherwise retain if
   /// BFD stops before the connection is closed.
   package func shutDown(_ mode: BGPShutdownMode, within duration: Duration) async {
-    await updatedLoop()?.shutDown(mode, within: duration)
+    await applyPendingChanges()?.shutDown(mode, within: duration)
   }
 
   // MARK: Lifecycle

@@ -7,7 +7,7 @@ import NetworkAddresses
 /// Tracks this node's addresses, from which next hops are selected.
 extension BGPEventLoop {
   /// Updates which addresses belong to this node.
-  func setAddressOwnership(_ ownership: AddressOwnership) {
+  func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {
     guard ownership != self.ownership else { return }
     self.ownership = ownership
     updateNextHops()
@@ -31,7 +31,7 @@ extension BGPEventLoop {
   ///
   /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
   private func updateNextHops(_ interfaces: [NetworkInterface]? = nil) {
-    let open = connections.open
+    let open = connections.openConnections
     guard !open.isEmpty, let interfaces = interfaces ?? (try? NetworkInterface.all()) else {
       return
     }

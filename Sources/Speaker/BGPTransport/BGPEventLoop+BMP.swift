@@ -41,7 +41,7 @@ struct BMPConnection {
   var sessions: [ConnectionID: BMPSession] = [:]
   /// The number of bytes that the kernel has not accepted yet.
   var unsentBytes = 0
-  var failures = 0
+  var failureCount = 0
 }
 
 /// Sends a copy of all announced routes to a monitoring station.
@@ -88,7 +88,7 @@ extension BGPEventLoop {
       return channel.close(promise: nil)
     }
     bmp?.channel = channel
-    bmp?.failures = 0
+    bmp?.failureCount = 0
     log.warn("connected to the BMP collector")
     var bytes: [UInt8] = []
     let version = station.version.isEmpty ? "" : " \(station.version)"
@@ -108,17 +108,17 @@ extension BGPEventLoop {
 
   private func scheduleStationRetry(_ error: (any Error)?) {
     guard var bmp, !isClosed else { return }
-    if bmp.failures == 0 {
+    if bmp.failureCount == 0 {
       log.warn("cannot reach the BMP collector; retrying", error: error)
     }
-    bmp.failures += 1
+    bmp.failureCount += 1
     bmp.channel = nil
     bmp.sessions = [:]
     bmp.unsentBytes = 0
     self.bmp = bmp
     var generator = SystemRandomNumberGenerator()
     let delay = Self.stationBackoff.delay(
-      afterFailures: bmp.failures, using: &generator)
+      afterFailures: bmp.failureCount, using: &generator)
     eventLoop.scheduleTask(in: TimeAmount(delay)) {
       self.assumeIsolated { $0.connectToStation() }
     }
@@ -223,7 +223,7 @@ extension BMPMessage.PerPeerHeader {
   /// A copy of the header with the current time as its timestamp.
   fileprivate var withCurrentTime: Self {
     var copy = self
-    copy.time = TimeSource.system.sinceEpoch
+    copy.time = TimeSource.system.timeSinceEpoch
     return copy
   }
 }

@@ -14,7 +14,7 @@ extension BGPEventLoop {
   func connect(_ id: ConnectionID, _ settings: PeerSettings) {
     let target: ConnectionTarget
     do {
-      target = try ConnectionTarget(settings, links: links)
+      target = try ConnectionTarget(settings, links: unnumberedLinks)
     } catch {
       return dispatch { $0.closed(id, error, now: $1) }
     }

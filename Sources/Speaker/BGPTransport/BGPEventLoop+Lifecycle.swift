@@ -152,7 +152,7 @@ extension BGPEventLoop {
       where peer.acceptsConnections && (acceptsFromAllVRFs || peer.connection.device == device) {
         let vrf = acceptsFromAllVRFs ? peer.connection.device : nil
         let index = vrf.flatMap { InterfaceAddresses.index(of: $0) } ?? 0
-        if let peers = peer.md5Peers(links, vrf: Int32(index)) {
+        if let peers = peer.md5Peers(unnumberedLinks, vrf: Int32(index)) {
           keys[peers] = peer.connection.password
         }
       }
@@ -173,7 +173,7 @@ extension BGPEventLoop {
         }
       }
       for await links in discovery.changes {
-        self.links = links
+        self.unnumberedLinks = links
         updateMD5Keys()
         dispatch { $0.networkChanged(now: $1) }
       }

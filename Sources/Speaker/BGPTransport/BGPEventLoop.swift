@@ -20,9 +20,9 @@ actor BGPEventLoop {
   private(set) var stateMachine = BGPStateMachine()
   private var timers: [BGPStateMachine.Timer: Scheduled<Void>] = [:]
   /// Actions that are queued behind earlier actions.
-  private var actions: [BGPStateMachine.Action] = []
+  private var pendingActions: [BGPStateMachine.Action] = []
   private var isPerformingActions = false
-  private var reports: [PeerReport] = []
+  private var pendingReports: [PeerReport] = []
   private var publishTask: Scheduled<Void>?
   private var metrics: BGPMetrics
   let log: BGPEventLogger
@@ -41,10 +41,10 @@ actor BGPEventLoop {
   /// Whether the kernel delivers connections from all VRFs to a single listener (`net.ipv4.tcp_l3mdev_accept`).
   var acceptsFromAllVRFs = false
   private(set) var peers: [PeerSettings] = []
-  var ownership = AddressOwnership()
+  var ownership = NodeAndPoolAddresses()
   let discovery: RouterDiscoveryDaemon
   /// The routers at the other ends of unnumbered links, by interface.
-  var links: [String: RouterDiscoveryDaemon.LinkState] = [:]
+  var unnumberedLinks: [String: RouterDiscoveryDaemon.LinkState] = [:]
   private(set) var isClosed = false
   var bmp: BMPConnection?
 
@@ -127,18 +127,18 @@ actor BGPEventLoop {
     _ event: (inout BGPStateMachine, ContinuousClock.Instant) -> [BGPStateMachine.Action]
   ) {
     guard !isClosed else { return }
-    actions += event(&stateMachine, .now)
+    pendingActions += event(&stateMachine, .now)
     guard !isPerformingActions else { return }
     isPerformingActions = true
     // An action may trigger another event, which appends more actions.
     var next = 0
-    while next < actions.count {
-      perform(actions[next])
+    while next < pendingActions.count {
+      perform(pendingActions[next])
       next += 1
     }
-    actions = []
+    pendingActions = []
     isPerformingActions = false
-    if reports.isEmpty { schedulePublish() } else { publish() }
+    if pendingReports.isEmpty { schedulePublish() } else { publish() }
     completeShutdownIfDone()
   }
 
@@ -163,7 +163,7 @@ actor BGPEventLoop {
     case .cancelTimer(let timer): timers.removeValue(forKey: timer)?.cancel()
     case .report(let report):
       log.record(report)
-      reports.append(report)
+      pendingReports.append(report)
       reportToStation(report)
     }
   }
@@ -182,15 +182,15 @@ actor BGPEventLoop {
 
   /// Publishes events that do not originate in the state machine.
   func report(_ events: [PeerReport]) {
-    reports += events
+    pendingReports += events
     publish()
   }
 
   private func publish() {
     publishTask?.cancel()
     publishTask = nil
-    let events = reports
-    reports = []
+    let events = pendingReports
+    pendingReports = []
     var statuses = stateMachine.statuses
     for peer in peers {
       guard let message = listenError(of: peer),

@@ -14,25 +14,25 @@ struct BGPListener {
 
   mutating func attach(_ channel: any Channel) throws {
     self.channel = channel
-    let wanted = keys
+    let desiredKeys = keys
     keys = [:]
-    try setKeys(wanted)
+    try setKeys(desiredKeys)
   }
 
   /// Updates the keys of the socket. If the kernel rejects a key, the other keys are still applied.
-  mutating func setKeys(_ wanted: [TCPMD5Signature.Peers: BGPPassword]) throws {
+  mutating func setKeys(_ desiredKeys: [TCPMD5Signature.Peers: BGPPassword]) throws {
     guard let channel else {
-      keys = wanted
+      keys = desiredKeys
       return
     }
     var failure: (any Error)?
     let old = keys
-    keys = wanted
+    keys = desiredKeys
     try channel.withDescriptor { descriptor in
-      for peers in old.keys where wanted[peers] == nil {
+      for peers in old.keys where desiredKeys[peers] == nil {
         do { try TCPMD5Signature.removeKey(for: peers, on: descriptor) } catch { failure = error }
       }
-      for (peers, password) in wanted where old[peers] != password {
+      for (peers, password) in desiredKeys where old[peers] != password {
         do {
           try TCPMD5Signature.setKey(password.text, for: peers, on: descriptor)
         } catch {
@@ -59,10 +59,10 @@ extension PeerSettings {
   ) -> TCPMD5Signature.Peers? {
     guard connection.password != nil else { return nil }
     switch endpoint {
-    case .address(let address, _): return TCPMD5Signature.Peers(CIDRBlock(address), vrf: vrf)
+    case .address(let address, _): return TCPMD5Signature.Peers(CIDRBlock(address), vrfIndex: vrf)
     case .interface(let name):
       guard case .found(let address, _)? = links[name] else { return nil }
-      return TCPMD5Signature.Peers(CIDRBlock(.v6(address)), vrf: vrf)
+      return TCPMD5Signature.Peers(CIDRBlock(.v6(address)), vrfIndex: vrf)
     }
   }
 }

@@ -5,8 +5,8 @@ import LinuxNetwork
 /// The session metrics, with the names that upstream uses in native and FRR mode. Use only on the event loop.
 struct BGPMetrics {
   private struct Series {
-    /// The value of the `peer` label, in the form `ADDRESS:PORT`.
-    let peer: String
+    /// The value of the `peerLabel` label, in the form `ADDRESS:PORT`.
+    let peerLabel: String
     let gauges: [Gauge]
     let counters: [Counter]
     /// The last recorded value of each counter.
@@ -14,7 +14,7 @@ struct BGPMetrics {
   }
 
   private let factory: any MetricsFactory
-  private var peers: [String: Series] = [:]
+  private var seriesByPeer: [String: Series] = [:]
 
   init(factory: any MetricsFactory) {
     self.factory = factory
@@ -27,10 +27,12 @@ struct BGPMetrics {
       labels[status.name] = status.address.map { "\(TransportAddress($0, port: status.port))" }
     }
     // Delete before creating, because the new series of a renamed peer has the same label as its old series.
-    for (name, series) in peers where labels[name] != series.peer { remove(name) }
+    for (name, series) in seriesByPeer where labels[name] != series.peerLabel { remove(name) }
     for status in statuses {
       guard let label = labels[status.name] else { continue }
-      if peers[status.name] == nil { peers[status.name] = makeSeries(status, label: label) }
+      if seriesByPeer[status.name] == nil {
+        seriesByPeer[status.name] = makeSeries(status, label: label)
+      }
       record(status)
     }
   }
@@ -44,7 +46,7 @@ struct BGPMetrics {
       Counter(label: "metallb_bgp_\(name)", dimensions: dimensions, factory: factory)
     }
     return Series(
-      peer: peer, gauges: gauges, counters: counters,
+      peerLabel: peer, gauges: gauges, counters: counters,
       lastValues: Array(repeating: 0, count: counters.count))
   }
 
@@ -69,16 +71,16 @@ struct BGPMetrics {
   }
 
   private mutating func record(_ status: PeerStatus) {
-    guard let series = peers[status.name] else { return }
+    guard let series = seriesByPeer[status.name] else { return }
     for (gauge, (_, value)) in zip(series.gauges, Self.gauges(status)) { gauge.record(value) }
     for (index, (_, value)) in Self.counters(status.counters).enumerated() {
       series.counters[index].increment(by: value - series.lastValues[index])
-      peers[status.name]?.lastValues[index] = value
+      seriesByPeer[status.name]?.lastValues[index] = value
     }
   }
 
   private mutating func remove(_ name: String) {
-    guard let series = peers.removeValue(forKey: name) else { return }
+    guard let series = seriesByPeer.removeValue(forKey: name) else { return }
     for gauge in series.gauges { gauge.destroy() }
     for counter in series.counters { counter.destroy() }
   }

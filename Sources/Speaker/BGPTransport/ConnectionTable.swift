@@ -19,7 +19,7 @@ struct ConnectionTable {
   }
 
   /// The connections that are not being closed.
-  var open: [(id: ConnectionID, channel: any Channel)] {
+  var openConnections: [(id: ConnectionID, channel: any Channel)] {
     entries.filter { !$0.value.isClosing }.map { ($0.key, $0.value.channel) }
   }
 

@@ -39,12 +39,13 @@ package struct BFDDeadlockWorkaround: Sendable {
   package mutating func commands(
     for text: String, _ sessions: [FRRSessionState], now: Int64
   ) -> [[String]] {
-    let known = Dictionary(sessions.map { ([$0.vrf, $0.neighbor], $0) }) { first, _ in first }
+    let sessionsByKey = Dictionary(sessions.map { ([$0.vrf, $0.neighbor], $0) }) { first, _ in first
+    }
     var next: [[String]: Phase] = [:]
     var commands: [[String]] = []
     for neighbor in Self.neighbors(in: text) {
       let key = [neighbor.vrf, neighbor.name]
-      guard let session = known[key] else { continue }
+      guard let session = sessionsByKey[key] else { continue }
       let isUp = session.state == .established
       switch phases[key] ?? .waiting(since: now) {
       case .bfdDisabled(let since):
@@ -52,7 +53,7 @@ package struct BFDDeadlockWorkaround: Sendable {
           next[key] = .bfdDisabled(since: since)
           continue
         }
-        commands.append([neighbor.router] + neighbor.lines + ["end"])
+        commands.append([neighbor.routerLine] + neighbor.bfdLines + ["end"])
         next[key] = .waiting(since: now)
       case .waiting(let since):
         if isUp || session.isPathUp == true {
@@ -62,7 +63,7 @@ package struct BFDDeadlockWorkaround: Sendable {
         } else {
           let vrf = neighbor.vrf.isEmpty ? "" : "vrf \(neighbor.vrf) "
           commands.append([
-            neighbor.router, "no neighbor \(neighbor.name) bfd", "end",
+            neighbor.routerLine, "no neighbor \(neighbor.name) bfd", "end",
             "clear bgp \(vrf)\(neighbor.name)",
           ])
           next[key] = .bfdDisabled(since: now)
@@ -74,11 +75,11 @@ package struct BFDDeadlockWorkaround: Sendable {
   }
 
   private struct Neighbor {
-    var router: String
+    var routerLine: String
     var vrf: String
     var name: String
     /// The neighbor's BFD configuration lines.
-    var lines: [String] = []
+    var bfdLines: [String] = []
   }
 
   /// Returns the neighbors that have BFD enabled.
@@ -89,12 +90,12 @@ package struct BFDDeadlockWorkaround: Sendable {
       let words = line.split(separator: " ").map { String($0) }
       if words.first == "router" { router = String(line) }
       guard words.count > 2, words[0] == "neighbor", words[2] == "bfd" else { continue }
-      if neighbors.last?.name != words[1] || neighbors.last?.router != router {
+      if neighbors.last?.name != words[1] || neighbors.last?.routerLine != router {
         let parts = router.split(separator: " ")
         let vrf = parts.count > 4 ? String(parts[4]) : ""
-        neighbors.append(Neighbor(router: router, vrf: vrf, name: words[1]))
+        neighbors.append(Neighbor(routerLine: router, vrf: vrf, name: words[1]))
       }
-      neighbors[neighbors.count - 1].lines.append(words.joined(separator: " "))
+      neighbors[neighbors.count - 1].bfdLines.append(words.joined(separator: " "))
     }
     return neighbors
   }

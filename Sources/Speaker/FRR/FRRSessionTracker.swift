@@ -27,11 +27,11 @@ package struct FRRSessionTracker: Sendable {
 
   /// Records the latest session states.
   ///
-  /// - Parameter sinceEpoch: The wall-clock time at `now`, measured from the Unix epoch.
+  /// - Parameter timeSinceEpoch: The wall-clock time at `now`, measured from the Unix epoch.
   /// - Returns: The events since the last call.
   package mutating func update(
     _ sessions: [FRRSessionState], of peers: [ConfiguredPeer], now: ContinuousClock.Instant,
-    sinceEpoch: Duration
+    timeSinceEpoch: Duration
   ) -> [PeerReport] {
     let known = Dictionary(sessions.map { ([$0.vrf, $0.neighbor], $0) }) { first, _ in first }
     var updated: [[String]: Entry] = [:]
@@ -40,7 +40,7 @@ package struct FRRSessionTracker: Sendable {
       let key = [peer.vrf, peer.frrName]
       guard let session = known[key] else { continue }
       let before = entries[key]
-      var entry = Entry(session, of: peer, before: before, now: now, sinceEpoch: sinceEpoch)
+      var entry = Entry(session, of: peer, before: before, now: now, timeSinceEpoch: timeSinceEpoch)
       if let event = entry.event(since: before, now: now) {
         reports.append(PeerReport(peer: peer.name, event: event))
       }
@@ -54,7 +54,7 @@ package struct FRRSessionTracker: Sendable {
 extension FRRSessionTracker.Entry {
   fileprivate init(
     _ session: FRRSessionState, of peer: ConfiguredPeer, before: Self?,
-    now: ContinuousClock.Instant, sinceEpoch: Duration
+    now: ContinuousClock.Instant, timeSinceEpoch: Duration
   ) {
     let state = SessionState(rawValue: session.state.rawValue) ?? .idle
     establishedAt = session.establishedAt
@@ -63,7 +63,7 @@ extension FRRSessionTracker.Entry {
       establishedAt = known
     }
     let isSame = before?.status.state == state && before?.establishedAt == establishedAt
-    let age = session.establishedAt.map { max(.zero, sinceEpoch - .seconds($0)) } ?? .zero
+    let age = session.establishedAt.map { max(.zero, timeSinceEpoch - .seconds($0)) } ?? .zero
     status = PeerStatus(
       name: peer.name, port: peer.port, state: state,
       // Keep the time stable, because it is visible to users.

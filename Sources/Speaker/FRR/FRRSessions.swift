@@ -20,7 +20,7 @@ package struct FRRSessions: Sendable, Hashable {
     /// The number of prefixes advertised to the peer, across all families.
     package var announcedPrefixes: Int64
     /// The message counters, keyed by metric name without the prefix.
-    package var messages: [String: Int64]
+    package var messageCounters: [String: Int64]
   }
 
   package struct BFDSession: Sendable, Hashable {
@@ -40,15 +40,15 @@ package struct FRRSessions: Sendable, Hashable {
 
   /// Parses the output of the three commands. Empty output means that there are no sessions.
   package init(bgp: String, bfd: String, bfdCounters: String) throws {
-    self.bgp = try Self.document(bgp).map(Self.bgpSessions) ?? []
-    let counters = try Self.document(bfdCounters)?.arrayValue ?? []
-    self.bfd = (try Self.document(bfd)?.arrayValue ?? []).map { peer in
+    self.bgp = try Self.parseJSON(bgp).map(Self.bgpSessions) ?? []
+    let counters = try Self.parseJSON(bfdCounters)?.arrayValue ?? []
+    self.bfd = (try Self.parseJSON(bfd)?.arrayValue ?? []).map { peer in
       Self.bfdSession(
         peer, counters: counters.first { $0["peer"] == peer["peer"] && $0["vrf"] == peer["vrf"] })
     }
   }
 
-  private static func document(_ text: String) throws -> JSONValue? {
+  private static func parseJSON(_ text: String) throws -> JSONValue? {
     text.allSatisfy(\.isWhitespace) ? nil : try JSONValue(parsing: text)
   }
 
@@ -81,7 +81,7 @@ package struct FRRSessions: Sendable, Hashable {
       announcedPrefixes: families.reduce(0) { sum, family in
         sum + (family.value["sentPrefixCounter"]?.integerValue ?? 0)
       },
-      messages: bgpCounterNames.mapValues { statistics?[$0]?.integerValue ?? 0 })
+      messageCounters: bgpCounterNames.mapValues { statistics?[$0]?.integerValue ?? 0 })
   }
 
   private static func lastReset(_ neighbor: JSONValue) -> String? {

@@ -11,7 +11,7 @@ extension IntegratedConfiguration {
   package var text: String {
     var blocks = [header]
     blocks += Set(routers.flatMap(\.tags)).sorted().map { tag in
-      ["route-map \(BGPInstance.routeMap(of: tag)) permit 1", " set tag \(tag)", "exit"]
+      ["route-map \(BGPInstance.routeMapName(for: tag)) permit 1", " set tag \(tag)", "exit"]
     }
     blocks += routers.flatMap { $0.neighbors.flatMap(\.routeMaps) }
     if !bfdProfiles.isEmpty {
@@ -47,7 +47,7 @@ extension IntegratedConfiguration {
 
 extension BGPInstance {
   /// Returns the name of the route map that tags new routes with `tag`.
-  static func routeMap(of tag: Int) -> String { "announced-\(tag)" }
+  static func routeMapName(for tag: Int) -> String { "announced-\(tag)" }
 
   fileprivate var lines: [String] {
     var lines = ["router bgp \(asn)\(vrf.isEmpty ? "" : " vrf \(vrf)")"]
@@ -73,7 +73,7 @@ extension BGPInstance {
         ]
       }
       lines += routes.filter { $0.prefix.family == family }.map { route in
-        "  network \(route.prefix) route-map \(Self.routeMap(of: route.tag))"
+        "  network \(route.prefix) route-map \(Self.routeMapName(for: route.tag))"
       }
       lines.append(" exit-address-family")
     }

@@ -33,7 +33,10 @@ package struct RouteChanges: Sendable, Hashable {
     for (before, after) in zip(old.families, new.families) {
       let lines = after.lines(since: before)
       guard !lines.isEmpty else { continue }
-      commands += ["\(after.router)", "\(after.name)"] + lines + [" exit-address-family", "exit"]
+      commands +=
+        ["\(after.routerLine)", "\(after.addressFamilyLine)"] + lines + [
+          " exit-address-family", "exit",
+        ]
     }
     let removed = maps.filter { new.routeMaps[$0] == nil }.map { "no \($0)" }
     changesRouteMaps = changesRouteMaps || !removed.isEmpty
@@ -44,8 +47,8 @@ package struct RouteChanges: Sendable, Hashable {
   private struct ParsedConfiguration {
     /// The routes of one address family in one VRF.
     struct Family {
-      var router: Substring
-      var name: Substring
+      var routerLine: Substring
+      var addressFamilyLine: Substring
       /// The text that follows the prefix on each `network` line, keyed by prefix.
       var routes: [Substring: Substring] = [:]
 
@@ -83,7 +86,7 @@ package struct RouteChanges: Sendable, Hashable {
         } else {
           if line.hasPrefix("router ") { router = line }
           if line.hasPrefix(" address-family ") {
-            families.append(Family(router: router, name: line))
+            families.append(Family(routerLine: router, addressFamilyLine: line))
           }
           otherLines.append(line)
         }

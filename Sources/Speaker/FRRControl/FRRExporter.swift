@@ -33,7 +33,7 @@ package struct FRRExporter: Sendable {
         .record(session.isUp ? 1 : 0)
       Gauge(label: "metallb_bgp_announced_prefixes_total", dimensions: labels, factory: registry)
         .record(session.announcedPrefixes)
-      for (name, value) in session.messages {
+      for (name, value) in session.messageCounters {
         Counter(label: "metallb_bgp_\(name)", dimensions: labels, factory: registry)
           .increment(by: value)
       }

@@ -85,7 +85,7 @@ package struct FRRReloader: Sendable {
     do {
       try await reload(text)
     } catch {
-      try? await restore()
+      try? await restorePreviousConfiguration()
       throw error
     }
     appliedText = text
@@ -114,7 +114,7 @@ package struct FRRReloader: Sendable {
   }
 
   /// Reapplies the previous configuration, because a rejected configuration may have been partially applied.
-  private func restore() async throws {
+  private func restorePreviousConfiguration() async throws {
     guard let appliedText else { return }
     try await reload(appliedText)
     try PrivateFile.write(appliedText, to: startupFile)

@@ -13,7 +13,7 @@ package struct FRRReloaderClient: Sendable {
     case unavailable(String)
   }
 
-  private let configuration: String
+  private let configurationFile: String
   /// The directory that contains the configuration file and the reloader's result files.
   package let directory: String
   private let pidFile: String
@@ -22,14 +22,14 @@ package struct FRRReloaderClient: Sendable {
   private let timeout: Duration
 
   /// - Parameters:
-  ///   - configuration: The file that the reloader reads. The reloader writes its results to the same directory.
+  ///   - configurationFile: The file that the reloader reads. The reloader writes its results to the same directory.
   ///   - pidFile: The file that contains the PID of the process to signal.
   package init(
-    configuration: String = "/etc/frr_reloader/frr.conf",
+    configurationFile: String = "/etc/frr_reloader/frr.conf",
     pidFile: String = "/etc/frr_reloader/reloader.pid", timeout: Duration = .seconds(60)
   ) {
-    self.configuration = configuration
-    directory = configuration.split(separator: "/", omittingEmptySubsequences: false).dropLast()
+    self.configurationFile = configurationFile
+    directory = configurationFile.split(separator: "/", omittingEmptySubsequences: false).dropLast()
       .joined(separator: "/")
     self.pidFile = pidFile
     self.timeout = timeout
@@ -40,7 +40,7 @@ package struct FRRReloaderClient: Sendable {
   package func apply(_ text: String) async throws(CancellationError) -> Outcome {
     let before = FileStamp(directory + "/.status")
     do {
-      try PrivateFile.write(text, to: configuration)
+      try PrivateFile.write(text, to: configurationFile)
       try signalReloader()
     } catch {
       return .unavailable(error.plainText)
@@ -48,7 +48,7 @@ package struct FRRReloaderClient: Sendable {
     let start = ContinuousClock.now
     while ContinuousClock.now - start < timeout {
       if FileStamp(directory + "/.status") != before {
-        return outcome
+        return lastOutcome
       }
       // Poll, because inotify would need a thread.
       let isEarly = ContinuousClock.now - start < .seconds(2)
@@ -59,7 +59,7 @@ package struct FRRReloaderClient: Sendable {
     return .unavailable("the reloader did not respond within \(timeout.components.seconds)s")
   }
 
-  private var outcome: Outcome {
+  private var lastOutcome: Outcome {
     let status = (try? String(contentsOf: URL(filePath: directory + "/.status"), encoding: .utf8))
     guard status?.hasSuffix("success") != true else { return .applied }
     let reason = try? String(contentsOf: URL(filePath: directory + "/.problem"), encoding: .utf8)

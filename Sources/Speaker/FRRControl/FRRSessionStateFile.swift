@@ -9,8 +9,8 @@ package struct FRRSessionStateFile: Sendable {
   private static let maximumWriteInterval: Int64 = 5
 
   private let path: String
-  private let bgp: DaemonSocket
-  private let bfd: DaemonSocket
+  private let bgpd: DaemonSocket
+  private let bfdd: DaemonSocket
   /// The file that FRR's daemons read when they start.
   private let startupFile: String
   private var lastWrite: (text: String, time: Int64)?
@@ -27,8 +27,8 @@ package struct FRRSessionStateFile: Sendable {
   ) {
     self.startupFile = startupFile
     path = "\(directory)/.sessions"
-    bgp = DaemonSocket("bgpd", in: sockets)
-    bfd = DaemonSocket("bfdd", in: sockets)
+    bgpd = DaemonSocket("bgpd", in: sockets)
+    bfdd = DaemonSocket("bfdd", in: sockets)
   }
 
   /// Queries FRR and updates the file. Called by the reloader.
@@ -36,9 +36,9 @@ package struct FRRSessionStateFile: Sendable {
   /// - Parameter now: The current time in seconds since the Unix epoch.
   package mutating func refresh(now: Int64) async throws {
     // FRR may run without bfdd.
-    let paths = (try? await bfd.run(["enable", FRRSessions.bfdCommand])) ?? ""
+    let paths = (try? await bfdd.run(["enable", FRRSessions.bfdCommand])) ?? ""
     let sessions = try await FRRSessions(
-      bgp: bgp.run(["enable", FRRSessions.bgpCommand]), bfd: paths, bfdCounters: "")
+      bgp: bgpd.run(["enable", FRRSessions.bgpCommand]), bfd: paths, bfdCounters: "")
     let states = sessions.states
     try await resolveBFDDeadlocks(states, now: now)
     let text = try JSONValue(encoding: states).jsonText
@@ -52,13 +52,13 @@ package struct FRRSessionStateFile: Sendable {
   private mutating func resolveBFDDeadlocks(_ states: [FRRSessionState], now: Int64) async throws {
     if needsDeadlockWorkaround == nil {
       needsDeadlockWorkaround = BFDDeadlockWorkaround.isNeeded(
-        forVersion: try await bgp.run(["enable", "show version"]))
+        forVersion: try await bgpd.run(["enable", "show version"]))
     }
     guard needsDeadlockWorkaround == true,
       let text = try? String(contentsOf: URL(filePath: startupFile), encoding: .utf8)
     else { return }
     for commands in deadlockWorkaround.commands(for: text, states, now: now) {
-      try await bgp.run(["enable", "configure terminal"] + commands)
+      try await bgpd.run(["enable", "configure terminal"] + commands)
     }
   }
 

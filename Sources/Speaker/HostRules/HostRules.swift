@@ -33,7 +33,7 @@ package struct HostRules: Sendable {
   private static let renewalDivisor = 40
   private static let minimumRenewals = 100
 
-  private struct Record {
+  private struct ServiceRecord {
     var service: HostedService
     /// When the Service was first seen without a ready endpoint, or nil if it has one.
     var idleSince: ContinuousClock.Instant?
@@ -44,7 +44,7 @@ package struct HostRules: Sendable {
     var renewedAt: ContinuousClock.Instant
   }
 
-  private var services: [NamespacedName: Record] = [:]
+  private var services: [NamespacedName: ServiceRecord] = [:]
   private var servicesByAddress: [IPAddress: Set<NamespacedName>] = [:]
   /// The addresses whose packets arrive at this node.
   ///
@@ -59,7 +59,7 @@ package struct HostRules: Sendable {
   /// A lower bound on the renewal times in ``entries``.
   private var oldestRenewal: ContinuousClock.Instant?
   /// Whether the kernel's table matches ``entries``.
-  private var isWritten = false
+  private var isTableInSync = false
   /// When to scan the conntrack table for connections that started before their element was added, in ascending order.
   private var conntrackScanTimes: [ContinuousClock.Instant] = []
   private var lastConntrackScan: ContinuousClock.Instant?
@@ -90,12 +90,12 @@ package struct HostRules: Sendable {
       servicesByAddress[address, default: []].insert(key)
     }
     let idleSince = service.hasEndpoints ? nil : old?.idleSince ?? now
-    services[key] = Record(service: service, idleSince: idleSince)
+    services[key] = ServiceRecord(service: service, idleSince: idleSince)
     if idleSince == nil { pendingIdleServices.remove(key) } else { pendingIdleServices.insert(key) }
   }
 
   /// Marks the table for a complete rewrite, because it was deleted or a transaction failed.
-  package mutating func invalidate() { isWritten = false }
+  package mutating func invalidate() { isTableInSync = false }
 
   /// Returns whether it is time to scan the conntrack table for connections that started before their element was
   /// added.
@@ -132,7 +132,7 @@ package struct HostRules: Sendable {
       changedAddresses.formUnion(record.service.addresses)
     }
     defer { changedAddresses = [] }
-    guard isWritten else { return writeAll(now: now) }
+    guard isTableInSync else { return rewriteTable(now: now) }
     var change = HostRuleChange()
     for address in changedAddresses {
       let (old, new) = (entries[address], elements(of: address, now: now))
@@ -160,7 +160,7 @@ package struct HostRules: Sendable {
     self.oldestRenewal = entries.values.map(\.renewedAt).min()
   }
 
-  private mutating func writeAll(now: ContinuousClock.Instant) -> HostRuleChange {
+  private mutating func rewriteTable(now: ContinuousClock.Instant) -> HostRuleChange {
     var change = HostRuleChange(replacesTable: true)
     entries = [:]
     for address in servicesByAddress.keys {
@@ -169,11 +169,11 @@ package struct HostRules: Sendable {
       entries[address] = Entry(elements: elements, renewedAt: now)
       change.added.formUnion(elements)
     }
-    (isWritten, oldestRenewal) = (true, now)
+    (isTableInSync, oldestRenewal) = (true, now)
     return change
   }
 
-  private func isIdle(_ record: Record, now: ContinuousClock.Instant) -> Bool {
+  private func isIdle(_ record: ServiceRecord, now: ContinuousClock.Instant) -> Bool {
     record.idleSince.map { now - $0 >= Self.idleTimeout } ?? false
   }
 
@@ -181,7 +181,7 @@ package struct HostRules: Sendable {
     of address: IPAddress, now: ContinuousClock.Instant
   ) -> Set<HostRuleElement> {
     let records = (servicesByAddress[address] ?? []).compactMap { services[$0] }
-    if records.contains(where: { $0.service.announced.contains(address) }) {
+    if records.contains(where: { $0.service.announcedAddresses.contains(address) }) {
       heldAddresses.insert(address)
     } else if records.isEmpty || records.contains(where: \.service.hasEndpoints) {
       heldAddresses.remove(address)

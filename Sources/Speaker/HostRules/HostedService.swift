@@ -6,7 +6,7 @@ package struct HostedService: Hashable, Sendable {
   /// All addresses at which external clients can reach the Service.
   package var addresses: Set<IPAddress>
   /// The addresses that this node announces.
-  package var announced: Set<IPAddress>
+  package var announcedAddresses: Set<IPAddress>
   package var ports: Set<HostPort>
   /// The allowed clients, from `loadBalancerSourceRanges`. An empty set allows all clients.
   package var sourceRanges: Set<CIDRBlock>
@@ -16,11 +16,11 @@ package struct HostedService: Hashable, Sendable {
   package var hasUsableEndpoint: Bool
 
   package init(
-    addresses: Set<IPAddress>, announced: Set<IPAddress> = [], ports: Set<HostPort> = [],
+    addresses: Set<IPAddress>, announcedAddresses: Set<IPAddress> = [], ports: Set<HostPort> = [],
     sourceRanges: Set<CIDRBlock> = [], hasEndpoints: Bool = true, hasUsableEndpoint: Bool = true
   ) {
     self.addresses = addresses
-    self.announced = announced
+    self.announcedAddresses = announcedAddresses
     self.ports = ports
     self.sourceRanges = sourceRanges
     self.hasEndpoints = hasEndpoints

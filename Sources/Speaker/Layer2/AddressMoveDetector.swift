@@ -25,8 +25,8 @@ package struct AddressMoveDetector: Sendable {
   }
 
   private struct PendingRequest {
-    var first: ContinuousClock.Instant
-    var last: ContinuousClock.Instant
+    var firstSeen: ContinuousClock.Instant
+    var lastSeen: ContinuousClock.Instant
   }
 
   /// A request that is repeated within this time is considered unanswered. Linux retries after 1 s.
@@ -48,8 +48,8 @@ package struct AddressMoveDetector: Sendable {
       return nil
     }
     let outage = (pendingRequests.removeValue(forKey: address) ?? [:]).values
-      .filter { $0.first != $0.last && now - $0.last <= Self.retryWindow }
-      .map { now - $0.first }.max()
+      .filter { $0.firstSeen != $0.lastSeen && now - $0.lastSeen <= Self.retryWindow }
+      .map { now - $0.firstSeen }.max()
     if owners.count >= Self.maximumEntries { owners = [:] }
     let before = owners.updateValue(client, forKey: address)
     guard before != client || outage != nil else { return nil }
@@ -62,8 +62,8 @@ package struct AddressMoveDetector: Sendable {
     if pendingRequests.count >= Self.maximumEntries { pendingRequests = [:] }
     var clients = pendingRequests[address] ?? [:]
     if clients.count >= 64 { clients = [:] }
-    let old = clients[client].flatMap { now - $0.last <= Self.retryWindow ? $0 : nil }
-    clients[client] = PendingRequest(first: old?.first ?? now, last: now)
+    let old = clients[client].flatMap { now - $0.lastSeen <= Self.retryWindow ? $0 : nil }
+    clients[client] = PendingRequest(firstSeen: old?.firstSeen ?? now, lastSeen: now)
     pendingRequests[address] = clients
   }
 }

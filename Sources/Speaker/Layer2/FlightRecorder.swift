@@ -35,7 +35,7 @@ package struct FlightRecorder: Sendable {
   private var nextIndex = 0
   private var recordings: [IPAddress: Recording] = [:]
   /// The keys of ``recordings``, oldest first.
-  private var order: [IPAddress] = []
+  private var recordingOrder: [IPAddress] = []
   /// The end of the latest recording.
   private var recordingDeadline: ContinuousClock.Instant?
 
@@ -47,11 +47,12 @@ package struct FlightRecorder: Sendable {
   /// Starts a recording for an address that this node starts to announce.
   package mutating func startRecording(_ address: IPAddress, now: ContinuousClock.Instant) {
     if recordings[address] == nil, recordings.count >= Self.recordingLimit {
-      guard let oldest = order.first, recordings[oldest].map({ $0.deadline < now }) ?? true else {
+      guard let oldest = recordingOrder.first, recordings[oldest].map({ $0.deadline < now }) ?? true
+      else {
         return
       }
       recordings[oldest] = nil
-      order.removeFirst()
+      recordingOrder.removeFirst()
     }
     let before = [ring[nextIndex...], ring[..<nextIndex]].joined().filter { frame in
       guard now - frame.time <= Self.recordingWindow else { return false }
@@ -61,8 +62,8 @@ package struct FlightRecorder: Sendable {
     recordingDeadline = now + Self.recordingWindow
     recordings[address] = Recording(
       deadline: now + Self.recordingWindow, frames: Array(before.suffix(Self.frameLimit / 2)))
-    order.removeAll { $0 == address }
-    order.append(address)
+    recordingOrder.removeAll { $0 == address }
+    recordingOrder.append(address)
   }
 
   /// Returns whether to record a received frame. Answered requests are frequent, so they are kept only during a

@@ -24,7 +24,7 @@ struct PeerTable: Sendable {
   var peers = Layer2Peers() {
     didSet {
       // An address may have moved from one peer to another.
-      learned = learned.compactMapValues { addresses in
+      learnedAddresses = learnedAddresses.compactMapValues { addresses in
         let kept = addresses.filter {
           peers.addresses[$0] != nil && peers.addresses[$0] == oldValue.addresses[$0]
         }
@@ -32,23 +32,23 @@ struct PeerTable: Sendable {
       }
     }
   }
-  private var learned: [MACAddress: Set<IPAddress>] = [:]
+  private var learnedAddresses: [MACAddress: Set<IPAddress>] = [:]
 
   /// The name of the peer that has a MAC address. A host that replies for several peers is a proxy ARP router, not a
   /// peer. A VRRP MAC address identifies no peer, because hosts outside the cluster may use it too.
   subscript(macAddress: MACAddress) -> String? {
     guard !macAddress.isVirtualRouter else { return nil }
     if let published = peers.macAddresses[macAddress] { return published }
-    let names = Set((learned[macAddress] ?? []).compactMap { peers.addresses[$0] })
+    let names = Set((learnedAddresses[macAddress] ?? []).compactMap { peers.addresses[$0] })
     return names.count == 1 ? names.first : nil
   }
 
   /// Records the sender of a frame if the IP address belongs to a peer.
   mutating func learn(_ macAddress: MACAddress, for address: IPAddress) {
-    guard peers.addresses[address] != nil, learned[macAddress]?.contains(address) != true
+    guard peers.addresses[address] != nil, learnedAddresses[macAddress]?.contains(address) != true
     else { return }
     // Each peer has only a few MAC addresses, so this many must be forged.
-    if learned.count > 8 * peers.addresses.count + 64 { learned = [:] }
-    learned[macAddress, default: []].insert(address)
+    if learnedAddresses.count > 8 * peers.addresses.count + 64 { learnedAddresses = [:] }
+    learnedAddresses[macAddress, default: []].insert(address)
   }
 }

@@ -10,11 +10,13 @@ extension Layer2Responder {
     _ address: IPAddress, on selection: NameSelection, as owner: NodeMACAddresses
   ) {
     if let old = entries[address], old.stage == .assisting, old.selection == selection,
-      old.owner == owner, old.handover == nil
+      old.ownerMACAddresses == owner, old.handover == nil
     {
       return
     }
-    replace(address, with: Entry(selection: selection, stage: .assisting, owner: owner), now: nil)
+    replace(
+      address, with: Entry(selection: selection, stage: .assisting, ownerMACAddresses: owner),
+      now: nil)
   }
 
   /// Stops ``assist(_:on:as:)`` once the owner has announced the address itself, or at the deadline.

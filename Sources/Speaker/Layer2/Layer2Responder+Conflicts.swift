@@ -28,18 +28,18 @@ extension Layer2Responder {
   /// Sets the hosts that may legitimately reply for the same addresses. Further MAC addresses are learned from their
   /// frames.
   package mutating func setPeers(_ new: Layer2Peers) {
-    peers.peers = new
+    peerTable.peers = new
   }
 
   /// Whether there are peers whose MAC addresses can be learned.
-  package var hasPeerAddresses: Bool { !peers.peers.addresses.isEmpty }
+  package var hasPeerAddresses: Bool { !peerTable.peers.addresses.isEmpty }
 
   /// Returns the name of the peer that has a MAC address, if known.
-  package func peerName(for macAddress: MACAddress) -> String? { peers[macAddress] }
+  package func peerName(for macAddress: MACAddress) -> String? { peerTable[macAddress] }
 
   /// Records the MAC address of a host if the IP address belongs to a peer.
   package mutating func learn(_ macAddress: MACAddress, for address: IPAddress) {
-    peers.learn(macAddress, for: address)
+    peerTable.learn(macAddress, for: address)
   }
 
   // MARK: Handover
@@ -94,10 +94,10 @@ extension Layer2Responder {
     by sender: MACAddress, to address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) {
-    peers.learn(sender, for: address)
+    peerTable.learn(sender, for: address)
     proxyDetector.recordReply(from: sender, for: address)
     guard let entry = entries[address], interface.isSelected(by: entry.selection) else { return }
-    let peer = peers[sender]
+    let peer = peerTable[sender]
     // Speakers that reply on behalf of this node use its previous MAC address until they learn the new one.
     guard peer != nil || !previousMACAddresses.contains(sender) else { return }
     switch entry.stage {
@@ -147,7 +147,7 @@ extension Layer2Responder {
     guard var entry = entries[address] else { return false }
     let isProbing = !entry.sendsReplies
     let due = entry.unknownClaimants.recordClaim(
-      by: sender, on: interface.index, mayBePeer: !peers.peers.isComplete, now: now
+      by: sender, on: interface.index, mayBePeer: !peerTable.peers.isComplete, now: now
     ) {
       let due = schedulePeerQuery(on: interface.index, now: now)
       if isProbing { testForProxy(sender, claiming: address, on: interface, now: now) }
@@ -185,7 +185,7 @@ extension Layer2Responder {
     // A query that is already scheduled also covers this claim.
     guard isNew else { return due }
     // Sort the keys, so that simulations are deterministic.
-    for address in peers.peers.addresses.keys.sorted() {
+    for address in peerTable.peers.addresses.keys.sorted() {
       let query = Timer.probe(Target(address: address, interface: interface))
       // Send the request twice, because frames can be lost.
       timers.insert(query, due: due)
@@ -269,7 +269,7 @@ extension Layer2Responder {
       guard entry.isRecheckScheduled else { return [] }
       entries[address]?.isRecheckScheduled = false
       // A peer would have been identified by now, so the claim comes from a conflicting host.
-      if entry.unknownClaimants.hosts.contains(where: { peers[$0] == nil }) {
+      if entry.unknownClaimants.hosts.contains(where: { peerTable[$0] == nil }) {
         defend(address, now: now)
       }
       return targets(of: address, entry)
@@ -313,7 +313,7 @@ extension Layer2Responder {
     targets(of: address, entry).flatMap { target -> [Target] in
       guard let interface = interfaces[target.interface] else { return [] }
       return entry.unknownClaimants.hosts(on: interface.index)
-        .filter { peers[$0] == nil && !proxyDetector.isProxy($0, for: address, on: interface) }
+        .filter { peerTable[$0] == nil && !proxyDetector.isProxy($0, for: address, on: interface) }
         .map { Target(address: address, interface: interface.index, host: $0) }
     }
   }
@@ -340,7 +340,7 @@ extension Layer2Responder {
       case .announced, .confirmingConflict, .inUse, .handingOver, .watched, .assisting: break
       }
     }
-    return AddressRequest(
+    return AddressProbeFrame(
       target.address, from: interface, solicitationSource: source, sender: sender, to: target.host
     ).frame
   }

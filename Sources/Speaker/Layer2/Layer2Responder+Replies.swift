@@ -39,7 +39,7 @@ extension Layer2Responder {
     do throws(ARPPacket.DecodingError) {
       packet = try ARPPacket(decoding: payload)
     } catch {
-      return .ignored(IgnoredFrame(error))
+      return .ignored(FrameIgnoreReason(error))
     }
     let requester = packet.senderHardwareAddress
     guard !isLocal(requester, interface) else { return .ignored(.ownFrame) }
@@ -54,8 +54,8 @@ extension Layer2Responder {
       return .ignored(.notAnnounced)
     }
     let owner: MACAddress
-    do throws(IgnoredFrame) {
-      owner = try self.owner(of: address, for: requester, on: interface, now: now)
+    do throws(FrameIgnoreReason) {
+      owner = try self.authorizeReply(for: address, to: requester, on: interface, now: now)
     } catch {
       return .ignored(error)
     }
@@ -84,7 +84,7 @@ extension Layer2Responder {
     do throws(NeighborDiscoveryError) {
       solicitation = try NeighborSolicitation(decoding: payload)
     } catch {
-      return .ignored(IgnoredFrame(error))
+      return .ignored(FrameIgnoreReason(error))
     }
     if let sender = solicitation.sourceLinkLayerAddress {
       guard !isLocal(sender, interface) else { return .ignored(.ownFrame) }
@@ -101,8 +101,8 @@ extension Layer2Responder {
     else { return .ignored(.noSourceLinkLayerAddress) }
     guard requester != .zero, !requester.isMulticast else { return .ignored(.invalidSender) }
     let owner: MACAddress
-    do throws(IgnoredFrame) {
-      owner = try self.owner(of: address, for: requester, on: interface, now: now)
+    do throws(FrameIgnoreReason) {
+      owner = try self.authorizeReply(for: address, to: requester, on: interface, now: now)
     } catch {
       return .ignored(error)
     }
@@ -128,7 +128,7 @@ extension Layer2Responder {
     do throws(NeighborDiscoveryError) {
       advertisement = try NeighborAdvertisement(decoding: payload)
     } catch {
-      return .ignored(IgnoredFrame(error))
+      return .ignored(FrameIgnoreReason(error))
     }
     let owner = advertisement.targetLinkLayerAddress ?? header.source
     guard !isLocal(owner, interface) else { return .ignored(.ownFrame) }
@@ -138,20 +138,20 @@ extension Layer2Responder {
   }
 
   /// Returns the MAC address for a reply: the interface's own, or the owner's while this node assists.
-  private mutating func owner(
-    of address: IPAddress, for requester: MACAddress, on interface: ResponderInterface,
+  private mutating func authorizeReply(
+    for address: IPAddress, to requester: MACAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
-  ) throws(IgnoredFrame) -> MACAddress {
+  ) throws(FrameIgnoreReason) -> MACAddress {
     guard let entry = entries[address] else { throw .notAnnounced }
     let owner: MACAddress?
     switch entry.stage {
     case .announced, .handingOver: owner = interface.macAddress
-    case .assisting: owner = entry.owner.address(onLinkOf: interface.name)
+    case .assisting: owner = entry.ownerMACAddresses.address(onLinkOf: interface.name)
     case .probing, .confirmingConflict, .inUse: throw .probedAddress
     case .watched: throw .notAnnounced
     }
     guard interface.isSelected(by: entry.selection) else { throw .otherInterface }
-    guard limiter?.allows(requester, now: now) ?? true else { throw .rateLimited }
+    guard replyLimiter?.allows(requester, now: now) ?? true else { throw .rateLimited }
     guard let owner else { throw .notAnnounced }
     return owner
   }

@@ -40,7 +40,7 @@ package struct Layer2Responder: Sendable {
   package enum Outcome: Hashable, Sendable {
     /// A reply for this address was appended.
     case replied(IPAddress)
-    case ignored(IgnoredFrame)
+    case ignored(FrameIgnoreReason)
   }
 
   struct Entry {
@@ -62,7 +62,7 @@ package struct Layer2Responder: Sendable {
     /// The deadline of a handover, and the first unknown host that claimed the address during it.
     var handover: (end: ContinuousClock.Instant, claimant: MACAddress?)?
     /// The MAC addresses of the node on whose behalf this node replies.
-    var owner = NodeMACAddresses()
+    var ownerMACAddresses = NodeMACAddresses()
 
     var isOwned: Bool { stage == .announced || stage == .handingOver }
     var sendsReplies: Bool { isOwned || stage == .assisting }
@@ -85,12 +85,12 @@ package struct Layer2Responder: Sendable {
   var entries: [IPAddress: Entry] = [:]
   private var ipv6EntryCount = 0
   var interfaces: [Int32: ResponderInterface] = [:]
-  var peers = PeerTable()
+  var peerTable = PeerTable()
   var localMACAddresses: Set<MACAddress> = []
   /// The MAC addresses that this node's interfaces recently had, oldest first.
   var previousMACAddresses: [MACAddress] = []
   var pendingEvents: [AddressEvent] = []
-  var limiter: ReplyRateLimiter?
+  var replyLimiter: ReplyRateLimiter?
   /// The timers for probing, watching and handovers.
   var timers = DeadlineQueue<Timer>()
   /// The rate limit for peer queries on each interface.
@@ -116,7 +116,7 @@ package struct Layer2Responder: Sendable {
     timing: GratuitousSchedule<IPAddress>.Timing = .init(), requesterLimit: ReplyRateLimit? = nil
   ) {
     self.timing = timing
-    limiter = requesterLimit.map(ReplyRateLimiter.init)
+    replyLimiter = requesterLimit.map(ReplyRateLimiter.init)
   }
 
   package func owns(_ address: IPAddress) -> Bool { entries[address]?.isOwned ?? false }
@@ -331,7 +331,7 @@ package struct Layer2Responder: Sendable {
           .encodeFrame(to: .broadcast, into: &frame)
         return frame
       }
-      let request = AddressRequest(
+      let request = AddressProbeFrame(
         .v4(.dummy), from: interface, solicitationSource: nil, sender: address)
       return gratuitous + [request.frame]
     case .v6(let address):

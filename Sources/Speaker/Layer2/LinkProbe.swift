@@ -80,12 +80,12 @@ package struct LinkProbe: Sendable {
   package let sourcePort: UInt16
   private let ports: [UInt16]
   /// The host to try first for each address. Requests for other addresses go to all hosts.
-  private let hosts: [IPAddress: MACAddress]
+  private let knownHosts: [IPAddress: MACAddress]
   /// Whether to stop sending requests for an address after the first reply.
   private let stopsAtFirstReply: Bool
   /// Whether the SYNs are sent directly to a given node, without address resolution.
   private let skipsAddressResolution: Bool
-  private let sequence: UInt32
+  private let initialSequenceNumber: UInt32
   private let start: ContinuousClock.Instant
   private var requestsSent = 0
   private var lastRequestTime: ContinuousClock.Instant
@@ -99,7 +99,7 @@ package struct LinkProbe: Sendable {
     var port: UInt16
     var link: Link
     var host: MACAddress
-    var sent = 0
+    var synCount = 0
     var lastSent: ContinuousClock.Instant
     var outcome: Connection.Outcome?
   }
@@ -108,26 +108,26 @@ package struct LinkProbe: Sendable {
   ///
   /// - Parameters:
   ///   - links: The links on which to send requests. There must be at least one.
-  ///   - hosts: The known host of each address. For such an address, only the last request goes to all hosts.
+  ///   - knownHosts: The known host of each address. For such an address, only the last request goes to all hosts.
   ///   - stopsAtFirstReply: Whether to finish early, once each address has one reply.
   ///   - node: The MAC addresses of a node. If set, address resolution is skipped, and the SYNs are sent to that node
   ///     on every link. The link probe then finishes at the first response.
   ///   - generator: Chooses the source port and the sequence number.
   package init(
     _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
-    hosts: [IPAddress: MACAddress] = [:], stopsAtFirstReply: Bool = false,
+    knownHosts: [IPAddress: MACAddress] = [:], stopsAtFirstReply: Bool = false,
     node: NodeMACAddresses? = nil,
     now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
   ) {
     self.addresses = addresses
     self.ports = ports
-    self.hosts = hosts
+    self.knownHosts = knownHosts
     self.stopsAtFirstReply = stopsAtFirstReply
     self.links = links
     // Use the upper dynamic ports (RFC 6335 §6), because the kernel's ephemeral range ends at 60999.
     sourcePort = UInt16.random(in: 61_000...65_535, using: &generator)
-    sequence = UInt32.random(in: .min ... .max, using: &generator)
+    initialSequenceNumber = UInt32.random(in: .min ... .max, using: &generator)
     start = now
     lastRequestTime = now
     skipsAddressResolution = node != nil
@@ -154,7 +154,8 @@ package struct LinkProbe: Sendable {
       times.append(start + Self.replyTimeout)
     }
     for check in portChecks where check.outcome == nil {
-      times.append(check.sent == 0 ? check.lastSent : check.lastSent + Self.retransmissionInterval)
+      times.append(
+        check.synCount == 0 ? check.lastSent : check.lastSent + Self.retransmissionInterval)
     }
     return isFinished ? nil : times.min()
   }
@@ -181,14 +182,14 @@ package struct LinkProbe: Sendable {
       || stopsAtFirstReply && addresses.allSatisfy { hasReply($0) }
     for index in portChecks.indices where portChecks[index].outcome == nil {
       let isDue = now >= portChecks[index].lastSent + Self.retransmissionInterval
-      guard portChecks[index].sent == 0 || isDue else { continue }
-      guard portChecks[index].sent < Self.maximumSYNCount else {
+      guard portChecks[index].synCount == 0 || isDue else { continue }
+      guard portChecks[index].synCount < Self.maximumSYNCount else {
         portChecks[index].outcome = .timedOut
         continue
       }
-      portChecks[index].sent += 1
+      portChecks[index].synCount += 1
       portChecks[index].lastSent = now
-      frames += makeSegment(for: portChecks[index], flags: .syn, sequence: sequence)
+      frames += makeSegment(for: portChecks[index], flags: .syn, sequence: initialSequenceNumber)
     }
     isFinished =
       isResolutionFinished && portChecks.allSatisfy { $0.outcome != nil }
@@ -201,10 +202,10 @@ package struct LinkProbe: Sendable {
   }
 
   private func makeRequest(for address: IPAddress, on interface: ResponderInterface) -> Frame {
-    let host = requestsSent < Self.requestCount ? hosts[address] : nil
+    let host = requestsSent < Self.requestCount ? knownHosts[address] : nil
     return Frame(
       interface: interface.index, family: address.family,
-      bytes: AddressRequest(
+      bytes: AddressProbeFrame(
         address, from: interface, solicitationSource: interface.linkLocalAddress, to: host
       ).frame)
   }
@@ -231,7 +232,7 @@ package struct LinkProbe: Sendable {
     _ frame: RawSpan, receivedOn interface: Int32, now: ContinuousClock.Instant
   ) -> [Frame] {
     guard let link = links.first(where: { $0.interface.index == interface }) else { return [] }
-    if let (address, host) = AddressRequest.claim(in: frame), addresses.contains(address),
+    if let (address, host) = AddressProbeFrame.claim(in: frame), addresses.contains(address),
       host != link.interface.macAddress, !host.isMulticast, host != .zero
     {
       recordReply(for: address, from: host, on: link, now: now)
@@ -266,7 +267,8 @@ package struct LinkProbe: Sendable {
   private mutating func handleSegment(_ response: TCPSegment, now: ContinuousClock.Instant)
     -> [Frame]
   {
-    guard response.destinationPort == sourcePort, response.acknowledgement == sequence &+ 1,
+    guard response.destinationPort == sourcePort,
+      response.acknowledgement == initialSequenceNumber &+ 1,
       let index = portChecks.firstIndex(where: {
         $0.address == response.source && $0.port == response.sourcePort && $0.outcome == nil
           && $0.link.source(response.source.family) == response.destination
@@ -280,7 +282,7 @@ package struct LinkProbe: Sendable {
     guard response.flags.isSuperset(of: [.syn, .ack]) else { return [] }
     portChecks[index].outcome = .open(after: delay)
     // The RST avoids a half-open connection, and the application never sees the connection.
-    return makeSegment(for: portChecks[index], flags: .rst, sequence: sequence &+ 1)
+    return makeSegment(for: portChecks[index], flags: .rst, sequence: initialSequenceNumber &+ 1)
   }
 
   /// The result for each port of each address that got a reply.

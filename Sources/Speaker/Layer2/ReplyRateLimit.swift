@@ -22,20 +22,20 @@ struct ReplyRateLimiter: Sendable {
   private static let slotCount = 1024
 
   /// The initial limiter state for a new requester.
-  private let initial: RateLimiter
+  private let initialLimiter: RateLimiter
   /// The hash table of requesters, which is allocated when the first request arrives.
   private var slots: [(requester: MACAddress, limiter: RateLimiter)] = []
 
   init(_ limit: ReplyRateLimit) {
-    initial = RateLimiter(
+    initialLimiter = RateLimiter(
       burst: limit.burst, interval: .seconds(1) / max(1, limit.repliesPerSecond))
   }
 
   /// Returns whether the requester may get a reply now, and if so counts the reply.
   mutating func allows(_ requester: MACAddress, now: ContinuousClock.Instant) -> Bool {
-    if slots.isEmpty { slots = Array(repeating: (.zero, initial), count: Self.slotCount) }
+    if slots.isEmpty { slots = Array(repeating: (.zero, initialLimiter), count: Self.slotCount) }
     let index = Int(UInt(bitPattern: requester.hashValue) % UInt(Self.slotCount))
-    if slots[index].requester != requester { slots[index] = (requester, initial) }
+    if slots[index].requester != requester { slots[index] = (requester, initialLimiter) }
     return slots[index].limiter.tryAcquire(at: now)
   }
 }

@@ -8,22 +8,22 @@ package struct SolicitedNodeGroups: Sendable {
     case leave(MulticastMembership)
   }
 
-  private var counts: [MulticastMembership: Int] = [:]
+  private var referenceCounts: [MulticastMembership: Int] = [:]
   private var changes: [Change] = []
 
   mutating func join(_ address: IPv6Address, on interface: Int32) {
     let membership = MulticastMembership(
       group: address.solicitedNodeGroup, interfaceIndex: interface)
-    let count = counts[membership, default: 0]
-    counts[membership] = count + 1
+    let count = referenceCounts[membership, default: 0]
+    referenceCounts[membership] = count + 1
     if count == 0 { changes.append(.join(membership)) }
   }
 
   mutating func leave(_ address: IPv6Address, on interface: Int32) {
     let membership = MulticastMembership(
       group: address.solicitedNodeGroup, interfaceIndex: interface)
-    guard let count = counts[membership] else { return }
-    counts[membership] = count > 1 ? count - 1 : nil
+    guard let count = referenceCounts[membership] else { return }
+    referenceCounts[membership] = count > 1 ? count - 1 : nil
     if count == 1 { changes.append(.leave(membership)) }
   }
 

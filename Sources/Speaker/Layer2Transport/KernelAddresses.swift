@@ -16,7 +16,7 @@ package struct KernelAddresses: Sendable, Hashable {
   /// The networks of each interface, keyed by interface name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
   /// The node's own addresses, excluding loopback addresses, link-local addresses and those added by service proxies.
-  package var configured: Set<IPAddress> = []
+  package var configuredAddresses: Set<IPAddress> = []
 
   /// The interfaces to which service proxies assign the addresses of Services.
   private static let serviceProxyInterfaces: Set = ["kube-ipvs0", "kube-dummy-if"]
@@ -56,20 +56,20 @@ package struct KernelAddresses: Sendable, Hashable {
         interfaceNames[address] = interface.name
       }
     }
-    configured = Self.configured(on: interfaces)
-    guard let all = Self.arpIgnore("all") else { return }
+    configuredAddresses = Self.configuredAddresses(on: interfaces)
+    guard let all = Self.readARPIgnore("all") else { return }
     for link in links {
-      if let own = Self.arpIgnore(link) { arpIgnore[link] = max(all, own) }
+      if let own = Self.readARPIgnore(link) { arpIgnore[link] = max(all, own) }
     }
   }
 
-  static func configured(on interfaces: [NetworkInterface]) -> Set<IPAddress> {
+  static func configuredAddresses(on interfaces: [NetworkInterface]) -> Set<IPAddress> {
     let addresses = interfaces.filter { !serviceProxyInterfaces.contains($0.name) }
       .flatMap(\.addresses).filter { !$0.flags.contains(.dadFailed) }.map(\.address)
     return Set(addresses.filter { !$0.isLoopback && !$0.isLinkLocal })
   }
 
-  private static func arpIgnore(_ link: String) -> Int? {
+  private static func readARPIgnore(_ link: String) -> Int? {
     try? KernelParameter.readInteger("net/ipv4/conf/\(link)/arp_ignore")
   }
 

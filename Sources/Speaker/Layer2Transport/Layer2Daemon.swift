@@ -156,7 +156,7 @@ package final class Layer2Daemon: Sendable {
 
   /// Returns the number of frames sent for the addresses since startup.
   package func sentFrames(for addresses: [IPAddress]) -> SentFrameCount {
-    frameCounters.count(addresses)
+    frameCounters.total(for: addresses)
   }
 
   /// Returns the frames recorded when the addresses last moved to this node, at most 64 per address.
@@ -177,7 +177,7 @@ package final class Layer2Daemon: Sendable {
   /// The interfaces that are not excluded, sorted by name, with their usability. Empty until ``run()`` has read them.
   package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
-  /// The addresses configured in the kernel. ``KernelAddresses/configured`` is always current. The other properties are
+  /// The addresses configured in the kernel. ``KernelAddresses/configuredAddresses`` is always current. The other properties are
   /// updated whenever the interfaces are resynchronized.
   package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
 

@@ -35,8 +35,8 @@ extension Layer2EventLoop {
     var generator = SystemRandomNumberGenerator()
     let running = ActiveLinkProbe(
       LinkProbe(
-        request.addresses, ports: request.ports, on: links, hosts: request.hosts,
-        stopsAtFirstReply: request.stopsAtFirstReply, node: request.node, now: now,
+        request.addresses, ports: request.ports, on: links, knownHosts: request.knownMACAddresses,
+        stopsAtFirstReply: request.stopsAtFirstReply, node: request.targetNode, now: now,
         using: &generator), continuation)
     if !request.ports.isEmpty {
       for link in links {
@@ -101,7 +101,7 @@ extension Layer2EventLoop {
         LinkProbeResult.Reply(
           address: reply.address, interface: names[reply.interface] ?? "",
           macAddress: reply.macAddress,
-          peer: state.responder.peerName(for: reply.macAddress), delay: reply.delay)
+          peerName: state.responder.peerName(for: reply.macAddress), delay: reply.delay)
       }
     }
     return result

@@ -41,7 +41,7 @@ final class Layer2EventLoop {
     self.daemon = daemon
     logger = daemon.logger
     exclusion = try InterfaceExclusion(daemon.configuration.excludedInterfaces)
-    metrics = Layer2Metrics(factory: daemon.metricsFactory, sent: daemon.frameCounters)
+    metrics = Layer2Metrics(factory: daemon.metricsFactory, sentFrameCounters: daemon.frameCounters)
     poller = try Poller()
     monitor = try InterfaceMonitor()
     nextResynchronization = ContinuousClock.now
@@ -62,7 +62,7 @@ final class Layer2EventLoop {
       sendProbes(&buffers)
       deliverEvents()
       let next = advanceLinkProbe(&buffers)
-      try poller.wait(timeout: timeout(next), into: &tokens)
+      try poller.wait(timeout: pollTimeout(next), into: &tokens)
       for token in tokens {
         switch token {
         case Self.signalToken: daemon.signal.clear()
@@ -77,7 +77,7 @@ final class Layer2EventLoop {
   /// Returns the time until the earliest deadline.
   ///
   /// - Parameter next: An additional deadline to consider.
-  private func timeout(_ next: ContinuousClock.Instant?) -> Duration {
+  private func pollTimeout(_ next: ContinuousClock.Instant?) -> Duration {
     let now = ContinuousClock.now
     let nextRound = daemon.state.withLock { $0.responder.nextDeadline(now: now) }
     let times = [nextRound, next].compactMap(\.self)
@@ -130,7 +130,7 @@ final class Layer2EventLoop {
     try apply(
       changes + monitor.interfaces.map { .updated($0) }
         + removedIndexes.map { .removed(index: $0) },
-      publishes: isFirst)
+      forcePublish: isFirst)
     // Retry opening any missing sockets.
     for status in daemon.interfaces { try openSockets(for: status) }
     let links = daemon.interfaces.filter { $0.responderInterface != nil }.map(\.name)
@@ -145,9 +145,9 @@ final class Layer2EventLoop {
   }
 
   private func apply(
-    _ changes: [InterfaceTable.Change], publishes: Bool = false
+    _ changes: [InterfaceTable.Change], forcePublish: Bool = false
   ) throws(LinuxError) {
-    var isChanged = publishes
+    var isChanged = forcePublish
     for change in changes {
       switch change {
       case .updated(let interface) where !exclusion.excludes(interface.name):
@@ -166,11 +166,11 @@ final class Layer2EventLoop {
     if !changes.isEmpty {
       let interfaces = monitor.interfaces
       let own = Set(interfaces.compactMap(\.macAddress)).subtracting([.zero])
-      let configured = KernelAddresses.configured(on: interfaces)
+      let configured = KernelAddresses.configuredAddresses(on: interfaces)
       daemon.state.withLock { state in
         state.responder.setLocalMACAddresses(own)
-        if state.kernelAddresses.configured != configured { isChanged = true }
-        state.kernelAddresses.configured = configured
+        if state.kernelAddresses.configuredAddresses != configured { isChanged = true }
+        state.kernelAddresses.configuredAddresses = configured
       }
     }
     if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }

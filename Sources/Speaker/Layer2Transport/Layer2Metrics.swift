@@ -14,23 +14,23 @@ struct Layer2Metrics {
   }
 
   private let factory: any MetricsFactory
-  private let sent: SentFrameCounters
+  private let sentFrameCounters: SentFrameCounters
   private var counters: [IPAddress: Counters] = [:]
-  private var ignored: [IgnoredFrame: Counter] = [:]
-  private let failures: Counter
+  private var ignoredFrameCounters: [FrameIgnoreReason: Counter] = [:]
+  private let failureCounter: Counter
 
   /// Creates the metrics.
   ///
-  /// - Parameter sent: The counts of sent frames, which are shared with other threads.
-  init(factory: any MetricsFactory, sent: SentFrameCounters) {
+  /// - Parameter sentFrameCounters: The counts of sent frames, which are shared with other threads.
+  init(factory: any MetricsFactory, sentFrameCounters: SentFrameCounters) {
     self.factory = factory
-    self.sent = sent
-    failures = Counter(label: "metallb_layer2_failures_total", factory: factory)
-    failures.increment(by: 0)
+    self.sentFrameCounters = sentFrameCounters
+    failureCounter = Counter(label: "metallb_layer2_failures_total", factory: factory)
+    failureCounter.increment(by: 0)
   }
 
   /// Counts a failed operation on a link, which will be retried.
-  func countFailure() { failures.increment() }
+  func countFailure() { failureCounter.increment() }
 
   /// Counts a request for an announced address, and its reply if one was sent.
   mutating func countRequest(_ address: IPAddress, didReply: Bool) {
@@ -47,13 +47,13 @@ struct Layer2Metrics {
     let factory = factory
     updateCounters(address) { counters in
       counters.gratuitousSent.add(frames, to: "metallb_layer2_gratuitous_sent", address, factory)
-      counters.tally.gratuitous.add(frames, ordering: .relaxed)
+      counters.tally.gratuitousFrames.add(frames, ordering: .relaxed)
     }
   }
 
   /// Counts a frame that got no reply. The `reason` label has low cardinality.
-  mutating func countIgnored(_ reason: IgnoredFrame) {
-    if let existing = ignored[reason] {
+  mutating func countIgnored(_ reason: FrameIgnoreReason) {
+    if let existing = ignoredFrameCounters[reason] {
       existing.increment()
       return
     }
@@ -61,12 +61,12 @@ struct Layer2Metrics {
       label: "metallb_layer2_frames_ignored_total", dimensions: [("reason", reason.rawValue)],
       factory: factory)
     counter.increment()
-    ignored[reason] = counter
+    ignoredFrameCounters[reason] = counter
   }
 
   private mutating func updateCounters(_ address: IPAddress, _ body: (inout Counters) -> Void) {
-    let sent = sent
-    body(&counters[address, default: Counters(tally: sent.tally(address))])
+    let sent = sentFrameCounters
+    body(&counters[address, default: Counters(tally: sent.tally(for: address))])
   }
 }
 

@@ -8,7 +8,7 @@ final class LinkProbeQueue: Sendable {
   typealias Continuation = CheckedContinuation<LinkProbeResult, Never>
 
   private struct State {
-    var pending: [(request: LinkProbeRequest, continuation: Continuation)] = []
+    var queuedProbes: [(request: LinkProbeRequest, continuation: Continuation)] = []
     var isClosed = false
   }
 
@@ -18,20 +18,20 @@ final class LinkProbeQueue: Sendable {
   func enqueue(_ request: LinkProbeRequest, _ continuation: Continuation) -> Bool {
     state.withLock { state in
       guard !state.isClosed else { return false }
-      state.pending.append((request, continuation))
+      state.queuedProbes.append((request, continuation))
       return true
     }
   }
 
   func dequeue() -> (request: LinkProbeRequest, continuation: Continuation)? {
-    state.withLock { $0.pending.isEmpty ? nil : $0.pending.removeFirst() }
+    state.withLock { $0.queuedProbes.isEmpty ? nil : $0.queuedProbes.removeFirst() }
   }
 
   /// Completes all queued link probes with an empty result, after the thread has exited.
   func close() {
     let rest = state.withLock { state in
       state.isClosed = true
-      return exchange(&state.pending, with: [])
+      return exchange(&state.queuedProbes, with: [])
     }
     for (_, continuation) in rest { continuation.resume(returning: LinkProbeResult()) }
   }

@@ -7,11 +7,11 @@ package struct LinkProbeRequest: Sendable, Hashable {
   package var ports: [UInt16]
   package var interfaces: NameSelection
   /// The last known MAC address for each IP address. Requests are sent there first.
-  package var hosts: [IPAddress: MACAddress] = [:]
+  package var knownMACAddresses: [IPAddress: MACAddress] = [:]
   /// Whether to stop sending requests for an address after the first reply.
   package var stopsAtFirstReply = false
   /// The MAC addresses of a specific node. If set, the ports are checked on that node without resolving the addresses.
-  package var node: NodeMACAddresses?
+  package var targetNode: NodeMACAddresses?
 
   package init(addresses: [IPAddress], ports: [UInt16], interfaces: NameSelection) {
     self.addresses = addresses
@@ -28,7 +28,7 @@ package struct LinkProbeResult: Sendable, Hashable {
     package var interface: String
     package var macAddress: MACAddress
     /// The name of the peer that has this MAC address.
-    package var peer: String?
+    package var peerName: String?
     package var delay: Duration
   }
 

@@ -9,24 +9,24 @@ struct RetryTracker {
   /// The failures that have been logged since the last fully successful attempt.
   private var loggedFailures: Set<String> = []
   private var failedAttempts = 0
-  private var hasFailed = false
+  private var hasCurrentAttemptFailed = false
 
   /// Records a failure. Returns whether it still needs to be logged, and when to retry.
   mutating func recordFailure(
     _ failure: String, now: ContinuousClock.Instant
   ) -> (isNew: Bool, next: ContinuousClock.Instant) {
-    if !hasFailed { failedAttempts += 1 }
-    hasFailed = true
+    if !hasCurrentAttemptFailed { failedAttempts += 1 }
+    hasCurrentAttemptFailed = true
     let delay = backoff.delay(afterFailures: failedAttempts, using: &generator)
     return (loggedFailures.insert(failure).inserted, now + delay)
   }
 
   /// Marks the start of an attempt to retry all operations.
-  mutating func beginAttempt() { hasFailed = false }
+  mutating func beginAttempt() { hasCurrentAttemptFailed = false }
 
   /// Ends the attempt, and resets the backoff if no operation failed.
   mutating func endAttempt() {
-    guard !hasFailed else { return }
+    guard !hasCurrentAttemptFailed else { return }
     (loggedFailures, failedAttempts) = ([], 0)
   }
 }

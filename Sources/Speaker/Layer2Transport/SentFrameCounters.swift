@@ -6,13 +6,13 @@ import Synchronization
 final class SentFrameCounters: Sendable {
   final class Tally: Sendable {
     let replies = Atomic(0)
-    let gratuitous = Atomic(0)
+    let gratuitousFrames = Atomic(0)
   }
 
   private let tallies = Mutex<[IPAddress: Tally]>([:])
 
   /// Returns the counters of an address for the event loop thread to update, creating them if needed.
-  func tally(_ address: IPAddress) -> Tally {
+  func tally(for address: IPAddress) -> Tally {
     tallies.withLock { tallies in
       if let existing = tallies[address] { return existing }
       let created = Tally()
@@ -21,11 +21,11 @@ final class SentFrameCounters: Sendable {
     }
   }
 
-  func count(_ addresses: [IPAddress]) -> SentFrameCount {
+  func total(for addresses: [IPAddress]) -> SentFrameCount {
     tallies.withLock { tallies in
       addresses.compactMap { tallies[$0] }.reduce(into: SentFrameCount()) { count, tally in
         count.replies += tally.replies.load(ordering: .relaxed)
-        count.gratuitous += tally.gratuitous.load(ordering: .relaxed)
+        count.gratuitousFrames += tally.gratuitousFrames.load(ordering: .relaxed)
       }
     }
   }
@@ -36,5 +36,5 @@ package struct SentFrameCount: Sendable, Hashable {
   /// Replies to ARP requests and neighbor solicitations.
   package var replies = 0
   /// Gratuitous ARP packets and unsolicited advertisements.
-  package var gratuitous = 0
+  package var gratuitousFrames = 0
 }

@@ -4,15 +4,15 @@
 package struct Accusation: Hashable, Sendable {
   package var incarnation: UInt32
   package var node: String
-  package var from: String
+  package var accuser: String
 }
 
 extension Accusation {
   init(reading reader: inout MessagePackReader) throws(WireError) {
-    self.init(incarnation: 0, node: "", from: "")
+    self.init(incarnation: 0, node: "", accuser: "")
     for _ in 0..<(try reader.readMapHeader()) {
       switch try reader.readKey() {
-      case "From": from = try reader.readString(limit: Limits.maximumNodeNameLength)
+      case "From": accuser = try reader.readString(limit: Limits.maximumNodeNameLength)
       case "Incarnation": incarnation = try reader.readInteger()
       case "Node": node = try reader.readString(limit: Limits.maximumNodeNameLength)
       default: try reader.skipValue()
@@ -24,7 +24,7 @@ extension Accusation {
   func encode(into bytes: inout [UInt8]) {
     bytes.append(mapOf: 3)
     bytes.append(text: "From")
-    bytes.append(text: from)
+    bytes.append(text: accuser)
     bytes.append(text: "Incarnation")
     bytes.append(unsigned: incarnation)
     bytes.append(text: "Node")

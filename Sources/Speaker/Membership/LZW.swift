@@ -14,7 +14,7 @@ enum LZW {
 
   static func compress(_ bytes: [UInt8]) -> [UInt8] {
     var output = BitWriter()
-    var table = CodeTable(expecting: bytes.count)
+    var table = CodeTable(expectedCount: bytes.count)
     var width = minimumWidth
     var newest = endCode
     output.write(clearCode, width: width)
@@ -55,25 +55,25 @@ enum LZW {
   private struct CodeTable {
     private var slots: [UInt32]
 
-    init(expecting count: Int) {
+    init(expectedCount count: Int) {
       var size = 256
       while size < 4 * min(count, Int(maximumCode)) { size *= 2 }
       slots = Array(repeating: 0, count: size)
     }
 
-    private func slot(_ key: UInt32) -> Int {
+    private func slotIndex(for key: UInt32) -> Int {
       var slot = Int(key >> 12 ^ key &* 0x9e5) & (slots.count - 1)
       while slots[slot] != 0, slots[slot] >> 12 != key { slot = (slot + 1) & (slots.count - 1) }
       return slot
     }
 
     subscript(key: UInt32) -> UInt32? {
-      let entry = slots[slot(key)]
+      let entry = slots[slotIndex(for: key)]
       return entry == 0 ? nil : entry & 0xfff
     }
 
     mutating func insert(_ code: UInt32, for key: UInt32) {
-      slots[slot(key)] = key << 12 | code
+      slots[slotIndex(for: key)] = key << 12 | code
     }
 
     mutating func removeAll() {
@@ -83,21 +83,21 @@ enum LZW {
 
   private struct BitWriter {
     private var bytes: [UInt8] = []
-    private var pending: UInt32 = 0
-    private var pendingBits = 0
+    private var bitBuffer: UInt32 = 0
+    private var bufferedBitCount = 0
 
     mutating func write(_ code: UInt32, width: Int) {
-      pending |= code << UInt32(pendingBits)
-      pendingBits += width
-      while pendingBits >= 8 {
-        bytes.append(UInt8(truncatingIfNeeded: pending))
-        pending >>= 8
-        pendingBits -= 8
+      bitBuffer |= code << UInt32(bufferedBitCount)
+      bufferedBitCount += width
+      while bufferedBitCount >= 8 {
+        bytes.append(UInt8(truncatingIfNeeded: bitBuffer))
+        bitBuffer >>= 8
+        bufferedBitCount -= 8
       }
     }
 
     mutating func finish() -> [UInt8] {
-      if pendingBits > 0 { bytes.append(UInt8(truncatingIfNeeded: pending)) }
+      if bufferedBitCount > 0 { bytes.append(UInt8(truncatingIfNeeded: bitBuffer)) }
       return bytes
     }
   }

@@ -16,7 +16,7 @@ struct LocalMember: Sendable {
   /// The metadata to send, or nil if it is empty, which matches upstream.
   var wireMetadata: [UInt8]? { metadata.isEmpty ? nil : metadata }
 
-  var alive: Alive {
+  var aliveMessage: Alive {
     Alive(
       incarnation: incarnation, node: name, address: address, metadata: wireMetadata,
       versions: versions)

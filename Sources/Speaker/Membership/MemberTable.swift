@@ -12,10 +12,10 @@ struct MemberTable: Sendable {
   }
 
   private var records: [String: Record] = [:]
-  private var order: [String] = []
+  private var probeOrder: [String] = []
   private var cursor = 0
 
-  var count: Int { order.count }
+  var count: Int { probeOrder.count }
 
   subscript(name: String) -> Record? {
     get { records[name] }
@@ -26,14 +26,14 @@ struct MemberTable: Sendable {
   }
 
   /// All records in probe order, which is also their order in a push/pull message.
-  var all: some Sequence<Record> { order.lazy.compactMap { records[$0] } }
+  var allRecords: some Sequence<Record> { probeOrder.lazy.compactMap { records[$0] } }
 
   /// Adds a member at a random position, so that it is first probed after half a round on average.
   mutating func insert(_ record: Record, using generator: inout some RandomNumberGenerator) {
     assert(records[record.member.name] == nil, "a member must have only one record")
     records[record.member.name] = record
-    order.append(record.member.name)
-    order.swapAt(.random(in: order.indices, using: &generator), order.count - 1)
+    probeOrder.append(record.member.name)
+    probeOrder.swapAt(.random(in: probeOrder.indices, using: &generator), probeOrder.count - 1)
   }
 
   /// Returns the next member to probe, visiting each present member once per round.
@@ -42,13 +42,13 @@ struct MemberTable: Sendable {
   mutating func nextToProbe(
     except localName: String, now: ContinuousClock.Instant, retention: Duration
   ) -> Record? {
-    for _ in 0...order.count {
-      if cursor >= order.count {
+    for _ in 0...probeOrder.count {
+      if cursor >= probeOrder.count {
         removeExpired(now: now, retention: retention)
         cursor = 0
       }
-      guard cursor < order.count else { return nil }
-      let name = order[cursor]
+      guard cursor < probeOrder.count else { return nil }
+      let name = probeOrder[cursor]
       cursor += 1
       if name != localName, let record = records[name], record.member.state.isPresent {
         return record
@@ -58,7 +58,7 @@ struct MemberTable: Sendable {
   }
 
   private mutating func removeExpired(now: ContinuousClock.Instant, retention: Duration) {
-    order.removeAll { name in
+    probeOrder.removeAll { name in
       guard let record = records[name], !record.member.state.isPresent,
         now - record.stateChangeTime > retention
       else { return false }
@@ -68,19 +68,19 @@ struct MemberTable: Sendable {
   }
 
   /// Returns up to `limit` distinct members that satisfy the predicate, chosen uniformly at random.
-  func random(
+  func randomRecords(
     _ limit: Int, using generator: inout some RandomNumberGenerator,
     where isIncluded: (Record) -> Bool
   ) -> [Record] {
     var chosen: [Record] = []
     // A partial Fisher-Yates shuffle that stores only the swapped positions.
     var moved: [Int: Int] = [:]
-    for index in order.indices {
+    for index in probeOrder.indices {
       guard chosen.count < limit else { break }
-      let other = Int.random(in: index..<order.count, using: &generator)
+      let other = Int.random(in: index..<probeOrder.count, using: &generator)
       let position = moved[other] ?? other
       moved[other] = moved[index] ?? index
-      if let record = records[order[position]], isIncluded(record) { chosen.append(record) }
+      if let record = records[probeOrder[position]], isIncluded(record) { chosen.append(record) }
     }
     return chosen
   }

@@ -32,7 +32,7 @@ package struct MemberlistParameters: Hashable, Sendable {
   /// Whether unencrypted messages are rejected, and whether this member encrypts. Both apply only if there is a key.
   package var verifiesIncoming: Bool
   package var verifiesOutgoing: Bool
-  package var compresses: Bool
+  package var isCompressionEnabled: Bool
   /// The maximum size of an outgoing datagram, in bytes.
   package var maximumDatagramSize: Int
   /// The time after which the name of a dead member may be reused with another address.
@@ -57,7 +57,7 @@ package struct MemberlistParameters: Hashable, Sendable {
     probeInterval: .seconds(1), probeTimeout: .milliseconds(500), usesTCPPings: true,
     awarenessMaxMultiplier: 8, gossipNodes: 3, gossipInterval: .milliseconds(200),
     gossipToTheDeadTime: .seconds(30), verifiesIncoming: true, verifiesOutgoing: true,
-    compresses: true, maximumDatagramSize: 1400, deadNodeReclaimTime: .zero,
+    isCompressionEnabled: true, maximumDatagramSize: 1400, deadNodeReclaimTime: .zero,
     rejoinInterval: .seconds(10))
 
   /// The memberlist defaults for a wide area network.

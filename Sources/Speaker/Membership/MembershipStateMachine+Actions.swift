@@ -7,7 +7,7 @@ package struct StreamID: Hashable, Sendable {
 package struct KernelProbeID: Hashable, Sendable {
   let number: UInt32
   /// The link address that is probed, or nil for the gossip address.
-  var link: MemberAddress?
+  var linkAddress: MemberAddress?
 }
 
 extension MembershipStateMachine {
@@ -67,7 +67,7 @@ extension MembershipStateMachine {
     /// A peer exchanged member tables with this member.
     case peerJoined(MemberAddress)
     case peerFailed(MemberAddress, StreamFailure)
-    case ignored(IgnoredReason, from: MemberAddress?)
+    case ignored(MessageIgnoreReason, from: MemberAddress?)
     /// The leave message of this member has reached enough other members.
     case hasLeft
   }
@@ -86,7 +86,7 @@ extension MembershipStateMachine {
   }
 
   /// Why a message had no effect.
-  package enum IgnoredReason: Hashable, Sendable {
+  package enum MessageIgnoreReason: Hashable, Sendable {
     case undecodable(WireError)
     /// The ping was addressed to another member, because its sender has an outdated name for this address.
     case wrongRecipient(String)

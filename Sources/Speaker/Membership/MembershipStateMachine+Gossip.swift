@@ -84,7 +84,7 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     let encoded = message.encoded
-    let broadcasts = takeBroadcasts(reserving: encoded.count)
+    let broadcasts = takeBroadcasts(reservingBytes: encoded.count)
     send([encoded] + broadcasts, to: address, knownAs: nil, &context)
   }
 
@@ -100,7 +100,7 @@ extension MembershipStateMachine {
     context.append(.send(datagram, to: address))
   }
 
-  private mutating func takeBroadcasts(reserving length: Int) -> [[UInt8]] {
+  private mutating func takeBroadcasts(reservingBytes length: Int) -> [[UInt8]] {
     guard !broadcastQueue.isEmpty else { return [] }
     let free =
       parameters.maximumDatagramSize - length - CompoundMessage.frameOverhead
@@ -111,11 +111,12 @@ extension MembershipStateMachine {
         multiplier: parameters.retransmitMultiplier, memberCount: table.count))
   }
 
-  mutating func gossipTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+  mutating func handleGossipTick(_ context: inout EventContext<some RandomNumberGenerator>) {
     periodicTimers.scheduleNext(.gossip, parameters.gossipInterval, &context)
     guard !broadcastQueue.isEmpty else { return }
     let now = context.now
-    let receivers = table.random(parameters.gossipNodes, using: &context.generator) { record in
+    let receivers = table.randomRecords(parameters.gossipNodes, using: &context.generator) {
+      record in
       guard record.member.name != name else { return false }
       switch record.member.state {
       case .alive, .suspect: return true
@@ -124,7 +125,7 @@ extension MembershipStateMachine {
       }
     }
     for receiver in receivers {
-      let broadcasts = takeBroadcasts(reserving: 0)
+      let broadcasts = takeBroadcasts(reservingBytes: 0)
       guard !broadcasts.isEmpty else { return }
       send(broadcasts, to: receiver.member.address, knownAs: receiver.member, &context)
     }
@@ -140,7 +141,7 @@ extension MembershipStateMachine {
     _ message: Message, limit: Int = Limits.maximumDirectRecipients,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) -> Bool {
-    let others = table.random(limit, using: &context.generator) {
+    let others = table.randomRecords(limit, using: &context.generator) {
       $0.member.name != name && $0.member.state.isPresent
     }
     for other in others {
@@ -153,7 +154,7 @@ extension MembershipStateMachine {
 
   /// Announces that this member is leaving, directly to a limited number of members and by gossip to the rest.
   mutating func broadcastLeave(_ context: inout EventContext<some RandomNumberGenerator>) {
-    let leaveMessage = Accusation(incarnation: localMember.incarnation, node: name, from: name)
+    let leaveMessage = Accusation(incarnation: localMember.incarnation, node: name, accuser: name)
     handleDead(leaveMessage, &context)
     guard sendToMembers(.dead(leaveMessage), &context) else { return finishLeaving(&context) }
     context.setTimer(.leave, after: Limits.leaveTimeout)

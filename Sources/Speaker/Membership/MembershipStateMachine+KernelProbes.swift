@@ -35,7 +35,7 @@ extension MembershipStateMachine {
     using generator: inout some RandomNumberGenerator
   ) -> [Action] {
     perform(now: now, using: &generator) { machine, context in
-      if let link = id.link {
+      if let link = id.linkAddress {
         machine.failureDetector.handleProbeResult(result, for: id.number, onLink: link)
       } else {
         machine.failureDetector.handleProbeResult(result, for: id.number, now: context.now)
@@ -55,7 +55,8 @@ extension MembershipStateMachine {
         case .probeKernel(let number, let address):
           context.append(.probeKernel(KernelProbeID(number: number), at: address))
         case .probeLink(let number, let address):
-          context.append(.probeKernel(KernelProbeID(number: number, link: address), at: address))
+          context.append(
+            .probeKernel(KernelProbeID(number: number, linkAddress: address), at: address))
         case .resendSuspicion(let member): resendSuspicion(to: member, &context)
         case .ping(let member):
           let ping = Ping(
@@ -86,7 +87,8 @@ extension MembershipStateMachine {
     to member: Member, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     let incarnation = table[member.name]?.member.incarnation ?? member.incarnation
-    let suspicion = Accusation(incarnation: incarnation, node: member.name, from: localMember.name)
+    let suspicion = Accusation(
+      incarnation: incarnation, node: member.name, accuser: localMember.name)
     send([Message.suspect(suspicion).encoded], to: member.address, knownAs: member, &context)
   }
 
@@ -98,13 +100,13 @@ extension MembershipStateMachine {
   ) {
     guard let member = table[name]?.member, member.state.isPresent else { return }
     let accusation = Accusation(
-      incarnation: member.incarnation, node: name, from: localMember.name)
+      incarnation: member.incarnation, node: name, accuser: localMember.name)
     handleSuspect(accusation, &context)
     // If the member was already suspect, the other members have already been notified. Otherwise all of them are
     // notified directly, because gossip would delay the detection in a large cluster.
     if member.state == .alive { sendToMembers(.suspect(accusation), limit: table.count, &context) }
     let sequenceNumber = relays.nextSequenceNumber()
-    failureDetector.setPing(sequenceNumber, of: name)
+    failureDetector.recordIndirectPing(sequenceNumber, for: name)
     requestIndirectPings(of: member, sequenceNumber, &context)
   }
 }

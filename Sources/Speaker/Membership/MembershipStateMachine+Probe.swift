@@ -8,7 +8,7 @@ extension MembershipStateMachine {
     var deadline: ContinuousClock.Instant
     /// The number of helpers that send a nack on failure, or nil before indirect pings have been requested.
     var expectedNacks: Int?
-    var nacks = 0
+    var receivedNacks = 0
     var stream: StreamID?
     var receivedTCPAck = false
   }
@@ -17,7 +17,7 @@ extension MembershipStateMachine {
   ///
   /// A probe can outlast the interval if the local health score is high. The next probe then starts as soon as it
   /// finishes.
-  mutating func probeTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+  mutating func handleProbeTick(_ context: inout EventContext<some RandomNumberGenerator>) {
     periodicTimers.scheduleNext(.probe, parameters.probeInterval, &context)
     if probe == nil { startProbe(&context) } else { isProbeDue = true }
   }
@@ -36,7 +36,7 @@ extension MembershipStateMachine {
     if target.state == .suspect {
       // Include the suspicion so that the target can refute it.
       let suspect = Message.suspect(
-        Accusation(incarnation: target.incarnation, node: target.name, from: name))
+        Accusation(incarnation: target.incarnation, node: target.name, accuser: name))
       send([ping.encoded, suspect.encoded], to: target.address, knownAs: target, &context)
     } else {
       send(ping, to: target.address, &context)
@@ -68,7 +68,7 @@ extension MembershipStateMachine {
     of target: Member, _ sequenceNumber: UInt32,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) -> Int {
-    let helpers = table.random(parameters.indirectChecks, using: &context.generator) {
+    let helpers = table.randomRecords(parameters.indirectChecks, using: &context.generator) {
       $0.member.state == .alive && $0.member.name != name && $0.member.name != target.name
     }
     for helper in helpers {
@@ -99,7 +99,7 @@ extension MembershipStateMachine {
 
   mutating func handleNack(_ sequenceNumber: UInt32) {
     guard probe?.sequenceNumber == sequenceNumber, probe?.expectedNacks != nil else { return }
-    probe?.nacks += 1
+    probe?.receivedNacks += 1
   }
 
   /// Handles the end of a probe that received no ack over UDP.
@@ -112,10 +112,10 @@ extension MembershipStateMachine {
     if probe.receivedTCPAck { return context.report(.reachableOnlyOverTCP(probe.target)) }
     // Missing nacks from the helpers indicate a problem on this node.
     let expected = probe.expectedNacks ?? 0
-    awareness.apply(expected > 0 ? max(0, expected - probe.nacks) : 1)
+    awareness.apply(expected > 0 ? max(0, expected - probe.receivedNacks) : 1)
     handleSuspect(
       Accusation(
-        incarnation: probe.target.incarnation, node: probe.target.name, from: name), &context)
+        incarnation: probe.target.incarnation, node: probe.target.name, accuser: name), &context)
   }
 
   private mutating func finishProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
@@ -170,5 +170,5 @@ extension MembershipStateMachine {
     send(.nack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &context)
   }
 
-  var origin: Origin { Origin(address: localMember.address, node: name) }
+  var origin: PingOrigin { PingOrigin(address: localMember.address, node: name) }
 }

@@ -13,7 +13,7 @@ extension MembershipStateMachine {
         using: &context.generator)
     }
     broadcastSelf()
-    sendToMembers(.alive(localMember.alive), &context)
+    sendToMembers(.alive(localMember.aliveMessage), &context)
   }
 
   /// Updates the local member's record and queues it for broadcast.
@@ -21,19 +21,19 @@ extension MembershipStateMachine {
     table[name]?.member.incarnation = localMember.incarnation
     table[name]?.member.metadata = localMember.metadata
     table[name]?.metadata = localMember.wireMetadata
-    broadcastQueue.add(Message.alive(localMember.alive).encoded, about: name)
+    broadcastQueue.add(Message.alive(localMember.aliveMessage).encoded, about: name)
   }
 
   /// Refutes a message about this member, with a higher incarnation.
   private mutating func refute(
-    accused: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
+    accusedIncarnation: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    localMember.incrementIncarnation(above: accused)
+    localMember.incrementIncarnation(above: accusedIncarnation)
     // A member that has to refute a message may have been too slow to respond.
     awareness.apply(1)
     broadcastSelf()
     context.report(.refuted(incarnation: localMember.incarnation))
-    if failureDetector.isEnabled { sendToMembers(.alive(localMember.alive), &context) }
+    if failureDetector.isEnabled { sendToMembers(.alive(localMember.aliveMessage), &context) }
   }
 
   /// Corrects a member that holds an impossibly high incarnation for this member.
@@ -44,9 +44,9 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     guard phase == .running, let peer else { return }
-    var higher = localMember.alive
+    var higher = localMember.aliveMessage
     higher.incarnation = incarnation
-    var replies = [Message.alive(localMember.alive).encoded]
+    var replies = [Message.alive(localMember.aliveMessage).encoded]
     if incarnation < .max {
       higher.incarnation += 1
       replies.insert(Message.alive(higher).encoded, at: 0)
@@ -54,7 +54,7 @@ extension MembershipStateMachine {
     send(replies, to: peer, knownAs: nil, &context)
   }
 
-  /// Handles an `alive` message.
+  /// Handles an `aliveMessage` message.
   ///
   /// - Parameter source: The sender of the message, if known.
   mutating func handle(
@@ -153,7 +153,7 @@ extension MembershipStateMachine {
   private func canReclaim(
     _ known: MemberTable.Record, at address: MemberAddress, now: ContinuousClock.Instant
   ) -> Bool {
-    if let expectedAddress = peers.names[known.member.name] {
+    if let expectedAddress = peers.addressesByName[known.member.name] {
       return expectedAddress == address
     }
     return switch known.member.state {
@@ -165,7 +165,7 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Handles a forwarded `alive` message about this member, which may originate from a previous process.
+  /// Handles a forwarded `aliveMessage` message about this member, which may originate from a previous process.
   private mutating func handleAliveSelf(
     _ alive: Alive, from source: MemberAddress?,
     _ context: inout EventContext<some RandomNumberGenerator>
@@ -188,8 +188,8 @@ extension MembershipStateMachine {
     {
       return
     }
-    refute(accused: alive.incarnation, &context)
-    sendToMembers(.alive(localMember.alive), &context)
+    refute(accusedIncarnation: alive.incarnation, &context)
+    sendToMembers(.alive(localMember.aliveMessage), &context)
   }
 
   // MARK: Suspect
@@ -222,23 +222,24 @@ extension MembershipStateMachine {
       accusation.incarnation < localMember.incarnation, let source
     {
       // The sender has missed the refutation.
-      return send([Message.alive(localMember.alive).encoded], to: source, knownAs: nil, &context)
+      return send(
+        [Message.alive(localMember.aliveMessage).encoded], to: source, knownAs: nil, &context)
     }
     guard let record = accusedRecord(for: accusation, from: source, &context) else { return }
     if record.suspicion != nil { return confirm(accusation, &context) }
     guard record.member.state == .alive else { return }
     guard accusation.node != name else {
-      if phase == .running { refute(accused: accusation.incarnation, &context) }
+      if phase == .running { refute(accusedIncarnation: accusation.incarnation, &context) }
       return
     }
     let minimum = suspicionTimeout(
       multiplier: parameters.suspicionMultiplier, memberCount: table.count,
       probeInterval: parameters.probeInterval)
     let suspicion = Suspicion(
-      by: accusation.from,
+      by: accusation.accuser,
       expectedConfirmations: expectedConfirmations(
         suspicionMultiplier: parameters.suspicionMultiplier, memberCount: table.count),
-      minimum: minimum, maximum: minimum * parameters.suspicionMaxTimeoutMultiplier,
+      minimumTimeout: minimum, maximumTimeout: minimum * parameters.suspicionMaxTimeoutMultiplier,
       now: context.now)
     table[accusation.node]?.member.incarnation = accusation.incarnation
     table[accusation.node]?.member.state = .suspect
@@ -248,14 +249,14 @@ extension MembershipStateMachine {
     broadcastQueue.add(Message.suspect(accusation).encoded, about: accusation.node)
     failureDetector.handleSuspicion(of: accusation.node, now: context.now)
     if let member = table[accusation.node]?.member {
-      context.report(.suspected(member, by: accusation.from))
+      context.report(.suspected(member, by: accusation.accuser))
     }
   }
 
   private mutating func confirm(
     _ accusation: Accusation, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    guard table[accusation.node]?.suspicion?.confirm(by: accusation.from) == true,
+    guard table[accusation.node]?.suspicion?.confirm(by: accusation.accuser) == true,
       let deadline = table[accusation.node]?.suspicion?.deadline
     else { return }
     context.setTimer(.suspicion(accusation.node), at: deadline)
@@ -272,11 +273,11 @@ extension MembershipStateMachine {
       return context.setTimer(.suspicion(name), at: suspicion.deadline)
     }
     handleDead(
-      Accusation(incarnation: record.member.incarnation, node: name, from: self.name), &context)
+      Accusation(incarnation: record.member.incarnation, node: name, accuser: self.name), &context)
   }
 
   mutating func restartSuspicions(_ context: inout EventContext<some RandomNumberGenerator>) {
-    for record in Array(table.all) where record.suspicion != nil {
+    for record in Array(table.allRecords) where record.suspicion != nil {
       let name = record.member.name
       table[name]?.suspicion?.restart(now: context.now)
       if let deadline = table[name]?.suspicion?.deadline {
@@ -298,11 +299,11 @@ extension MembershipStateMachine {
     }
     guard record.member.state.isPresent else { return }
     if accusation.node == name, phase == .running {
-      return refute(accused: accusation.incarnation, &context)
+      return refute(accusedIncarnation: accusation.incarnation, &context)
     }
     broadcastQueue.add(Message.dead(accusation).encoded, about: accusation.node)
     table[accusation.node]?.member.incarnation = accusation.incarnation
-    table[accusation.node]?.member.state = accusation.node == accusation.from ? .left : .dead
+    table[accusation.node]?.member.state = accusation.node == accusation.accuser ? .left : .dead
     table[accusation.node]?.stateChangeTime = context.now
     guard accusation.node != name, let member = table[accusation.node]?.member else { return }
     failureDetector.handleDeparture(of: member, now: context.now)
@@ -334,21 +335,23 @@ extension MembershipStateMachine {
       case .alive: handle(row.alive, from: source, &context)
       case .left:
         handleDead(
-          Accusation(incarnation: incarnation, node: node, from: node), from: source, &context)
+          Accusation(incarnation: incarnation, node: node, accuser: node), from: source, &context)
       case .suspect, .dead:
         handleSuspect(
-          Accusation(incarnation: incarnation, node: node, from: name), from: source, &context)
+          Accusation(incarnation: incarnation, node: node, accuser: name), from: source, &context)
       }
     }
     // After a restart, the other members ignore this member until they receive its refutation. Send it now that they
     // are all known, because gossip can miss one of them for seconds.
     let isMisreported = rows.contains { $0.alive.node == name && $0.state != .alive }
-    if isMisreported, phase == .running { sendToMembers(.alive(localMember.alive), &context) }
+    if isMisreported, phase == .running {
+      sendToMembers(.alive(localMember.aliveMessage), &context)
+    }
   }
 
   /// Returns the local member table as a push/pull message.
   func pushPullMessage(isJoin: Bool) -> StreamMessage {
-    let rows = table.all.map { record in
+    let rows = table.allRecords.map { record in
       let alive = Alive(
         incarnation: record.member.incarnation, node: record.member.name,
         address: record.member.address, metadata: record.metadata, versions: record.versions)

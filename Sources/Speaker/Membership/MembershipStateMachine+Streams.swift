@@ -25,7 +25,7 @@ extension MembershipStateMachine {
   /// ``Event/peerFailed(_:_:)``. A peer that is already a member is reported as joined immediately. Addresses in the
   /// other IP family are skipped; see ``MemberAddress/isOfSameFamily(as:)``.
   ///
-  /// - Parameter names: The expected address of each member name. This lets a replacement machine reuse a name at a new
+  /// - Parameter addressesByName: The expected address of each member name. This lets a replacement machine reuse a name at a new
   ///   address immediately.
   package mutating func setPeers(
     _ addresses: some Sequence<MemberAddress>, names: [String: MemberAddress] = [:],
@@ -37,7 +37,7 @@ extension MembershipStateMachine {
       machine.peers.addresses = addresses.subtracting([localAddress]).filter {
         $0.isOfSameFamily(as: localAddress)
       }
-      machine.peers.names = names
+      machine.peers.addressesByName = names
       guard machine.phase == .running else { return }
       let nonMembers = machine.nonMembers(among: machine.peers.addresses)
       for address in machine.peers.addresses where !nonMembers.contains(address) {
@@ -47,7 +47,7 @@ extension MembershipStateMachine {
     }
   }
 
-  mutating func rejoinTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+  mutating func handleRejoinTick(_ context: inout EventContext<some RandomNumberGenerator>) {
     periodicTimers.scheduleNext(.rejoin, parameters.rejoinInterval, &context)
     if phase == .running { joinPeers(&context) }
   }
@@ -60,10 +60,10 @@ extension MembershipStateMachine {
 
   /// Continues the round, skipping peers that have become members in the meantime.
   private mutating func joinNextPeers(_ context: inout EventContext<some RandomNumberGenerator>) {
-    guard !peers.pending.isEmpty, phase == .running else { return }
-    let nonMembers = nonMembers(among: peers.pending)
-    var joining = streams.joining
-    while joining.count < Limits.maximumConcurrentJoins, let address = peers.next() {
+    guard !peers.untriedPeers.isEmpty, phase == .running else { return }
+    let nonMembers = nonMembers(among: peers.untriedPeers)
+    var joining = streams.joiningPeers
+    while joining.count < Limits.maximumConcurrentJoins, let address = peers.takeNext() {
       guard !joining.contains(address) else { continue }
       if nonMembers.contains(address) {
         joining.insert(address)
@@ -77,7 +77,7 @@ extension MembershipStateMachine {
   /// Returns the addresses that do not belong to a present member.
   private func nonMembers(among addresses: some Sequence<MemberAddress>) -> Set<MemberAddress> {
     var nonMembers = Set(addresses)
-    for record in table.all where record.member.state.isPresent {
+    for record in table.allRecords where record.member.state.isPresent {
       // Usually all addresses are found early, even in clusters with thousands of members.
       guard !nonMembers.isEmpty else { break }
       nonMembers.remove(record.member.address)
@@ -87,7 +87,7 @@ extension MembershipStateMachine {
 
   // MARK: Outbound streams
 
-  mutating func pushPullTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+  mutating func handlePushPullTick(_ context: inout EventContext<some RandomNumberGenerator>) {
     periodicTimers.scheduleNext(
       .pushPull,
       pushPullInterval(parameters.pushPullInterval, memberCount: table.count), &context)
@@ -96,7 +96,7 @@ extension MembershipStateMachine {
 
   /// Exchanges tables with a random member.
   mutating func startPushPull(_ context: inout EventContext<some RandomNumberGenerator>) {
-    let members = table.random(1, using: &context.generator) {
+    let members = table.randomRecords(1, using: &context.generator) {
       $0.member.state == .alive && $0.member.name != name
     }
     for record in members { openPushPull(to: record.member.address, isJoin: false, &context) }
@@ -243,7 +243,7 @@ extension MembershipStateMachine {
   ) -> (name: String, versions: ProtocolVersions)? {
     ProtocolVersions.conflict(
       among: rows.map { ($0.alive.node, $0.state == .alive, $0.alive.versions) }
-        + table.all.map { ($0.member.name, $0.member.state == .alive, $0.versions) })
+        + table.allRecords.map { ($0.member.name, $0.member.state == .alive, $0.versions) })
   }
 
   private mutating func handleDecodingError(

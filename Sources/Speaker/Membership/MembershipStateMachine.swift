@@ -86,7 +86,7 @@ package struct MembershipStateMachine: Sendable {
   var failureDetector: NodeFailureDetector
   /// The last metadata of members that left before this member joined, by name, as reported by another member.
   package internal(set) var earlierDepartures: [String: [UInt8]] = [:]
-  private var lastEvent: ContinuousClock.Instant?
+  private var lastEventTime: ContinuousClock.Instant?
 
   package init(_ configuration: Configuration) throws(ConfigurationError) {
     let nameLength = configuration.name.utf8.count
@@ -107,7 +107,7 @@ package struct MembershipStateMachine: Sendable {
     format = WireFormat(
       label: label, cipher: GossipCipher(keys: configuration.keys),
       verifiesIncoming: parameters.verifiesIncoming, verifiesOutgoing: parameters.verifiesOutgoing,
-      compresses: parameters.compresses)
+      isCompressionEnabled: parameters.isCompressionEnabled)
   }
 
   private static func validate(metadata: [UInt8]) throws(ConfigurationError) {
@@ -122,7 +122,8 @@ package struct MembershipStateMachine: Sendable {
 
   /// All known members, including this one and those that are gone.
   package var members: [Member] {
-    table.all.map(\.member) + failureDetector.retainedMembers.filter { table[$0.name] == nil }
+    table.allRecords.map(\.member)
+      + failureDetector.retainedMembers.filter { table[$0.name] == nil }
   }
 
   /// Returns whether the named member is alive and not suspected.
@@ -187,14 +188,14 @@ package struct MembershipStateMachine: Sendable {
   ) -> [Action] {
     perform(now: now, using: &generator) { machine, context in
       switch timer {
-      case .probe: machine.probeTick(&context)
+      case .probe: machine.handleProbeTick(&context)
       case .probeTimeout: machine.startIndirectProbe(&context)
       case .probeDeadline: machine.failProbe(&context)
       case .relay(let sequenceNumber): machine.relayTimedOut(sequenceNumber, &context)
       case .suspicion(let name): machine.suspicionTimedOut(of: name, &context)
-      case .gossip: machine.gossipTick(&context)
-      case .pushPull: machine.pushPullTick(&context)
-      case .rejoin: machine.rejoinTick(&context)
+      case .gossip: machine.handleGossipTick(&context)
+      case .pushPull: machine.handlePushPullTick(&context)
+      case .rejoin: machine.handleRejoinTick(&context)
       case .leave: machine.finishLeaving(&context)
       case .stream(let id): machine.streamTimedOut(id, &context)
       case .failureDetector: machine.failureDetector.advance(now: context.now)
@@ -221,9 +222,9 @@ package struct MembershipStateMachine: Sendable {
   /// A tick occurs at least once per gossip or probe interval, so a much longer gap means that the process stalled.
   /// Members may then be suspect only because their responses have not been read yet.
   private mutating func detectStall(_ context: inout EventContext<some RandomNumberGenerator>) {
-    defer { lastEvent = max(lastEvent ?? context.now, context.now) }
-    guard phase == .running, let lastEvent, periodicTimers.areRunning else { return }
-    let stall = context.now - lastEvent
+    defer { lastEventTime = max(lastEventTime ?? context.now, context.now) }
+    guard phase == .running, let lastEventTime, periodicTimers.areRunning else { return }
+    let stall = context.now - lastEventTime
     guard stall > max(parameters.probeInterval, parameters.gossipInterval) * 2 else { return }
     context.report(.stalled(stall))
     awareness.apply(1)

@@ -23,9 +23,9 @@ package enum Message: Hashable, Sendable {
     case .ping: self = .ping(try Ping(reading: &reader))
     case .indirectPing: self = .indirectPing(try IndirectPing(reading: &reader))
     case .ack:
-      let (sequenceNumber, payload) = try Self.acknowledgement(&reader)
+      let (sequenceNumber, payload) = try Self.readAckFields(&reader)
       self = .ack(sequenceNumber: sequenceNumber, payload: payload)
-    case .nack: self = .nack(sequenceNumber: try Self.acknowledgement(&reader).sequenceNumber)
+    case .nack: self = .nack(sequenceNumber: try Self.readAckFields(&reader).sequenceNumber)
     case .suspect: self = .suspect(try Accusation(reading: &reader))
     case .alive: self = .alive(try Alive(reading: &reader))
     case .dead: self = .dead(try Accusation(reading: &reader))
@@ -35,7 +35,7 @@ package enum Message: Hashable, Sendable {
     }
   }
 
-  private static func acknowledgement(
+  private static func readAckFields(
     _ reader: inout MessagePackReader
   ) throws(WireError) -> (sequenceNumber: UInt32, payload: [UInt8]?) {
     var sequenceNumber: UInt32 = 0

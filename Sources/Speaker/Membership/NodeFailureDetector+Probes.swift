@@ -16,14 +16,14 @@ extension NodeFailureDetector {
     namesByProbe[lastProbeNumber] = name
     nodes[name]?.nextProbeTime = nil
     nodes[name]?.probe = KernelProbeState(
-      number: lastProbeNumber, start: now, deadline: now + Self.attemptInterval,
+      number: lastProbeNumber, startTime: now, deadline: now + Self.attemptInterval,
       isRoutine: isRoutine)
-    commands.append(.probeKernel(lastProbeNumber, node.member.address))
+    pendingCommands.append(.probeKernel(lastProbeNumber, node.member.address))
   }
 
   /// Records the sequence number of the indirect ping that accompanies an accusation.
-  mutating func setPing(_ sequenceNumber: UInt32, of name: String) {
-    nodes[name]?.probe?.ping = sequenceNumber
+  mutating func recordIndirectPing(_ sequenceNumber: UInt32, for name: String) {
+    nodes[name]?.probe?.indirectPingSequenceNumber = sequenceNumber
   }
 
   /// Handles the response to a probe of a link address. The speaker does not listen there, so a refusal is expected.
@@ -53,7 +53,7 @@ extension NodeFailureDetector {
     switch (node.state, result) {
     case (.present, .accepted):
       nodes[name]?.isProbeReliable = true
-      nodes[name]?.falseAlarms = 0
+      nodes[name]?.falseAlarmCount = 0
       if !probe.isRoutine { nodes[name]?.lastHeartbeat = now }
       if node.isSuspected {
         nodes[name]?.nextProbeTime = now + Self.retryInterval
@@ -61,11 +61,11 @@ extension NodeFailureDetector {
         recordMissedHeartbeat(of: node)
       }
     case (.present, .refused) where node.isProbeReliable:
-      commands.append(.raiseSuspicion(name))
-      recordAbsence(of: name, isCrash: true, now: now)
+      pendingCommands.append(.raiseSuspicion(name))
+      recordSpeakerDown(on: name, isCrash: true, now: now)
     case (.present, _):
       if !probe.isRoutine { nodes[name]?.lastHeartbeat = now }
-    case (.partitioned, .refused): recordAbsence(of: name, isCrash: true, now: now)
+    case (.partitioned, .refused): recordSpeakerDown(on: name, isCrash: true, now: now)
     // The partition ends when the speaker refutes the suspicion.
     case (.partitioned, _): nodes[name]?.nextProbeTime = now + Self.minimumAbsenceProbeInterval
     case (.speakerDown, _):
@@ -87,13 +87,13 @@ extension NodeFailureDetector {
   private mutating func recordMissedHeartbeat(of node: Node) {
     let count = node.missedHeartbeats + 1
     nodes[node.member.name]?.missedHeartbeats = count
-    if count == 2 { commands.append(.ping(node.member)) }
-    if count == 3 { commands.append(.raiseSuspicion(node.member.name)) }
+    if count == 2 { pendingCommands.append(.ping(node.member)) }
+    if count == 3 { pendingCommands.append(.raiseSuspicion(node.member.name)) }
   }
 
   mutating func continueProbe(_ name: String, now: ContinuousClock.Instant) {
     guard var probe = nodes[name]?.probe, let node = nodes[name] else { return }
-    if now - probe.deadline > Self.stallThreshold { (probe.attempts, probe.start) = (0, now) }
+    if now - probe.deadline > Self.stallThreshold { (probe.attempts, probe.startTime) = (0, now) }
     // If another probe would run past the last attempt that is needed to declare the node dead, extend this probe
     // instead.
     let isExtended = node.unreachableSince.map(conclusiveAttemptTime).map { conclusiveTime in
@@ -107,11 +107,11 @@ extension NodeFailureDetector {
     probe.attempts += 1
     probe.deadline = now + Self.attemptInterval
     nodes[name]?.probe = probe
-    commands.append(.probeKernel(probe.number, node.member.address))
+    pendingCommands.append(.probeKernel(probe.number, node.member.address))
     guard probe.attempts > 1, !probe.isRoutine else { return }
     let links = linkAddresses[name, default: []].subtracting(probe.respondingLinks)
     // Sort to keep simulations deterministic.
-    commands += links.sorted { "\($0)" < "\($1)" }.map { .probeLink(probe.number, $0) }
+    pendingCommands += links.sorted { "\($0)" < "\($1)" }.map { .probeLink(probe.number, $0) }
     escalateProbe(of: name, now: now)
   }
 
@@ -126,7 +126,7 @@ extension NodeFailureDetector {
   private mutating func escalateProbe(of name: String, now: ContinuousClock.Instant) {
     guard let node = nodes[name], node.probe?.isEscalated == false else { return }
     nodes[name]?.probe?.isEscalated = true
-    if node.state == .present { commands.append(.raiseSuspicion(name)) }
+    if node.state == .present { pendingCommands.append(.raiseSuspicion(name)) }
     // Their responses show that the local node is not the one that is isolated. Several nodes may have failed together,
     // so choose those that are most likely to be up.
     let referenceNodes = presentNodes(except: name).sorted { left, right in
@@ -149,7 +149,7 @@ extension NodeFailureDetector {
       // Probes of this node are unreliable, so a later node failure would go undetected.
       return transition(name, to: .speakerGone(since: now), now: now)
     }
-    guard node.lastHeartbeat < probe.start, node.isProbeReliable else { return }
+    guard node.lastHeartbeat < probe.startTime, node.isProbeReliable else { return }
     if case .dead = node.state { return }
     if node.state.health?.isPresent != false, let links = linkAddresses[name],
       !links.isEmpty, links.isSubset(of: probe.respondingLinks)
@@ -161,20 +161,21 @@ extension NodeFailureDetector {
     }
     // During a partition, the local gossip interface may be the one that is down.
     let isConclusive = !probe.hasSendFailure || node.state == .partitioned
-    let start = node.unreachableSince ?? probe.start
+    let start = node.unreachableSince ?? probe.startTime
     // A node that falls silent after its speaker has stopped is probably shutting down, so it gets no extra time.
     if unreachableTimeout > .zero, node.state == .present || node.state == .partitioned {
       // Silence does not count while the local node is isolated, because paths recover one by one afterward.
-      let counts = isConclusive && isConnected(without: name, since: now - Self.isolationTimeout)
+      let counts =
+        isConclusive && hasContactWithPeers(except: name, since: now - Self.isolationTimeout)
       nodes[name]?.unreachableSince = counts ? start : nil
       guard counts, probe.lastAttempt >= conclusiveAttemptTime(unreachableSince: start),
-        isConnected(without: name, since: probe.start)
+        hasContactWithPeers(except: name, since: probe.startTime)
       else {
         nodes[name]?.nextProbeTime = now
         return
       }
     }
-    guard isConclusive, isConnected(without: name, since: probe.start) else { return }
+    guard isConclusive, hasContactWithPeers(except: name, since: probe.startTime) else { return }
     nodes[name]?.unreachableSince = nil
     // The member that watches this node missed a heartbeat shortly before the first probe started.
     let missed = start - Self.heartbeatInterval - Self.heartbeatTolerance - Self.attemptInterval
@@ -187,7 +188,9 @@ extension NodeFailureDetector {
     nodes.values.filter { $0.member.name != name && $0.state == .present }
   }
 
-  private func isConnected(without name: String, since start: ContinuousClock.Instant) -> Bool {
+  private func hasContactWithPeers(except name: String, since start: ContinuousClock.Instant)
+    -> Bool
+  {
     let others = presentNodes(except: name)
     return others.isEmpty || others.contains { $0.lastContact >= start }
   }

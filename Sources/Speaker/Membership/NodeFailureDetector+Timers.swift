@@ -21,10 +21,12 @@ extension NodeFailureDetector {
 
   /// The time at which the heartbeat of the watched member becomes overdue.
   private var heartbeatDeadline: ContinuousClock.Instant? {
-    guard let watched, let node = nodes[watched.name], node.state == .present, node.isProbeReliable,
+    guard let watchedMember, let node = nodes[watchedMember.name], node.state == .present,
+      node.isProbeReliable,
       node.probe?.isRoutine != false, node.nextProbeTime == nil
     else { return nil }
-    return max(node.lastHeartbeat, watched.since) + Self.heartbeatInterval + Self.heartbeatTolerance
+    return max(node.lastHeartbeat, watchedMember.since) + Self.heartbeatInterval
+      + Self.heartbeatTolerance
   }
 
   mutating func advance(now: ContinuousClock.Instant) {
@@ -34,8 +36,8 @@ extension NodeFailureDetector {
       sendHeartbeat(now: now)
       resendSuspicions()
     }
-    if let heartbeatDeadline, heartbeatDeadline <= now, let watched {
-      startProbe(of: watched.name, isRoutine: false, now: now)
+    if let heartbeatDeadline, heartbeatDeadline <= now, let watchedMember {
+      startProbe(of: watchedMember.name, isRoutine: false, now: now)
     }
     // Sort to keep simulations deterministic.
     for name in nodes.filter({ Self.nextDeadline(of: $0.value).map { $0 <= now } ?? false }).keys
@@ -72,23 +74,25 @@ extension NodeFailureDetector {
     let ring = nodes.filter { $0.value.state == .present }.keys
     let after = ring.filter { $0 > localName }.min() ?? ring.min()
     if let address = after.flatMap({ nodes[$0]?.member.address }) {
-      commands.append(.sendHeartbeat(to: address))
+      pendingCommands.append(.sendHeartbeat(to: address))
     }
     // Skip silent members. They are already being probed, and they no longer watch their predecessor in the ring.
     let responsive = ring.filter { nodes[$0]?.unreachableSince == nil }
     let before = responsive.filter { $0 < localName }.max() ?? responsive.max()
-    if before != watched?.name { watched = before.map { ($0, now) } }
+    if before != watchedMember?.name { watchedMember = before.map { ($0, now) } }
   }
 
   private mutating func resendSuspicions() {
     let suspects = nodes.values.filter {
       $0.isSuspected && $0.isGossipMember || $0.state == .partitioned
     }
-    commands += suspects.map(\.member).sorted { $0.name < $1.name }.map { .resendSuspicion($0) }
+    pendingCommands += suspects.map(\.member).sorted { $0.name < $1.name }.map {
+      .resendSuspicion($0)
+    }
   }
 
   mutating func scheduleRoutineProbe(now: ContinuousClock.Instant) {
-    nextRoutineProbe = min(nextRoutineProbe ?? now, now + Self.initialRoutineInterval)
+    nextRoutineProbe = min(nextRoutineProbe ?? now, now + Self.initialRoutineProbeInterval)
     needsTimerUpdate = true
   }
 
@@ -104,7 +108,8 @@ extension NodeFailureDetector {
       }
     }
     let isFirst = next.map { $0.value.lastRoutineProbe == nil } ?? false
-    nextRoutineProbe = now + (isFirst ? Self.initialRoutineInterval : Self.routineInterval)
+    nextRoutineProbe =
+      now + (isFirst ? Self.initialRoutineProbeInterval : Self.routineProbeInterval)
     guard let name = next?.key else { return }
     nodes[name]?.lastRoutineProbe = now
     startProbe(of: name, isRoutine: true, now: now)

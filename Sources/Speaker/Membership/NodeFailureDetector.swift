@@ -36,7 +36,7 @@ struct NodeFailureDetector: Sendable {
   /// One kernel probe, which may consist of several connection attempts.
   struct KernelProbeState: Sendable {
     var number: UInt32
-    var start: ContinuousClock.Instant
+    var startTime: ContinuousClock.Instant
     var attempts = 1
     /// When the latest attempt times out.
     var deadline: ContinuousClock.Instant
@@ -46,7 +46,7 @@ struct NodeFailureDetector: Sendable {
     /// Whether an attempt failed locally, which makes a timeout meaningless.
     var hasSendFailure = false
     /// The sequence number of the indirect ping that runs alongside the probe.
-    var ping: UInt32?
+    var indirectPingSequenceNumber: UInt32?
     /// The node's link addresses that have responded.
     var respondingLinks: Set<MemberAddress> = []
 
@@ -110,8 +110,8 @@ struct NodeFailureDetector: Sendable {
     var unreachableSince: ContinuousClock.Instant?
     /// The number of false alarms since the kernel last accepted a connection. In a false alarm, a probe timed out or
     /// was refused although the speaker was running.
-    var falseAlarms = 0
-    var crashes: [ContinuousClock.Instant] = []
+    var falseAlarmCount = 0
+    var crashTimes: [ContinuousClock.Instant] = []
 
     /// The time of the last datagram or response to a probe.
     var lastContact: ContinuousClock.Instant {
@@ -135,9 +135,9 @@ struct NodeFailureDetector: Sendable {
   /// The minimum average interval between probes of one node by all members combined.
   private static let absenceProbeIntervalPerMember = Duration.milliseconds(20)
   static let retryInterval = Duration.seconds(1)
-  static let routineInterval = Duration.seconds(30)
+  static let routineProbeInterval = Duration.seconds(30)
   /// The interval between routine probes while some kernels have never been probed.
-  static let initialRoutineInterval = Duration.milliseconds(100)
+  static let initialRoutineProbeInterval = Duration.milliseconds(100)
   /// The delay of the routine probe after a false alarm, which lets a short outage pass.
   private static let recheckDelay = Duration.seconds(5)
   /// The time without contact with any other member after which the local node is considered isolated.
@@ -151,14 +151,14 @@ struct NodeFailureDetector: Sendable {
   var linkAddresses: [String: Set<MemberAddress>] = [:]
   private(set) var isEnabled = false
   var nodes: [String: Node] = [:]
-  private var names: [MemberAddress: String] = [:]
+  private var namesByAddress: [MemberAddress: String] = [:]
   var namesByProbe: [UInt32: String] = [:]
   var lastProbeNumber: UInt32 = 0
   var nextHeartbeat: ContinuousClock.Instant?
   var nextRoutineProbe: ContinuousClock.Instant?
   /// The preceding member in the ring, whose heartbeats this member monitors.
-  var watched: (name: String, since: ContinuousClock.Instant)?
-  var commands: [Command] = []
+  var watchedMember: (name: String, since: ContinuousClock.Instant)?
+  var pendingCommands: [Command] = []
   /// Whether ``nextDeadline`` may be earlier than at the last call of ``takeTimerUpdate()``.
   var needsTimerUpdate = false
 
@@ -168,8 +168,8 @@ struct NodeFailureDetector: Sendable {
   }
 
   mutating func takeCommands() -> [Command] {
-    defer { commands = [] }
-    return commands
+    defer { pendingCommands = [] }
+    return pendingCommands
   }
 
   /// Returns ``nextDeadline`` if the timer has to be set. A heartbeat only postpones the deadline, so it needs no new
@@ -209,7 +209,7 @@ struct NodeFailureDetector: Sendable {
     let preserved = (lastProbeNumber, linkAddresses)
     self = NodeFailureDetector(localName: localName, unreachableTimeout: unreachableTimeout)
     (lastProbeNumber, linkAddresses) = preserved
-    commands = affected.sorted { $0.name < $1.name }.map { .nodeHealthChanged($0) }
+    pendingCommands = affected.sorted { $0.name < $1.name }.map { .nodeHealthChanged($0) }
   }
 
   // MARK: Gossip events
@@ -219,8 +219,8 @@ struct NodeFailureDetector: Sendable {
     guard isEnabled, member.name != localName else { return }
     if nodes[member.name] == nil { scheduleRoutineProbe(now: now) }
     var node = nodes[member.name] ?? Node(member: member, lastHeartbeat: now)
-    names[node.member.address] = nil
-    names[member.address] = member.name
+    namesByAddress[node.member.address] = nil
+    namesByAddress[member.address] = member.name
     if node.member.address != member.address { node.isProbeReliable = false }
     node.member = member
     (node.isGossipMember, node.isSuspected) = (true, false)
@@ -231,7 +231,7 @@ struct NodeFailureDetector: Sendable {
 
   /// Records that an authenticated datagram arrived from an address.
   mutating func recordDatagram(from address: MemberAddress, now: ContinuousClock.Instant) {
-    guard isEnabled, let name = names[address], let node = nodes[name] else { return }
+    guard isEnabled, let name = namesByAddress[address], let node = nodes[name] else { return }
     switch node.state {
     case .present: break
     // A member that left or was declared dead returns only by announcing itself, because a speaker keeps responding
@@ -240,7 +240,7 @@ struct NodeFailureDetector: Sendable {
     case .speakerDown(let since):
       if now - since < Self.retryInterval {
         // No process restarts this fast. A firewall must be refusing connections, and the speaker never stopped.
-        nodes[name]?.crashes.removeLast()
+        nodes[name]?.crashTimes.removeLast()
         recordFalseAlarm(for: name, now: now)
       }
     // If the partition ended now, the member would count as dead until its refutation arrives.
@@ -267,8 +267,8 @@ struct NodeFailureDetector: Sendable {
   /// Records a false alarm. A single one may be a coincidence, so the node's probes are marked as unreliable only after
   /// the second.
   private mutating func recordFalseAlarm(for name: String, now: ContinuousClock.Instant) {
-    nodes[name]?.falseAlarms += 1
-    guard let count = nodes[name]?.falseAlarms else { return }
+    nodes[name]?.falseAlarmCount += 1
+    guard let count = nodes[name]?.falseAlarmCount else { return }
     if count > 1 { nodes[name]?.isProbeReliable = false }
     guard count <= 2 else { return }
     nodes[name]?.lastRoutineProbe = nil
@@ -278,7 +278,8 @@ struct NodeFailureDetector: Sendable {
 
   /// Handles the ack to an indirect ping.
   mutating func handleAck(_ sequenceNumber: UInt32, now: ContinuousClock.Instant) {
-    for name in namesByProbe.values where nodes[name]?.probe?.ping == sequenceNumber {
+    for name in namesByProbe.values
+    where nodes[name]?.probe?.indirectPingSequenceNumber == sequenceNumber {
       return recordHeartbeat(from: name, now: now)
     }
   }
@@ -301,22 +302,22 @@ struct NodeFailureDetector: Sendable {
       return removeNode(member.name)
     }
     // A speaker that is declared dead while its port is open is starved of CPU time and has not crashed.
-    recordAbsence(of: member.name, isCrash: false, now: now)
+    recordSpeakerDown(on: member.name, isCrash: false, now: now)
   }
 
   mutating func removeNode(_ name: String) {
     guard let node = nodes.removeValue(forKey: name) else { return }
-    if names[node.member.address] == name { names[node.member.address] = nil }
+    if namesByAddress[node.member.address] == name { namesByAddress[node.member.address] = nil }
     if let probe = node.probe { namesByProbe[probe.number] = nil }
-    if node.state.health != nil { commands.append(.nodeHealthChanged(node.member)) }
+    if node.state.health != nil { pendingCommands.append(.nodeHealthChanged(node.member)) }
   }
 
-  mutating func recordAbsence(
-    of name: String, isCrash: Bool, now: ContinuousClock.Instant
+  mutating func recordSpeakerDown(
+    on name: String, isCrash: Bool, now: ContinuousClock.Instant
   ) {
-    var crashes = (nodes[name]?.crashes ?? []).filter { now - $0 < Self.crashLoopWindow }
+    var crashes = (nodes[name]?.crashTimes ?? []).filter { now - $0 < Self.crashLoopWindow }
     if isCrash { crashes.append(now) }
-    nodes[name]?.crashes = crashes
+    nodes[name]?.crashTimes = crashes
     nodes[name]?.nextProbeTime = now
     let isCrashLooping = isCrash && crashes.count >= Self.crashLoopThreshold
     transition(
@@ -337,7 +338,7 @@ struct NodeFailureDetector: Sendable {
       scheduleRoutineProbe(now: now)
     }
     if node.state.health != state.health {
-      commands.append(.nodeHealthChanged(node.member))
+      pendingCommands.append(.nodeHealthChanged(node.member))
     }
   }
 }

@@ -1,13 +1,13 @@
 /// The open streams of a member.
 struct OpenStreams: Sendable {
   private var streams: [StreamID: MembershipStateMachine.Stream] = [:]
-  private var lastNumber: UInt64 = 0
+  private var lastStreamNumber: UInt64 = 0
 
   subscript(id: StreamID) -> MembershipStateMachine.Stream? { streams[id] }
 
   mutating func add(_ stream: MembershipStateMachine.Stream) -> StreamID {
-    lastNumber += 1
-    let id = StreamID(number: lastNumber)
+    lastStreamNumber += 1
+    let id = StreamID(number: lastStreamNumber)
     streams[id] = stream
     return id
   }
@@ -30,7 +30,7 @@ struct OpenStreams: Sendable {
   }
 
   /// The peers with which a join is in progress.
-  var joining: Set<MemberAddress> {
+  var joiningPeers: Set<MemberAddress> {
     var joining: Set<MemberAddress> = []
     for stream in streams.values {
       if case .pushPull(let address, true) = stream.role { joining.insert(address) }

@@ -1,5 +1,5 @@
 /// The sender of a ping, to which the ack is sent.
-package struct Origin: Hashable, Sendable {
+package struct PingOrigin: Hashable, Sendable {
   package var address: MemberAddress
   package var node: String
 }
@@ -11,7 +11,7 @@ package struct Origin: Hashable, Sendable {
 package struct Ping: Hashable, Sendable {
   package var sequenceNumber: UInt32
   package var node: String
-  package var origin: Origin?
+  package var origin: PingOrigin?
 }
 
 extension Ping {
@@ -47,7 +47,7 @@ package struct IndirectPing: Hashable, Sendable {
   package var target: MemberAddress
   package var node: String
   package var wantsNack: Bool
-  package var origin: Origin?
+  package var origin: PingOrigin?
 }
 
 extension IndirectPing {
@@ -90,7 +90,7 @@ extension IndirectPing {
   }
 }
 
-extension Origin {
+extension PingOrigin {
   fileprivate func encode(into bytes: inout [UInt8]) {
     bytes.append(text: "SourceAddr")
     bytes.append(raw: address.bytes)
@@ -118,8 +118,8 @@ private struct OriginFields {
   }
 
   /// The origin, or nil if the fields contain no usable address. The ack then goes to the sender of the datagram.
-  var origin: Origin? {
+  var origin: PingOrigin? {
     guard port > 0 else { return nil }
-    return MemberAddress(bytes: address, port: port).map { Origin(address: $0, node: node) }
+    return MemberAddress(bytes: address, port: port).map { PingOrigin(address: $0, node: node) }
   }
 }

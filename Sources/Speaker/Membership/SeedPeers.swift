@@ -2,15 +2,15 @@
 struct SeedPeers: Sendable {
   var addresses: Set<MemberAddress> = []
   /// The expected address of each member name.
-  var names: [String: MemberAddress] = [:]
+  var addressesByName: [String: MemberAddress] = [:]
   /// The peers that the current join round has not tried yet, in reverse order.
-  private(set) var pending: [MemberAddress] = []
+  private(set) var untriedPeers: [MemberAddress] = []
 
   /// Starts a round of join attempts.
   mutating func beginRound(_ nonMembers: Set<MemberAddress>) {
     // Sort to keep simulations deterministic.
-    pending = nonMembers.sorted { "\($0)" > "\($1)" }
+    untriedPeers = nonMembers.sorted { "\($0)" > "\($1)" }
   }
 
-  mutating func next() -> MemberAddress? { pending.popLast() }
+  mutating func takeNext() -> MemberAddress? { untriedPeers.popLast() }
 }

@@ -50,7 +50,7 @@ struct StreamDecoder {
   private let format: WireFormat
   private var state: State
   private var buffer: [UInt8] = []
-  private var consumed = 0
+  private var consumedByteCount = 0
 
   /// Creates a decoder. An inbound stream starts with the peer's label, if it has one.
   init(format: WireFormat, isInitiator: Bool) {
@@ -67,7 +67,7 @@ struct StreamDecoder {
     buffer.append(contentsOf: bytes)
     let message = try decodeNext()
     // The limit also counts the rows that have been read.
-    guard consumed + buffer.count <= Limits.maximumStreamMessageSize else {
+    guard consumedByteCount + buffer.count <= Limits.maximumStreamMessageSize else {
       throw .tooLarge(limit: Limits.maximumStreamMessageSize)
     }
     if message != nil { state = .finished }
@@ -144,7 +144,7 @@ struct StreamDecoder {
     var count = 0
     let table = try reader.read(buffer.span.bytes, consumed: &count)
     buffer.removeFirst(count)
-    consumed += count
+    consumedByteCount += count
     return table.map(StreamMessage.pushPull)
   }
 

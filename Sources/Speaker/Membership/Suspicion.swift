@@ -1,19 +1,20 @@
 /// The suspicion that a member is dead, and its accusers. As in Lifeguard, more accusers shorten the timeout.
 struct Suspicion: Hashable, Sendable {
   private let requiredConfirmations: Int
-  private let minimum: Duration
-  private let maximum: Duration
+  private let minimumTimeout: Duration
+  private let maximumTimeout: Duration
   private var startTime: ContinuousClock.Instant
   private var accusers: Set<String>
 
   /// Creates a suspicion. The first accuser does not count as a confirmation.
   init(
-    by accuser: String, expectedConfirmations: Int, minimum: Duration, maximum: Duration,
+    by accuser: String, expectedConfirmations: Int, minimumTimeout: Duration,
+    maximumTimeout: Duration,
     now: ContinuousClock.Instant
   ) {
     requiredConfirmations = expectedConfirmations
-    self.minimum = minimum
-    self.maximum = expectedConfirmations > 0 ? maximum : minimum
+    self.minimumTimeout = minimumTimeout
+    self.maximumTimeout = expectedConfirmations > 0 ? maximumTimeout : minimumTimeout
     startTime = now
     accusers = [accuser]
   }
@@ -22,12 +23,12 @@ struct Suspicion: Hashable, Sendable {
 
   /// The time at which the member is declared dead.
   var deadline: ContinuousClock.Instant {
-    guard requiredConfirmations > 0 else { return startTime + minimum }
+    guard requiredConfirmations > 0 else { return startTime + minimumTimeout }
     return startTime
       + remainingSuspicionTime(
         confirmations: confirmations, expected: requiredConfirmations, elapsed: .zero,
-        minimum: minimum,
-        maximum: maximum)
+        minimum: minimumTimeout,
+        maximum: maximumTimeout)
   }
 
   /// Adds a confirmation. Returns false if there are already enough confirmations or the accuser is a duplicate.

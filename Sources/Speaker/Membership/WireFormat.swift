@@ -13,7 +13,7 @@ struct WireFormat: Sendable {
   var verifiesIncoming = true
   /// Whether outgoing messages are encrypted if there is a key.
   var verifiesOutgoing = true
-  var compresses = true
+  var isCompressionEnabled = true
 
   private var sendingCipher: GossipCipher? { verifiesOutgoing ? cipher : nil }
 
@@ -48,7 +48,7 @@ struct WireFormat: Sendable {
     _ message: [UInt8], withChecksum: Bool, using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
     var bytes = message
-    if compresses {
+    if isCompressionEnabled {
       let compressed = CompressedMessage.encode(message)
       if compressed.count < message.count { bytes = compressed }
     }
@@ -98,7 +98,7 @@ struct WireFormat: Sendable {
   func streamMessage(
     _ message: [UInt8], using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
-    let bytes = compresses ? CompressedMessage.encode(message) : message
+    let bytes = isCompressionEnabled ? CompressedMessage.encode(message) : message
     guard let sendingCipher else { return bytes }
     let length = bytes.count + GossipCipher.overhead(.unpadded)
     let header = Self.encryptedHeader(length: length)

@@ -11,22 +11,22 @@ struct LastSeenTracker {
 
   private let probeInterval: Duration
   /// The time of the last datagram from each address. Only members are tracked, because any host can send datagrams.
-  private var lastDatagram: [MemberAddress: ContinuousClock.Instant] = [:]
+  private var lastDatagramTimes: [MemberAddress: ContinuousClock.Instant] = [:]
   /// The time at which each member was last suspected, keyed by member name.
-  private var lastSuspicion: [String: ContinuousClock.Instant] = [:]
+  private var lastSuspicionTimes: [String: ContinuousClock.Instant] = [:]
 
   init(probeInterval: Duration) { self.probeInterval = probeInterval }
 
   mutating func recordDatagram(from sender: MemberAddress, now: ContinuousClock.Instant) {
-    if lastDatagram[sender] != nil { lastDatagram[sender] = now }
+    if lastDatagramTimes[sender] != nil { lastDatagramTimes[sender] = now }
   }
 
   mutating func record(_ event: MembershipStateMachine.Event, now: ContinuousClock.Instant) {
     switch event {
-    case .joined(let member), .updated(let member): lastDatagram[member.address] = now
-    case .suspected(let member, _): lastSuspicion[member.name] = now
+    case .joined(let member), .updated(let member): lastDatagramTimes[member.address] = now
+    case .suspected(let member, _): lastSuspicionTimes[member.name] = now
     // Leaving is a sign of life.
-    case .left(let member) where member.state == .left: lastDatagram[member.address] = now
+    case .left(let member) where member.state == .left: lastDatagramTimes[member.address] = now
     case .left, .nodeHealthChanged, .conflict, .refuted, .reachableOnlyOverTCP, .stalled,
       .peerJoined, .peerFailed, .ignored, .hasLeft:
       break
@@ -36,13 +36,13 @@ struct LastSeenTracker {
   /// Returns the last sign of life of each departed member by name, and discards the entries of removed members.
   mutating func lastSeen(of members: [Member]) -> [String: ContinuousClock.Instant] {
     let addresses = Set(members.map(\.address))
-    lastDatagram = lastDatagram.filter { addresses.contains($0.key) }
+    lastDatagramTimes = lastDatagramTimes.filter { addresses.contains($0.key) }
     let names = Set(members.map(\.name))
-    lastSuspicion = lastSuspicion.filter { names.contains($0.key) }
+    lastSuspicionTimes = lastSuspicionTimes.filter { names.contains($0.key) }
     let departed = members.filter { !$0.state.isPresent }.compactMap { member in
       [
-        lastDatagram[member.address],
-        lastSuspicion[member.name].map { $0 - probeInterval * Self.maximumUnprobedIntervals },
+        lastDatagramTimes[member.address],
+        lastSuspicionTimes[member.name].map { $0 - probeInterval * Self.maximumUnprobedIntervals },
       ]
       .compactMap(\.self).max().map { (member.name, $0) }
     }

@@ -88,18 +88,20 @@ package struct MembershipView: Sendable, Hashable {
 
   /// The members that count as part of the cluster: alive or suspect members whose node is not dead, and members that
   /// are expected back soon.
-  package var present: [Member] {
+  package var presentMembers: [Member] {
     members.filter { nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent }
   }
 
   /// The names of members that are expected back soon and whose nodes still forward traffic.
   package var absentees: Set<String> {
-    Set(nodeHealth.filter(\.value.isPresent).keys).subtracting(partitioned)
+    Set(nodeHealth.filter(\.value.isPresent).keys).subtracting(partitionedMembers)
   }
 
   /// The names of members that gossip cannot reach, but whose kernels respond on the links where they announce
   /// addresses.
-  package var partitioned: Set<String> { Set(nodeHealth.filter { $0.value == .partitioned }.keys) }
+  package var partitionedMembers: Set<String> {
+    Set(nodeHealth.filter { $0.value == .partitioned }.keys)
+  }
 
   /// The names of the members that have missed a probe and have not refuted the suspicion yet.
   package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }

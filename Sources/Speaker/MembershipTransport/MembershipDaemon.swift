@@ -26,7 +26,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     var metadata: [UInt8]?
     var keys: [GossipKey]?
     var areKernelProbesEnabled: Bool?
-    var hasFastFailover = false
+    var isFastFailoverEnabled = false
     var linkAddresses: [String: Set<MemberAddress>] = [:]
     var loop: MembershipEventLoop?
   }
@@ -81,8 +81,8 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
 
   /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/unreachableTimeout``.
   package func setFastFailover(_ isEnabled: Bool) {
-    guard desiredState.withLock({ $0.hasFastFailover }) != isEnabled else { return }
-    updateDesiredState { $0.hasFastFailover = isEnabled }
+    guard desiredState.withLock({ $0.isFastFailoverEnabled }) != isEnabled else { return }
+    updateDesiredState { $0.isFastFailoverEnabled = isEnabled }
   }
 
   /// Sets each member's addresses on the links where it announces. Kernel probes are also sent to these addresses.

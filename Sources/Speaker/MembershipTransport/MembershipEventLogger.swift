@@ -13,7 +13,7 @@ struct MembershipEventLogger {
 
   private struct RateLimitState {
     var limiter = RateLimiter(burst: 1, interval: MembershipEventLogger.suppressionInterval)
-    var suppressed = 0
+    var suppressedCount = 0
   }
 
   private let logger: Logger
@@ -152,12 +152,12 @@ struct MembershipEventLogger {
     var state = rateLimits[key] ?? RateLimitState()
     defer { rateLimits[key] = state }
     guard state.limiter.tryAcquire(at: now) else {
-      state.suppressed += 1
+      state.suppressedCount += 1
       return
     }
     var metadata = metadata
-    if state.suppressed > 0 { metadata["suppressed"] = "\(state.suppressed)" }
-    state.suppressed = 0
+    if state.suppressedCount > 0 { metadata["suppressed"] = "\(state.suppressedCount)" }
+    state.suppressedCount = 0
     logger.log(level: level, message, metadata: metadata)
   }
 
@@ -166,7 +166,7 @@ struct MembershipEventLogger {
   }
 }
 
-extension MembershipStateMachine.IgnoredReason {
+extension MembershipStateMachine.MessageIgnoreReason {
   fileprivate var text: String {
     switch self {
     case .undecodable(let error): "\(error)"

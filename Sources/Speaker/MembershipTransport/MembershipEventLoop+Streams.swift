@@ -49,7 +49,7 @@ extension MembershipEventLoop {
   }
 
   func streamRead(_ bytes: [UInt8], on id: StreamID) {
-    guard streams.receive(bytes.count, on: id) else {
+    guard streams.recordReceivedBytes(bytes.count, on: id) else {
       metrics.recordRejectedStream()
       close(id)
       return streamEnded(id)

@@ -38,7 +38,7 @@ actor MembershipEventLoop {
   private var peers: Set<MemberAddress>?
   /// The peers to which this member cannot send.
   private var unreachablePeers: Set<MemberAddress> = []
-  private var names: [String: MemberAddress] = [:]
+  private var addressesByName: [String: MemberAddress] = [:]
   private var metadata: [UInt8]?
   private var areKernelProbesEnabled = false
   private var hasLeft = false
@@ -46,7 +46,7 @@ actor MembershipEventLoop {
   private var leaveWaiters: [CheckedContinuation<Void, Never>] = []
   private var isClosed = false
   let metrics: MembershipMetrics
-  private var log: MembershipEventLogger
+  private var eventLogger: MembershipEventLogger
   private var lastSeenTracker: LastSeenTracker
   private let observer: Observer
   var streams = StreamTable()
@@ -61,7 +61,7 @@ actor MembershipEventLoop {
     self.eventLoop = eventLoop
     self.metrics = metrics
     self.observer = observer
-    log = MembershipEventLogger(logger: logger)
+    eventLogger = MembershipEventLogger(logger: logger)
     lastSeenTracker = LastSeenTracker(probeInterval: configuration.parameters.probeInterval)
     streamTimeout = configuration.parameters.streamTimeout
   }
@@ -75,14 +75,14 @@ actor MembershipEventLoop {
     guard !isClosed else { return sockets.close() }
     do {
       stateMachine = try MembershipStateMachine(
-        configuration.stateMachineConfiguration(address: sockets.advertised))
+        configuration.stateMachineConfiguration(address: sockets.advertisedMemberAddress))
     } catch {
       sockets.close()
       throw .invalidConfiguration(error)
     }
     self.sockets = sockets
-    address = sockets.advertised
-    log.logStarted(at: sockets.advertised)
+    address = sockets.advertisedMemberAddress
+    eventLogger.logStarted(at: sockets.advertisedMemberAddress)
     perform(stateMachine?.start(now: .now, using: &generator))
   }
 
@@ -111,7 +111,7 @@ actor MembershipEventLoop {
         self.sockets = nil
         failures = 1
         metrics.recordSocketLoss()
-        log.logSocketsClosed(now: .now)
+        eventLogger.logSocketsClosed(now: .now)
       }
       let delay = backoff.delay(afterFailures: failures, using: &generator)
       reopenTimer = eventLoop.scheduleTask(in: TimeAmount(delay)) {}
@@ -121,10 +121,10 @@ actor MembershipEventLoop {
         let sockets = try await openSockets(configuration)
         guard !isClosed else { return sockets.close() }
         self.sockets = sockets
-        log.logStarted(at: sockets.advertised)
+        eventLogger.logStarted(at: sockets.advertisedMemberAddress)
       } catch {
         failures += 1
-        log.logListenFailure(error, now: .now)
+        eventLogger.logListenFailure(error, now: .now)
       }
     }
   }
@@ -176,27 +176,28 @@ actor MembershipEventLoop {
     // The daemon has checked the length.
     if let metadata = desired.metadata { try? setMetadata(metadata) }
     stateMachine?.setLinkAddresses(desired.linkAddresses)
-    stateMachine?.setFastFailover(desired.hasFastFailover)
+    stateMachine?.setFastFailover(desired.isFastFailoverEnabled)
     if let isEnabled = desired.areKernelProbesEnabled { setKernelProbesEnabled(isEnabled) }
     if let peers = desired.peers { setPeers(peers.addresses, names: peers.names) }
   }
 
   private func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress]) {
     // The state machine retries missing peers on its own.
-    guard let address, stateMachine != nil, peers != self.peers || names != self.names else {
+    guard let address, stateMachine != nil, peers != self.peers || names != self.addressesByName
+    else {
       return
     }
     self.peers = peers
-    self.names = names
+    self.addressesByName = names
     let unreachable = peers.filter { !$0.isOfSameFamily(as: address) }
-    if !unreachable.isSubset(of: unreachablePeers) { log.logUnreachablePeers(unreachable) }
+    if !unreachable.isSubset(of: unreachablePeers) { eventLogger.logUnreachablePeers(unreachable) }
     let isNew = unreachable != unreachablePeers
     unreachablePeers = unreachable
     metrics.recordUnreachablePeers(unreachable.count)
     // This must come first, because peers that are already members are reported as joined immediately.
     advanceInitialJoin(initialJoin.begin(peers.subtracting(unreachable).subtracting([address])))
     perform(stateMachine?.setPeers(peers, names: names, now: .now, using: &generator))
-    if isNew { publish() }
+    if isNew { publishView() }
   }
 
   private func setMetadata(_ metadata: [UInt8]) throws(MembershipStateMachine.ConfigurationError) {
@@ -204,7 +205,7 @@ actor MembershipEventLoop {
     self.metadata = metadata
     perform(try stateMachine?.setMetadata(metadata, now: .now, using: &generator))
     // The state machine reports no event for local metadata, but the metadata is part of the view.
-    publish()
+    publishView()
   }
 
   private func setKernelProbesEnabled(_ isEnabled: Bool) {
@@ -259,7 +260,7 @@ actor MembershipEventLoop {
     // The state machine reports no event when a member refutes a suspicion, but the suspicion is part of the view.
     let isRefuted = suspects.contains { stateMachine?.isAlive($0) == true }
     guard !pendingEvents.isEmpty || isRefuted else { return }
-    publish()
+    publishView()
   }
 
   private func perform(_ action: MembershipStateMachine.Action) {
@@ -289,12 +290,12 @@ actor MembershipEventLoop {
     } catch {
       // The protocol tolerates lost datagrams.
       metrics.recordSendFailure()
-      log.logSendFailure(to: address, error, now: .now)
+      eventLogger.logSendFailure(to: address, error, now: .now)
     }
   }
 
   private func handle(_ event: MembershipStateMachine.Event) {
-    log.record(event, now: .now)
+    eventLogger.record(event, now: .now)
     lastSeenTracker.record(event, now: .now)
     switch event {
     case .joined, .updated, .left, .suspected, .refuted, .stalled, .nodeHealthChanged:
@@ -321,11 +322,11 @@ actor MembershipEventLoop {
       }
     case .complete:
       initialJoinTimer?.cancel()
-      publish()
+      publishView()
     }
   }
 
-  private func publish() {
+  private func publishView() {
     guard let stateMachine else { return }
     let events = pendingEvents
     pendingEvents = []

@@ -43,7 +43,7 @@ package struct MembershipMetrics: Sendable {
   }
 
   func record(_ view: MembershipView) {
-    members.record(view.present.count)
+    members.record(view.presentMembers.count)
     healthScore.record(view.healthScore)
   }
 
@@ -65,7 +65,7 @@ package struct MembershipMetrics: Sendable {
   func recordOpenStreams(_ count: Int) { openStreams.record(count) }
 
   /// Counts an ignored message by reason.
-  func recordIgnored(_ reason: MembershipStateMachine.IgnoredReason) {
+  func recordIgnored(_ reason: MembershipStateMachine.MessageIgnoreReason) {
     Counter(
       label: "metallb_memberlist_ignored_total", dimensions: [("reason", reason.label)],
       factory: factory
@@ -73,7 +73,7 @@ package struct MembershipMetrics: Sendable {
   }
 }
 
-extension MembershipStateMachine.IgnoredReason {
+extension MembershipStateMachine.MessageIgnoreReason {
   /// The value of the metric's `reason` label, from a fixed set.
   var label: String {
     switch self {

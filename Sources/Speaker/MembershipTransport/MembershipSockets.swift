@@ -10,7 +10,7 @@ struct MembershipSockets: Sendable {
   let tcpListener: any Channel
   let udpSocket: GossipSocket
   /// The address that is advertised to other members.
-  let advertised: MemberAddress
+  let advertisedMemberAddress: MemberAddress
   /// Fulfilled when one of the two sockets is closed.
   let closeFuture: EventLoopFuture<Void>
 
@@ -76,7 +76,7 @@ struct MembershipSockets: Sendable {
           let closed = eventLoop.makePromise(of: Void.self)
           for channel in [listener, udpSocket.channel] { channel.closeFuture.cascade(to: closed) }
           return MembershipSockets(
-            tcpListener: listener, udpSocket: udpSocket, advertised: advertised,
+            tcpListener: listener, udpSocket: udpSocket, advertisedMemberAddress: advertised,
             closeFuture: closed.futureResult)
         } catch {
           listener.close(promise: nil)

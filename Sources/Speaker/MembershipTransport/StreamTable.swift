@@ -41,7 +41,7 @@ struct StreamTable {
   }
 
   /// Counts received bytes. Returns false if the limit is exceeded, in which case the caller must close the connection.
-  mutating func receive(_ count: Int, on id: StreamID) -> Bool {
+  mutating func recordReceivedBytes(_ count: Int, on id: StreamID) -> Bool {
     guard let entry = entries[id], entry.host != nil else { return true }
     entries[id]?.bytesReceived += count
     inboundByteCount += count

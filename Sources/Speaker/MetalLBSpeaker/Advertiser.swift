@@ -7,8 +7,8 @@ import ServiceLifecycle
 
 /// The reconciler of one protocol, which announces the addresses of Services from this node.
 ///
-/// ``AnnouncementTracker`` queues the Services that have changed. Pass them to
-/// ``AnnouncementTracker/reconcile(_:with:isInitial:)``, which applies the rules that are common to all protocols and
+/// ``AnnouncementCoordinator`` queues the Services that have changed. Pass them to
+/// ``AnnouncementCoordinator/reconcile(_:with:isInitial:)``, which applies the rules that are common to all protocols and
 /// then calls ``reconcile(_:in:)``. Every advertiser has its own queue and workers, so advertisers never block each other.
 ///
 /// ```
@@ -21,7 +21,7 @@ protocol Advertiser: Reconciler {
   /// The name of the protocol in log lines, events and metrics.
   var protocolName: String { get }
 
-  var tracker: AnnouncementTracker { get }
+  var coordinator: AnnouncementCoordinator { get }
 
   /// The advertiser's background services, such as its daemon and informers. They start before any Service is
   /// reconciled, and stop in reverse order after ``finishShutdown(within:cause:)``.
@@ -40,7 +40,7 @@ protocol Advertiser: Reconciler {
   func reconcile(_ service: ServiceSnapshot, in view: SpeakerView) -> AnnouncementResult
 
   /// Does low-priority work for a Service without blocking, some time after the Service or the view has changed.
-  func review(_ service: ServiceSnapshot, in view: SpeakerView)
+  func performDeferredChecks(for service: ServiceSnapshot, in view: SpeakerView)
 
   /// Called once every Service in the initial list has been reconciled, so that the set of announced Services is
   /// complete.
@@ -77,10 +77,10 @@ protocol Advertiser: Reconciler {
 }
 
 extension Advertiser {
-  func waitUntilReady() async throws { try await tracker.performInitialSync(of: self) }
+  func waitUntilReady() async throws { try await coordinator.performInitialSync(of: self) }
   func waitUntilBackendIsReady() async throws {}
   func prepare(for change: Change<KubernetesAPI.Service>) {}
-  func review(_ service: ServiceSnapshot, in view: SpeakerView) {}
+  func performDeferredChecks(for service: ServiceSnapshot, in view: SpeakerView) {}
   var problems: [ConfigurationProblem] { [] }
 }
 

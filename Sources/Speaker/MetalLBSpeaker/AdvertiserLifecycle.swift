@@ -10,13 +10,13 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
   /// How long the speaker keeps announcing during a graceful shutdown while other nodes take over.
   private static let handoverTimeout = Duration.seconds(2)
 
-  let tracker: AnnouncementTracker
-  let clusterView: ClusterViewReconciler
+  let coordinator: AnnouncementCoordinator
+  let viewReconciler: SpeakerViewReconciler
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
   let hostRules: HostRulesReconciler?
-  let shutdown: ShutdownInspector
-  let onReady: @Sendable (MetalLBSpeakerService.Check) -> Void
+  let shutdownInspector: ShutdownInspector
+  let onReady: @Sendable (MetalLBSpeakerService.ReadinessCheck) -> Void
 
   /// Runs until graceful shutdown or cancellation.
   func run() async {
@@ -33,26 +33,27 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
     try await informers.waitForSync()
     onReady(.caches)
     try await gossip.waitForMembership()
-    await clusterView.load()
+    await viewReconciler.load()
     onReady(.configuration)
     try await hostRules?.waitForHandoverRules()
-    tracker.start()
+    coordinator.start()
   }
 
   private func waitForBackends() async throws {
-    for advertiser in tracker.advertisers { try await advertiser.waitUntilBackendIsReady() }
+    for advertiser in coordinator.advertisers { try await advertiser.waitUntilBackendIsReady() }
     onReady(.sockets)
-    await clusterView.enableConfigurationCheck()
+    await viewReconciler.enableConfigurationCheck()
   }
 
   private func shutDown() async {
-    tracker.stop()
+    coordinator.stop()
     // Publish this first: the node may be shutting down, and determining the cause takes seconds if the API server is
     // unreachable.
     gossip.updateMetadata { $0.serving.isStopping = true }
-    let cause = await shutdown.cause(clusterView.store.current)
-    let timeout = clusterView.store.current?.hasOtherMembers == true ? Self.handoverTimeout : .zero
-    for advertiser in tracker.advertisers {
+    let cause = await shutdownInspector.determineCause(viewReconciler.store.current)
+    let timeout =
+      viewReconciler.store.current?.hasOtherMembers == true ? Self.handoverTimeout : .zero
+    for advertiser in coordinator.advertisers {
       advertiser.beginShutdown(within: timeout, cause: cause)
     }
     // Clear the MAC addresses so that other speakers do not wait for this speaker to return.
@@ -61,7 +62,7 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
     }
     await gossip.leave()
     await withDiscardingTaskGroup { group in
-      for advertiser in tracker.advertisers {
+      for advertiser in coordinator.advertisers {
         group.addTask { await advertiser.finishShutdown(within: timeout, cause: cause) }
       }
     }

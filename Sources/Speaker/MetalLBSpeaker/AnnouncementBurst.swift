@@ -14,14 +14,16 @@ struct AnnouncementBurst: Sendable {
   private static let timeSlice = Duration.seconds(10)
 
   /// The first and last change of the current burst. A gap of one time slice ends a burst.
-  private var changes: (first: ContinuousClock.Instant, last: ContinuousClock.Instant)?
+  private var changeTimes: (first: ContinuousClock.Instant, last: ContinuousClock.Instant)?
 
   mutating func recordChange(now: ContinuousClock.Instant) {
-    changes = (changes.flatMap { now - $0.last < Self.timeSlice ? $0.first : nil } ?? now, now)
+    changeTimes = (
+      changeTimes.flatMap { now - $0.last < Self.timeSlice ? $0.first : nil } ?? now, now
+    )
   }
 
   func pausesBacklogs(now: ContinuousClock.Instant) -> Bool {
-    guard let (first, last) = changes else { return false }
+    guard let (first, last) = changeTimes else { return false }
     return now - last < Self.pauseDuration && Int((now - first) / Self.timeSlice).isMultiple(of: 2)
   }
 }

@@ -39,7 +39,7 @@ struct AnnouncementEventRecorder: Sendable {
   }
 
   /// Reports ingress entries that another controller wrote to the Service's status and that are outside all pools.
-  func recordIgnored(
+  func recordIgnoredIngress(
     _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
     let list = entries.map { "\"\($0)\"" }.joined(separator: ", ")

@@ -38,10 +38,10 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
 
   func run() async {
     // The loop throws only when it is canceled.
-    try? await cancelWhenGracefulShutdown { try await self.reviewPeriodically() }
+    try? await cancelWhenGracefulShutdown { try await self.updateFilterPeriodically() }
   }
 
-  private func reviewPeriodically() async throws {
+  private func updateFilterPeriodically() async throws {
     var total = await countSlices() ?? 0
     // In a small cluster, there is no need to wait for the Services.
     if !EndpointSliceWatchPolicy.isWorthwhile(names: 0, total: total) { filterChosen.open() }
@@ -53,12 +53,12 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
           \.metadata.name)
         var next = selection ?? EndpointSliceWatchPolicy()
         let needed = Set(names).union([KubeProxyProber.apiService.name])
-        if next.review(needed, total: total, now: time.now) { apply(next.scope) }
+        if next.reevaluate(needed, total: total, now: time.now) { apply(next.scope) }
         selection = next
       }
       filterChosen.open()
       try await time.sleep(
-        for: EndpointSliceWatchPolicy.reviewInterval * Double.random(in: 1...1.5))
+        for: EndpointSliceWatchPolicy.reevaluationInterval * Double.random(in: 1...1.5))
       total = await countSlices() ?? total
     }
   }

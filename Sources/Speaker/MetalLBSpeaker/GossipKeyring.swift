@@ -21,21 +21,21 @@ struct GossipKeyring {
   /// The keys in the files at the last read.
   private var fileKeys: [GossipKey]
   /// The key for encryption.
-  private var primary: GossipKey?
-  /// The time at which the first key in the files replaces `primary`.
+  private var primaryKey: GossipKey?
+  /// The time at which the first key in the files replaces `primaryKey`.
   private var switchTime: ContinuousClock.Instant?
-  private var retired: [(key: GossipKey, until: ContinuousClock.Instant)] = []
+  private var retiredKeys: [(key: GossipKey, until: ContinuousClock.Instant)] = []
 
   /// - Parameter fileKeys: The initial keys, with the encryption key first.
   init(_ fileKeys: [GossipKey]) {
     self.fileKeys = fileKeys
-    primary = fileKeys.first
+    primaryKey = fileKeys.first
   }
 
   /// The keys in use. The first is used for encryption, and all are used for decryption.
   var keys: [GossipKey] {
     var keys: [GossipKey] = []
-    for key in [primary].compactMap(\.self) + fileKeys + retired.map(\.key)
+    for key in [primaryKey].compactMap(\.self) + fileKeys + retiredKeys.map(\.key)
     where !keys.contains(key) {
       keys.append(key)
     }
@@ -45,26 +45,26 @@ struct GossipKeyring {
   /// Updates the keyring with the keys currently in the files. Call this periodically.
   mutating func update(_ read: [GossipKey], now: ContinuousClock.Instant) {
     if read != fileKeys { replace(with: read, now: now) }
-    if let switchTime, switchTime <= now { switchOver() }
-    retired.removeAll { $0.until <= now }
+    if let switchTime, switchTime <= now { switchPrimaryKey() }
+    retiredKeys.removeAll { $0.until <= now }
   }
 
   private mutating func replace(with read: [GossipKey], now: ContinuousClock.Instant) {
     let known = keys
     // Keys that are already retired keep their deadline.
-    let used = ([primary].compactMap(\.self) + fileKeys).filter { !read.contains($0) }
-    retired += used.map { ($0, now.advanced(by: Self.retentionPeriod)) }
+    let used = ([primaryKey].compactMap(\.self) + fileKeys).filter { !read.contains($0) }
+    retiredKeys += used.map { ($0, now.advanced(by: Self.retentionPeriod)) }
     fileKeys = read
-    guard let first = read.first, first != primary else { return switchTime = nil }
+    guard let first = read.first, first != primaryKey else { return switchTime = nil }
     if known.contains(first) {
-      switchOver()
+      switchPrimaryKey()
     } else {
       switchTime = now.advanced(by: Self.propagationDelay)
     }
   }
 
-  private mutating func switchOver() {
-    primary = fileKeys.first
+  private mutating func switchPrimaryKey() {
+    primaryKey = fileKeys.first
     switchTime = nil
   }
 }

@@ -36,11 +36,11 @@ enum GossipKeys {
     case .secret(let secret): return keys(of: [secret])
     case .directory(let path):
       let directory = URL(filePath: path)
-      guard let first = secret(directory, fileName) else { return nil }
+      guard let first = readSecret(in: directory, named: fileName) else { return nil }
       let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
       let others = names.compactMap { name -> (Int, [UInt8])? in
         guard name.hasPrefix("\(fileName)."), let number = Int(name.dropFirst(fileName.count + 1)),
-          let secret = secret(directory, name)
+          let secret = readSecret(in: directory, named: name)
         else { return nil }
         return (number, secret)
       }
@@ -53,7 +53,7 @@ enum GossipKeys {
   }
 
   /// Returns the raw bytes of a file, from which the key is derived, or nil if the file is missing or empty.
-  private static func secret(_ directory: URL, _ name: String) -> [UInt8]? {
+  private static func readSecret(in directory: URL, named name: String) -> [UInt8]? {
     guard let data = try? Data(contentsOf: directory.appending(path: name)), !data.isEmpty else {
       return nil
     }

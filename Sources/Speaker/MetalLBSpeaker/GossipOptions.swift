@@ -29,7 +29,7 @@ package struct GossipOptions: Sendable, Hashable {
   /// effect once all speakers enable it.
   package var usesKernelProbes = false
   /// `--ml-wan-config`: use memberlist's WAN profile instead of ``Profile/upstream``.
-  package var isWAN = false
+  package var usesWANProfile = false
   /// The path of an optional file that sets all memberlist parameters.
   package var tuningPath = "/etc/metallb/memberlist/config.json"
 

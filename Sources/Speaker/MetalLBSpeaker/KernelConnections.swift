@@ -27,14 +27,14 @@ struct KernelConnections: Sendable, Hashable {
         guard columns[3] == "01" else { continue }
         let parts = columns[2].split(separator: ":")
         guard parts.count == 2, let port = UInt16(parts[1], radix: 16),
-          let address = Self.address(parts[0])
+          let address = Self.parseAddress(parts[0])
         else { continue }
         remotePorts[address, default: []].insert(port)
       }
     }
   }
 
-  private static func address(_ text: Substring) -> IPAddress? {
+  private static func parseAddress(_ text: Substring) -> IPAddress? {
     let words = stride(from: 0, to: text.utf8.count, by: 8).compactMap { offset in
       UInt32(text.dropFirst(offset).prefix(8), radix: 16)?.byteSwapped
     }

@@ -9,7 +9,7 @@ struct KubeProxyClient: Sendable {
   private static let maximumBodySize = 4 << 20
   /// A dedicated client that does not retry. The shared client retries a refused connection until the timeout, which
   /// would delay new addresses on every node without kube-proxy.
-  private static let http = {
+  private static let httpClient = {
     var options = HTTPClient.Configuration()
     options.connectionPool.retryConnectionEstablishment = false
     return HTTPClient(eventLoopGroupProvider: .singleton, configuration: options)
@@ -33,7 +33,7 @@ struct KubeProxyClient: Sendable {
 
   static func get(_ url: String, timeout: TimeAmount = timeout) async -> [UInt8]? {
     guard
-      let response = try? await http.execute(
+      let response = try? await httpClient.execute(
         HTTPClientRequest(url: url), timeout: timeout), response.status == .ok,
       let body = try? await response.body.collect(upTo: maximumBodySize)
     else { return nil }

@@ -13,7 +13,8 @@ final class KubeProxyProber: Sendable {
   /// The Service whose endpoints are the API servers.
   static let apiService = NamespacedName(namespace: "default", name: "kubernetes")
   private static let livenessProbe = TCPProbe(
-    address: .v4(IPv4Address(rawValue: 0x7f00_0001)), port: KubeProxyStartup.port, path: "/healthz")
+    address: .v4(IPv4Address(rawValue: 0x7f00_0001)), port: KubeProxyStartup.healthPort,
+    path: "/healthz")
   /// The polling interval while addresses are waiting for rules.
   private static let pollInterval = Duration.milliseconds(50)
 
@@ -63,7 +64,7 @@ final class KubeProxyProber: Sendable {
   ///
   /// - Parameter isInitial: Whether the Service existed before this process started.
   func addressesWithoutRules(of service: ServiceSnapshot, isInitial: Bool) -> Set<IPAddress> {
-    let (now, wallTime) = (time.now, time.sinceEpoch)
+    let (now, wallTime) = (time.now, time.timeSinceEpoch)
     let addresses = state.withLock {
       $0.syncGate.pendingAddresses(of: service, isPreexisting: isInitial, now: now, time: wallTime)
     }
@@ -75,7 +76,7 @@ final class KubeProxyProber: Sendable {
   func pollRules() async -> [NamespacedName] {
     guard !state.withLock(\.syncGate.isEmpty) else { return [] }
     let status = await fetchSyncStatus()
-    let (now, wallTime) = (time.now, time.sinceEpoch)
+    let (now, wallTime) = (time.now, time.timeSinceEpoch)
     let (ready, isDone) = state.withLock {
       ($0.syncGate.handle(status, now: now, time: wallTime), $0.syncGate.isEmpty)
     }
@@ -128,21 +129,21 @@ final class KubeProxyProber: Sendable {
     if result != .success, state.withLock({ $0.health.needsDirectProbes }) {
       let slices = informers.endpointSlices.store.values(
         index: SpeakerInformers.serviceIndex, key: "\(Self.apiService)")
-      direct = await slices.flatMap(\.endpointProbes).results(runProbe)
+      direct = await slices.flatMap(\.endpointProbes).runConcurrently(using: runProbe)
     }
     let now = time.now
-    state.withLock { $0.health.recordClusterIP(result, direct: direct, now: now) }
+    state.withLock { $0.health.recordClusterIPProbe(result, directResults: direct, now: now) }
   }
 
   private func checkLiveness(isAnnounced: (NamespacedName) -> Bool) async {
     let result = await runProbe(Self.livenessProbe)
     let now = time.now
     let services = state.withLock { state in
-      state.health.recordLiveness(result, now: now)
+      state.health.recordLivenessProbe(result, now: now)
       return state.health.servicesToProbe
     }
     for service in services where isAnnounced(service) {
-      guard let probe = probe(of: service) else { continue }
+      guard let probe = makeProbe(for: service) else { continue }
       let result = await runProbe(probe)
       return state.withLock { $0.health.recordProbe(result, of: service) }
     }
@@ -150,7 +151,7 @@ final class KubeProxyProber: Sendable {
 
   /// Returns a probe that checks whether a Service works on this node. It may work without kube-proxy, for example if
   /// another service proxy has replaced kube-proxy.
-  private func probe(of key: NamespacedName) -> TCPProbe? {
+  private func makeProbe(for key: NamespacedName) -> TCPProbe? {
     guard let service = informers.services.store[key] else { return nil }
     guard let port = ServiceInfo(service).ports.healthCheck else { return service.clusterIPProbe }
     // The cluster IP ignores the `Local` policy, so it would also reach the Pods of other nodes.

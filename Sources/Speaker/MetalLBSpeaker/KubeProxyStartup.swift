@@ -18,7 +18,7 @@ import Timekeeping
 struct KubeProxyStartup: Sendable {
   /// The port of kube-proxy's health server (`--healthz-bind-address`), which is also open when K3s embeds kube-proxy
   /// in another process.
-  static let port: UInt16 = 10256
+  static let healthPort: UInt16 = 10256
   static let recentBootThreshold = Duration.seconds(300)
   static let timeout = Duration.seconds(8)
   static let rulesDelay = Duration.seconds(2)
@@ -33,18 +33,20 @@ struct KubeProxyStartup: Sendable {
   var connections: @Sendable () -> KernelConnections = { .current }
   var runProbe: TCPProbe.Runner = { await $0.run() }
 
-  private var isRunning: Bool { connections().listeningPorts.contains(Self.port) }
+  private var isKubeProxyRunning: Bool { connections().listeningPorts.contains(Self.healthPort) }
 
   /// Returns when the speaker may join.
   ///
   /// - Parameter otherNodes: The addresses of the other nodes that have a ready speaker.
   func wait(otherNodes: [IPAddress]) async throws {
-    guard let uptime, uptime < Self.recentBootThreshold, !isRunning else { return }
-    let probes = otherNodes.prefix(Self.sampleSize).map { TCPProbe(address: $0, port: Self.port) }
-    guard await probes.results(runProbe).contains(.success) else { return }
+    guard let uptime, uptime < Self.recentBootThreshold, !isKubeProxyRunning else { return }
+    let probes = otherNodes.prefix(Self.sampleSize).map {
+      TCPProbe(address: $0, port: Self.healthPort)
+    }
+    guard await probes.runConcurrently(using: runProbe).contains(.success) else { return }
     logger.info("the node booted recently; waiting for kube-proxy")
     let deadline = time.now + Self.timeout
-    while !isRunning {
+    while !isKubeProxyRunning {
       guard time.now < deadline else { return }
       try await time.sleep(for: Self.pollInterval)
     }
@@ -56,7 +58,7 @@ extension SpeakerInformers {
   /// Returns one address of each ready node that has a ready speaker.
   func addressesOfSpeakerNodes(except localNode: String) -> [IPAddress] {
     let all = nodes.store.values
-    let names = SpeakerMembership.members(nodes: all, speakers: speakers?.all).subtracting([
+    let names = SpeakerMembership.members(nodes: all, speakers: speakerPods?.all).subtracting([
       localNode
     ])
     return all.filter { names.contains($0.metadata.name) }

@@ -25,7 +25,7 @@ enum MemberlistTuning {
   static func parameters(_ options: GossipOptions) throws(InvalidFileError) -> MemberlistParameters
   {
     let profile: MemberlistParameters =
-      switch (options.profile, options.isWAN) {
+      switch (options.profile, options.usesWANProfile) {
       case (.fast, _): .fast
       case (.upstream, true): .wan
       case (.upstream, false): .lan
@@ -59,7 +59,7 @@ enum MemberlistTuning {
     parameters.gossipToTheDeadTime = try reader.duration("GossipToTheDeadTime")
     parameters.verifiesIncoming = try reader.bool("GossipVerifyIncoming")
     parameters.verifiesOutgoing = try reader.bool("GossipVerifyOutgoing")
-    parameters.compresses = try reader.bool("EnableCompression")
+    parameters.isCompressionEnabled = try reader.bool("EnableCompression")
     parameters.maximumDatagramSize = try reader.number("UDPBufferSize")
     // These two fields tune queues that this implementation does not have.
     _ = try reader.number("HandoffQueueDepth")

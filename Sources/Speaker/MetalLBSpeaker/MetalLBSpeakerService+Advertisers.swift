@@ -3,25 +3,27 @@ import MetalLBAPI
 
 extension MetalLBSpeakerService {
   /// Creates the advertiser for layer 2, and adds its prober to the manager.
-  func layer2Reconciler(
-    manager: Manager, informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, statuses: StatusReconciler, recorder: EventRecorder
+  func makeLayer2Reconciler(
+    manager: Manager, informers: SpeakerInformers, gossip: SpeakerGossip,
+    viewStore: SpeakerViewStore,
+    coordinator: AnnouncementCoordinator, statuses: StatusReconciler, recorder: EventRecorder
   ) -> Layer2Reconciler {
     let events = AnnouncementEventRecorder(
       protocolName: "layer2", node: options.nodeName, metrics: metrics, recorder: recorder,
       logger: manager.logger)
     let reconciler = Layer2Reconciler(
       manager: manager, backend: backends.layer2, options: options, client: client,
-      informers: informers, gossip: gossip, view: view, tracker: tracker, statuses: statuses,
+      informers: informers, gossip: gossip, viewStore: viewStore, coordinator: coordinator,
+      statuses: statuses,
       events: events, metrics: metricsFactory, runProbe: backends.runProbe)
     manager.add(reconciler.prober, name: "layer2Prober")
     return reconciler
   }
 
   /// Creates the advertiser for BGP, or returns nil if there is no BGP backend. An FRR backend is added to the manager.
-  func bgpReconciler(
-    manager: Manager, informers: SpeakerInformers, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, statuses: StatusReconciler, recorder: EventRecorder,
+  func makeBGPReconciler(
+    manager: Manager, informers: SpeakerInformers, viewStore: SpeakerViewStore,
+    coordinator: AnnouncementCoordinator, statuses: StatusReconciler, recorder: EventRecorder,
     pod: CurrentPod
   ) -> BGPReconciler? {
     let events = AnnouncementEventRecorder(
@@ -38,14 +40,15 @@ extension MetalLBSpeakerService {
       }
     let frrReconciler = frr.map {
       FRRReconciler(
-        manager: manager, frr: $0, options: options, informers: informers, view: view,
+        manager: manager, frr: $0, options: options, informers: informers, view: viewStore,
         events: events)
     }
     if let frrReconciler { manager.add(frrReconciler, name: "frr") }
     guard let backend = backends.bgp ?? frrReconciler else { return nil }
     return BGPReconciler(
       manager: manager, backend: backend, bfd: backends.bfd, options: options, client: client,
-      informers: informers, view: view, tracker: tracker, statuses: statuses, events: events,
+      informers: informers, view: viewStore, coordinator: coordinator, statuses: statuses,
+      events: events,
       pod: pod, connections: backends.connections)
   }
 }

@@ -11,9 +11,9 @@ package import Timekeeping
 /// The speaker process, which announces the addresses of Services from its node.
 ///
 /// ```
-///  configuration, Nodes, gossip ─▶ ClusterViewReconciler
+///  configuration, Nodes, gossip ─▶ SpeakerViewReconciler
 ///                                          ▼              ┌─▶ Layer2Reconciler ─▶ Layer2Backend ─▶ ARP, NDP
-///  Services, EndpointSlices ─────▶ AnnouncementTracker ───┤
+///  Services, EndpointSlices ─────▶ AnnouncementCoordinator ───┤
 ///                                                         └─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
 /// ```
 ///
@@ -26,7 +26,7 @@ package import Timekeeping
 /// while it restarts. It then stops answering, removes its status objects and exits.
 package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   /// The conditions for readiness.
-  package enum Check: String, Sendable, Hashable, CaseIterable {
+  package enum ReadinessCheck: String, Sendable, Hashable, CaseIterable {
     /// All required objects have been read.
     case caches
     /// A configuration has been applied.
@@ -42,7 +42,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   let backends: SpeakerBackends
   private let time: TimeSource
   private let logger: Logger
-  private let onReady: @Sendable (Check) -> Void
+  private let onReady: @Sendable (ReadinessCheck) -> Void
 
   /// Creates the speaker. Throws if the excluded interfaces file or one of its regular expressions is invalid.
   ///
@@ -50,7 +50,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   package init(
     options: SpeakerOptions, client: APIClient, metrics factory: any MetricsFactory,
     time: TimeSource = .system, logger: Logger,
-    onReady: @escaping @Sendable (Check) -> Void = { _ in }
+    onReady: @escaping @Sendable (ReadinessCheck) -> Void = { _ in }
   ) throws {
     self.init(
       options: options, client: client, metrics: factory,
@@ -61,7 +61,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   init(
     options: SpeakerOptions, client: APIClient, metrics factory: any MetricsFactory,
     backends: SpeakerBackends, time: TimeSource = .system, logger: Logger,
-    onReady: @escaping @Sendable (Check) -> Void = { _ in }
+    onReady: @escaping @Sendable (ReadinessCheck) -> Void = { _ in }
   ) {
     self.options = options
     self.client = client
@@ -96,47 +96,53 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let kubeProxy = KubeProxyProber(
       node: options.nodeName, queue: nodeStateQueue, informers: informers, time: time,
       fetchSyncStatus: backends.fetchKubeProxySyncStatus, runProbe: backends.runProbe)
-    let tracker = AnnouncementTracker(
-      informers: informers, view: view, kubeProxy: kubeProxy, metrics: metrics, time: time)
+    let coordinator = AnnouncementCoordinator(
+      informers: informers, viewStore: view, kubeProxy: kubeProxy, metrics: metrics, time: time)
     recorder.deferEvents { queued in
-      tracker.isBusy || queued > AnnouncementBurst.backlogThreshold && tracker.pausesBacklogs
+      coordinator.isBusy
+        || queued > AnnouncementBurst.backlogThreshold && coordinator.pausesBacklogs
     }
     let stateWriter = ConfigurationStateWriter(
       .speaker(node: options.nodeName), namespace: options.namespace,
-      states: informers.states.store, client: client, time: time, logger: logger,
+      states: informers.configurationStates.store, client: client, time: time, logger: logger,
       owner: { try await pod.reference() })
     let shutdown = ShutdownInspector(
       client: client, pod: pod, podName: options.podName, namespace: options.namespace,
-      speakers: informers.speakers, time: time)
+      speakers: informers.speakerPods, time: time)
 
     let hostRules =
       options.hasHostRules || options.hasConnectionHandover
       ? HostRulesReconciler(
-        manager: manager, options: options, informers: informers, gossip: gossip, view: view,
-        tracker: tracker, recorder: recorder, shutdown: shutdown, metrics: metricsFactory) : nil
+        manager: manager, options: options, informers: informers, gossip: gossip, viewStore: view,
+        coordinator: coordinator, recorder: recorder, shutdownInspector: shutdown,
+        metrics: metricsFactory) : nil
     let statuses = StatusReconciler(
-      queue: manager.makeQueue(), client: client, pod: pod, tracker: tracker, time: time,
+      queue: manager.makeQueue(), client: client, pod: pod, coordinator: coordinator, time: time,
       logger: logger)
     let nodeState = NodeStateReconciler(
       manager: manager, queue: nodeStateQueue, options: options, client: client,
-      informers: informers, gossip: gossip, view: view, tracker: tracker, kubeProxy: kubeProxy,
+      informers: informers, gossip: gossip, viewStore: view, coordinator: coordinator,
+      kubeProxy: kubeProxy,
       hostRules: hostRules, stateWriter: stateWriter, recorder: recorder)
-    let layer2 = layer2Reconciler(
-      manager: manager, informers: informers, gossip: gossip, view: view, tracker: tracker,
+    let layer2 = makeLayer2Reconciler(
+      manager: manager, informers: informers, gossip: gossip, viewStore: view,
+      coordinator: coordinator,
       statuses: statuses, recorder: recorder)
-    let bgp = bgpReconciler(
-      manager: manager, informers: informers, view: view, tracker: tracker, statuses: statuses,
+    let bgp = makeBGPReconciler(
+      manager: manager, informers: informers, viewStore: view, coordinator: coordinator,
+      statuses: statuses,
       recorder: recorder, pod: pod)
     let advertisers: [(any Advertiser)?] = [layer2, bgp]
-    tracker.advertisers =
-      advertisers.compactMap(\.self) + backends.makeOtherAdvertisers(manager, tracker)
-    let clusterView = ClusterViewReconciler(
+    coordinator.advertisers =
+      advertisers.compactMap(\.self) + backends.makeOtherAdvertisers(manager, coordinator)
+    let clusterView = SpeakerViewReconciler(
       manager: manager, options: options, store: view, informers: informers, gossip: gossip,
-      tracker: tracker,
-      check: .init(otherWarnings: { hostRules?.warnings ?? [] }, stateWriter: stateWriter),
+      coordinator: coordinator,
+      configurationCheck: .init(
+        otherWarnings: { hostRules?.warnings ?? [] }, stateWriter: stateWriter),
       recorder: recorder, metrics: metrics)
 
-    manager.add(services: tracker.advertisers.flatMap { $0.services })
+    manager.add(services: coordinator.advertisers.flatMap { $0.services })
     manager.add(statuses, name: "status")
     if let hostRules {
       manager.add(services: [HostRulesReconciler.Cleanup(reconciler: hostRules)])
@@ -144,11 +150,13 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     }
     manager.add(nodeState, name: "nodeState")
     manager.add(clusterView, name: "view")
-    for advertiser in tracker.advertisers { manager.add(advertiser, name: advertiser.protocolName) }
+    for advertiser in coordinator.advertisers {
+      manager.add(advertiser, name: advertiser.protocolName)
+    }
     manager.add(services: [
       AdvertiserLifecycle(
-        tracker: tracker, clusterView: clusterView, informers: informers, gossip: gossip,
-        hostRules: hostRules, shutdown: shutdown, onReady: onReady)
+        coordinator: coordinator, viewReconciler: clusterView, informers: informers, gossip: gossip,
+        hostRules: hostRules, shutdownInspector: shutdown, onReady: onReady)
     ])
     return manager
   }

@@ -45,11 +45,11 @@ actor NodeStateReconciler: Reconciler {
   private nonisolated let informers: SpeakerInformers
   private nonisolated let gossip: SpeakerGossip
   private let client: APIClient
-  private let view: SpeakerViewStore
-  private let tracker: AnnouncementTracker
+  private let viewStore: SpeakerViewStore
+  private let coordinator: AnnouncementCoordinator
   private let kubeProxy: KubeProxyProber
   private nonisolated let stateWriter: ConfigurationStateWriter
-  private let queries: QueryResponder
+  private let queryResponder: QueryResponder
   private let recorder: EventRecorder
   private let time: TimeSource
   private let logger: Logger
@@ -58,8 +58,8 @@ actor NodeStateReconciler: Reconciler {
 
   init(
     manager: Manager, queue: WorkQueue<Key>, options: SpeakerOptions, client: APIClient,
-    informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, kubeProxy: KubeProxyProber,
+    informers: SpeakerInformers, gossip: SpeakerGossip, viewStore: SpeakerViewStore,
+    coordinator: AnnouncementCoordinator, kubeProxy: KubeProxyProber,
     hostRules: HostRulesReconciler?, stateWriter: ConfigurationStateWriter, recorder: EventRecorder
   ) {
     self.queue = queue
@@ -67,15 +67,16 @@ actor NodeStateReconciler: Reconciler {
     self.client = client
     self.informers = informers
     self.gossip = gossip
-    self.view = view
-    self.tracker = tracker
+    self.viewStore = viewStore
+    self.coordinator = coordinator
     self.kubeProxy = kubeProxy
     self.stateWriter = stateWriter
     self.recorder = recorder
     time = manager.time
     logger = manager.logger
-    queries = QueryResponder(
-      options: options, client: client, view: view, tracker: tracker, hostRules: hostRules,
+    queryResponder = QueryResponder(
+      options: options, client: client, view: viewStore, coordinator: coordinator,
+      hostRules: hostRules,
       time: manager.time, logger: manager.logger)
     gossip.updateMetadata { $0.tenure = .starting }
     queue.add(.tenure)
@@ -88,7 +89,7 @@ actor NodeStateReconciler: Reconciler {
       Watch { [informers, gossip] enqueue in
         gossip.onChange { failures.forEach(enqueue) }
         // The object may be created later, or may still contain the previous speaker's status.
-        informers.states.onChange { _ in
+        informers.configurationStates.onChange { _ in
           (failures + [.configurationStatus, .nodeAddresses, .query]).forEach(enqueue)
         }
       },
@@ -99,21 +100,24 @@ actor NodeStateReconciler: Reconciler {
     try await waitForCaches(of: key)
     switch key {
     case .configurationStatus: return try await stateWriter.reconcile()
-    case .deadNodes: try await retrying(key, within: .seconds(2)) { try await writeDeadNodes() }
+    case .deadNodes: try await withRetry(key, within: .seconds(2)) { try await writeDeadNodes() }
     case .nodeAddresses: try await writeNodeAddresses()
     case .kubeProxyFailures:
-      try await retrying(key, within: .seconds(30)) { try await reportKubeProxyFailures() }
-    case .query: if let object { return try await queries.handleQuery(in: object) }
+      try await withRetry(key, within: .seconds(30)) { try await reportKubeProxyFailures() }
+    case .query:
+      if let configurationState {
+        return try await queryResponder.handleQuery(in: configurationState)
+      }
     case .kubeProxyHealth: return .requeue(after: await checkKubeProxy())
     case .kubeProxyRules:
       for service in await kubeProxy.pollRules() {
         logger.debug(
           "kube-proxy has programmed rules for the Service",
           metadata: [LogKey.service: "\(service)"])
-        tracker.enqueue(service)
+        coordinator.enqueue(service)
       }
     case .tenure:
-      let (tenure, now) = (view.tenure, time.now)
+      let (tenure, now) = (viewStore.tenure, time.now)
       gossip.updateMetadata { $0.tenure = tenure.tenure(now: now) }
       if let delay = tenure.timeUntilChange(now: now) { return .requeue(after: delay) }
     }
@@ -128,13 +132,13 @@ actor NodeStateReconciler: Reconciler {
       try await cancelWhenGracefulShutdown { [informers] in try await informers.waitForSync() }
     case .configurationStatus, .deadNodes, .nodeAddresses, .query:
       try await cancelWhenGracefulShutdown { [informers] in
-        try await informers.states.waitForSync()
+        try await informers.configurationStates.waitForSync()
       }
     }
   }
 
   /// Runs `body`. If it throws, the key is retried within `limit`, even if its backoff is longer.
-  private func retrying(
+  private func withRetry(
     _ key: Key, within limit: Duration, _ body: () async throws -> Void
   ) async throws {
     do {
@@ -146,7 +150,9 @@ actor NodeStateReconciler: Reconciler {
   }
 
   /// This speaker's `ConfigurationState`, or nil if it does not exist.
-  private var object: ConfigurationState? { informers.states.store[options.stateName] }
+  private var configurationState: ConfigurationState? {
+    informers.configurationStates.store[options.stateName]
+  }
 
   // MARK: Nodes
 
@@ -156,7 +162,8 @@ actor NodeStateReconciler: Reconciler {
   /// and one when it returns. The controller counts how many speakers agree.
   private func writeDeadNodes() async throws {
     let nodes = gossip.deadNodes.keys.sorted()
-    guard let object, nodes != object.status?.extensions?.deadNodes ?? [] else { return }
+    guard let configurationState, nodes != configurationState.status?.extensions?.deadNodes ?? []
+    else { return }
     do {
       try await patchExtension(
         "deadNodes", to: nodes.isEmpty ? .null : .strings(nodes),
@@ -173,9 +180,10 @@ actor NodeStateReconciler: Reconciler {
   ///
   /// Addresses outside all pools are included, because the controller allocates from a new pool immediately.
   private func writeNodeAddresses() async throws {
-    guard let configured = view.kernelAddresses?.configured, let object else { return }
+    guard let configured = viewStore.kernelAddresses?.configuredAddresses, let configurationState
+    else { return }
     let addresses = configured.sorted().prefix(Self.maximumNodeAddresses).map(\.description)
-    guard addresses != object.status?.extensions?.nodeAddresses else { return }
+    guard addresses != configurationState.status?.extensions?.nodeAddresses else { return }
     do {
       try await patchExtension("nodeAddresses", to: .strings(addresses), using: client)
     } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
@@ -197,7 +205,7 @@ actor NodeStateReconciler: Reconciler {
 
   /// Checks kube-proxy on this node and publishes a change through gossip. Returns the delay until the next check.
   private func checkKubeProxy() async -> Duration {
-    let (hasChanged, interval) = await kubeProxy.checkHealth(isAnnounced: tracker.isAnnounced)
+    let (hasChanged, interval) = await kubeProxy.checkHealth(isAnnounced: coordinator.isAnnounced)
     guard hasChanged else { return interval }
     let failure = kubeProxy.failure
     if let failure {
@@ -228,7 +236,9 @@ actor NodeStateReconciler: Reconciler {
     let entries = reported.map {
       ConfigurationState.FailedKubeProxy(node: $0.key, reason: $0.value)
     }
-    guard let object, entries != object.status?.extensions?.kubeProxyFailures ?? [] else { return }
+    guard let configurationState,
+      entries != configurationState.status?.extensions?.kubeProxyFailures ?? []
+    else { return }
     let list = entries.map { entry -> JSONValue in
       ["node": .string(entry.node), "reason": .string(entry.reason)]
     }

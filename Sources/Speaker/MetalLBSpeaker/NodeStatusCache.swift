@@ -15,7 +15,7 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
     case allNodes
   }
 
-  private static var index: String { "subject" }
+  private static var subjectIndex: String { "subject" }
 
   /// The node that this process runs on.
   let node: String
@@ -32,13 +32,13 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
     informer = Informer(
       client: client, namespace: namespace,
       labelSelector: scope == .ownNode ? own.joined(separator: ",") : nil,
-      indexes: [StoreIndex(name: Self.index) { $0.subject.map { ["\($0)"] } ?? [] }],
+      indexes: [StoreIndex(name: Self.subjectIndex) { $0.subject.map { ["\($0)"] } ?? [] }],
       isOptional: true, time: time, logger: logger)
   }
 
   /// Returns the cached objects for a subject.
   func objects(about subject: Object.Subject) -> [Object] {
-    informer.store.values(index: Self.index, key: "\(subject)")
+    informer.store.values(index: Self.subjectIndex, key: "\(subject)")
   }
 
   /// Returns the other nodes that have an object for a subject, newest object first.

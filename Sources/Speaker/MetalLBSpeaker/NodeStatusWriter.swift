@@ -93,27 +93,27 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private struct State {
     var source: (any NodeStatusSource<Object>)?
     var isStarted = false
-    var immediate = SubjectQueue()
+    var immediateQueue = SubjectQueue()
     var backlog = SubjectQueue()
     /// The subjects that are being written, and whether each must be written again afterward.
     var activeSubjects: [Object.Subject: Bool] = [:]
     /// The number of consecutive failures of each subject.
-    var failures: [Object.Subject: Int] = [:]
+    var failureCounts: [Object.Subject: Int] = [:]
     /// The writes that the informer has not delivered yet.
-    var pending = PendingWrites<NamespacedName, Object>()
+    var pendingWrites = PendingWrites<NamespacedName, Object>()
     /// Whether the API server has denied access to this kind of object.
     var isForbidden = false
 
     /// Moves all subjects to the backlog if too many are waiting, and returns whether it did.
     mutating func divertToBacklog() -> Bool {
-      guard immediate.subjects.count > AnnouncementBurst.backlogThreshold else { return false }
-      while let subject = immediate.popFirst() { backlog.append(subject) }
+      guard immediateQueue.subjects.count > AnnouncementBurst.backlogThreshold else { return false }
+      while let subject = immediateQueue.popFirst() { backlog.append(subject) }
       return true
     }
 
     /// Removes the oldest subject that no other worker is writing from a lane, and marks it as active.
     mutating func beginWrite(in lane: Lane) -> Object.Subject? {
-      while let subject = lane == .immediate ? immediate.popFirst() : backlog.popFirst() {
+      while let subject = lane == .immediate ? immediateQueue.popFirst() : backlog.popFirst() {
         let isActive = activeSubjects[subject] != nil
         activeSubjects[subject] = isActive
         if !isActive { return subject }
@@ -144,12 +144,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     self.cache = cache
     self.reconciler = reconciler
     cache.informer.skipOwnWrites(
-      lastWrite: { [self] name in state.withLock { $0.pending.lastWrite(of: name) } },
+      lastWrite: { [self] name in state.withLock { $0.pendingWrites.lastWrite(of: name) } },
       hasBacklog: { [self] in !state.withLock(\.backlog.subjects.isEmpty) })
     cache.informer.onChange { [self] change in
       let written = state.withLock { state in
-        defer { state.pending.observe(change.key, change.new) }
-        return state.pending.lastWrite(of: change.key)?.metadata.resourceVersion
+        defer { state.pendingWrites.observe(change.key, change.new) }
+        return state.pendingWrites.lastWrite(of: change.key)?.metadata.resourceVersion
       }
       // Do not reconcile in response to our own write.
       guard written == nil || written != change.new?.metadata.resourceVersion,
@@ -174,8 +174,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     guard delay <= .zero else { return reconciler.queue.add(key(.due(subject)), after: delay) }
     // Workers continue until their lane is empty, so only the first subject has to wake them.
     let needsWorkers = state.withLock { state in
-      defer { state.immediate.append(subject) }
-      return state.isStarted && state.immediate.subjects.isEmpty
+      defer { state.immediateQueue.append(subject) }
+      return state.isStarted && state.immediateQueue.subjects.isEmpty
     }
     if needsWorkers { wakeWorkers(of: .immediate) }
   }
@@ -199,7 +199,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case .due(let subject): schedule(subject)
     case .write(let lane, _):
       if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(of: .backlog) }
-      while lane == .backlog, reconciler.tracker.pausesBacklogs {
+      while lane == .backlog, reconciler.coordinator.pausesBacklogs {
         try await reconciler.time.sleep(for: Self.pollInterval)
       }
       guard let source = state.withLock({ $0.source }),
@@ -221,12 +221,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     }
     do {
       let result = try await reconcile(subject, source: source)
-      state.withLock { $0.failures[subject] = nil }
+      state.withLock { $0.failureCounts[subject] = nil }
       if case .requeue(let delay) = result { schedule(subject, after: delay) }
     } catch let error where !(error is CancellationError) {
       let failures = state.withLock { state in
-        state.failures[subject, default: 0] += 1
-        return state.failures[subject, default: 0]
+        state.failureCounts[subject, default: 0] += 1
+        return state.failureCounts[subject, default: 0]
       }
       var generator = SystemRandomNumberGenerator()
       let delay = Self.backoff.delay(afterFailures: failures, using: &generator)
@@ -311,12 +311,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// Returns the latest known objects for a subject, split into this node's objects and those of other nodes.
   private func objects(about subject: Object.Subject) -> (own: [Object], others: [Object]) {
     state.withLock { state in
-      let pending = state.pending
+      let pending = state.pendingWrites
       let stored = cache.objects(about: subject)
       let cached = stored.filter { $0.belongs(to: cache.node) }
       let own =
         cached.compactMap { pending.current($0.namespacedName, cached: $0) }
-        + pending.written.filter { written in
+        + pending.writtenObjects.filter { written in
           written.subject == subject
             && !cached.contains { $0.namespacedName == written.namespacedName }
         }
@@ -334,7 +334,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     var object = try await reconciler.client.create(Object(metadata: metadata, status: nil))
     object.metadata.shareStorage(with: metadata)
     let key = object.namespacedName
-    state.withLock { $0.pending.add(key, created: object, cached: cache.informer.store[key]) }
+    state.withLock { $0.pendingWrites.add(key, created: object, cached: cache.informer.store[key]) }
     return object
   }
 
@@ -342,7 +342,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// the change.
   private func update(_ object: Object) async throws -> Object? {
     let key = object.namespacedName
-    state.withLock { $0.pending.begin(key) }
+    state.withLock { $0.pendingWrites.begin(key) }
     do {
       // A status update of a custom resource ignores all other fields.
       let identity = ObjectMeta(
@@ -351,10 +351,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       var written = try await reconciler.client.updateStatus(
         Object(metadata: identity, status: object.status))
       written.metadata.shareStorage(with: object.metadata)
-      state.withLock { _ = $0.pending.finish(key, written: written) }
+      state.withLock { _ = $0.pendingWrites.finish(key, written: written) }
       return written
     } catch {
-      state.withLock { _ = $0.pending.fail(key) }
+      state.withLock { _ = $0.pendingWrites.fail(key) }
       if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
         return nil
       }
@@ -364,12 +364,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   private func delete(_ object: Object) async throws {
     let key = object.namespacedName
-    state.withLock { $0.pending.begin(key) }
+    state.withLock { $0.pendingWrites.begin(key) }
     do {
       try await reconciler.client.delete(object)
-      state.withLock { $0.pending.finish(key, deleted: object) }
+      state.withLock { $0.pendingWrites.finish(key, deleted: object) }
     } catch {
-      state.withLock { _ = $0.pending.fail(key) }
+      state.withLock { _ = $0.pendingWrites.fail(key) }
       // Another client has deleted or replaced it.
       if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
         return

@@ -17,7 +17,7 @@ actor QueryResponder {
   private let options: SpeakerOptions
   private let client: APIClient
   private let view: SpeakerViewStore
-  private let tracker: AnnouncementTracker
+  private let coordinator: AnnouncementCoordinator
   private let hostRules: HostRulesReconciler?
   private let time: TimeSource
   private let logger: Logger
@@ -27,12 +27,13 @@ actor QueryResponder {
 
   init(
     options: SpeakerOptions, client: APIClient, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, hostRules: HostRulesReconciler?, time: TimeSource, logger: Logger
+    coordinator: AnnouncementCoordinator, hostRules: HostRulesReconciler?, time: TimeSource,
+    logger: Logger
   ) {
     self.options = options
     self.client = client
     self.view = view
-    self.tracker = tracker
+    self.coordinator = coordinator
     self.hostRules = hostRules
     self.time = time
     self.logger = logger
@@ -99,7 +100,7 @@ actor QueryResponder {
     if query.includes(.handover) {
       response.handover = await hostRules?.handoverResponse(about: target?.service, in: view)
     }
-    for advertiser in tracker.advertisers {
+    for advertiser in coordinator.advertisers {
       await advertiser.respond(to: query, about: target, in: view, into: &response)
     }
     return response
@@ -116,7 +117,7 @@ actor QueryResponder {
         ServiceInfo(service), loadBalancerClass: options.handledClass,
         configuration: view.configuration)
     else { return nil }
-    let ports = (service.spec?.ports ?? []).filter { $0.transport == .tcp }
+    let ports = (service.spec?.ports ?? []).filter { $0.effectiveProtocol == .tcp }
       .compactMap { UInt16(exactly: $0.port) }
     return QueryTarget(service: eligible, ports: Array(ports.prefix(Self.maximumProbedPorts)))
   }

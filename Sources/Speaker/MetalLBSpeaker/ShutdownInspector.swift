@@ -40,13 +40,13 @@ struct ShutdownInspector: Sendable {
   let speakers: SpeakerPods?
   let time: TimeSource
 
-  func cause(_ view: SpeakerView?) async -> ShutdownCause {
+  func determineCause(_ view: SpeakerView?) async -> ShutdownCause {
     let node = view.flatMap { $0.cluster.nodes[$0.node] }
     guard SpeakerShutdownReason(node: node, isReplaced: true) == .restart else {
       return .departure(.nodeShutdown)
     }
     let mayLeave = SpeakerShutdownReason(node: node, isReplaced: false) == .nodeDrain
-    let owner = await owner(within: mayLeave ? Self.shortTimeout : Self.timeout)
+    let owner = await fetchOwner(within: mayLeave ? Self.shortTimeout : Self.timeout)
     if case .deleted = owner { return .uninstalled }
     let daemonSet: DaemonSet? = if case .found(let found) = owner { found } else { nil }
     let pods = speakers?.all ?? []
@@ -58,14 +58,14 @@ struct ShutdownInspector: Sendable {
 
   /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
   /// determined.
-  func successorHas(variable name: String) async -> Bool {
-    guard case .found(let daemonSet) = await owner(within: Self.timeout) else { return true }
+  func successorHas(environmentVariable name: String) async -> Bool {
+    guard case .found(let daemonSet) = await fetchOwner(within: Self.timeout) else { return true }
     let containers = daemonSet.spec?.template.spec.containers ?? []
     return containers.isEmpty
       || containers.contains { $0.env?.contains { $0.name == name } ?? false }
   }
 
-  private func owner(within duration: Duration) async -> Owner {
+  private func fetchOwner(within duration: Duration) async -> Owner {
     let result = try? await time.withTimeout(duration) { () async throws -> Owner in
       guard let owner = try await pod.controller(), owner.kind == DaemonSet.resource.kind else {
         return .unknown

@@ -17,7 +17,8 @@ struct SpeakerBackends: Sendable {
     .fetchSyncStatus
   var runProbe: TCPProbe.Runner = { await $0.run() }
   /// Creates advertisers in addition to those for layer 2 and BGP.
-  var makeOtherAdvertisers: @Sendable (Manager, AnnouncementTracker) -> [any Advertiser] = { _, _ in
+  var makeOtherAdvertisers: @Sendable (Manager, AnnouncementCoordinator) -> [any Advertiser] = {
+    _, _ in
     []
   }
 }

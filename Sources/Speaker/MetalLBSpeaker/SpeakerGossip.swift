@@ -30,7 +30,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     /// The first join attempt has not finished. No decisions change until it has.
     case joining
     /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
-    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitioned` respond only on
+    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitionedMembers` respond only on
     /// the links where they announce addresses.
     case members(
       [String: [UInt8]], absentees: Set<String>, unreachablePeers: Set<String>,
@@ -48,7 +48,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     /// The known gossip addresses of other nodes.
     var peers: [String: MemberAddress] = [:]
     /// Members that left gracefully and have not returned.
-    var departedGracefully: Set<String> = []
+    var gracefulDepartures: Set<String> = []
     var announcedLinks = AnnouncedLinks()
   }
 
@@ -72,7 +72,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     options: SpeakerOptions, informers: SpeakerInformers, metrics factory: any MetricsFactory,
     time: TimeSource, logger: Logger
   ) throws {
-    let speakers = informers.speakers
+    let speakers = informers.speakerPods
     let gossip = speakers == nil ? nil : options.gossip
     self.options = gossip
     self.time = time
@@ -101,10 +101,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       guard options != nil, speakers?.all != nil else { return .useReadiness }
       guard let view = state.view else { return state.isJoining ? .joining : .useReadiness }
       return .members(
-        Dictionary(view.present.map { ($0.name, $0.metadata) }) { first, _ in first },
+        Dictionary(view.presentMembers.map { ($0.name, $0.metadata) }) { first, _ in first },
         absentees: view.absentees,
         unreachablePeers: Set(state.peers.filter { view.unreachablePeers.contains($0.value) }.keys),
-        partitioned: view.partitioned)
+        partitioned: view.partitionedMembers)
     }
   }
 
@@ -121,7 +121,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// A summary of the members' reports about nodes that do not serve traffic, or nil if gossip is not running.
   var servingSummary: ServingSummary? {
     guard let view = state.withLock({ $0.view }) else { return nil }
-    let members = view.present.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
+    let members = view.presentMembers.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
     return ServingSummary(
       Dictionary(members) { first, _ in first }, absentees: view.absentees, suspects: view.suspects)
   }
@@ -153,7 +153,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     guard let port = options?.bindPort else { return }
     state.withLock { state in
       var addresses: [String: Set<MemberAddress>] = [:]
-      let members = state.announcedLinks.addresses.isEmpty ? [] : state.view?.present ?? []
+      let members = state.announcedLinks.addresses.isEmpty ? [] : state.view?.presentMembers ?? []
       // A node that no longer has a speaker Pod is not kept as a member.
       for member in members where state.peers[member.name] != nil {
         let published = SpeakerMetadata(decoding: member.metadata)?.linkAddresses ?? []
@@ -169,7 +169,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   func departure(of node: String) -> Takeover.Departure {
     state.withLock { state in
       Takeover.Departure(
-        isGraceful: state.departedGracefully.contains(node), lastSeen: state.view?.lastSeen[node])
+        isGraceful: state.gracefulDepartures.contains(node), lastSeen: state.view?.lastSeen[node])
     }
   }
 
@@ -281,17 +281,17 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
     speakers?.onChange { continuation.yield() }
     try await speakers?.waitForSync()
-    readPeers()
+    updatePeers()
     // Without permission to read Pods, there are no peers to join, so membership follows readiness.
     if speakers?.all == nil { membershipKnown.open() }
-    for await _ in updates { readPeers() }
+    for await _ in updates { updatePeers() }
   }
 
-  private func readPeers() {
+  private func updatePeers() {
     guard let port = options?.bindPort, let speakers, speakers.hasSynced, let pods = speakers.all
     else { return }
     // The old Pod of a replaced machine may still exist, so use the newest Pod on each node.
-    let known = pods.sorted { $0.precedence < $1.precedence }.compactMap {
+    let known = pods.sorted { $0.sortKey < $1.sortKey }.compactMap {
       pod -> (String, MemberAddress)? in
       guard let name = pod.spec?.nodeName, name != nodeName, let text = pod.status?.podIP,
         let address = IPAddress(text).flatMap({ MemberAddress(bytes: $0.bytes, port: port) })
@@ -313,7 +313,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     guard view.isInitialJoinComplete else { return }
     let isSplitBrainPossible = state.withLock { state in
       state.view = view
-      return events.map { state.departedGracefully.record($0) }.contains(true)
+      return events.map { state.gracefulDepartures.record($0) }.contains(true)
     }
     updateLinkAddresses()
     membershipKnown.open()
@@ -324,7 +324,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
 extension Pod {
   /// A sort key that puts terminating Pods first, and otherwise orders Pods from oldest to newest.
-  fileprivate var precedence: (Int, Int64) {
+  fileprivate var sortKey: (Int, Int64) {
     (metadata.deletionTimestamp == nil ? 1 : 0, metadata.creationTimestamp?.microseconds ?? 0)
   }
 }

@@ -30,10 +30,10 @@ struct SpeakerInformers: Sendable {
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to run a speaker.
-  let speakers: SpeakerPods?
+  let speakerPods: SpeakerPods?
   let configuration: ConfigurationInformers
   /// This speaker's own `ConfigurationState`.
-  let states: Informer<ConfigurationState>
+  let configurationStates: Informer<ConfigurationState>
   /// The class of Services to handle, or nil for Services without a class.
   let handledClass: String?
   private let sliceFilter: EndpointSliceFilter
@@ -81,7 +81,7 @@ struct SpeakerInformers: Sendable {
     }
     // With gossip, Pods provide only the addresses to join, and are polled as often as upstream polls them. Without
     // gossip, Pods and Nodes determine which speakers are alive.
-    speakers =
+    speakerPods =
       options.speakerLabels.isEmpty
       ? nil
       : SpeakerPods(
@@ -97,15 +97,16 @@ struct SpeakerInformers: Sendable {
       client: client, namespace: namespace, configMapName: options.configMapName,
       options: informerOptions,
       time: time, logger: logger)
-    states = Informer(
+    configurationStates = Informer(
       client: client, namespace: namespace,
       fieldSelector: "metadata.name=\(options.stateName.name)",
       isOptional: true, time: time, logger: logger)
   }
 
   var all: [any ServiceLifecycle.Service] {
-    [services, apiService, endpointSlices, sliceFilter, nodes, states] + configuration.all
-      + (speakers.map { [$0] } ?? [])
+    [services, apiService, endpointSlices, sliceFilter, nodes, configurationStates]
+      + configuration.allInformers
+      + (speakerPods.map { [$0] } ?? [])
   }
 
   /// Waits until all informers that announcement decisions depend on have synced.
@@ -115,7 +116,7 @@ struct SpeakerInformers: Sendable {
     try await sliceFilterChosen.wait()
     try await endpointSlices.waitForSync()
     try await nodes.waitForSync()
-    try await speakers?.waitForSync()
+    try await speakerPods?.waitForSync()
     try await configuration.waitForSync()
   }
 }

@@ -10,21 +10,21 @@ struct SpeakerMetrics: Sendable {
   let updates: Counter
   /// Counts the configuration reconciliations that skipped some objects.
   private let updateErrors: Counter
-  private let isLoaded: Gauge
-  private let isStale: Gauge
+  private let configurationLoaded: Gauge
+  private let configurationStale: Gauge
   private let factory: any MetricsFactory
   private let node: String
   /// The number of Services in each state.
-  private let services: [(state: ServiceAnnouncementState, gauge: Gauge)]
+  private let serviceGauges: [(state: ServiceAnnouncementState, gauge: Gauge)]
 
   init(factory: any MetricsFactory, node: String) {
     self.factory = factory
     self.node = node
     updates = Counter(label: "metallb_k8s_client_updates_total", factory: factory)
-    isLoaded = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
-    isStale = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
+    configurationLoaded = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
+    configurationStale = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
     updateErrors = Counter(label: "metallb_k8s_client_update_errors_total", factory: factory)
-    services = ServiceAnnouncementState.allCases.map { state in
+    serviceGauges = ServiceAnnouncementState.allCases.map { state in
       let gauge = Gauge(
         label: "metallb_speaker_services", dimensions: [("state", state.rawValue)],
         factory: factory)
@@ -34,21 +34,21 @@ struct SpeakerMetrics: Sendable {
     // Record initial values, so that these series are exported from startup.
     updates.increment(by: 0)
     updateErrors.increment(by: 0)
-    isLoaded.record(0)
-    isStale.record(0)
+    configurationLoaded.record(0)
+    configurationStale.record(0)
   }
 
-  /// Records that a configuration has been applied. `isStale` is true if the latest version of any object is missing
+  /// Records that a configuration has been applied. `configurationStale` is true if the latest version of any object is missing
   /// from it.
   func recordConfiguration(isStale: Bool) {
-    isLoaded.record(1)
-    self.isStale.record(isStale ? 1 : 0)
+    configurationLoaded.record(1)
+    self.configurationStale.record(isStale ? 1 : 0)
     if isStale { updateErrors.increment() }
   }
 
   /// Records the cluster-wide number of LoadBalancer Services in each state.
   func recordServiceCounts(_ counts: [ServiceAnnouncementState: Int]) {
-    for (state, gauge) in services { gauge.record(counts[state, default: 0]) }
+    for (state, gauge) in serviceGauges { gauge.record(counts[state, default: 0]) }
   }
 
   /// Updates a Service's `metallb_speaker_announced` series for one protocol to match its new addresses.

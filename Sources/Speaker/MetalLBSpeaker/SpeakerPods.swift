@@ -11,7 +11,7 @@ import Timekeeping
 final class SpeakerPods: ServiceLifecycle.Service {
   private struct State {
     /// The result of the last list request, or nil while the Pods are being watched.
-    var listed: [Pod]?
+    var polledPods: [Pod]?
     /// Whether RBAC forbids both watching and listing Pods.
     var isForbidden = false
   }
@@ -25,7 +25,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   private let time: TimeSource
   private let backoff: Backoff
   private let synced = Latch()
-  private let lists = EventSource<Void>()
+  private let pollEvents = EventSource<Void>()
   private let state = Mutex(State())
 
   init(
@@ -49,7 +49,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   /// All speaker Pods, or nil if the speaker is not permitted to read them.
   var all: [Pod]? {
     guard informer.unavailableError != nil else { return informer.store.values }
-    return state.withLock { $0.isForbidden ? nil : $0.listed ?? informer.store.values }
+    return state.withLock { $0.isForbidden ? nil : $0.polledPods ?? informer.store.values }
   }
 
   /// Whether ``all`` is complete.
@@ -58,7 +58,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   /// Registers a handler that is called after each watch event and each poll.
   func onChange(_ handler: @escaping @Sendable () -> Void) {
     informer.onChange { _ in handler() }
-    lists.subscribe { handler() }
+    pollEvents.subscribe { handler() }
   }
 
   /// Waits until ``all`` is complete. Throws `CancellationError` if the task is canceled.
@@ -84,7 +84,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
     var failures = 0
     while true {
       if informer.unavailableError == nil {
-        state.withLock { ($0.listed, $0.isForbidden) = (nil, false) }
+        state.withLock { ($0.polledPods, $0.isForbidden) = (nil, false) }
         synced.open()
       } else {
         do {
@@ -104,9 +104,9 @@ final class SpeakerPods: ServiceLifecycle.Service {
   }
 
   private func update(_ pods: [Pod]?) {
-    state.withLock { ($0.listed, $0.isForbidden) = (pods, pods == nil) }
+    state.withLock { ($0.polledPods, $0.isForbidden) = (pods, pods == nil) }
     synced.open()
-    lists.send(())
+    pollEvents.send(())
   }
 }
 

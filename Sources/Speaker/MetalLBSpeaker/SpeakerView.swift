@@ -11,7 +11,7 @@ struct SpeakerView: Sendable, Hashable {
   /// The most recent gossip metadata received from other nodes.
   var peerMetadata: PeerMetadataCache
   /// The IP addresses of each Node, keyed by node name.
-  var addresses: [String: [IPAddress]]
+  var nodeAddresses: [String: [IPAddress]]
   /// The nodes that run no speaker. Their ARP and NDP replies can come only from the kernel, so a reply indicates an
   /// address conflict.
   var nodesWithoutSpeaker: Set<String> = []

@@ -8,12 +8,12 @@ import Timekeeping
 
 /// Holds the current ``SpeakerView``, and collects those of its inputs that do not come from informers or gossip.
 ///
-/// ``ClusterViewReconciler`` computes the view. All other components use only this store, so they never wait for that
+/// ``SpeakerViewReconciler`` computes the view. All other components use only this store, so they never wait for that
 /// computation.
 final class SpeakerViewStore: Sendable {
   /// The default delay before a Service's deferred checks. It gives the controller time to assign an address, and other
   /// nodes time to take over.
-  static let reviewDelay = Duration.seconds(2)
+  static let deferredCheckDelay = Duration.seconds(2)
 
   private struct State {
     var view: SpeakerView?
@@ -22,7 +22,7 @@ final class SpeakerViewStore: Sendable {
     var tenure: TenureTracker
   }
 
-  let queue: WorkQueue<ClusterViewReconciler.Key>
+  let queue: WorkQueue<SpeakerViewReconciler.Key>
   private let nodeStateQueue: WorkQueue<NodeStateReconciler.Key>
   private let time: TimeSource
   private let state: Mutex<State>
@@ -81,7 +81,9 @@ final class SpeakerViewStore: Sendable {
   func scheduleConfigurationCheck() { queue.add(.configurationCheck) }
 
   /// Schedules the deferred checks for a Service. They have low priority, so that they never delay a failover.
-  func scheduleReview(of service: NamespacedName, after delay: Duration = reviewDelay) {
-    queue.add(.review(service), after: delay, priority: -1)
+  func scheduleDeferredChecks(
+    for service: NamespacedName, after delay: Duration = deferredCheckDelay
+  ) {
+    queue.add(.deferredChecks(service), after: delay, priority: -1)
   }
 }

@@ -82,7 +82,7 @@ struct TCPProbe: Sendable, Hashable {
 
 extension [TCPProbe] {
   /// Runs the probes concurrently, and returns their results in no particular order.
-  func results(_ run: @escaping TCPProbe.Runner) async -> [ProbeResult] {
+  func runConcurrently(using run: @escaping TCPProbe.Runner) async -> [ProbeResult] {
     await withTaskGroup(of: ProbeResult.self) { group in
       for probe in self { group.addTask { await run(probe) } }
       var results: [ProbeResult] = []

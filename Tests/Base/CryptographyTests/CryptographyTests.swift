@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct CryptographyTests {
   /// Parses hexadecimal digits into bytes.
-  private static func bytes(_ text: String) -> [UInt8] {
+  private static func bytes(hex text: String) -> [UInt8] {
     let digits = text.compactMap { $0.hexDigitValue.map(UInt8.init) }
     return stride(from: 0, to: digits.count, by: 2).map { digits[$0] << 4 | digits[$0 + 1] }
   }
@@ -15,7 +15,7 @@ import Testing
     let message = Array("abc".utf8)
     #expect(
       SHA256Digest(of: message).bytes
-        == Self.bytes("ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"))
+        == Self.bytes(hex: "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"))
     var parts = SHA256Hasher()
     for byte in message { withUnsafeBytes(of: byte) { parts.update($0) } }
     #expect(parts.finalize() == SHA256Digest(of: message))
@@ -29,19 +29,19 @@ import Testing
 
   /// Test case 4 of McGrew and Viega, "The Galois/Counter Mode of Operation".
   @Test func `AES-GCM matches the published test vector and rejects modified input`() throws {
-    let key = Self.bytes("feffe9928665731c6d6a8f9467308308")
-    let nonce = Self.bytes("cafebabefacedbaddecaf888")
-    let header = Self.bytes("feedfacedeadbeeffeedfacedeadbeefabaddad2")
+    let key = Self.bytes(hex: "feffe9928665731c6d6a8f9467308308")
+    let nonce = Self.bytes(hex: "cafebabefacedbaddecaf888")
+    let header = Self.bytes(hex: "feedfacedeadbeeffeedfacedeadbeefabaddad2")
     let plaintext = Self.bytes(
-      """
-      d9313225f88406e5a55909c5aff5269a86a7a9531534f7da2e4c303d8a318a72
-      1c3c0c95956809532fcf0e2449a6b525b16aedf5aa0de657ba637b39
-      """)
+      hex: """
+        d9313225f88406e5a55909c5aff5269a86a7a9531534f7da2e4c303d8a318a72
+        1c3c0c95956809532fcf0e2449a6b525b16aedf5aa0de657ba637b39
+        """)
     let expected = Self.bytes(
-      """
-      42831ec2217774244b7221b784d0d49ce3aa212f2c02a4e035c17e2329aca12e
-      21d514b25466931c7d8f6a5aac84aa051ba30b396a0aac973d58e0915bc94fbc3221a5db94fae95ae7121a47
-      """)
+      hex: """
+        42831ec2217774244b7221b784d0d49ce3aa212f2c02a4e035c17e2329aca12e
+        21d514b25466931c7d8f6a5aac84aa051ba30b396a0aac973d58e0915bc94fbc3221a5db94fae95ae7121a47
+        """)
     let sealed = AESGCM.seal(plaintext, key: key, nonce: nonce, authenticating: header)
     #expect(sealed == expected)
     func open(_ sealed: [UInt8], _ key: [UInt8], _ header: [UInt8]) -> [UInt8]? {
@@ -70,23 +70,23 @@ import Testing
     #expect(AESGCM.seal([], key: key, nonce: nonce + [1], authenticating: []) == nil)
   }
 
-  private static let authorityName = CertificateSubject(
+  private static let authoritySubject = CertificateSubject(
     commonName: "authority", organizations: ["example", "Ünïcode"])
 
   @Test func `NIOSSL can parse the issued certificates`() throws {
     let authorityKey = try PrivateKey.generateRSA()
     let validity: Range<Int64> = 1_767_225_600..<2_600_000_000
-    let authority = try CertificateTemplate(.authority, Self.authorityName, validity: validity)
+    let authority = try CertificateTemplate(.authority, Self.authoritySubject, validity: validity)
       .selfSigned(with: authorityKey)
     let key = try PrivateKey.generateP256()
     let long = String(repeating: "a", count: 100)
     let leaf = try CertificateTemplate(
       .server, CertificateSubject(commonName: long), dnsNames: ["one.example", "two.example"],
       ipAddresses: [[192, 0, 2, 1]], validity: validity
-    ).signed(for: key, by: authority, key: authorityKey)
+    ).issue(for: key, issuer: authority, issuerKey: authorityKey)
 
     #expect(authority.isCA && !leaf.isCA)
-    #expect(authority.subject == Self.authorityName)
+    #expect(authority.subject == Self.authoritySubject)
     #expect(leaf.subject.commonName == long)
     #expect(leaf.dnsNames == ["one.example", "two.example"])
     #expect(leaf.validity == validity)
@@ -130,7 +130,7 @@ import Testing
   @Test func `Corrupted certificates and keys never trap (long)`() throws {
     let key = try PrivateKey.generateP256()
     let certificate = try CertificateTemplate(
-      .authority, Self.authorityName, dnsNames: ["one.example"], validity: 0..<86_400
+      .authority, Self.authoritySubject, dnsNames: ["one.example"], validity: 0..<86_400
     ).selfSigned(with: key)
     var generator = SeededGenerator(seed: 1)
     for _ in 0..<2_000 {

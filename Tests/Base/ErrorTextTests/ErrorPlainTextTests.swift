@@ -8,41 +8,41 @@ import Testing
 @Suite(.timeLimit(.minutes(3))) struct ErrorPlainTextTests {
   struct ErrorCase: CustomTestStringConvertible {
     var testDescription: String
-    var text: String
-    var cause: @Sendable () async throws -> Void
+    var expectedText: String
+    var trigger: @Sendable () async throws -> Void
   }
 
   private struct Port: Decodable { var port: Int }
   private struct Pool: Decodable { var ports: [Port] }
-  private enum Rejection: Error {
+  private enum SampleError: Error {
     case noSuchPool
     case poolIsFull(name: String, size: Int)
     case wrapped(any Error)
   }
-  private struct Nameless: Error { var count = 1 }
+  private struct ErrorWithoutText: Error { var count = 1 }
 
   static let errorCases = [
     ErrorCase(
       testDescription: "a field of the wrong type",
-      text: "ports[0].port: Expected to decode Int but found a string instead."
+      expectedText: "ports[0].port: Expected to decode Int but found a string instead."
     ) {
       _ = try JSONDecoder().decode(Pool.self, from: Data(#"{"ports": [{"port": "x"}]}"#.utf8))
     },
-    ErrorCase(testDescription: "a missing field", text: "ports: required value") {
+    ErrorCase(testDescription: "a missing field", expectedText: "ports: required value") {
       _ = try JSONDecoder().decode(Pool.self, from: Data("{}".utf8))
     },
     ErrorCase(
-      testDescription: "a missing file", text: "no such file or directory"
+      testDescription: "a missing file", expectedText: "no such file or directory"
     ) {
       _ = try String(contentsOf: URL(filePath: "/nonexistent/a.yaml"), encoding: .utf8)
     },
     ErrorCase(
       testDescription: "a file in a missing directory",
-      text: "no such file or directory"
+      expectedText: "no such file or directory"
     ) {
       try Data().write(to: URL(filePath: "/nonexistent/b.yaml"), options: .atomic)
     },
-    ErrorCase(testDescription: "a taken port", text: "address already in use") {
+    ErrorCase(testDescription: "a taken port", expectedText: "address already in use") {
       let first = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .bind(host: "127.0.0.1", port: 0).get()
       do {
@@ -54,30 +54,34 @@ import Testing
         throw error
       }
     },
-    ErrorCase(testDescription: "no listener", text: "127.0.0.1: connection refused") {
+    ErrorCase(testDescription: "no listener", expectedText: "127.0.0.1: connection refused") {
       _ = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .connect(host: "127.0.0.1", port: 1).get()
     },
-    ErrorCase(testDescription: "a cancelled task", text: "the operation was canceled") {
+    ErrorCase(testDescription: "a cancelled task", expectedText: "the operation was canceled") {
       throw CancellationError()
     },
-    ErrorCase(testDescription: "a case", text: "no such pool") { throw Rejection.noSuchPool },
-    ErrorCase(testDescription: "a case with associated values", text: "pool is full: gold: 3") {
-      throw Rejection.poolIsFull(name: "gold", size: 3)
+    ErrorCase(testDescription: "a case", expectedText: "no such pool") {
+      throw SampleError.noSuchPool
     },
-    ErrorCase(testDescription: "a case with a cause", text: "wrapped: no such pool") {
-      throw Rejection.wrapped(Rejection.noSuchPool)
+    ErrorCase(
+      testDescription: "a case with associated values", expectedText: "pool is full: gold: 3"
+    ) {
+      throw SampleError.poolIsFull(name: "gold", size: 3)
     },
-    ErrorCase(testDescription: "no words at all", text: "unknown error") {
-      throw Nameless()
+    ErrorCase(testDescription: "a case with a cause", expectedText: "wrapped: no such pool") {
+      throw SampleError.wrapped(SampleError.noSuchPool)
+    },
+    ErrorCase(testDescription: "no words at all", expectedText: "unknown error") {
+      throw ErrorWithoutText()
     },
   ]
 
   @Test(arguments: errorCases)
   func `Errors have readable descriptions without type names`(errorCase: ErrorCase) async throws {
-    let error = await #expect(throws: (any Error).self) { try await errorCase.cause() }
+    let error = await #expect(throws: (any Error).self) { try await errorCase.trigger() }
     let text = try #require(error?.plainText)
-    #expect(text == errorCase.text)
+    #expect(text == errorCase.expectedText)
     #expect(!text.contains(String(describing: type(of: try #require(error)))))
   }
 }

@@ -7,7 +7,7 @@ import Testing
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct GroupMembershipsNamespaceTests {
   /// The groups ff02::1:ffXX:XXXX that the kernel lists for an interface.
-  private static func joined(_ interface: String) throws -> Set<String> {
+  private static func joinedGroups(on interface: String) throws -> Set<String> {
     let file = try #require(FileHandle(forReadingAtPath: "/proc/thread-self/net/igmp6"))
     let text = String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self)
     let rows = text.split(separator: "\n").map { $0.split(separator: " ") }
@@ -35,11 +35,11 @@ struct GroupMembershipsNamespaceTests {
         }
         var memberships = GroupMemberships()
         for membership in all + all { try memberships.join(membership) }
-        var counts = [try Self.joined("a0").count]
+        var counts = [try Self.joinedGroups(on: "a0").count]
         for membership in all.dropFirst() { memberships.leave(membership) }
-        counts.append(try Self.joined("a0").count)
+        counts.append(try Self.joinedGroups(on: "a0").count)
         for membership in all { memberships.leave(membership) }
-        counts.append(try Self.joined("a0").count)
+        counts.append(try Self.joinedGroups(on: "a0").count)
         return counts
       }
       #expect(counts == [3_000, 1, 0])

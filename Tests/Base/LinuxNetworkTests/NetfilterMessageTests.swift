@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct NetfilterMessageTests {
   /// A kernel response with two elements, 192.0.2.1 and 192.0.2.2.
-  private var elements: [UInt8] {
+  private var elementListMessage: [UInt8] {
     var writer = NetfilterWriter()
     writer.writeMessage(NFT_MSG_NEWSETELEM, sequence: 7) {
       $0.writeString(NFTA_SET_ELEM_LIST_TABLE, "trial")
@@ -21,13 +21,13 @@ import Testing
 
   @Test func `Element keys are decoded from nested attributes`() {
     #expect(
-      NetfilterMessage.decode(elements.span.bytes) == [
+      NetfilterMessage.decode(elementListMessage.span.bytes) == [
         NetfilterMessage(sequence: 7, body: .elements([[192, 0, 2, 1], [192, 0, 2, 2]]))
       ])
   }
 
   /// Returns a conntrack entry for a SYN from 10.0.0.2 to port 80 of 192.0.2.1.
-  private func connection(status: UInt32 = 8, state: UInt8 = 1) -> [UInt8] {
+  private func conntrackMessage(status: UInt32 = 8, state: UInt8 = 1) -> [UInt8] {
     var writer = NetfilterWriter()
     writer.writeMessage(IPCTNL_MSG_CT_NEW, flags: 0, sequence: 1, family: 2) {
       $0.writeNested(CTA_TUPLE_ORIG) {
@@ -56,18 +56,18 @@ import Testing
       else { return nil }
       return connection
     }
-    let waiting = try #require(read(connection()))
+    let waiting = try #require(read(conntrackMessage()))
     #expect(waiting.destination == [192, 0, 2, 1])
     #expect(waiting.destinationPort == 80)
     #expect(waiting.identifier == [0, 0, 0, 7])
-    #expect(read(connection(status: 1 << 5)) == nil, "translated")
-    #expect(read(connection(status: 1 << 1)) == nil, "answered")
-    #expect(read(connection(state: 3)) == nil, "open")
+    #expect(read(conntrackMessage(status: 1 << 5)) == nil, "translated")
+    #expect(read(conntrackMessage(status: 1 << 1)) == nil, "answered")
+    #expect(read(conntrackMessage(state: 3)) == nil, "open")
   }
 
   @Test(arguments: [0, 1]) func `Corrupted messages never trap`(kind: Int) {
     var random = SeededGenerator(seed: 28)
-    let complete = kind == 0 ? elements : connection()
+    let complete = kind == 0 ? elementListMessage : conntrackMessage()
     for length in 0...complete.count {
       let part = Array(complete[..<length])
       _ = NetfilterMessage.decode(part.span.bytes)

@@ -6,19 +6,19 @@ import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(1)))
 struct NetfilterSocketTests {
-  private static let table = "trial"
+  private static let tableName = "trial"
 
   /// A transaction with every kind of expression, set and chain.
   private var fullTransaction: NetfilterTransaction {
-    var transaction = NetfilterTransaction(table: Self.table)
+    var transaction = NetfilterTransaction(table: Self.tableName)
     transaction.addTable()
-    transaction.add(NetfilterSet(name: "hosts", key: [.ipv4Address], timeout: .seconds(60)))
+    transaction.add(NetfilterSet(name: "hosts", keyFields: [.ipv4Address], timeout: .seconds(60)))
     transaction.add(
       NetfilterSet(
-        name: "ports", key: [.ipv6Address, .transportProtocol, .port], timeout: .seconds(60)))
+        name: "ports", keyFields: [.ipv6Address, .transportProtocol, .port], timeout: .seconds(60)))
     transaction.add(
       NetfilterSet(
-        name: "sources", key: [.ipv4Address, .ipv4Address], timeout: .seconds(60),
+        name: "sources", keyFields: [.ipv4Address, .ipv4Address], timeout: .seconds(60),
         hasIntervals: true))
     transaction.add(
       NetfilterChain(name: "entry", hook: .init(.filter, .prerouting, priority: -95)))
@@ -69,7 +69,7 @@ struct NetfilterSocketTests {
     try await TestNamespace.with { namespaces in
       let transaction = fullTransaction
       try await withSocket(namespaces[0]) { try $0.commit(transaction) }
-      let text = try await namespaces[0].run("nft", "-n", "list", "table", "inet", Self.table)
+      let text = try await namespaces[0].run("nft", "-n", "list", "table", "inet", Self.tableName)
       for line in [
         "type ipv4_addr", "type ipv6_addr . inet_proto . inet_service",
         "type ipv4_addr . ipv4_addr", "flags interval,timeout", "timeout 60s",
@@ -95,7 +95,7 @@ struct NetfilterSocketTests {
       }
       #expect(error?.isNotFound == true)
       #expect(error?.operation == "nftables: remove elements from set hosts")
-      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.table) } == 0)
+      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.tableName) } == 0)
     }
   }
 
@@ -108,23 +108,25 @@ struct NetfilterSocketTests {
       let elements = (0..<5000).map { NetfilterElement([10, 1, UInt8($0 / 256), UInt8($0 % 256)]) }
       try await withSocket(namespaces[0]) { socket in
         try socket.commit(transaction)
-        var addition = NetfilterTransaction(table: Self.table)
+        var addition = NetfilterTransaction(table: Self.tableName)
         addition.add(elements, to: "hosts")
         try socket.commit(addition)
-        var renewal = NetfilterTransaction(table: Self.table)
+        var renewal = NetfilterTransaction(table: Self.tableName)
         renewal.remove(elements, from: "hosts")
         renewal.add(elements, to: "hosts")
         try socket.commit(renewal)
       }
       // The listing is briefly inconsistent while the kernel resizes the set.
       try await TestProcess.waitUntil("all elements are listed once") {
-        let keys = try await withSocket(namespaces[0]) { try $0.keys(of: "hosts", in: Self.table) }
+        let keys = try await withSocket(namespaces[0]) {
+          try $0.keys(of: "hosts", in: Self.tableName)
+        }
         return keys.count == 5001 && Set(keys) == Set(elements.map(\.key) + [[192, 0, 2, 1]])
       }
       let range = NetfilterElement(
         [192, 0, 2, 1, 10, 0, 0, 0], through: [192, 0, 2, 1, 10, 255, 255, 255])
       try await withSocket(namespaces[0]) { socket in
-        var renewal = NetfilterTransaction(table: Self.table)
+        var renewal = NetfilterTransaction(table: Self.tableName)
         renewal.remove([range], from: "sources")
         renewal.add([range], to: "sources")
         try socket.commit(renewal)
@@ -160,7 +162,7 @@ struct NetfilterSocketTests {
       }
       try await client.ip("route", "add", "192.0.2.0/24", "via", "10.0.0.1")
       try await client.ip("route", "add", "fd00:2::/64", "via", "fd00:1::1")
-      try await client.run("python3", "-c", Self.senders)
+      try await client.run("python3", "-c", Self.connectionScript)
 
       func list() async throws -> [UnrepliedConnection] {
         try await withSocket(node) { try $0.unrepliedConnections() }
@@ -186,7 +188,7 @@ struct NetfilterSocketTests {
   }
 
   /// A script that starts five connections. The node replies only to the second.
-  private static let senders = """
+  private static let connectionScript = """
     import socket
     def send(kind, protocol, address, message=None):
       link = socket.socket(socket.AF_INET6 if ":" in address[0] else socket.AF_INET, kind, protocol)
@@ -240,15 +242,15 @@ struct NetfilterSocketTests {
       let transaction = fullTransaction
       let (rules, generation) = try await withSocket(namespaces[0]) { socket in
         try socket.commit(transaction)
-        return (try socket.ruleCount(in: Self.table), try socket.generation())
+        return (try socket.ruleCount(in: Self.tableName), try socket.generation())
       }
       #expect(rules == 6)
       #expect(try await withSocket(namespaces[0]) { try $0.generation() } == generation)
       try await namespaces[0].run("nft", "flush", "ruleset")
       #expect(try await withSocket(namespaces[0]) { try $0.generation() } != generation)
-      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.table) } == 0)
+      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.tableName) } == 0)
       await #expect(throws: LinuxError.self) {
-        try await withSocket(namespaces[0]) { _ = try $0.keys(of: "hosts", in: Self.table) }
+        try await withSocket(namespaces[0]) { _ = try $0.keys(of: "hosts", in: Self.tableName) }
       }
     }
   }

@@ -6,8 +6,8 @@ import Testing
 /// These tests run the filters in the kernel, on datagrams of a UNIX socket pair. Such datagrams have no VLAN tag and
 /// are classified as addressed to this host.
 @Suite struct PacketFilterTests {
-  private struct Filtered {
-    var accepted: [Int] = []
+  private struct FilterResult {
+    var acceptedIndices: [Int] = []
 
     init(_ filter: PacketFilter, _ frames: [[UInt8]]) throws {
       var pair: [Int32] = [-1, -1]
@@ -21,31 +21,35 @@ import Testing
         try #require(send(pair[0], frame, frame.count, 0) == frame.count)
         var buffer = [UInt8](repeating: 0, count: 2048)
         let received = recv(pair[1], &buffer, buffer.count, Int32(MSG_DONTWAIT))
-        if received == frame.count { accepted.append(index) }
+        if received == frame.count { acceptedIndices.append(index) }
       }
     }
   }
 
-  private static let ethernet = [UInt8](repeating: 0xff, count: 6) + [2, 0, 0, 0, 0, 0x64]
-  private static let arpStart: [UInt8] = [0x08, 0x06, 0, 1, 8, 0, 6, 4]
+  private static let ethernetAddresses = [UInt8](repeating: 0xff, count: 6) + [2, 0, 0, 0, 0, 0x64]
+  private static let arpHeaderPrefix: [UInt8] = [0x08, 0x06, 0, 1, 8, 0, 6, 4]
 
   @Test func `ARP requests and replies pass, other operations and short frames do not`() throws {
     let rest = [UInt8](repeating: 0, count: 20)
-    let frames = [UInt8](0...4).map { Self.ethernet + Self.arpStart + [0, $0] + rest }
-    #expect(try Filtered(.arp, frames).accepted == [1, 2])
-    #expect(try Filtered(.arp, [Self.ethernet + Self.arpStart]).accepted == [])
-    let ipv4 = Self.ethernet + [0x08, 0x00] + frames[1].dropFirst(14)
-    #expect(try Filtered(.arpIncludingOutgoing, frames + [ipv4]).accepted == [1, 2])
+    let frames = [UInt8](0...4).map {
+      Self.ethernetAddresses + Self.arpHeaderPrefix + [0, $0] + rest
+    }
+    #expect(try FilterResult(.arp, frames).acceptedIndices == [1, 2])
+    #expect(
+      try FilterResult(.arp, [Self.ethernetAddresses + Self.arpHeaderPrefix]).acceptedIndices == [])
+    let ipv4 = Self.ethernetAddresses + [0x08, 0x00] + frames[1].dropFirst(14)
+    #expect(try FilterResult(.arpIncludingOutgoing, frames + [ipv4]).acceptedIndices == [1, 2])
   }
 
   @Test func `Solicitations and advertisements pass, other messages and protocols do not`() throws {
     func frame(nextHeader: UInt8, type: UInt8) -> [UInt8] {
-      Self.ethernet + [0x86, 0xdd, 0x60, 0, 0, 0, 0, 32, nextHeader, 255]
+      Self.ethernetAddresses + [0x86, 0xdd, 0x60, 0, 0, 0, 0, 32, nextHeader, 255]
         + [UInt8](repeating: 0, count: 32) + [type, 0, 0, 0] + [UInt8](repeating: 0, count: 20)
     }
     let types: [UInt8] = [133, 134, 135, 136, 128]
     let frames = types.map { frame(nextHeader: 58, type: $0) } + [frame(nextHeader: 17, type: 135)]
-    #expect(try Filtered(.neighborDiscovery, frames).accepted == [2, 3])
-    #expect(try Filtered(.neighborDiscovery, [Array(frames[2].prefix(54))]).accepted == [])
+    #expect(try FilterResult(.neighborDiscovery, frames).acceptedIndices == [2, 3])
+    #expect(
+      try FilterResult(.neighborDiscovery, [Array(frames[2].prefix(54))]).acceptedIndices == [])
   }
 }

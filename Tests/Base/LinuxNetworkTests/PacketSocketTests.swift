@@ -5,11 +5,11 @@ import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct PacketSocketNamespaceTests {
-  private static let left = "02:00:00:00:00:01"
-  private static let right = "02:00:00:00:00:02"
+  private static let senderMAC = "02:00:00:00:00:01"
+  private static let receiverMAC = "02:00:00:00:00:02"
 
   /// Returns an ARP request that is identified by `mark`, the last octet of its target address.
-  private static func request(
+  private static func arpRequest(
     to destination: [UInt8] = [UInt8](repeating: 0xff, count: 6), vlan: UInt16? = nil, mark: UInt8
   ) -> [UInt8] {
     let tag: [UInt8] =
@@ -27,7 +27,7 @@ struct PacketSocketNamespaceTests {
   ) async throws -> [UInt8] {
     try await TestNamespace.with(2) { namespaces in
       let (a, b) = (namespaces[0], namespaces[1])
-      try await TestNamespace.connect((a, "a0", Self.left), (b, "b0", Self.right))
+      try await TestNamespace.connect((a, "a0", Self.senderMAC), (b, "b0", Self.receiverMAC))
       try await prepare(a, b)
       let (ready, isReady) = AsyncStream.makeStream(of: Void.self)
       let last = try #require(frames.last?[41])
@@ -72,7 +72,7 @@ struct PacketSocketNamespaceTests {
   }
 
   @Test func `Many frames are sent and received in batches`() async throws {
-    let frames = (1...200).map { Self.request(mark: UInt8($0)) }
+    let frames = (1...200).map { Self.arpRequest(mark: UInt8($0)) }
     #expect(try await marksReceived(of: frames) == Array(1...200))
   }
 
@@ -80,9 +80,9 @@ struct PacketSocketNamespaceTests {
     async throws
   {
     let marks = try await marksReceived(of: [
-      Self.request(vlan: 5, mark: 1), Self.request(vlan: 0, mark: 2),
-      Self.request(vlan: 0xe000, mark: 3), Self.request(vlan: 0xe005, mark: 4),
-      Self.request(mark: 5),
+      Self.arpRequest(vlan: 5, mark: 1), Self.arpRequest(vlan: 0, mark: 2),
+      Self.arpRequest(vlan: 0xe000, mark: 3), Self.arpRequest(vlan: 0xe005, mark: 4),
+      Self.arpRequest(mark: 5),
     ])
     #expect(marks == [2, 3, 5])
   }
@@ -91,9 +91,9 @@ struct PacketSocketNamespaceTests {
     async throws
   {
     let marks = try await marksReceived(of: [
-      Self.request(to: [2, 0, 0, 0, 0, 9], mark: 1),
-      Self.request(to: [2, 0, 0, 0, 0, 2], mark: 2),
-      Self.request(mark: 3),
+      Self.arpRequest(to: [2, 0, 0, 0, 0, 9], mark: 1),
+      Self.arpRequest(to: [2, 0, 0, 0, 0, 2], mark: 2),
+      Self.arpRequest(mark: 3),
     ]) { _, b in
       try await b.ip("link", "set", "b0", "promisc", "on")
     }

@@ -5,7 +5,7 @@ import Testing
 @testable import LinuxNetwork
 
 @Suite struct RouteMessageTests {
-  private func replay(through lastStep: String) throws -> InterfaceTable {
+  private func interfaceTable(after lastStep: String) throws -> InterfaceTable {
     var table = InterfaceTable()
     var isFound = false
     for (step, bytes) in try RouteRecording.datagrams() {
@@ -17,7 +17,7 @@ import Testing
   }
 
   private func interface(_ name: String, after step: String) throws -> NetworkInterface? {
-    try replay(through: step).interfaces.first { $0.name == name }
+    try interfaceTable(after: step).interfaces.first { $0.name == name }
   }
 
   @Test func `A recorded link has its name, addresses, flags and kind`() throws {
@@ -70,7 +70,7 @@ import Testing
   }
 
   @Test func `Deleting a veth pair removes both interfaces`() throws {
-    let table = try replay(through: "veth pair deleted")
+    let table = try interfaceTable(after: "veth pair deleted")
     #expect(table.interfaces.map(\.name) == ["lo", "br0"])
   }
 

@@ -7,8 +7,8 @@ import Testing
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterDiscoveryDaemonNamespaceTests {
   /// Runs a router discovery daemon in each namespace while `body` runs.
-  private func withDiscoveries(
-    _ namespaces: [TestNamespace], interface: String,
+  private func withDaemons(
+    in namespaces: [TestNamespace], interface: String,
     _ body: ([RouterDiscoveryDaemon]) async throws -> Void
   ) async throws {
     let discoveries = try namespaces.map {
@@ -29,7 +29,7 @@ struct RouterDiscoveryDaemonNamespaceTests {
     Issue.record("the discovery ended")
   }
 
-  private func address(_ link: RouterDiscoveryDaemon.LinkState?) -> String? {
+  private func routerAddress(in link: RouterDiscoveryDaemon.LinkState?) -> String? {
     if case .found(let address, _) = link { "\(address)" } else { nil }
   }
 
@@ -39,12 +39,12 @@ struct RouterDiscoveryDaemonNamespaceTests {
         try await namespace.run(
           "sh", "-c", "echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad")
       }
-      try await withDiscoveries(namespaces, interface: "x0") { discoveries in
+      try await withDaemons(in: namespaces, interface: "x0") { discoveries in
         await wait(discoveries[0]) { $0 == .noInterface }
         try await TestNamespace.connect(
           (namespaces[0], "x0", "02:00:00:00:00:01"), (namespaces[1], "x0", "02:00:00:00:00:02"))
-        await wait(discoveries[0]) { address($0) == "fe80::ff:fe00:2" }
-        await wait(discoveries[1]) { address($0) == "fe80::ff:fe00:1" }
+        await wait(discoveries[0]) { routerAddress(in: $0) == "fe80::ff:fe00:2" }
+        await wait(discoveries[1]) { routerAddress(in: $0) == "fe80::ff:fe00:1" }
         // Verify with an independent tool that the advertisement does not offer a gateway.
         let output = try await namespaces[1].run("rdisc6", "-1", "-r", "10", "x0")
         #expect(output.contains("Router lifetime           :            0"))
@@ -53,7 +53,7 @@ struct RouterDiscoveryDaemonNamespaceTests {
         try await namespaces[1].ip("link", "set", "x0", "down")
         await wait(discoveries[0]) { $0 == .down }
         try await namespaces[1].ip("link", "set", "x0", "up")
-        await wait(discoveries[0]) { address($0) == "fe80::ff:fe00:2" }
+        await wait(discoveries[0]) { routerAddress(in: $0) == "fe80::ff:fe00:2" }
         discoveries[0].setInterfaces([])
         await wait(discoveries[0]) { $0 == nil }
       }

@@ -6,14 +6,14 @@ import Testing
 
 struct RouterDiscoveryStateMachineTests {
   private let start = ContinuousClock.now
-  private let first = IPv6Address(rawValue: 0xfe80 << 112 | 1)
-  private let second = IPv6Address(rawValue: 0xfe80 << 112 | 2)
+  private let firstRouter = IPv6Address(rawValue: 0xfe80 << 112 | 1)
+  private let secondRouter = IPv6Address(rawValue: 0xfe80 << 112 | 2)
 
   @Test func `Advertisements are sent quickly at first, then every ten seconds`() {
     var search = RouterDiscoveryStateMachine(now: start)
     var times: [Duration] = []
     while times.count < 5 {
-      let now = search.nextAdvertisement
+      let now = search.nextAdvertisementTime
       let isEarly = search.takeDueAdvertisement(now: now - .milliseconds(1))
       let isDue = search.takeDueAdvertisement(now: now)
       #expect(!isEarly && isDue)
@@ -24,37 +24,37 @@ struct RouterDiscoveryStateMachineTests {
 
   @Test func `A solicitation triggers an immediate advertisement, at most every three seconds`() {
     var search = RouterDiscoveryStateMachine(now: start)
-    for _ in 0..<3 { _ = search.takeDueAdvertisement(now: search.nextAdvertisement) }
+    for _ in 0..<3 { _ = search.takeDueAdvertisement(now: search.nextAdvertisementTime) }
     search.handleSolicitation(now: start + .seconds(6))
     let isDue = search.takeDueAdvertisement(now: start + .seconds(6))
     #expect(isDue)
     search.handleSolicitation(now: start + .seconds(7))
-    #expect(search.nextAdvertisement == start + .seconds(9))
+    #expect(search.nextAdvertisementTime == start + .seconds(9))
   }
 
   @Test func `The choice does not flap between two routers, but a silent router is replaced`() {
     var search = RouterDiscoveryStateMachine(now: start)
     for _ in 0..<10 {
-      search.handleAdvertisement(from: first)
-      search.handleAdvertisement(from: second)
-      #expect(search.router == first)
+      search.handleAdvertisement(from: firstRouter)
+      search.handleAdvertisement(from: secondRouter)
+      #expect(search.router == firstRouter)
     }
-    search.handleAdvertisement(from: second)
-    #expect(search.router == first)
-    search.handleAdvertisement(from: second)
-    #expect(search.router == second)
+    search.handleAdvertisement(from: secondRouter)
+    #expect(search.router == firstRouter)
+    search.handleAdvertisement(from: secondRouter)
+    #expect(search.router == secondRouter)
   }
 
   @Test func `The only neighbor is assumed to be the router until an advertisement arrives`() {
     var search = RouterDiscoveryStateMachine(now: start)
-    search.inferRouter(from: [first, second])
+    search.inferRouter(from: [firstRouter, secondRouter])
     #expect(search.router == nil)
-    search.inferRouter(from: [first])
-    #expect(search.router == first)
-    search.handleAdvertisement(from: second)
-    #expect(search.router == second)
-    search.inferRouter(from: [first])
-    #expect(search.router == second)
+    search.inferRouter(from: [firstRouter])
+    #expect(search.router == firstRouter)
+    search.handleAdvertisement(from: secondRouter)
+    #expect(search.router == secondRouter)
+    search.inferRouter(from: [firstRouter])
+    #expect(search.router == secondRouter)
   }
 }
 

@@ -10,11 +10,11 @@ import Testing
 /// `192.0.2.2` and `fd00::2`.
 private struct TCPLink {
   /// A closure that configures a socket before it connects or listens.
-  typealias Preparation = @Sendable (Int32) throws -> Void
+  typealias SocketSetup = @Sendable (Int32) throws -> Void
 
-  let near: TestNamespace
-  let nearLoop: MultiThreadedEventLoopGroup
-  let farLoop: MultiThreadedEventLoopGroup
+  let clientNamespace: TestNamespace
+  let clientLoop: MultiThreadedEventLoopGroup
+  let serverLoop: MultiThreadedEventLoopGroup
 
   static func with(_ body: (TCPLink) async throws -> Void) async throws {
     try await TestNamespace.with(2) { namespaces in
@@ -31,7 +31,8 @@ private struct TCPLink {
           MultiThreadedEventLoopGroup(numberOfThreads: 1)
         }
       }
-      let link = TCPLink(near: near, nearLoop: try await loop(near), farLoop: try await loop(far))
+      let link = TCPLink(
+        clientNamespace: near, clientLoop: try await loop(near), serverLoop: try await loop(far))
       do {
         try await body(link)
       } catch {
@@ -43,12 +44,12 @@ private struct TCPLink {
   }
 
   private func shutDown() async throws {
-    try await nearLoop.shutdownGracefully()
-    try await farLoop.shutdownGracefully()
+    try await clientLoop.shutdownGracefully()
+    try await serverLoop.shutdownGracefully()
   }
 
   private static func prepare(
-    _ channel: any Channel, _ body: @escaping Preparation
+    _ channel: any Channel, _ body: @escaping SocketSetup
   ) -> EventLoopFuture<Void> {
     channel.eventLoop.makeCompletedFuture {
       _ = try channel.pipeline.syncOperations.withUnsafeTransportIfAvailable {
@@ -58,13 +59,13 @@ private struct TCPLink {
   }
 
   /// Listens in the server namespace while `body` runs. `body` receives a function for reconfiguring the socket.
-  func listening(
-    on address: String = "::", _ preparation: @escaping Preparation = { _ in },
-    _ body: ((@escaping Preparation) async throws -> Void) async throws -> Void
+  func withListener(
+    on address: String = "::", _ preparation: @escaping SocketSetup = { _ in },
+    _ body: ((@escaping SocketSetup) async throws -> Void) async throws -> Void
   ) async throws {
     // A socket belongs to the namespace of the thread that creates it.
-    let channel = try await farLoop.next().flatSubmit { [farLoop] in
-      ServerBootstrap(group: farLoop)
+    let channel = try await serverLoop.next().flatSubmit { [serverLoop] in
+      ServerBootstrap(group: serverLoop)
         .serverChannelInitializer { Self.prepare($0, preparation) }
         .bind(host: address, port: 179)
     }.get()
@@ -76,12 +77,12 @@ private struct TCPLink {
 
   func connect(
     to address: String = "192.0.2.2", from source: String? = nil, within limit: Int64 = 20_000,
-    _ preparation: @escaping Preparation = { _ in }
+    _ preparation: @escaping SocketSetup = { _ in }
   ) async throws {
     let peer = try SocketAddress(ipAddress: address, port: 179)
     let source = try source.map { try SocketAddress(ipAddress: $0, port: 0) }
-    try await nearLoop.next().flatSubmit { [nearLoop] in
-      let bootstrap = ClientBootstrap(group: nearLoop)
+    try await clientLoop.next().flatSubmit { [clientLoop] in
+      let bootstrap = ClientBootstrap(group: clientLoop)
         .connectTimeout(.milliseconds(limit))
         .channelInitializer { Self.prepare($0, preparation) }
       return (source.map { bootstrap.bind(to: $0) } ?? bootstrap).connect(to: peer)
@@ -90,8 +91,8 @@ private struct TCPLink {
 
   /// Expects a connection attempt to time out.
   func expectConnectTimeout(
-    from address: String = "192.0.2.2", sourceLocation: SourceLocation = #_sourceLocation,
-    _ preparation: @escaping Preparation = { _ in }
+    to address: String = "192.0.2.2", sourceLocation: SourceLocation = #_sourceLocation,
+    _ preparation: @escaping SocketSetup = { _ in }
   ) async {
     await #expect(throws: ChannelError.self, sourceLocation: sourceLocation) {
       try await connect(to: address, within: 300, preparation)
@@ -106,15 +107,18 @@ struct TCPSignatureNamespaceTests {
   }
 
   /// Returns a closure that sets a socket's key for a CIDR block.
-  private static func key(_ key: String, _ block: String = "192.0.2.2/32") -> TCPLink.Preparation {
+  private static func keySetup(_ key: String, for block: String = "192.0.2.2/32")
+    -> TCPLink.SocketSetup
+  {
     { try TCPMD5Signature.setKey(key, for: try peers(block), on: $0) }
   }
 
   @Test func `Only a peer with the same key can connect`() async throws {
     try await TCPLink.with { link in
-      try await link.listening(on: "192.0.2.2", Self.key("right", "192.0.2.1/32")) { _ in
-        try await link.connect(Self.key("right"))
-        await link.expectConnectTimeout(Self.key("wrong"))
+      try await link.withListener(on: "192.0.2.2", Self.keySetup("right", for: "192.0.2.1/32")) {
+        _ in
+        try await link.connect(Self.keySetup("right"))
+        await link.expectConnectTimeout(Self.keySetup("wrong"))
         await link.expectConnectTimeout()
       }
     }
@@ -124,13 +128,13 @@ struct TCPSignatureNamespaceTests {
     async throws
   {
     try await TCPLink.with { link in
-      try await link.near.ip("addr", "add", "192.0.2.11/24", "dev", "a0")
-      try await link.listening {
-        try Self.key("block", "192.0.2.0/24")($0)
-        try Self.key("single", "192.0.2.11/32")($0)
+      try await link.clientNamespace.ip("addr", "add", "192.0.2.11/24", "dev", "a0")
+      try await link.withListener {
+        try Self.keySetup("block", for: "192.0.2.0/24")($0)
+        try Self.keySetup("single", for: "192.0.2.11/32")($0)
       } _: { _ in
-        try await link.connect(Self.key("block"))
-        try await link.connect(from: "192.0.2.11", Self.key("single"))
+        try await link.connect(Self.keySetup("block"))
+        try await link.connect(from: "192.0.2.11", Self.keySetup("single"))
       }
     }
   }
@@ -138,11 +142,11 @@ struct TCPSignatureNamespaceTests {
   @Test func `Keys can be changed while a socket is listening`() async throws {
     try await TCPLink.with { link in
       let block = "192.0.2.0/24"
-      try await link.listening(Self.key("old", block)) { change in
-        try await link.connect(Self.key("old"))
-        try await change(Self.key("new", block))
-        try await link.connect(Self.key("new"))
-        await link.expectConnectTimeout(Self.key("old"))
+      try await link.withListener(Self.keySetup("old", for: block)) { change in
+        try await link.connect(Self.keySetup("old"))
+        try await change(Self.keySetup("new", for: block))
+        try await link.connect(Self.keySetup("new"))
+        await link.expectConnectTimeout(Self.keySetup("old"))
         try await change { try TCPMD5Signature.removeKey(for: try Self.peers(block), on: $0) }
         try await link.connect()
       }
@@ -151,14 +155,14 @@ struct TCPSignatureNamespaceTests {
 
   @Test func `A dual-stack socket holds keys for both families`() async throws {
     try await TCPLink.with { link in
-      try await link.listening {
-        try Self.key("four", "192.0.2.0/24")($0)
-        try Self.key("six", "fd00::/64")($0)
+      try await link.withListener {
+        try Self.keySetup("four", for: "192.0.2.0/24")($0)
+        try Self.keySetup("six", for: "fd00::/64")($0)
       } _: { _ in
-        try await link.connect(Self.key("four"))
-        try await link.connect(to: "fd00::2", Self.key("six", "fd00::2/128"))
-        await link.expectConnectTimeout(Self.key("six"))
-        await link.expectConnectTimeout(from: "fd00::2", Self.key("four", "fd00::2/128"))
+        try await link.connect(Self.keySetup("four"))
+        try await link.connect(to: "fd00::2", Self.keySetup("six", for: "fd00::2/128"))
+        await link.expectConnectTimeout(Self.keySetup("six"))
+        await link.expectConnectTimeout(to: "fd00::2", Self.keySetup("four", for: "fd00::2/128"))
       }
     }
   }
@@ -168,7 +172,7 @@ struct TCPSignatureNamespaceTests {
       let peers = try Self.peers("192.0.2.0/24")
       var vrf = peers
       // Index 1 is the loopback interface, which is not a VRF.
-      vrf.vrf = 1
+      vrf.vrfIndex = 1
       for (key, peers) in [
         ("", peers), (String(repeating: "ü", count: 41), peers), ("secret", vrf),
       ] {
@@ -186,20 +190,20 @@ struct TCPSignatureNamespaceTests {
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct TCPOptionsNamespaceTests {
-  private static func options(_ options: TCPOptions) -> TCPLink.Preparation {
+  private static func optionsSetup(_ options: TCPOptions) -> TCPLink.SocketSetup {
     { try options.apply(to: $0) }
   }
 
   @Test(arguments: ["192.0.2.2", "fd00::2"])
   func `GTSM accepts only packets within the hop limit`(address: String) async throws {
     try await TCPLink.with { link in
-      let secured = Self.options(TCPOptions(ttlSecurityHops: 1, userTimeout: .seconds(30)))
+      let secured = Self.optionsSetup(TCPOptions(ttlSecurityHops: 1, userTimeout: .seconds(30)))
       // The listener is a dual-stack socket.
-      try await link.listening(secured) { change in
+      try await link.withListener(secured) { change in
         try await link.connect(to: address, secured)
         // This connection arrives with a TTL of 64, as if it came from 192 hops away.
-        await link.expectConnectTimeout(from: address)
-        try await change(Self.options(TCPOptions(ttlSecurityHops: 192)))
+        await link.expectConnectTimeout(to: address)
+        try await change(Self.optionsSetup(TCPOptions(ttlSecurityHops: 192)))
         try await link.connect(to: address)
       }
     }
@@ -207,14 +211,14 @@ struct TCPOptionsNamespaceTests {
 
   @Test func `A connection uses the specified interface`() async throws {
     try await TCPLink.with { link in
-      try await link.listening { _ in
-        try await link.connect(Self.options(TCPOptions(device: "a0")))
+      try await link.withListener { _ in
+        try await link.connect(Self.optionsSetup(TCPOptions(device: "a0")))
         // The peer is not reachable through the loopback interface.
         await #expect(throws: (any Error).self) {
-          try await link.connect(within: 300, Self.options(TCPOptions(device: "lo")))
+          try await link.connect(within: 300, Self.optionsSetup(TCPOptions(device: "lo")))
         }
         let error = await #expect(throws: LinuxError.self) {
-          try await link.connect(Self.options(TCPOptions(device: "eth7")))
+          try await link.connect(Self.optionsSetup(TCPOptions(device: "eth7")))
         }
         #expect(error?.code == ENODEV)
         #expect(error?.operation.contains("eth7") == true)

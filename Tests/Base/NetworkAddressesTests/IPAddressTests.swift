@@ -2,63 +2,63 @@ import NetworkAddresses
 import SeededRandomness
 import Testing
 
-struct Literal: CustomTestStringConvertible {
+struct AddressLiteral: CustomTestStringConvertible {
   let text: String
-  let canonical: String
+  let canonicalText: String
   let bytes: [UInt8]
 
-  init(_ text: String, _ canonical: String? = nil, _ bytes: [UInt8]) {
+  init(_ text: String, _ canonicalText: String? = nil, _ bytes: [UInt8]) {
     self.text = text
-    self.canonical = canonical ?? text
+    self.canonicalText = canonicalText ?? text
     self.bytes = bytes
   }
 
   var testDescription: String { text }
 
-  static let valid: [Literal] = [
-    Literal("0.0.0.0", nil, [0, 0, 0, 0]),
-    Literal("10.0.0.5", nil, [10, 0, 0, 5]),
-    Literal("255.255.255.255", nil, [255, 255, 255, 255]),
-    Literal("::", nil, Array(repeating: 0, count: 16)),
-    Literal("::1", nil, Array(repeating: 0, count: 15) + [1]),
-    Literal("1::", nil, [0, 1] + Array(repeating: 0, count: 14)),
-    Literal(
+  static let validExamples: [AddressLiteral] = [
+    AddressLiteral("0.0.0.0", nil, [0, 0, 0, 0]),
+    AddressLiteral("10.0.0.5", nil, [10, 0, 0, 5]),
+    AddressLiteral("255.255.255.255", nil, [255, 255, 255, 255]),
+    AddressLiteral("::", nil, Array(repeating: 0, count: 16)),
+    AddressLiteral("::1", nil, Array(repeating: 0, count: 15) + [1]),
+    AddressLiteral("1::", nil, [0, 1] + Array(repeating: 0, count: 14)),
+    AddressLiteral(
       "2001:DB8::00a0:0", "2001:db8::a0:0",
       [0x20, 0x01, 0x0d, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xa0, 0, 0]),
     // RFC 5952 §4.2.2: one zero group is not shortened.
-    Literal(
+    AddressLiteral(
       "2001:db8::1:1:1:1:1", "2001:db8:0:1:1:1:1:1",
       [0x20, 0x01, 0x0d, 0xb8, 0, 0, 0, 1, 0, 1, 0, 1, 0, 1, 0, 1]),
     // RFC 5952 §4.2.3: the first of equally long runs is shortened.
-    Literal(
+    AddressLiteral(
       "2001:db8:0:0:1:0:0:1", "2001:db8::1:0:0:1",
       [0x20, 0x01, 0x0d, 0xb8, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 1]),
-    Literal(
+    AddressLiteral(
       "2001:0:0:1:0:0:0:1", "2001:0:0:1::1", [0x20, 0x01, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1]),
     // RFC 5952 §5
-    Literal(
+    AddressLiteral(
       "::ffff:c000:0201", "::ffff:192.0.2.1",
       Array(repeating: 0, count: 10) + [0xff, 0xff, 192, 0, 2, 1]),
-    Literal(
+    AddressLiteral(
       "64:ff9b::192.0.2.33", "64:ff9b::c000:221",
       [0, 0x64, 0xff, 0x9b, 0, 0, 0, 0, 0, 0, 0, 0, 192, 0, 2, 33]),
-    Literal(
+    AddressLiteral(
       "1:2:3:4:5:6:7:8", nil, [0, 1, 0, 2, 0, 3, 0, 4, 0, 5, 0, 6, 0, 7, 0, 8]),
-    Literal(
+    AddressLiteral(
       "1:2:3:4:5:6:1.2.3.4", "1:2:3:4:5:6:102:304",
       [0, 1, 0, 2, 0, 3, 0, 4, 0, 5, 0, 6, 1, 2, 3, 4]),
-    Literal(
+    AddressLiteral(
       "1:2:3:4:5:6:7::", "1:2:3:4:5:6:7:0", [0, 1, 0, 2, 0, 3, 0, 4, 0, 5, 0, 6, 0, 7, 0, 0]),
   ]
 }
 
 @Suite struct IPAddressTests {
-  @Test(arguments: Literal.valid)
-  func `Parses and formats address literals`(literal: Literal) throws {
+  @Test(arguments: AddressLiteral.validExamples)
+  func `Parses and formats address literals`(literal: AddressLiteral) throws {
     let address = try #require(IPAddress(literal.text))
     #expect(address.bytes == literal.bytes)
-    #expect(address.description == literal.canonical)
-    #expect(IPAddress(literal.canonical) == address)
+    #expect(address.description == literal.canonicalText)
+    #expect(IPAddress(literal.canonicalText) == address)
     #expect(IPAddress(bytes: literal.bytes) == address)
     #expect(IPAddress(family: address.family, number: address.number) == address)
   }

@@ -8,25 +8,27 @@ import Testing
     client: APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1")))
   private static let timeoutError = KubernetesError(.timeout, detail: "no answer within 5 s")
 
-  private func read(_ kind: ResourceKind, _ failure: KubernetesError?) async throws -> Bool {
+  private func readSucceeds(_ kind: ResourceKind, injecting failure: KubernetesError?) async throws
+    -> Bool
+  {
     let source = try await reader.read(kind, in: nil) { if let failure { throw failure } }
     return source.value != nil
   }
 
   @Test func `A kind that hangs times out only once`() async throws {
-    #expect(try await !read(Pod.resource, Self.timeoutError))
-    #expect(try await !read(Pod.resource, nil))
-    #expect(reader.readIssues.failed == ["pods: no answer within 5 s"])
+    #expect(try await !readSucceeds(Pod.resource, injecting: Self.timeoutError))
+    #expect(try await !readSucceeds(Pod.resource, injecting: nil))
+    #expect(reader.readIssues.failedRequests == ["pods: no answer within 5 s"])
     #expect(reader.unreadableKinds == [Pod.resource])
   }
 
   @Test func `An unresponsive server stops the command, but a server that denies access does not`()
     async throws
   {
-    _ = try await read(Pod.resource, Self.timeoutError)
-    #expect(throws: Self.timeoutError) { try reader.checkServer() }
-    _ = try await read(Node.resource, KubernetesError(.forbidden))
-    try reader.checkServer()
+    _ = try await readSucceeds(Pod.resource, injecting: Self.timeoutError)
+    #expect(throws: Self.timeoutError) { try reader.throwIfServerUnresponsive() }
+    _ = try await readSucceeds(Node.resource, injecting: KubernetesError(.forbidden))
+    try reader.throwIfServerUnresponsive()
   }
 
   /// The distinction matters because granting a role helps only with forbidden kinds.
@@ -43,11 +45,11 @@ import Testing
       (ConfigMap.resource, KubernetesError(.notFound)),
     ]
     for (kind, error) in failures {
-      #expect(try await !read(kind, error))
+      #expect(try await !readSucceeds(kind, injecting: error))
     }
-    #expect(reader.readIssues.forbidden == ["nodes"])
+    #expect(reader.readIssues.forbiddenResources == ["nodes"])
     #expect(
-      reader.readIssues.failed == [
+      reader.readIssues.failedRequests == [
         "pods: no answer within 5 s", "services: HTTP status 502", "events: slow down",
         #"namespaces: admission webhook "policy" denied the request: no"#,
       ])
@@ -59,6 +61,6 @@ import Testing
   @Test(arguments: [KubernetesError.Failure.connection, .credentials, .unauthorized])
   func `An error that affects all kinds stops the command`(failure: KubernetesError.Failure) async {
     let error = KubernetesError(failure)
-    await #expect(throws: error) { try await read(Pod.resource, error) }
+    await #expect(throws: error) { try await readSucceeds(Pod.resource, injecting: error) }
   }
 }

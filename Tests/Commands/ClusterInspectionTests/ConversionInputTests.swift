@@ -11,7 +11,7 @@ import ServiceAssignment
 import Testing
 
 struct ConversionInputTests {
-  static let data = """
+  static let legacyConfiguration = """
     peers:
     - {my-asn: 64512, peer-asn: 64513, peer-address: 192.0.2.1, password: hunter2}
     bgp-communities: {vpn: "1:1"}
@@ -35,7 +35,7 @@ struct ConversionInputTests {
       """
   }
 
-  static let service = """
+  static let serviceManifest = """
     apiVersion: v1
     kind: Service
     metadata:
@@ -47,7 +47,7 @@ struct ConversionInputTests {
   @Test func `A manifest is converted, and Services that request a renamed pool are listed`() throws
   {
     let input = try ConversionInput(
-      manifests: Self.manifest(Self.data) + "\n---\n" + Self.service)
+      manifests: Self.manifest(Self.legacyConfiguration) + "\n---\n" + Self.serviceManifest)
     #expect(input.namespace == "lb")
     let result = try input.convert(LegacyConversion.Options())
     #expect(result.yaml.contains("name: gold-pool"))
@@ -66,7 +66,8 @@ struct ConversionInputTests {
         metadata: {name: silver, namespace: lb}
         spec: {protocol: layer2, addresses: [\(addresses)], autoAssign: false}
         """
-      return try ConversionInput(manifests: Self.manifest(Self.data) + "\n---\n" + pool)
+      return try ConversionInput(
+        manifests: Self.manifest(Self.legacyConfiguration) + "\n---\n" + pool)
     }
     let result = try input("10.0.1.0-10.0.1.255").convert(LegacyConversion.Options())
     #expect(result.conversion.pools.map(\.metadata.name) == ["gold-pool", "silver"])
@@ -76,7 +77,7 @@ struct ConversionInputTests {
   }
 
   @Test func `Unknown keys are reported and do not stop the conversion`() throws {
-    let result = try ConversionInput(data: "frobnicate: 1\n" + Self.data)
+    let result = try ConversionInput(data: "frobnicate: 1\n" + Self.legacyConfiguration)
       .convert(LegacyConversion.Options())
     #expect(result.messages.first?.contains("frobnicate") == true)
   }
@@ -150,14 +151,14 @@ struct ConversionInputTests {
     var testDescription: String
     var data: String
     /// The object, the entry and the field with which the error must start.
-    var location: String
+    var expectedPrefix: String
   }
 
   static let errorCases = [
     ErrorCase(
       testDescription: "a field of a peer",
       data: "peers: [{my-asn: 1, peer-asn: 2, peer-address: nowhere}]",
-      location: "ConfigMap lb/config, peers[0]: peer-address: "),
+      expectedPrefix: "ConfigMap lb/config, peers[0]: peer-address: "),
     ErrorCase(
       testDescription: "two pools with the same addresses",
       data: """
@@ -165,14 +166,14 @@ struct ConversionInputTests {
         - {name: a, protocol: layer2, addresses: [10.0.0.0/24]}
         - {name: B_1, protocol: bgp, addresses: [10.0.0.0/25]}
         """,
-      location: "ConfigMap lb/config, pool \"B_1\": addresses[0]: "),
+      expectedPrefix: "ConfigMap lb/config, pool \"B_1\": addresses[0]: "),
     ErrorCase(
       testDescription: "an aggregation length",
       data: """
         address-pools:
         - {name: a, protocol: bgp, addresses: [10.0.0.0/28], bgp-advertisements: [{aggregation-length: 24}]}
         """,
-      location: "ConfigMap lb/config, pool \"a\": bgp-advertisements[0].aggregation-length: "),
+      expectedPrefix: "ConfigMap lb/config, pool \"a\": bgp-advertisements[0].aggregation-length: "),
   ]
 
   @Test func `Errors refer to the entries and fields of the ConfigMap`() throws {
@@ -182,14 +183,14 @@ struct ConversionInputTests {
       let error = try #require(throws: ConversionError.self) {
         try input.convert(LegacyConversion.Options())
       }
-      #expect(error.description.hasPrefix(errorCase.location), "\(error)")
+      #expect(error.description.hasPrefix(errorCase.expectedPrefix), "\(error)")
       text += "# \(errorCase.testDescription)\n\(error)\n"
     }
     try expectGolden(text, "convert-errors.txt")
   }
 
   @Test(arguments: [
-    Self.data,
+    Self.legacyConfiguration,
     """
     address-pools:
     - name: gold
@@ -244,7 +245,7 @@ struct ConversionInputTests {
       _ = try await client.create(
         ConfigMap(
           metadata: ObjectMeta(name: "config", namespace: cluster.namespace),
-          data: ["config": Self.data]))
+          data: ["config": Self.legacyConfiguration]))
       for (name, address) in [("a", "10.0.0.200"), ("b", "10.0.1.3"), ("c", "")] {
         var spec = Service.Spec(type: "LoadBalancer")
         spec.ports = [Service.Port(port: 80)]

@@ -11,8 +11,8 @@ struct ExplainCase: CustomTestStringConvertible {
   var cluster: ShopCluster
   var probes = ProbeReport.none
   /// The name of the first check that fails.
-  var check: String
-  var reason: FindingReason
+  var expectedCheck: String
+  var expectedReason: FindingReason
   /// The objects and values that the failed check must name.
   var mentions: [String]
   /// The commands that the next steps must contain.
@@ -22,14 +22,15 @@ struct ExplainCase: CustomTestStringConvertible {
 
   init(
     _ description: String, _ change: @escaping (inout ShopCluster) -> Void,
-    probes: ProbeReport = .none, check: String, reason: FindingReason, mentions: [String],
+    probes: ProbeReport = .none, expectedCheck: String, expectedReason: FindingReason,
+    mentions: [String],
     commands: [String] = [], fixes: [String] = []
   ) {
     testDescription = description
     cluster = ShopCluster(change)
     self.probes = probes
-    self.check = check
-    self.reason = reason
+    self.expectedCheck = expectedCheck
+    self.expectedReason = expectedReason
     self.mentions = mentions
     self.commands = commands
     self.fixes = fixes
@@ -37,7 +38,7 @@ struct ExplainCase: CustomTestStringConvertible {
 }
 
 extension ExplainCase {
-  private static func web(ports: [(String, Int, PortProtocol)]) -> Pod {
+  private static func webPod(ports: [(String, Int, PortProtocol)]) -> Pod {
     var pod = ShopCluster.pod("web", in: "shop", labels: ["app": "web"])
     pod.spec?.containers?[0].ports = ports.map {
       ContainerPort(name: $0.0, containerPort: $0.1, protocol: $0.2)
@@ -46,7 +47,7 @@ extension ExplainCase {
   }
 
   /// Returns the state that the controller records for an address that another host uses.
-  static func quarantine(_ address: String, seconds: Int) -> ConfigurationState {
+  static func quarantineState(_ address: String, seconds: Int) -> ConfigurationState {
     var state = ConfigurationState(
       metadata: ObjectMeta(name: "controller"), status: .init(result: "Valid"))
     state.status?.extensions = .init(quarantined: [
@@ -69,21 +70,21 @@ extension ExplainCase {
     return ProbeReport(queryFailure: nil, responses: ["worker-3": response])
   }
 
-  static let all = common + misleading
+  static let all = commonCases + misleadingCases
 
   /// Failures whose cause is easy to miss, or for which an obvious command would not be a fix.
-  private static let misleading = [
+  private static let misleadingCases = [
     ExplainCase(
       "the Service is headless",
-      { ($0.service.spec, $0.endpoints) = (headless, []) },
-      check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"]),
+      { ($0.service.spec, $0.endpoints) = (headlessSpec, []) },
+      expectedCheck: "class", expectedReason: .notLoadBalancer, mentions: ["ClusterIP"]),
     ExplainCase(
       "the Service is not a load balancer, and MetalLB handles one class",
       {
         $0.service.spec?.type = "ClusterIP"
         $0.loadBalancerClass = "lab"
       },
-      check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"],
+      expectedCheck: "class", expectedReason: .notLoadBalancer, mentions: ["ClusterIP"],
       fixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer","loadBalancerClass":"lab"}}'"#
       ]),
@@ -95,7 +96,7 @@ extension ExplainCase {
           ShopCluster.pool(name, [block]) { $0.autoAssign = false }
         }
       },
-      check: "address", reason: .noPoolFits, mentions: ["autoAssign"],
+      expectedCheck: "address", expectedReason: .noPoolFits, mentions: ["autoAssign"],
       fixes: ["kubectl -n shop annotate --overwrite service web metallb.io/address-pool=b"]),
     ExplainCase(
       "the advertisement with the pool's name is restricted and selects another pool",
@@ -106,7 +107,7 @@ extension ExplainCase {
           }
         ]
       },
-      check: "advertised", reason: .notAdvertised, mentions: ["office"],
+      expectedCheck: "advertised", expectedReason: .notAdvertised, mentions: ["office"],
       fixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold-2","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
@@ -116,7 +117,7 @@ extension ExplainCase {
         $0.configureBGP()
         $0.bgpAdvertisements = []
       },
-      check: "advertised", reason: .notAdvertised, mentions: ["gold"],
+      expectedCheck: "advertised", expectedReason: .notAdvertised, mentions: ["gold"],
       fixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"BGPAdvertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
@@ -130,7 +131,8 @@ extension ExplainCase {
         $0.service.spec?.externalTrafficPolicy = "Local"
         $0.endpoints = [("10.0.0.1", "worker-9", true)]
       },
-      check: "nodes", reason: .noNode, mentions: ["exclude-from-external-load-balancers"]),
+      expectedCheck: "nodes", expectedReason: .noNode,
+      mentions: ["exclude-from-external-load-balancers"]),
     ExplainCase(
       "the Pod with similar labels is not ready",
       {
@@ -139,14 +141,15 @@ extension ExplainCase {
           ShopCluster.pod("web-1", in: "shop", labels: ["app": "wep"], isReady: false)
         ]
       },
-      check: "endpoints", reason: .noPodSelected, mentions: ["app=wep"]),
+      expectedCheck: "endpoints", expectedReason: .noPodSelected, mentions: ["app=wep"]),
     ExplainCase(
       "no endpoint has a nodeName",
       {
         $0.service.spec?.externalTrafficPolicy = "Local"
         $0.endpoints = [("10.0.0.1", "", true)]
       },
-      check: "endpoints", reason: .endpointWithoutNode, mentions: ["nodeName", "web-1"],
+      expectedCheck: "endpoints", expectedReason: .endpointWithoutNode,
+      mentions: ["nodeName", "web-1"],
       commands: ["kubectl -n shop edit endpointslice web-1"],
       fixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
@@ -155,41 +158,43 @@ extension ExplainCase {
       "kube-proxy ignores the Service",
       { $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other" },
       probes: probeReport(.silent),
-      check: "data plane", reason: .otherProxy, mentions: ["service-proxy-name=other"],
+      expectedCheck: "data plane", expectedReason: .otherProxy,
+      mentions: ["service-proxy-name=other"],
       fixes: ["kubectl -n shop label service web service.kubernetes.io/service-proxy-name-"]),
     ExplainCase(
       "the speakers reject the password of the only peer",
       {
         $0.configureBGP()
-        $0.states = $0.nodes.map {
+        $0.configurationStates = $0.nodes.map {
           ShopCluster.invalidState(
             on: $0.metadata.name, "BGPPeer metallb-system/router-a: the password is too long")
         }
       },
-      check: "router-a", reason: .sessionDown, mentions: ["the password is too long"]),
+      expectedCheck: "router-a", expectedReason: .sessionDown,
+      mentions: ["the password is too long"]),
   ]
 
-  private static var headless: Service.Spec {
+  private static var headlessSpec: Service.Spec {
     var spec = Service.Spec(type: "ClusterIP")
     spec.clusterIP = "None"
     return spec
   }
 
-  private static let common = [
+  private static let commonCases = [
     ExplainCase(
       "the Service is not a load balancer", { $0.service.spec?.type = "ClusterIP" },
-      check: "class", reason: .notLoadBalancer, mentions: ["ClusterIP"],
+      expectedCheck: "class", expectedReason: .notLoadBalancer, mentions: ["ClusterIP"],
       fixes: [#"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer"}}'"#]),
     ExplainCase(
       "the Service has another class", { $0.service.spec?.loadBalancerClass = "other" },
-      check: "class", reason: .otherClass, mentions: ["other"],
+      expectedCheck: "class", expectedReason: .otherClass, mentions: ["other"],
       fixes: [
         #"kubectl -n metallb-system patch ipaddresspool gold --type=merge -p '{"spec":{"extensions":{"announceForClasses":["other"]}}}'"#
       ]),
     ExplainCase(
       "the Service has another class and no address",
       { $0.service = ShopCluster.service("web", []) { $0.spec?.loadBalancerClass = "other" } },
-      check: "class", reason: .otherClass, mentions: ["other"]),
+      expectedCheck: "class", expectedReason: .otherClass, mentions: ["other"]),
     ExplainCase(
       "no pool has an available address",
       {
@@ -201,7 +206,7 @@ extension ExplainCase {
           }, ShopCluster.pool("reserved", ["203.0.113.0/28"]) { $0.autoAssign = false },
         ]
       },
-      check: "address", reason: .poolsFull,
+      expectedCheck: "address", expectedReason: .poolsFull,
       mentions: ["gold", "16", "office", "reserved", "autoAssign"],
       commands: [
         "kubectl -n metallb-system edit ipaddresspool gold", "kubectl metallb status pools gold",
@@ -214,16 +219,17 @@ extension ExplainCase {
         }
         $0.otherServices = [ShopCluster.service("shop", ["192.0.2.7"])]
       },
-      check: "address", reason: .addressHeld,
+      expectedCheck: "address", expectedReason: .addressHeld,
       mentions: ["192.0.2.7", "shop/shop", "metallb.io/loadBalancerIPs"],
       commands: ["kubectl -n shop edit service web"]),
     ExplainCase(
       "the controller has not assigned an address", { $0.service = ShopCluster.service("web", []) },
-      check: "address", reason: .controllerUnresponsive, mentions: ["gold", "192.0.2.0"],
+      expectedCheck: "address", expectedReason: .controllerUnresponsive,
+      mentions: ["gold", "192.0.2.0"],
       commands: ["kubectl metallb status"]),
     ExplainCase(
       "no Pod matches the selector", { $0.endpoints = [] },
-      check: "endpoints", reason: .noPodSelected, mentions: ["app=web"]),
+      expectedCheck: "endpoints", expectedReason: .noPodSelected, mentions: ["app=web"]),
     ExplainCase(
       "no Pod is ready",
       {
@@ -232,7 +238,8 @@ extension ExplainCase {
           ShopCluster.pod("web-7d9f", in: "shop", isReady: false, waiting: "CrashLoopBackOff")
         ]
       },
-      check: "endpoints", reason: .noneReady, mentions: ["web-7d9f", "CrashLoopBackOff"],
+      expectedCheck: "endpoints", expectedReason: .noneReady,
+      mentions: ["web-7d9f", "CrashLoopBackOff"],
       commands: ["kubectl -n shop describe pod web-7d9f"]),
     ExplainCase(
       "the advertisement selects another pool",
@@ -243,7 +250,8 @@ extension ExplainCase {
         $0.pools.append(ShopCluster.pool("office", ["198.51.100.0/28"]))
         $0.owners = []
       },
-      check: "advertised", reason: .notAdvertised, mentions: ["gold", "L2Advertisement office"],
+      expectedCheck: "advertised", expectedReason: .notAdvertised,
+      mentions: ["gold", "L2Advertisement office"],
       fixes: [
         #"kubectl -n metallb-system patch l2advertisement office --type=json -p '[{"op":"add","path":"/spec/ipAddressPools/-","value":"gold"}]'"#
       ]),
@@ -253,7 +261,7 @@ extension ExplainCase {
         $0.l2Advertisements = []
         $0.owners = []
       },
-      check: "advertised", reason: .notAdvertised, mentions: ["gold"],
+      expectedCheck: "advertised", expectedReason: .notAdvertised, mentions: ["gold"],
       fixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
@@ -266,7 +274,7 @@ extension ExplainCase {
         }
         $0.owners = []
       },
-      check: "nodes", reason: .noNode,
+      expectedCheck: "nodes", expectedReason: .noNode,
       mentions: ["worker-1", "worker-3", "exclude-from-external-load-balancers"],
       fixes: [
         "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
@@ -279,7 +287,8 @@ extension ExplainCase {
         $0.configureBGP()
         $0.sessions = [ShopCluster.session(.established, on: "worker-1")]
       },
-      check: "router-a", reason: .familyNotCarried, mentions: ["IPv6", "dualStackAddressFamily"],
+      expectedCheck: "router-a", expectedReason: .familyNotCarried,
+      mentions: ["IPv6", "dualStackAddressFamily"],
       commands: ["kubectl -n metallb-system edit bgppeer router-a"]),
     ExplainCase(
       "all BGP sessions are down",
@@ -290,7 +299,7 @@ extension ExplainCase {
           ShopCluster.session(.active, on: $0, error: "connection refused")
         }
       },
-      check: "router-a", reason: .sessionDown, mentions: ["connection refused"]),
+      expectedCheck: "router-a", expectedReason: .sessionDown, mentions: ["connection refused"]),
     ExplainCase(
       "all nodes are excluded from BGP",
       {
@@ -300,7 +309,7 @@ extension ExplainCase {
             $0, labels: ["node.kubernetes.io/exclude-from-external-load-balancers": ""])
         }
       },
-      check: "router-a", reason: .noNode,
+      expectedCheck: "router-a", expectedReason: .noNode,
       mentions: ["worker-1", "exclude-from-external-load-balancers"],
       fixes: [
         "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
@@ -312,13 +321,13 @@ extension ExplainCase {
         $0.service.spec?.externalTrafficPolicy = "Local"
         $0.endpoints = [("10.0.0.1", "worker-9", true)]
       },
-      check: "router-a", reason: .noNode, mentions: ["externalTrafficPolicy"],
+      expectedCheck: "router-a", expectedReason: .noNode, mentions: ["externalTrafficPolicy"],
       fixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
       ]),
     ExplainCase(
       "no node announces the Service", { $0.owners = [] },
-      check: "owner", reason: .noOwner, mentions: ["worker-2"]),
+      expectedCheck: "owner", expectedReason: .noOwner, mentions: ["worker-2"]),
     ExplainCase(
       "the speaker reports a missing interface",
       {
@@ -331,7 +340,7 @@ extension ExplainCase {
         response.state?.explanation = "the node has no interface eth9"
         return ProbeReport(queryFailure: nil, responses: ["worker-2": response])
       }(),
-      check: "owner", reason: .noOwner, mentions: ["worker-2", "eth9"],
+      expectedCheck: "owner", expectedReason: .noOwner, mentions: ["worker-2", "eth9"],
       commands: ["kubectl -n metallb-system edit l2advertisement gold"]),
     ExplainCase(
       "an event reports why the speaker does not announce",
@@ -343,11 +352,11 @@ extension ExplainCase {
         event.message = "cannot announce 192.0.2.8 from \(source): eth0 is down"
         $0.events = [event]
       },
-      check: "owner", reason: .noOwner, mentions: ["worker-2", "eth0 is down"],
+      expectedCheck: "owner", expectedReason: .noOwner, mentions: ["worker-2", "eth0 is down"],
       commands: ["kubectl describe node worker-2"]),
     ExplainCase(
       "two nodes announce the Service", { $0.owners = [("worker-1", 1), ("worker-2", 1)] },
-      check: "owner", reason: .twoOwners, mentions: ["worker-1", "worker-2"]),
+      expectedCheck: "owner", expectedReason: .twoOwners, mentions: ["worker-1", "worker-2"]),
     ExplainCase(
       "kube-proxy is not ready",
       {
@@ -355,33 +364,34 @@ extension ExplainCase {
           ShopCluster.pod("kube-proxy", in: "kube-system", isReady: false, waiting: "ErrImagePull")
         ]
       }, probes: probeReport(.open),
-      check: "data plane", reason: .proxyNotReady,
+      expectedCheck: "data plane", expectedReason: .proxyNotReady,
       mentions: ["kube-proxy", "worker-2", "ErrImagePull"],
       commands: ["kubectl -n kube-system describe pod kube-proxy"]),
     ExplainCase(
       "a NetworkPolicy may drop the traffic",
       {
         $0.pods = [ShopCluster.pod("web", in: "shop", labels: ["app": "web"])]
-        $0.policies = [("deny", ["app": "web"]), ("other", ["app": "other"])].map { name, labels in
+        $0.networkPolicies = [("deny", ["app": "web"]), ("other", ["app": "other"])].map {
+          name, labels in
           NetworkPolicy(
             metadata: ObjectMeta(name: name, namespace: "shop"),
             spec: .init(podSelector: LabelSelector(matchLabels: labels), policyTypes: ["Ingress"]))
         }
       }, probes: probeReport(.silent),
-      check: "connection", reason: .noReply, mentions: ["80", "worker-2"],
+      expectedCheck: "connection", expectedReason: .noReply, mentions: ["80", "worker-2"],
       commands: ["kubectl -n shop describe networkpolicies deny"]),
     ExplainCase(
       "connections time out", { _ in }, probes: probeReport(.silent),
-      check: "connection", reason: .noReply, mentions: ["80", "worker-2"],
+      expectedCheck: "connection", expectedReason: .noReply, mentions: ["80", "worker-2"],
       commands: ["kubectl -n shop port-forward service/web :80"]),
     ExplainCase(
       "no container has the named target port",
       {
         $0.service.spec?.ports?[0].targetPort = "htpp"
         $0.slicePorts = []
-        $0.pods = [web(ports: [("http", 8080, "TCP"), ("metrics", 9090, "TCP")])]
+        $0.pods = [webPod(ports: [("http", 8080, "TCP"), ("metrics", 9090, "TCP")])]
       }, probes: probeReport(.silent),
-      check: "ports", reason: .noTargetPort, mentions: ["80", "htpp", "metrics"],
+      expectedCheck: "ports", expectedReason: .noTargetPort, mentions: ["80", "htpp", "metrics"],
       fixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":"http"}]'"#
       ]),
@@ -392,9 +402,9 @@ extension ExplainCase {
           .init(name: "web", port: 80), .init(name: "dns", port: 53, targetPort: "dns"),
         ]
         $0.slicePorts = [.init(name: "web", port: 80, protocol: "TCP")]
-        $0.pods = [web(ports: [("dns", 53, "UDP"), ("web", 80, "TCP")])]
+        $0.pods = [webPod(ports: [("dns", 53, "UDP"), ("web", 80, "TCP")])]
       },
-      check: "ports", reason: .noTargetPort, mentions: ["53", "dns", "UDP", "TCP"],
+      expectedCheck: "ports", expectedReason: .noTargetPort, mentions: ["53", "dns", "UDP", "TCP"],
       commands: ["kubectl -n shop edit service web"]),
     ExplainCase(
       "a manually managed EndpointSlice uses another port name",
@@ -403,16 +413,17 @@ extension ExplainCase {
         $0.service.spec?.ports = [.init(name: "web", port: 80)]
         $0.slicePorts = [.init(name: "http", port: 80, protocol: "TCP")]
       },
-      check: "ports", reason: .noTargetPort, mentions: ["80", "web", "http"],
+      expectedCheck: "ports", expectedReason: .noTargetPort, mentions: ["80", "web", "http"],
       commands: ["kubectl -n shop edit endpointslice web-1"]),
     ExplainCase(
       "the Pods do not listen on the target port",
       {
         $0.service.spec?.ports?[0].targetPort = 8081
         $0.slicePorts = [.init(name: "", port: 8081, protocol: "TCP")]
-        $0.pods = [web(ports: [("http", 8080, "TCP")])]
+        $0.pods = [webPod(ports: [("http", 8080, "TCP")])]
       }, probes: probeReport(.refused),
-      check: "connection", reason: .connectionRefused, mentions: ["worker-2", "8081", "8080"],
+      expectedCheck: "connection", expectedReason: .connectionRefused,
+      mentions: ["worker-2", "8081", "8080"],
       fixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":8080}]'"#
       ]),
@@ -424,16 +435,17 @@ extension ExplainCase {
           ShopCluster.pod("web-7d9f", in: "shop", labels: ["app": "wep", "a": "b"])
         ]
       },
-      check: "endpoints", reason: .noPodSelected, mentions: ["app=web", "web-7d9f", "app=wep"],
+      expectedCheck: "endpoints", expectedReason: .noPodSelected,
+      mentions: ["app=web", "web-7d9f", "app=wep"],
       fixes: [#"kubectl -n shop patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#]),
     ExplainCase(
       "the last free address is quarantined",
       {
         $0.service = ShopCluster.service("web", [])
         $0.otherServices = (0..<15).map { ShopCluster.service("other-\($0)", ["192.0.2.\($0)"]) }
-        $0.states = [quarantine("192.0.2.15", seconds: 480)]
+        $0.configurationStates = [quarantineState("192.0.2.15", seconds: 480)]
       },
-      check: "address", reason: .poolsFull,
+      expectedCheck: "address", expectedReason: .poolsFull,
       mentions: ["gold", "192.0.2.15", "02:00:5e:10:00:01", "8m"]),
     ExplainCase(
       "another host uses the address",
@@ -444,6 +456,7 @@ extension ExplainCase {
             announced: true)
         ]
       },
-      check: "answer", reason: .otherHost, mentions: ["02:00:5e:10:00:01", "192.0.2.8", "eth0"]),
+      expectedCheck: "answer", expectedReason: .otherHost,
+      mentions: ["02:00:5e:10:00:01", "192.0.2.8", "eth0"]),
   ]
 }

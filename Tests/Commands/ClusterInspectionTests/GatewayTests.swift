@@ -7,14 +7,14 @@ import Testing
 @testable import MetalLBAPI
 
 @Suite struct GatewayTests {
-  private static let nginx = "gateway.nginx.org/nginx-gateway-controller"
+  private static let nginxClass = "gateway.nginx.org/nginx-gateway-controller"
 
   private func checks(_ shop: ShopCluster, requesting addresses: String...) -> [Check] {
     let gateway: JSONValue = [
       "spec": ["addresses": .array(addresses.map { ["value": .string($0)] })]
     ]
     return GatewayChecker(NamespacedName(namespace: "shop", name: "public"), gateway)
-      .checks(of: shop.service, in: shop.cluster, CommandBuilder())
+      .checks(of: shop.service, in: shop.snapshot, CommandBuilder())
   }
 
   @Test func `An ignored external IP is reported with the pool setting that enables it`() {
@@ -27,14 +27,14 @@ import Testing
   }
 
   @Test func `A Service of another class works once the pool lists the class`() {
-    var shop = ShopCluster { $0.service.spec?.loadBalancerClass = Self.nginx }
+    var shop = ShopCluster { $0.service.spec?.loadBalancerClass = Self.nginxClass }
     let cause = shop.explain().cause
     #expect(cause?.reason == .otherClass)
     #expect(
-      cause?.advice.fixes.first?.contains(#""announceForClasses":["\#(Self.nginx)"]"#) == true)
-    shop.pools[0].spec.extensions = .init(announceForClasses: [Self.nginx])
+      cause?.advice.fixes.first?.contains(#""announceForClasses":["\#(Self.nginxClass)"]"#) == true)
+    shop.pools[0].spec.extensions = .init(announceForClasses: [Self.nginxClass])
     #expect(shop.explain().result == .looksHealthy)
-    #expect(ServiceInventory([shop.service], in: shop.cluster).rows.map(\.state) == [.announced])
+    #expect(ServiceInventory([shop.service], in: shop.snapshot).rows.map(\.state) == [.announced])
     shop.otherServices = [ShopCluster.service("ours", ["192.0.2.8"])]
     #expect(shop.explain().cause?.reason == .addressHeld)
   }
@@ -43,7 +43,7 @@ import Testing
     var shop = ShopCluster { $0.service = ShopCluster.service("web", []) }
     shop.service.spec?.loadBalancerIP = "192.0.2.7"
     var other = ShopCluster.service("other", [], age: .seconds(900))
-    other.spec?.loadBalancerClass = Self.nginx
+    other.spec?.loadBalancerClass = Self.nginxClass
     other.spec?.loadBalancerIP = "192.0.2.7"
     shop.otherServices = [other]
     #expect(shop.explain().cause?.reason == .controllerUnresponsive)
@@ -71,11 +71,13 @@ import Testing
   @Test func `Retained addresses are shown and are not available`() throws {
     let shop = ShopCluster {
       $0.pools[0].spec.extensions = .init(retainFor: "24h")
-      $0.retained = ["shop.old": "192.0.2.0 \(ShopCluster.now.rfc3339)", "shop.web": "192.0.2.8"]
+      $0.retainedAddresses = [
+        "shop.old": "192.0.2.0 \(ShopCluster.now.rfc3339)", "shop.web": "192.0.2.8",
+      ]
     }
-    let survey = ServiceInventory([shop.service], in: shop.cluster)
+    let survey = ServiceInventory([shop.service], in: shop.snapshot)
     #expect(survey.retainedAddresses.map(\.service.name) == ["old"])
-    let report = StatusReport(shop.cluster, inventory: survey)
+    let report = StatusReport(shop.snapshot, inventory: survey)
     let text = report.text(.pools, name: nil, namespace: nil, isWide: false)
     #expect(text.contains("shop/old") && text.contains("Available: 192.0.2.1-"))
     #expect(report.json(.pools)[0]?["retained"]?[0]?["service"] == "shop/old")

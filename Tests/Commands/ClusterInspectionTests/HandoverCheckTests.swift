@@ -7,7 +7,7 @@ import Testing
 /// Tests of the `handover` line of `metallb explain`.
 @Suite struct HandoverCheckTests {
   /// Returns the handover check, given the coverage that each node's speaker reports.
-  private func check(
+  private func handoverCheck(
     _ reports: [String: SpeakerResponse.Coverage], state: FeatureState? = .enabled,
     _ change: (inout ShopCluster) -> Void = { _ in }
   ) throws -> Check {
@@ -24,16 +24,18 @@ import Testing
   }
 
   @Test func `A Service is covered only if a speaker confirms it`() throws {
-    let covered = try check(["worker-2": .covered(chain: ["worker-2", "worker-3"])])
+    let covered = try handoverCheck(["worker-2": .covered(chain: ["worker-2", "worker-3"])])
     #expect(covered.state == .ok && covered.message.mentions("worker-2", "worker-3"))
-    #expect(try check([:]).state == .unknown)
-    let disabled = try check([:], state: nil)
+    #expect(try handoverCheck([:]).state == .unknown)
+    let disabled = try handoverCheck([:], state: nil)
     #expect(disabled.state == .skipped && disabled.message.contains("connectionHandover"))
   }
 
   @Test func `Each limitation has its own warning, which does not change the result`() throws {
     let checks = try HandoverLimitation.allCases.map {
-      try check(["worker-1": .covered(chain: ["worker-1"]), "worker-2": .notCovered(reason: $0)])
+      try handoverCheck([
+        "worker-1": .covered(chain: ["worker-1"]), "worker-2": .notCovered(reason: $0),
+      ])
     }
     #expect(checks.allSatisfy { $0.reason == .handoverLimited && !$0.isInconclusive })
     #expect(Set(checks.map(\.message)).count == checks.count)
@@ -41,13 +43,14 @@ import Testing
 
   @Test(arguments: [16, 17])
   func `maxNextHops is suggested for a chain of more than 16 nodes`(length: Int) throws {
-    let check = try check(["worker-2": .covered(chain: (1...length).map { "worker-\($0)" })])
+    let check = try handoverCheck(["worker-2": .covered(chain: (1...length).map { "worker-\($0)" })]
+    )
     #expect(check.reason == (length > 16 ? .longHandoverChain : nil))
     #expect(check.advice.text(.plain).contains("maxNextHops") == (length > 16))
   }
 
   @Test func `Upstream speakers are reported without a query`() throws {
-    let check = try check([:]) { $0.image = "quay.io/metallb/speaker:v0.15.3" }
+    let check = try handoverCheck([:]) { $0.image = "quay.io/metallb/speaker:v0.15.3" }
     #expect(check.reason == .handoverLimited && check.message.contains("upstream"))
   }
 }

@@ -10,7 +10,7 @@ import Testing
 @Suite struct InconclusiveResultTests {
   struct Scenario: CustomTestStringConvertible {
     var testDescription: String
-    var cause: FindingReason
+    var expectedCause: FindingReason
     var cluster = ShopCluster()
     /// The speakers' probes. By default, another node connects to the Service.
     var probes = ExplainCase.probeReport(.open)
@@ -21,7 +21,7 @@ import Testing
     func explain() throws -> ServiceExplanation {
       let address = try #require(IPAddress("192.0.2.8"))
       var probes = probes
-      probes.attempts = outcomes.enumerated().map { index, outcome in
+      probes.connectionAttempts = outcomes.enumerated().map { index, outcome in
         .init(
           address: address, port: 80 + index, outcome: outcome,
           source: source.flatMap { IPAddress($0) })
@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  private static let routed = ShopCluster {
+  private static let bgpCluster = ShopCluster {
     $0.configureBGP()
     $0.sessions = $0.nodes.map { ShopCluster.session(.established, on: $0.metadata.name) }
   }
@@ -46,49 +46,53 @@ import Testing
 
   static let scenarios = [
     Scenario(
-      testDescription: "the pool is the unedited sample", cause: .documentationAddress,
+      testDescription: "the pool is the unedited sample", expectedCause: .documentationAddress,
       cluster: ShopCluster { $0.assignNodeAddresses("10.1.0") }),
     Scenario(
-      testDescription: "the pool is outside the nodes' subnet", cause: .outsideSubnet,
+      testDescription: "the pool is outside the nodes' subnet", expectedCause: .outsideSubnet,
       probes: probeReport(adding: "worker-2") {
         let link = SpeakerResponse.Link(
           name: "eth0", macAddress: "02:00:5e:00:00:02", networks: ["10.1.0.0/24"])
         $0.state = .init(outcome: "announced", reason: nil, links: [link], members: 3)
       }),
     Scenario(
-      testDescription: "the source ranges exclude this machine", cause: .outsideSourceRanges,
+      testDescription: "the source ranges exclude this machine",
+      expectedCause: .outsideSourceRanges,
       cluster: ShopCluster { $0.service.spec?.loadBalancerSourceRanges = [" 10.1.0.0/24"] }),
     Scenario(
-      testDescription: "this machine has no route", cause: .unreachableFromLocalHost,
+      testDescription: "this machine has no route", expectedCause: .unreachableFromLocalHost,
       outcomes: [.unreachable("network is unreachable")], source: nil),
-    Scenario(testDescription: "only the nodes can connect", cause: .unreachableFromLocalHost),
     Scenario(
-      testDescription: "only one of two ports responds", cause: .unreachableFromLocalHost,
+      testDescription: "only the nodes can connect", expectedCause: .unreachableFromLocalHost),
+    Scenario(
+      testDescription: "only one of two ports responds", expectedCause: .unreachableFromLocalHost,
       outcomes: [.open(after: .zero), .timedOut]),
     Scenario(
-      testDescription: "only one of two nodes can connect", cause: .noReply,
+      testDescription: "only one of two nodes can connect", expectedCause: .noReply,
       probes: probeReport(adding: "worker-1") {
         $0.answer = ExplainCase.probeReport(.silent).responses["worker-3"]?.answer
         $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .silent)]
       }, outcomes: [.open(after: .zero)]),
     Scenario(
-      testDescription: "the router accepts no routes", cause: .routeNotAccepted, cluster: routed,
+      testDescription: "the router accepts no routes", expectedCause: .routeNotAccepted,
+      cluster: bgpCluster,
       probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.unreachable("no route to host")]),
     Scenario(
-      testDescription: "this machine is the router and has no route", cause: .routeNotAccepted,
-      cluster: routed, probes: ProbeReport(queryFailure: .noSpeaker),
+      testDescription: "this machine is the router and has no route",
+      expectedCause: .routeNotAccepted,
+      cluster: bgpCluster, probes: ProbeReport(queryFailure: .noSpeaker),
       outcomes: [.unreachable("network is unreachable")], source: nil),
     Scenario(
-      testDescription: "a routed pool is on the clients' subnet", cause: .notAdvertised,
-      cluster: routed, probes: ProbeReport(queryFailure: .noSpeaker), source: "192.0.2.100"),
+      testDescription: "a routed pool is on the clients' subnet", expectedCause: .notAdvertised,
+      cluster: bgpCluster, probes: ProbeReport(queryFailure: .noSpeaker), source: "192.0.2.100"),
     Scenario(
-      testDescription: "a routed Service refuses connections", cause: .connectionRefused,
-      cluster: routed,
+      testDescription: "a routed Service refuses connections", expectedCause: .connectionRefused,
+      cluster: bgpCluster,
       probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.refused]),
     Scenario(
-      testDescription: "kube-proxy ignores a routed Service", cause: .otherProxy,
+      testDescription: "kube-proxy ignores a routed Service", expectedCause: .otherProxy,
       cluster: ShopCluster {
-        $0 = routed
+        $0 = bgpCluster
         $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
       }, probes: ProbeReport(queryFailure: .noSpeaker)),
   ]
@@ -99,7 +103,7 @@ import Testing
   ) throws {
     let explanation = try scenario.explain()
     #expect(explanation.result == .unclear, "\(explanation.text())")
-    #expect(explanation.cause?.reason == scenario.cause, "\(explanation.text())")
+    #expect(explanation.cause?.reason == scenario.expectedCause, "\(explanation.text())")
     #expect(explanation.checks.flatMap(\.advice).fixes.isEmpty)
   }
 
@@ -110,14 +114,14 @@ import Testing
 
   @Test func `A connection from a node does not verify the announcement`() throws {
     var scenario = Scenario(
-      testDescription: "", cause: .insideCluster, cluster: Self.routed,
+      testDescription: "", expectedCause: .insideCluster, cluster: Self.bgpCluster,
       probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.open(after: .zero)])
     scenario.cluster.assignNodeAddresses("10.1.0")
     #expect(try scenario.explain().result == .works)
     scenario.source = "10.1.0.2"
     let explanation = try scenario.explain()
     #expect(explanation.result == .unclear)
-    #expect(explanation.checks.contains { $0.reason == scenario.cause })
+    #expect(explanation.checks.contains { $0.reason == scenario.expectedCause })
   }
 
   @Test func `A Service handled by another proxy is reported as working`() {

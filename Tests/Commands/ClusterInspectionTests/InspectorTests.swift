@@ -11,11 +11,11 @@ import Testing
 /// Tests of the commands against an API server, including users with few permissions. Nothing is announced, and a stub
 /// responds in place of the speakers.
 @Suite(.timeLimit(.minutes(2))) struct InspectorTests {
-  /// A cluster with two Nodes, one pool, and a Service `web` whose address from that pool is announced by the first
+  /// A cluster with two Nodes, one pool, and a Service `serviceName` whose address from that pool is announced by the first
   /// Node.
   struct Fixture {
     let cluster: TestCluster
-    let web: NamespacedName
+    let serviceName: NamespacedName
     let nodes: [String]
 
     func inspector(
@@ -28,8 +28,8 @@ import Testing
     }
 
     /// Returns a client for an account that has the rules of a shipped role in the whole cluster.
-    func account(_ name: String, _ rules: [PolicyRule]) async throws -> APIClient {
-      try await cluster.account(name, rules)
+    func makeAccountClient(_ name: String, rules: [PolicyRule]) async throws -> APIClient {
+      try await cluster.createAccount(name, rules)
     }
   }
 
@@ -37,7 +37,7 @@ import Testing
     async throws
   {
     try await withFixture { fixture in
-      let (client, namespace) = (fixture.cluster.client, fixture.web.namespace)
+      let (client, namespace) = (fixture.cluster.client, fixture.serviceName.namespace)
       try await fixture.cluster.installCRDs(
         yaml: """
           apiVersion: apiextensions.k8s.io/v1
@@ -73,25 +73,25 @@ import Testing
         "gateway.envoyproxy.io/owning-gateway-namespace": namespace,
       ]
       _ = try await client.patch(
-        Service.self, fixture.web.name, namespace: namespace,
+        Service.self, fixture.serviceName.name, namespace: namespace,
         .merge(["metadata": ["labels": .strings(labels)]]))
       let explanations = try await inspector.explain(gateway: name).map(\.service)
-      #expect(explanations.map(\.service) == [fixture.web])
+      #expect(explanations.map(\.service) == [fixture.serviceName])
       #expect(
         explanations.first?.result == .broken
           && explanations.first?.cause?.reason == .gatewayAddressMissing)
     }
   }
 
-  /// - Parameter isOld: Whether the installation predates the speakers' status objects.
+  /// - Parameter omitsStatusCRDs: Whether the installation predates the speakers' status objects.
   private func withFixture(
-    isOld: Bool = false, _ body: (Fixture) async throws -> Void
+    omitsStatusCRDs: Bool = false, _ body: (Fixture) async throws -> Void
   ) async throws {
     // The totals in the report cover the whole cluster.
     try await withTestCluster(isExclusive: true) { cluster in
       let nodes = (0..<2).map { _ in cluster.uniqueName("node") }
       do {
-        try await withFixture(cluster, nodes, isOld: isOld, body)
+        try await withFixture(cluster, nodes: nodes, omitsStatusCRDs: omitsStatusCRDs, body)
       } catch {
         for node in nodes { try? await cluster.client.delete(Node.self, node) }
         throw error
@@ -120,7 +120,7 @@ import Testing
   }
 
   /// Creates a ready controller Deployment and a ready speaker DaemonSet.
-  private func addWorkloads(_ cluster: TestCluster, _ nodes: Int) async throws {
+  private func addWorkloads(to cluster: TestCluster, nodeCount nodes: Int) async throws {
     func workloadFields(_ component: String) -> (ObjectMeta, LabelSelector, PodTemplateSpec) {
       let labels = ["app": "metallb", "component": component]
       var pod = PodSpec()
@@ -148,16 +148,16 @@ import Testing
   }
 
   private func withFixture(
-    _ cluster: TestCluster, _ nodes: [String], isOld: Bool,
+    _ cluster: TestCluster, nodes: [String], omitsStatusCRDs: Bool,
     _ body: (Fixture) async throws -> Void
   ) async throws {
     let kinds = CustomResourceDefinitions.yaml.filter { kind in
-      !isOld || !["configurationstates", "servicel2statuses"].contains(kind.plural)
+      !omitsStatusCRDs || !["configurationstates", "servicel2statuses"].contains(kind.plural)
     }
     try await cluster.installCRDs(yaml: kinds.map(\.text).joined(separator: "---\n"))
     for node in nodes { try await addNode(node, cluster) }
     let (client, namespace) = (cluster.client, cluster.namespace)
-    try await addWorkloads(cluster, nodes.count)
+    try await addWorkloads(to: cluster, nodeCount: nodes.count)
     _ = try await client.create(
       IPAddressPool(
         metadata: ObjectMeta(name: "gold", namespace: namespace),
@@ -181,8 +181,8 @@ import Testing
           name: "web-1", namespace: namespace, labels: [EndpointSlice.serviceNameLabel: "web"]),
         addressType: "IPv4", endpoints: [endpoint],
         ports: [.init(name: "", port: 53, protocol: "UDP")]))
-    if !isOld { try await writeStatus(cluster, nodes) }
-    try await body(Fixture(cluster: cluster, web: service.namespacedName, nodes: nodes))
+    if !omitsStatusCRDs { try await writeStatus(cluster, nodes) }
+    try await body(Fixture(cluster: cluster, serviceName: service.namespacedName, nodes: nodes))
   }
 
   /// Writes the speakers' status: the first node announces the Service, and both speakers support queries.
@@ -210,11 +210,11 @@ import Testing
   }
 
   /// A hook that runs before a speaker responds.
-  private typealias Change = @Sendable (inout SpeakerResponse) async throws -> Void
+  private typealias ResponseHook = @Sendable (inout SpeakerResponse) async throws -> Void
 
   /// Responds to the queries for one speaker until the task is canceled.
   private func runFakeSpeaker(
-    for node: String, _ fixture: Fixture, _ change: @escaping Change
+    for node: String, _ fixture: Fixture, _ change: @escaping ResponseHook
   ) async throws {
     let name = "speaker-\(node)"
     let client = fixture.cluster.client
@@ -243,7 +243,8 @@ import Testing
       if query.includes(.moves) {
         let isOwner = node == fixture.nodes[0]
         let move = SpeakerResponse.Move(
-          service: fixture.web, addresses: ["192.0.2.3"], from: fixture.nodes[1], cause: .death,
+          service: fixture.serviceName, addresses: ["192.0.2.3"], from: fixture.nodes[1],
+          cause: .death,
           at: Timestamp(seconds: 1_800_000_000), gapMilliseconds: 740)
         response.moves = .init(
           since: Timestamp(seconds: 1_700_000_000), moves: isOwner ? [move] : [])
@@ -261,7 +262,7 @@ import Testing
 
   /// Runs `body` while both speakers respond to queries.
   private func withSpeakers<Result: Sendable>(
-    _ fixture: Fixture, change: @escaping Change = { _ in }, _ body: () async throws -> Result
+    _ fixture: Fixture, change: @escaping ResponseHook = { _ in }, _ body: () async throws -> Result
   ) async throws -> Result {
     try await withThrowingTaskGroup(of: Void.self) { group in
       for node in fixture.nodes {
@@ -277,7 +278,7 @@ import Testing
   {
     try await withFixture { fixture in
       let explanation = try await withSpeakers(fixture) {
-        try await fixture.inspector().explain(fixture.web).service
+        try await fixture.inspector().explain(fixture.serviceName).service
       }
       let text = explanation.text()
       // An ARP reply does not show that a UDP Service receives traffic.
@@ -338,7 +339,7 @@ import Testing
           EndpointSlice.self, "web-1", namespace: fixture.cluster.namespace)
       }
       let explanation = try await withSpeakers(fixture, change: change) {
-        try await fixture.inspector().explain(fixture.web).service
+        try await fixture.inspector().explain(fixture.serviceName).service
       }
       let failed = explanation.checks.filter { $0.state == .failed }
       #expect(failed.map(\.name) == ["endpoints"], "\(explanation.text())")
@@ -355,7 +356,7 @@ import Testing
         response.state?.explanation = "it has no interface eth9"
       }
       let explanation = try await withSpeakers(fixture, change: change) {
-        try await fixture.inspector(waitsForConvergence: false).explain(fixture.web).service
+        try await fixture.inspector(waitsForConvergence: false).explain(fixture.serviceName).service
       }
       let owner = explanation.checks.first { $0.name == "owner" }
       #expect(owner?.state == .failed)
@@ -366,12 +367,14 @@ import Testing
   @Test func `Speakers report the move history of addresses`() async throws {
     try await withFixture { fixture in
       let (history, _) = try await withSpeakers(fixture) {
-        try await fixture.inspector().history(of: fixture.web)
+        try await fixture.inspector().history(of: fixture.serviceName)
       }
       #expect(history.entries.map(\.node) == [fixture.nodes[0]])
       #expect(history.entries.first?.move.from == fixture.nodes[1])
-      let withoutQueries = try await fixture.inspector(probes: false).history(of: fixture.web)
-        .history
+      let withoutQueries = try await fixture.inspector(probes: false).history(
+        of: fixture.serviceName
+      )
+      .history
       #expect(withoutQueries.queryFailure == .disabled)
     }
   }
@@ -381,23 +384,23 @@ import Testing
       try await withSpeakers(fixture, change: { $0 = SpeakerResponse(id: $0.id, error: .busy) }) {
         let inspector = fixture.inspector()
         let busy = ProbeReport.QueryFailure.busy
-        let probe = try await inspector.explain(fixture.web).service.checks.first {
+        let probe = try await inspector.explain(fixture.serviceName).service.checks.first {
           $0.step == .neighborResolution
         }
         #expect(probe?.state == .unknown && probe?.reason == .speakerUnresponsive)
         #expect(probe?.message.hasSuffix(busy.text) == true)
-        let (history, now) = try await inspector.history(of: fixture.web)
+        let (history, now) = try await inspector.history(of: fixture.serviceName)
         #expect(
-          history.failuresByNode
+          history.queryFailuresByNode
             == Dictionary(uniqueKeysWithValues: fixture.nodes.map { ($0, busy) }))
         // There is one line for each speaker below the heading, and none that claims an empty history.
         let lines = history.text(now: now).split(separator: "\n").dropFirst()
         #expect(lines.count == fixture.nodes.count)
         for node in fixture.nodes { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
-        let failed = try await inspector.status(queriesSpeakers: true).readIssues.failed
+        let failed = try await inspector.status(queriesSpeakers: true).readIssues.failedRequests
         #expect(failed.count == fixture.nodes.count)
         for node in fixture.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
-        #expect(try await inspector.sessions().readIssues.failed == failed)
+        #expect(try await inspector.sessions().readIssues.failedRequests == failed)
       }
     }
   }
@@ -405,7 +408,7 @@ import Testing
   @Test func `The overview detects blocked gossip and speakers that do not respond`() async throws {
     try await withFixture { fixture in
       let silent = try await fixture.inspector().status()
-      #expect(silent.readIssues.failed.count == fixture.nodes.count)
+      #expect(silent.readIssues.failedRequests.count == fixture.nodes.count)
       let change = { @Sendable (response: inout SpeakerResponse) async throws in
         response.state = .init(outcome: nil, reason: nil, links: [], members: 1)
       }
@@ -453,7 +456,7 @@ import Testing
         response.rules = ["permission denied"]
       }
       let files = try await withSpeakers(fixture, change: change) {
-        try await fixture.inspector().gather(limit: 1_000_000).files
+        try await fixture.inspector().gatherSupportBundle(sizeLimit: 1_000_000).files
       }
       #expect(files.contains { $0.path == "status.txt" })
       #expect(!files.contains { $0.path.hasPrefix("rules/") || $0.text.hasPrefix("rules/") })
@@ -464,7 +467,8 @@ import Testing
     try await withFixture { fixture in
       let kind = ConfigurationState.resource
       let before = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
-      let explanation = try await fixture.inspector(probes: false).explain(fixture.web).service
+      let explanation = try await fixture.inspector(probes: false).explain(fixture.serviceName)
+        .service
       #expect(explanation.result == .looksHealthy, "\(explanation.text())")
       let after = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
       #expect(before.items == after.items)
@@ -474,15 +478,15 @@ import Testing
   @Test func `A read-only user is shown that probes are forbidden`() async throws {
     try await withFixture { fixture in
       let read = ["get", "list", "watch"]
-      let user = try await fixture.account(
-        "viewer", [PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: read)])
+      let user = try await fixture.makeAccountClient(
+        "viewer", rules: [PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: read)])
       let kind = ConfigurationState.resource
       let before = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
-      let checks = try await fixture.inspector(user).explain(fixture.web).service.checks
+      let checks = try await fixture.inspector(user).explain(fixture.serviceName).service.checks
       let probe = checks.first { $0.step == .neighborResolution }
       #expect(probe?.state == .unknown && probe?.reason == .queryForbidden, "\(checks)")
       let status = try await fixture.inspector(user).status(queriesSpeakers: true)
-      #expect(status.readIssues.queriesForbiddenIn == fixture.cluster.namespace)
+      #expect(status.readIssues.forbiddenQueryNamespace == fixture.cluster.namespace)
       let after = try await fixture.cluster.client.list(kind, namespace: fixture.cluster.namespace)
       #expect(before.items == after.items)
     }
@@ -492,22 +496,22 @@ import Testing
     async throws
   {
     try await withFixture { fixture in
-      let user = try await fixture.account("tenant", .viewServices)
+      let user = try await fixture.makeAccountClient("tenant", rules: .viewServices)
       let event = Event(
-        metadata: ObjectMeta(name: "web.1", namespace: fixture.web.namespace),
+        metadata: ObjectMeta(name: "web.1", namespace: fixture.serviceName.namespace),
         involvedObject: ObjectReference(
-          apiVersion: "v1", kind: "Service", namespace: fixture.web.namespace, name: "web"))
+          apiVersion: "v1", kind: "Service", namespace: fixture.serviceName.namespace, name: "web"))
       var assigned = event
       assigned.reason = "nodeAssigned"
       assigned.message = "announcing from node \"\(fixture.nodes[0])\" with protocol \"layer2\""
       _ = try await fixture.cluster.client.create(assigned)
-      let explanation = try await fixture.inspector(user).explain(fixture.web)
+      let explanation = try await fixture.inspector(user).explain(fixture.serviceName)
       let text = explanation.service.text()
       #expect(explanation.service.result != .broken, "\(text)")
       #expect(text.contains("address     ok       192.0.2.3\n"), "\(text)")
       #expect(text.contains("owner       ok       \(fixture.nodes[0])"), "\(text)")
       let missing = explanation.readIssues.text(CommandBuilder())
-      #expect(!explanation.readIssues.forbidden.isEmpty)
+      #expect(!explanation.readIssues.forbiddenResources.isEmpty)
       #expect(missing.contains("--clusterrole=metallb-tools-view"))
     }
   }
@@ -526,13 +530,13 @@ import Testing
       service.status = Service.Status(
         loadBalancer: .init(ingress: [Service.LoadBalancerIngress(ip: "192.0.2.9")]))
       _ = try await cluster.client.updateStatus(service)
-      let user = try await cluster.account("tenant", .viewServices, in: home)
+      let user = try await cluster.createAccount("tenant", .viewServices, in: home)
       let inspector = fixture.inspector(user, probes: false)
 
       let status = try await inspector.status(fallbackNamespace: home)
       #expect(status.result == .unclear)
       #expect(status.inventory?.rows.map(\.name.name) == ["echo"])
-      #expect(status.problems.isEmpty && !status.readIssues.forbidden.isEmpty)
+      #expect(status.problems.isEmpty && !status.readIssues.forbiddenResources.isEmpty)
       #expect {
         try status.explanation(ofPool: "gold", .plain, inspector.commands)
       } throws: {
@@ -561,7 +565,7 @@ import Testing
   ) async throws {
     try await withFixture { fixture in
       try fixture.cluster.inject(.status(code), ["configurationstates"], verbs: [verb])
-      let explanation = try await fixture.inspector().explain(fixture.web)
+      let explanation = try await fixture.inspector().explain(fixture.serviceName)
       let text =
         explanation.service.text() + explanation.readIssues.text(fixture.inspector().commands)
       let probe = explanation.service.checks.first { $0.step == .neighborResolution }
@@ -570,7 +574,9 @@ import Testing
       #expect(!text.contains("rolebinding"), "\(text)")
       #expect(text.contains(ProbeReport.QueryFailure.undelivered("").text), "\(text)")
       let status = try await fixture.inspector().status(queriesSpeakers: true)
-      #expect(status.readIssues.queriesForbiddenIn == nil && status.readIssues.forbidden.isEmpty)
+      #expect(
+        status.readIssues.forbiddenQueryNamespace == nil
+          && status.readIssues.forbiddenResources.isEmpty)
       #expect(status.result != .broken, "\(status.problems)")
     }
   }
@@ -668,16 +674,16 @@ import Testing
 
   @Test(.needsExclusiveCluster)
   func `Without status CRDs, the owner is computed from the election`() async throws {
-    try await withFixture(isOld: true) { fixture in
-      let explanation = try await fixture.inspector().explain(fixture.web)
+    try await withFixture(omitsStatusCRDs: true) { fixture in
+      let explanation = try await fixture.inspector().explain(fixture.serviceName)
       let owner = explanation.service.checks.first { $0.name == "owner" }
       #expect(owner?.state == .ok)
       #expect(
         fixture.nodes.contains { owner?.message.hasPrefix($0) == true },
         "\(explanation.service.text())")
       // Kinds that the server does not serve are not reported as unreadable.
-      #expect(explanation.readIssues.forbidden == [])
-      #expect(explanation.readIssues.failed == [])
+      #expect(explanation.readIssues.forbiddenResources == [])
+      #expect(explanation.readIssues.failedRequests == [])
     }
   }
 
@@ -686,7 +692,7 @@ import Testing
       await #expect {
         try await fixture.inspector().explain(NamespacedName(namespace: "default", name: "web"))
       } throws: { error in
-        "\(error)".mentions("web", "default", fixture.web.namespace)
+        "\(error)".mentions("web", "default", fixture.serviceName.namespace)
       }
     }
   }
@@ -706,8 +712,8 @@ import Testing
     try await withFixture { fixture in
       let inspector = fixture.inspector(probes: false)
       let report = try await inspector.status()
-      #expect(report.pools.map(\.used) == [1])
-      let rows = report.inventory?.rows.filter { $0.name == fixture.web }
+      #expect(report.pools.map(\.assignedCount) == [1])
+      let rows = report.inventory?.rows.filter { $0.name == fixture.serviceName }
       #expect(rows?.map(\.state) == [.announced])
       let statuses = try await fixture.cluster.client.list(
         ServiceL2Status.self, namespace: fixture.cluster.namespace
@@ -718,7 +724,7 @@ import Testing
       while broken.result == .works { broken = try await inspector.status() }
       #expect(broken.result == .broken)
       let problem = broken.problems.first { $0.reason == .noOwner }
-      #expect(problem?.object == "service \(fixture.web)", "\(broken.problems)")
+      #expect(problem?.object == "service \(fixture.serviceName)", "\(broken.problems)")
       #expect(problem?.message.contains("192.0.2.3") == true)
     }
   }

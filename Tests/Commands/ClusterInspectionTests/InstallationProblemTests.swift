@@ -9,21 +9,21 @@ import Testing
 @Suite struct InstallationProblemTests {
   struct Scenario: CustomTestStringConvertible, Sendable {
     var testDescription: String
-    var reason: FindingReason
-    var result = InspectionResult.broken
+    var expectedReason: FindingReason
+    var expectedResult = InspectionResult.broken
     /// A value that the problem's message must contain.
-    var mentions: String
+    var expectedSubstring: String
     var change: @Sendable (inout ClusterSnapshot) -> Void
 
     var report: StatusReport {
-      var cluster = ShopCluster { $0.metalLB = ShopCluster.metalLB() }.cluster
+      var cluster = ShopCluster { $0.metalLB = ShopCluster.metalLB() }.snapshot
       change(&cluster)
       return StatusReport(
         cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster))
     }
   }
 
-  private static func kubeProxy(on node: String, isReady: Bool = true) -> Pod {
+  private static func kubeProxyPod(on node: String, isReady: Bool = true) -> Pod {
     var pod = ShopCluster.pod("kube-proxy-\(node)", in: "kube-system", on: node, isReady: isReady)
     pod.metadata.ownerReferences = [
       OwnerReference(apiVersion: "apps/v1", kind: "DaemonSet", name: "kube-proxy", uid: "1")
@@ -31,34 +31,46 @@ import Testing
     return pod
   }
 
-  private static func report(_ failure: KubeProxyFailure, in cluster: inout ClusterSnapshot) {
+  private static func injectFailure(
+    _ failure: KubeProxyFailure, into cluster: inout ClusterSnapshot
+  ) {
     var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-1"), status: .init())
     state.status?.extensions = .init()
     state.status?.extensions?.kubeProxyFailures = [.init(node: "worker-2", reason: failure)]
-    cluster.states = .found([state])
+    cluster.configurationStates = .found([state])
   }
 
   static let scenarios = [
-    Scenario(testDescription: "the resource is degraded", reason: .degraded, mentions: "no image") {
+    Scenario(
+      testDescription: "the resource is degraded", expectedReason: .degraded,
+      expectedSubstring: "no image"
+    ) {
       $0.metalLB = ShopCluster.metalLB(
         ("Degraded", "True", "ImageUnavailable", "no image"),
         ("Stalled", "True", "ImageUnavailable", "no image"))
     },
-    Scenario(testDescription: "the resource is stalled", reason: .degraded, mentions: "quota") {
+    Scenario(
+      testDescription: "the resource is stalled", expectedReason: .degraded,
+      expectedSubstring: "quota"
+    ) {
       $0.metalLB = ShopCluster.metalLB(("Stalled", "True", "PodsRejected", "quota"))
     },
-    Scenario(testDescription: "another controller competes", reason: .platform, mentions: "K3s") {
+    Scenario(
+      testDescription: "another controller competes", expectedReason: .platform,
+      expectedSubstring: "K3s"
+    ) {
       $0.metalLB = ShopCluster.metalLB(("PlatformSupported", "False", "ServiceLBPresent", "K3s"))
     },
     Scenario(
-      testDescription: "the cloud is unsupported", reason: .platform, result: .works,
-      mentions: "AWS"
+      testDescription: "the cloud is unsupported", expectedReason: .platform,
+      expectedResult: .works,
+      expectedSubstring: "AWS"
     ) {
       $0.metalLB = ShopCluster.metalLB(("PlatformSupported", "False", "CloudUnsupported", "AWS"))
     },
     Scenario(
-      testDescription: "only another project's operator runs", reason: .operatorMissing,
-      mentions: "operator"
+      testDescription: "only another project's operator runs", expectedReason: .operatorMissing,
+      expectedSubstring: "operator"
     ) {
       var other = ShopCluster.deployment("operator")
       other.metadata = ObjectMeta(
@@ -68,12 +80,14 @@ import Testing
         daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)])
     },
     Scenario(
-      testDescription: "a speaker is missing", reason: .componentNotReady, mentions: "worker-3"
+      testDescription: "a speaker is missing", expectedReason: .componentNotReady,
+      expectedSubstring: "worker-3"
     ) {
       $0.pods?.removeLast()
     },
     Scenario(
-      testDescription: "the gossip port is taken", reason: .componentNotReady, mentions: "7946"
+      testDescription: "the gossip port is taken", expectedReason: .componentNotReady,
+      expectedSubstring: "7946"
     ) {
       var pod = ShopCluster.speaker(on: "worker-3", isReady: false, waiting: "CrashLoopBackOff")
       pod.status?.containerStatuses?[0].lastState = [
@@ -81,36 +95,40 @@ import Testing
       ]
       $0.pods?[2] = pod
     },
-    Scenario(testDescription: "speakers reject a Secret", reason: .objectRejected, mentions: "long")
-    {
-      $0.states = .found(
+    Scenario(
+      testDescription: "speakers reject a Secret", expectedReason: .objectRejected,
+      expectedSubstring: "long"
+    ) {
+      $0.configurationStates = .found(
         ["worker-1", "worker-2"].map {
           ShopCluster.invalidState(on: $0, "BGPPeer metallb-system/a: the password is too long")
         })
     },
     Scenario(
-      testDescription: "a speaker reports a warning", reason: .likelyMistake, result: .works,
-      mentions: "3784"
+      testDescription: "a speaker reports a warning", expectedReason: .likelyMistake,
+      expectedResult: .works,
+      expectedSubstring: "3784"
     ) {
       let warnings = Condition(
         type: "configReconcilerWarnings", status: "True", lastTransitionTime: ShopCluster.now,
         reason: "LikelyMistakes", message: "BGPPeer metallb-system/a: port 3784 is in use")
-      $0.states = .found([
+      $0.configurationStates = .found([
         ConfigurationState(
           metadata: ObjectMeta(name: "speaker-worker-1"), status: .init(conditions: [warnings]))
       ])
     },
     Scenario(
-      testDescription: "the pool is the unedited sample", reason: .documentationAddress,
-      result: .works, mentions: "192.0.2.0/28"
+      testDescription: "the pool is the unedited sample", expectedReason: .documentationAddress,
+      expectedResult: .works, expectedSubstring: "192.0.2.0/28"
     ) {
       $0.nodes = ShopCluster { $0.assignNodeAddresses("10.1.0") }.nodes
     },
     Scenario(
-      testDescription: "a node recently stopped serving", reason: .nodeNotServing, result: .works,
-      mentions: "worker-1"
+      testDescription: "a node recently stopped serving", expectedReason: .nodeNotServing,
+      expectedResult: .works,
+      expectedSubstring: "worker-1"
     ) {
-      $0.servingFailures = [("worker-1", -30), ("worker-2", -3600)].map { node, seconds in
+      $0.nodeNotServingEvents = [("worker-1", -30), ("worker-2", -3600)].map { node, seconds in
         var event = Event(
           metadata: ObjectMeta(name: node),
           involvedObject: ObjectReference(kind: "Node", name: node))
@@ -120,23 +138,25 @@ import Testing
       }
     },
     Scenario(
-      testDescription: "a kube-proxy Pod is not ready", reason: .proxyNotReady, mentions: "worker-2"
+      testDescription: "a kube-proxy Pod is not ready", expectedReason: .proxyNotReady,
+      expectedSubstring: "worker-2"
     ) {
-      $0.kubeProxyPods = (1...3).map { kubeProxy(on: "worker-\($0)", isReady: $0 != 2) }
+      $0.kubeProxyPods = (1...3).map { kubeProxyPod(on: "worker-\($0)", isReady: $0 != 2) }
     },
     Scenario(
-      testDescription: "kube-proxy lost its rules", reason: .proxyNotReady, mentions: "worker-2"
+      testDescription: "kube-proxy lost its rules", expectedReason: .proxyNotReady,
+      expectedSubstring: "worker-2"
     ) {
-      $0.kubeProxyPods = (1...3).map { kubeProxy(on: "worker-\($0)") }
-      report(.rulesMissing, in: &$0)
+      $0.kubeProxyPods = (1...3).map { kubeProxyPod(on: "worker-\($0)") }
+      injectFailure(.rulesMissing, into: &$0)
     },
   ]
 
   @Test(arguments: scenarios) func `The problem is reported once`(scenario: Scenario) {
     let report = scenario.report
-    #expect(report.problems.map(\.reason) == [scenario.reason])
-    #expect(report.problems.first?.message.contains(scenario.mentions) == true)
-    #expect(report.result == scenario.result)
+    #expect(report.problems.map(\.reason) == [scenario.expectedReason])
+    #expect(report.problems.first?.message.contains(scenario.expectedSubstring) == true)
+    #expect(report.result == scenario.expectedResult)
   }
 
   @Test func `The output for each problem matches the golden file`() throws {
@@ -148,12 +168,12 @@ import Testing
 
   @Test func `A speaker that does not respond makes the result inconclusive`() {
     let shop = ShopCluster()
-    let survey = ServiceInventory([shop.service], in: shop.cluster)
+    let survey = ServiceInventory([shop.service], in: shop.snapshot)
     for (queryFailure, result) in [
       (ProbeReport.QueryFailure.timedOut, InspectionResult.unclear), (.busy, .works),
     ] {
       let report = StatusReport(
-        shop.cluster, inventory: survey, queryFailures: ["worker-1": queryFailure])
+        shop.snapshot, inventory: survey, queryFailures: ["worker-1": queryFailure])
       #expect(report.result == result)
     }
   }
@@ -161,9 +181,9 @@ import Testing
   @Test(arguments: [false, true])
   func `The explanation of a Service names a broken kube-proxy on an announcing node`(isBGP: Bool) {
     let shop = ShopCluster { if isBGP { $0.configureBGP() } }
-    var cluster = shop.cluster
-    cluster.kubeProxyPods = (1...3).map { Self.kubeProxy(on: "worker-\($0)") }
-    Self.report(.notResponding, in: &cluster)
+    var cluster = shop.snapshot
+    cluster.kubeProxyPods = (1...3).map { Self.kubeProxyPod(on: "worker-\($0)") }
+    Self.injectFailure(.notResponding, into: &cluster)
     let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
     let check = explanation.checks.first { $0.reason == .proxyNotReady }
     #expect(explanation.result == .unclear)
@@ -174,8 +194,8 @@ import Testing
     var state = ConfigurationState(metadata: ObjectMeta(name: "controller"), status: .init())
     state.status?.extensions = .init()
     state.status?.extensions?.contestedServices = [.init(service: "shop/web", manager: "other")]
-    let shop = ShopCluster { $0.states = [state] }
-    let report = StatusReport(shop.cluster, inventory: nil)
+    let shop = ShopCluster { $0.configurationStates = [state] }
+    let report = StatusReport(shop.snapshot, inventory: nil)
     #expect(report.problems.map(\.reason) == [.statusOverwritten])
     #expect(report.result == .broken)
     #expect(shop.explain().cause?.reason == .statusOverwritten)
@@ -187,10 +207,10 @@ import Testing
       $0.service.spec?.externalTrafficPolicy = "Local"
       $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
     }
-    var survey = ServiceInventory([shop.service], in: shop.cluster)
+    var survey = ServiceInventory([shop.service], in: shop.snapshot)
     survey.applyEndpoints(
-      [shop.service.namespacedName: UsableEndpoints(exist: true, nodes: [])], in: shop.cluster)
-    let problems = StatusReport(shop.cluster, inventory: survey).problems
+      [shop.service.namespacedName: UsableEndpoints(hasAny: true, nodes: [])], in: shop.snapshot)
+    let problems = StatusReport(shop.snapshot, inventory: survey).problems
     #expect(problems.map(\.reason) == [.noOwner, .otherProxy])
     #expect(problems.first?.message.contains("nodeName") == true)
   }
@@ -198,10 +218,10 @@ import Testing
   @Test func `The available addresses exclude buggy and quarantined addresses`() {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/23"]) { $0.avoidBuggyIPs = true }]
-      $0.states = [ExplainCase.quarantine("192.0.2.9", seconds: 60)]
+      $0.configurationStates = [ExplainCase.quarantineState("192.0.2.9", seconds: 60)]
     }
     let text = StatusReport(
-      shop.cluster, inventory: ServiceInventory([shop.service], in: shop.cluster)
+      shop.snapshot, inventory: ServiceInventory([shop.service], in: shop.snapshot)
     )
     .text(.pools, name: nil, namespace: nil, isWide: false)
     #expect(
@@ -222,9 +242,9 @@ import Testing
       $0.nodes[0].metadata.labels[NodeInfo.exclusionLabel] = ""
     }
     var report = StatusReport(
-      shop.cluster, inventory: ServiceInventory([shop.service], in: shop.cluster))
+      shop.snapshot, inventory: ServiceInventory([shop.service], in: shop.snapshot))
     report.localEndpoints = [
-      shop.service.namespacedName: UsableEndpoints(exist: true, nodes: ["worker-2"])
+      shop.service.namespacedName: UsableEndpoints(hasAny: true, nodes: ["worker-2"])
     ]
     func reasons(_ node: String) throws -> [String] {
       let explanation = try report.explanation(ofNode: node, .plain, CommandBuilder())

@@ -7,10 +7,10 @@ import Testing
 
 @Suite struct MoveHistoryTests {
   private static let start = Timestamp(seconds: 1_800_000_000)
-  private static let web = NamespacedName(namespace: "shop", name: "web")
+  private static let serviceName = NamespacedName(namespace: "shop", name: "web")
 
   private func response(
-    since days: Int, _ moves: [(seconds: Int, from: String, MoveCause, gap: Int64?)],
+    historyDays days: Int, _ moves: [(seconds: Int, from: String, MoveCause, gap: Int64?)],
     frames: [SpeakerResponse.Frame]? = nil
   ) -> SpeakerResponse {
     var response = SpeakerResponse(id: "1")
@@ -18,7 +18,7 @@ import Testing
       since: Self.start.advanced(by: .seconds(-86_400 * days)),
       moves: moves.map { seconds, from, cause, gap in
         .init(
-          service: Self.web, addresses: ["192.0.2.8"], from: from, cause: cause,
+          service: Self.serviceName, addresses: ["192.0.2.8"], from: from, cause: cause,
           at: Self.start.advanced(by: .seconds(seconds)), gapMilliseconds: gap)
       })
     response.frames = frames
@@ -27,8 +27,8 @@ import Testing
 
   @Test func `The moves of all nodes are sorted, and the start of the history is shown`() throws {
     let history = MoveHistory([
-      "worker-1": response(since: 9, [(20, "worker-2", .start, 0)]),
-      "worker-2": response(since: 3, [(10, "worker-1", .death, 740)]),
+      "worker-1": response(historyDays: 9, [(20, "worker-2", .start, 0)]),
+      "worker-2": response(historyDays: 3, [(10, "worker-1", .death, 740)]),
       "worker-3": SpeakerResponse(id: "1", error: .busy),
     ])
     #expect(history.entries.map(\.node) == ["worker-2", "worker-1"])
@@ -42,7 +42,9 @@ import Testing
   func
     `A node failure is listed once, even if several controllers report it`()
   {
-    var history = MoveHistory(["worker-1": response(since: 3, [(10, "worker-2", .death, 740)])])
+    var history = MoveHistory([
+      "worker-1": response(historyDays: 3, [(10, "worker-2", .death, 740)])
+    ])
     func event(_ seconds: Int, _ reason: String = NodeFailureEvent.reason) -> Event {
       var event = Event(metadata: ObjectMeta(name: "web"), involvedObject: .init(name: "web"))
       event.reason = reason
@@ -52,7 +54,7 @@ import Testing
     }
     history.recordNodeFailures(from: [event(12), event(11), event(9, "nodeAssigned"), event(900)])
     #expect(
-      history.failures.map(\.time) == [11, 900].map { Self.start.advanced(by: .seconds($0)) })
+      history.nodeFailures.map(\.time) == [11, 900].map { Self.start.advanced(by: .seconds($0)) })
     let text = history.text(now: Self.start)
     #expect(text.contains("2027-01-15T08:00:11Z  \(event(11).message ?? "")\n"))
     #expect(history.json[1]?["cause"] == "nodeFailure")
@@ -69,8 +71,8 @@ import Testing
     #expect(frame.bytes == "0102030405")
     let other = SpeakerResponse.Frame(at: Self.start, interface: "eth1", bytes: [9])
     let history = MoveHistory([
-      "w1": response(since: 1, [(10, "w2", .death, nil)], frames: [frame]),
-      "w2": response(since: 1, [(5, "w1", .death, nil)], frames: [other]),
+      "w1": response(historyDays: 1, [(10, "w2", .death, nil)], frames: [frame]),
+      "w2": response(historyDays: 1, [(5, "w1", .death, nil)], frames: [other]),
     ])
     let capture = try #require(history.capture)
     #expect(capture.node == "w1")

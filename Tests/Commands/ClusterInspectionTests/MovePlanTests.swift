@@ -12,11 +12,11 @@ import Testing
 
 /// Tests of `metallb plan --drain` and `metallb rebalance`. In `ShopCluster`, worker-2 announces `shop/web`.
 @Suite struct MovePlanTests {
-  private func drain(_ node: String, _ shop: ShopCluster) -> DrainPlan {
-    DrainPlan(node, services: [shop.service], endpoints: [:], in: shop.cluster)
+  private func drainPlan(for node: String, in shop: ShopCluster) -> DrainPlan {
+    DrainPlan(node, services: [shop.service], endpoints: [:], in: shop.snapshot)
   }
 
-  private static func balanced(_ triggers: [String]? = nil) -> L2Advertisement {
+  private static func balancedAdvertisement(drainOn triggers: [String]? = nil) -> L2Advertisement {
     ShopCluster.advertisement("gold") {
       $0.extensions = .init()
       $0.extensions?.ownership = "Balanced"
@@ -25,26 +25,26 @@ import Testing
   }
 
   @Test func `A drain plan shows where and when each address moves`() throws {
-    let plan = drain("worker-2", ShopCluster())
+    let plan = drainPlan(for: "worker-2", in: ShopCluster())
     #expect(plan.rows.map(\.service.name) == ["web"])
     #expect(plan.rows.first?.nextNodes.count == 1 && plan.rows.first?.nextNodes != ["worker-2"])
     #expect(plan.rows.first?.movesOnCordon == false)
     #expect(!plan.isDisruptive)
     #expect(plan.text(.plain).contains("drainOn"))
     try expectGolden(plan.text(.plain), "plan-drain.txt")
-    #expect(drain("worker-1", ShopCluster()).rows.isEmpty)
+    #expect(drainPlan(for: "worker-1", in: ShopCluster()).rows.isEmpty)
   }
 
   @Test func `Draining the only eligible node is disruptive`() {
-    let plan = drain(
-      "worker-2", ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] })
+    let plan = drainPlan(
+      for: "worker-2", in: ShopCluster { $0.speakers = [ShopCluster.speaker(on: "worker-2")] })
     #expect(plan.rows.first?.nextNodes == [])
     #expect(plan.isDisruptive)
   }
 
   @Test func `A node is drained only if it has no addresses and a connection count of zero`() {
     func plan(_ node: String, connections: Int, _ shop: ShopCluster = ShopCluster()) -> DrainPlan {
-      var plan = drain(node, shop)
+      var plan = drainPlan(for: node, in: shop)
       plan.heldConnections = .counted(connections)
       return plan
     }
@@ -60,7 +60,7 @@ import Testing
   @Test func `A missing connection count is never treated as zero`() {
     var unreadable = SpeakerResponse(id: "1")
     unreadable.handover = .init()
-    var plan = drain("worker-1", ShopCluster())
+    var plan = drainPlan(for: "worker-1", in: ShopCluster())
     #expect(plan.progress.exitStatus == 1)
     for response in [
       nil, SpeakerResponse(id: "1"), SpeakerResponse(id: "1", error: .busy), unreadable,
@@ -78,7 +78,7 @@ import Testing
       $0.bgpAdvertisements[0].spec?.extensions = .init()
       $0.bgpAdvertisements[0].spec?.extensions?.maxNextHops = 1
     }
-    let plans = shop.nodes.map { drain($0.metadata.name, shop) }
+    let plans = shop.nodes.map { drainPlan(for: $0.metadata.name, in: shop) }
     #expect(plans.flatMap(\.rows).map(\.nextNodes.count) == [1])
   }
 
@@ -97,14 +97,15 @@ import Testing
       let name = object.contains("BGPPeer") ? "router-a" : "gold"
       change = .put(try JSONValue(yaml: "{metadata: {name: \(name)}, \(object)}"))
     }
-    let state = ClusterState(sources: shop.cluster.sources, services: [shop.service])
+    let state = ClusterState(sources: shop.snapshot.sources, services: [shop.service])
     let report = try PlanReport([change], to: state, namespace: ShopCluster.namespace)
     #expect(report.plan.changes.map(\.kind) == [.notAnnounced])
   }
 
   @Test func `With Balanced ownership and drainOn, an address moves when its node is cordoned`() {
-    let plan = drain(
-      "worker-2", ShopCluster { $0.l2Advertisements = [Self.balanced(["Cordoned"])] })
+    let plan = drainPlan(
+      for: "worker-2",
+      in: ShopCluster { $0.l2Advertisements = [Self.balancedAdvertisement(drainOn: ["Cordoned"])] })
     #expect(plan.rows.first?.movesOnCordon == true)
     #expect(plan.rows.first?.nextNodes.count == 1)
     #expect(!plan.text(.plain).contains("drainOn"))
@@ -112,31 +113,31 @@ import Testing
 
   @Test func `A single upstream speaker restores the upstream election order and is reported`() {
     let shop = ShopCluster {
-      $0.l2Advertisements = [Self.balanced()]
+      $0.l2Advertisements = [Self.balancedAdvertisement()]
       $0.speakers[2].spec?.containers = [
         Container(name: "speaker", image: "quay.io/metallb/speaker:v0.15.3")
       ]
     }
     let owner = shop.explain().checks.first { $0.step == .owner }
-    #expect(shop.cluster.upstreamSpeakers == ["worker-3"])
+    #expect(shop.snapshot.upstreamSpeakerNodes == ["worker-3"])
     #expect(
       owner?.message.split(separator: ";").last.map(String.init)?.mentions("worker-3", "upstream")
         == true)
-    let ours = ShopCluster { $0.l2Advertisements = [Self.balanced()] }.explain().text()
+    let ours = ShopCluster { $0.l2Advertisements = [Self.balancedAdvertisement()] }.explain().text()
     #expect(!ours.contains("upstream"), "\(ours)")
   }
 
   @Test func `Without Balanced ownership, there is nothing to rebalance`() {
     let shop = ShopCluster()
-    let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.cluster)
+    let plan = RebalancePlan(services: [shop.service], endpoints: [:], in: shop.snapshot)
     #expect(
       plan.moves.isEmpty && plan.text(.plain).mentions("spec.extensions.ownership", "Balanced"))
   }
 
   @Test func `The even share is reported before any address moves`() throws {
     // Two Services are on worker-2. `ShopCluster` provides the status object for one, and this test adds the other.
-    let shop = ShopCluster { $0.l2Advertisements = [Self.balanced()] }
-    var cluster = shop.cluster
+    let shop = ShopCluster { $0.l2Advertisements = [Self.balancedAdvertisement()] }
+    var cluster = shop.snapshot
     let second = ShopCluster.service("api", ["192.0.2.9"])
     let status = ServiceL2Status(
       metadata: ObjectMeta(

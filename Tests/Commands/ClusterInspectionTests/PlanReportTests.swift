@@ -48,7 +48,7 @@ struct PlanReportTests {
     return try PlanReport(changes, to: state, namespace: cluster.namespace)
   }
 
-  private func manifest(_ addresses: String) throws -> ConfigurationChange {
+  private func poolChange(addresses: String) throws -> ConfigurationChange {
     .put(
       try JSONValue(
         yaml: """
@@ -59,7 +59,7 @@ struct PlanReportTests {
           """))
   }
 
-  private func metalLB(_ spec: String, name: String = "metallb") throws -> ConfigurationChange {
+  private func metalLBChange(spec: String, name: String = "metallb") throws -> ConfigurationChange {
     .put(
       try JSONValue(
         yaml: """
@@ -104,7 +104,7 @@ struct PlanReportTests {
 
   @Test func `Manifests and deletions are planned against a live cluster`() async throws {
     try await withCluster { cluster in
-      let moved = try await report([try manifest("10.1.0.0/24")], cluster)
+      let moved = try await report([try poolChange(addresses: "10.1.0.0/24")], cluster)
       #expect(moved.isDisruptive)
       #expect(moved.text(.plain).contains("web"))
       #expect(moved.text(.plain).contains("10.0.0.7"))
@@ -112,13 +112,13 @@ struct PlanReportTests {
       #expect(change?["change"] == "Changes")
       #expect(change?["after"] == ["10.1.0.0"])
 
-      let grown = try await report([try manifest("10.0.0.0/23")], cluster)
+      let grown = try await report([try poolChange(addresses: "10.0.0.0/23")], cluster)
       #expect(!grown.isDisruptive)
       #expect(grown.plan.changes.isEmpty && grown.warnings.isEmpty)
       try expectGolden(grown.text(.plain), "plan-no-change.txt")
 
       let error = await #expect(throws: ConfigurationChangeError.self) {
-        try await report([try metalLB("", name: "other")], cluster)
+        try await report([try metalLBChange(spec: "", name: "other")], cluster)
       }
       #expect(error == .wrongName("other"))
 
@@ -131,17 +131,19 @@ struct PlanReportTests {
       #expect(silent.warnings.count == 1)
 
       // The class in the MetalLB object determines which Services are served. The same class changes nothing.
-      let other = try await report([try metalLB("loadBalancerClass: example.org/other")], cluster)
+      let other = try await report(
+        [try metalLBChange(spec: "loadBalancerClass: example.org/other")], cluster)
       #expect(other.json["changes"]?[0]?["change"] == "NotAnnounced")
       #expect(other.text(.plain, isWide: true).contains("NEW POOL"))
       #expect(other.text(.plain, isWide: true).contains("gold"))
       #expect(!other.text(.plain).contains("gold"))
       let same = "loadBalancerClass: test.metallb.io/\(cluster.namespace)"
-      let nonDisruptive = try await report([try metalLB("\(same), logLevel: debug")], cluster)
+      let nonDisruptive = try await report(
+        [try metalLBChange(spec: "\(same), logLevel: debug")], cluster)
       #expect(!nonDisruptive.isDisruptive)
       #expect(nonDisruptive.text(.plain) == grown.text(.plain))
 
-      let bad = try await report([try manifest("nonsense")], cluster)
+      let bad = try await report([try poolChange(addresses: "nonsense")], cluster)
       #expect(bad.problems.count == 1)
       #expect(bad.isDisruptive)
       #expect(bad.plan.changes == [])
@@ -150,11 +152,11 @@ struct PlanReportTests {
 
   @Test func `The output for a changed pool and a deleted pool matches the golden files`() throws {
     let shop = ShopCluster()
-    let state = ClusterState(sources: shop.cluster.sources, services: [shop.service])
+    let state = ClusterState(sources: shop.snapshot.sources, services: [shop.service])
     func text(_ change: ConfigurationChange) throws -> String {
       try PlanReport([change], to: state, namespace: ShopCluster.namespace).text(.plain)
     }
-    try expectGolden(text(manifest("198.51.100.0/28")), "plan.txt")
+    try expectGolden(text(poolChange(addresses: "198.51.100.0/28")), "plan.txt")
     try expectGolden(text(.delete(kind: "ipaddresspool", name: "gold")), "plan-delete.txt")
   }
 

@@ -29,7 +29,10 @@ import Testing
           $0.state?.gratuitousSent = 12
           $0.state?.requestsAnswered = 431
         },
-      ], attempts: [.init(address: address, port: 80, outcome: .open(after: .microseconds(1200)))])
+      ],
+      connectionAttempts: [
+        .init(address: address, port: 80, outcome: .open(after: .microseconds(1200)))
+      ])
     let explanation = ShopCluster().explain(probeReport)
     #expect(explanation.result == .works)
     #expect(explanation.checks.allSatisfy { $0.state == .ok })
@@ -43,7 +46,7 @@ import Testing
         ShopCluster.session(.established, on: $0)
       }
     }.explain()
-    #expect(explanation.checks.filter(\.isSession).map(\.state) == [.ok])
+    #expect(explanation.checks.filter(\.isPeerCheck).map(\.state) == [.ok])
     try expectGolden(explanation.text(), "explain-bgp.txt")
   }
 
@@ -61,7 +64,8 @@ import Testing
     }
     let explanation = ShopCluster().explain(
       ProbeReport(
-        queryFailure: nil, responses: ["worker-2": owner, "worker-3": probeResponse], attempts: []))
+        queryFailure: nil, responses: ["worker-2": owner, "worker-3": probeResponse],
+        connectionAttempts: []))
     let advice = try #require(explanation.checks.first { $0.reason == .noReply }).advice
     #expect(
       advice.map(\.command) == [
@@ -78,7 +82,7 @@ import Testing
       ]
     }
     let explanation = ShopCluster().explain(
-      ProbeReport(queryFailure: nil, responses: ["worker-2": owner], attempts: []))
+      ProbeReport(queryFailure: nil, responses: ["worker-2": owner], connectionAttempts: []))
     let check = explanation.checks.first { $0.reason == .untranslatedFlow }
     #expect(check?.message.mentions("worker-2", "192.0.2.77", "5000", "514") == true)
     #expect(check?.state == .warning)
@@ -110,7 +114,7 @@ import Testing
           type: ConfigurationState.withoutHostRulesCondition, status: "True",
           lastTransitionTime: ShopCluster.now, reason: "NoHostRules", message: "IPVS")
       ])
-      $0.states = [state]
+      $0.configurationStates = [state]
     }
     #expect(withheld?.state == .warning)
     #expect(withheld?.message.mentions("speaker-worker-2", "IPVS") == true)
@@ -139,7 +143,7 @@ import Testing
       $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .silent, microseconds: nil)]
     }
     let explanation = cluster.explain(
-      ProbeReport(queryFailure: nil, responses: ["worker-3": noReply], attempts: []))
+      ProbeReport(queryFailure: nil, responses: ["worker-3": noReply], connectionAttempts: []))
     let check = explanation.checks.first { $0.name == "connection" }
     #expect(check?.state == state, "\(explanation.text())")
   }
@@ -149,8 +153,8 @@ import Testing
     let explanation = testCase.cluster.explain(testCase.probes)
     #expect(explanation.result == .broken)
     let check = try #require(explanation.checks.first { $0.state == .failed })
-    #expect(check.name == testCase.check)
-    #expect(check.reason == testCase.reason)
+    #expect(check.name == testCase.expectedCheck)
+    #expect(check.reason == testCase.expectedReason)
     let sentences =
       [check.message] + check.details.flatMap { [$0.subject, $0.text] }
       + check.advice.compactMap { if case .nextStep(let text, _) = $0 { text } else { nil } }
@@ -223,7 +227,7 @@ import Testing
     event.firstTimestamp = ShopCluster.now.advanced(by: .seconds(-120))
     func owners(_ events: [Event]) -> Layer2Owners {
       let shop = ShopCluster { ($0.owners, $0.events) = (nil, events) }
-      let owners = shop.cluster.owners(of: shop.serviceObjects)
+      let owners = shop.snapshot.owners(of: shop.serviceObjects)
       let check = shop.explain().checks.first { $0.step == .owner }
       #expect(check?.message.hasPrefix(owners.nodes.first?.name ?? "-") == true)
       return owners
@@ -263,14 +267,15 @@ import Testing
     let open = ProbeReport.ConnectionAttempt(
       address: address, port: 80, outcome: .open(after: .zero))
     #expect(
-      ShopCluster().explain(ProbeReport(queryFailure: .upstream, attempts: [open])).result == .works
+      ShopCluster().explain(ProbeReport(queryFailure: .upstream, connectionAttempts: [open])).result
+        == .works
     )
   }
 
   @Test func `The result is unclear if objects are unreadable, with or without probes`() {
     let shop = ShopCluster()
     for missing in [Node.resource, Pod.resource, IPAddressPool.resource] {
-      var cluster = shop.cluster
+      var cluster = shop.snapshot
       cluster.unreadableKinds = [missing]
       if missing == Node.resource { cluster.nodes = nil }
       if missing == Pod.resource { cluster.pods = nil }
@@ -296,7 +301,8 @@ import Testing
     func explain(_ outcome: ProbeReport.ConnectionAttempt.Outcome) -> ServiceExplanation {
       cluster.explain(
         ProbeReport(
-          queryFailure: .noSpeaker, attempts: [.init(address: address, port: 80, outcome: outcome)])
+          queryFailure: .noSpeaker,
+          connectionAttempts: [.init(address: address, port: 80, outcome: outcome)])
       )
     }
     let silent = explain(.timedOut)
@@ -364,14 +370,15 @@ import Testing
       $0.image = image
     }
     let explanation = cluster.explain()
-    #expect(explanation.checks.first { $0.isSession }?.reason == .sessionUnknown)
+    #expect(explanation.checks.first { $0.isPeerCheck }?.reason == .sessionUnknown)
     #expect(explanation.result == .looksHealthy, "\(explanation.text())")
     #expect(cluster.explain(ProbeReport(queryFailure: .upstream)).result == .unclear)
     let address = try #require(IPAddress("192.0.2.8"))
     let open = ProbeReport.ConnectionAttempt(
       address: address, port: 80, outcome: .open(after: .zero))
     #expect(
-      cluster.explain(ProbeReport(queryFailure: .upstream, attempts: [open])).result == .works)
+      cluster.explain(ProbeReport(queryFailure: .upstream, connectionAttempts: [open])).result
+        == .works)
   }
 
   @Test(arguments: [(2, true), (20, false)])
@@ -408,7 +415,7 @@ import Testing
         ShopCluster.session(.active, on: $0, error: "the peer closes connections")
       }
     }.explain(ProbeReport(queryFailure: .noSpeaker, responses: ["worker-2": sessionResponse]))
-    let check = explanation.checks.first { $0.isSession }
+    let check = explanation.checks.first { $0.isPeerCheck }
     #expect(check?.reason == .sessionDown)
     #expect(check?.message.mentions("64500", "2/2") == true)
     let advice = String(describing: check?.advice)
@@ -426,7 +433,7 @@ import Testing
         ShopCluster.session(.active, on: $0)
       }
     }.explain()
-    #expect(explanation.checks.filter(\.isSession).map(\.state) == [.warning, .unknown])
+    #expect(explanation.checks.filter(\.isPeerCheck).map(\.state) == [.warning, .unknown])
     #expect(explanation.result != .broken)
   }
 

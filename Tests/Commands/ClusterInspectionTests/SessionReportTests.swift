@@ -19,7 +19,7 @@ import Testing
       ]
       cluster.nodes = Array(cluster.nodes.prefix(2))
       cluster.speakers = Array(cluster.speakers.prefix(2))
-    }.cluster
+    }.snapshot
   }
 
   /// Returns a speaker's response about its session.
@@ -83,29 +83,30 @@ import Testing
   struct ErrorCase: Sendable, CustomTestStringConvertible {
     var error: SpeakerResponse.SessionError
     /// The value that the reported error must contain.
-    var text: String
-    var result = InspectionResult.broken
-    var testDescription: String { text }
+    var expectedSubstring: String
+    var expectedResult = InspectionResult.broken
+    var testDescription: String { expectedSubstring }
   }
 
   static let errorCases = [
     ErrorCase(
       error: .init(message: SpeakerResponse.SessionError.connectionRefused),
-      text: "connection refused"),
+      expectedSubstring: "connection refused"),
     ErrorCase(
       error: .init(message: SpeakerResponse.SessionError.noReply),
-      text: "4m"),
+      expectedSubstring: "4m"),
     ErrorCase(
-      error: .init(message: "there is no route to the peer"), text: "there is no route to the peer"),
+      error: .init(message: "there is no route to the peer"),
+      expectedSubstring: "there is no route to the peer"),
     ErrorCase(
       error: .init(code: 2, subcode: 6, message: ""),
-      text: "2/6"),
+      expectedSubstring: "2/6"),
     ErrorCase(
       error: .init(code: 6, subcode: 1, message: "10"),
-      text: "10"),
+      expectedSubstring: "10"),
     ErrorCase(
       error: .init(code: 6, subcode: 2, message: "maintenance"),
-      text: "\"maintenance\"", result: .works),
+      expectedSubstring: "\"maintenance\"", expectedResult: .works),
   ]
 
   @Test(arguments: errorCases) func `Session errors are described in readable text`(
@@ -115,8 +116,8 @@ import Testing
       "worker-1": response(.established), "worker-2": response(.active, error: errorCase.error),
     ]
     let report = SessionReport(cluster(), responses: responses)
-    #expect(report.sessions.last?.lastError?.contains(errorCase.text) == true)
-    #expect(report.result == errorCase.result)
+    #expect(report.sessions.last?.lastError?.contains(errorCase.expectedSubstring) == true)
+    #expect(report.result == errorCase.expectedResult)
   }
 
   @Test func `The errors and their fixes match the golden file`() throws {
@@ -174,7 +175,7 @@ import Testing
     let cluster = ClusterSnapshot(
       location: snapshot.location, components: snapshot.components, sources: snapshot.sources,
       nodes: snapshot.nodes, pods: snapshot.pods, now: snapshot.now)
-    #expect(SessionReport(cluster).idlePeers == ["router-b"])
+    #expect(SessionReport(cluster).peersWithoutSessions == ["router-b"])
     #expect(SessionReport(cluster).text().contains("BGPPeer router-b"))
     let problems = StatusReport(cluster, inventory: nil).problems
     #expect(problems.map(\.reason) == [.likelyMistake])
@@ -203,22 +204,22 @@ import Testing
       $0.configureBGP()
       $0.sessions = $0.nodes.map { ShopCluster.session(.established, on: $0.metadata.name) }
     }
-    #expect(SessionReport(shop.cluster).result == .works)
+    #expect(SessionReport(shop.snapshot).result == .works)
     let silent = SessionReport(
-      shop.cluster, queryFailures: ["worker-1": .timedOut, "worker-2": .busy])
+      shop.snapshot, queryFailures: ["worker-1": .timedOut, "worker-2": .busy])
     #expect(silent.sessions.map(\.isEstablished) == [false, false, true])
     #expect(silent.result == .unclear)
     shop.speakers[0] = ShopCluster.speaker(on: "worker-1", isReady: false)
-    #expect(SessionReport(shop.cluster).sessions.map(\.isEstablished) == [false, true, true])
+    #expect(SessionReport(shop.snapshot).sessions.map(\.isEstablished) == [false, true, true])
   }
 
   @Test func `A peer that is invalid or that a speaker rejects is a failure`() {
     let invalid = SessionReport(cluster { $0.peerAddress = "router" })
     #expect(invalid.result == .broken)
-    #expect(Array(invalid.invalidPeers.keys) == ["router-a"])
+    #expect(Array(invalid.invalidPeerErrors.keys) == ["router-a"])
     let error = "BGPPeer metallb-system/router-a: the password is too long"
     var snapshot = cluster()
-    snapshot.states = .found([ShopCluster.invalidState(on: "worker-2", error)])
+    snapshot.configurationStates = .found([ShopCluster.invalidState(on: "worker-2", error)])
     let rejected = SessionReport(snapshot)
     #expect(rejected.result == .broken)
     #expect(rejected.sessions.map(\.lastError) == [nil, error])
@@ -231,7 +232,7 @@ import Testing
 
   @Test func `Unreadable peers or nodes are not reported as nonexistent`() {
     for kind in [BGPPeer.resource, Node.resource] {
-      var snapshot = kind == Node.resource ? cluster() : ShopCluster().cluster
+      var snapshot = kind == Node.resource ? cluster() : ShopCluster().snapshot
       if kind == Node.resource { snapshot.nodes = nil }
       snapshot.unreadableKinds = [kind]
       let report = SessionReport(snapshot)
@@ -262,8 +263,8 @@ import Testing
   }
 
   @Test func `The result is healthy without peers, and unclear without session states`() {
-    #expect(SessionReport(ShopCluster().cluster).result == .works)
-    #expect(SessionReport(ShopCluster().cluster).emptyReason == .noPeer)
+    #expect(SessionReport(ShopCluster().snapshot).result == .works)
+    #expect(SessionReport(ShopCluster().snapshot).emptyReason == .noPeer)
     #expect(SessionReport(cluster()).result == .unclear)
   }
 }

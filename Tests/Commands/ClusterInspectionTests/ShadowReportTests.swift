@@ -13,27 +13,29 @@ import Testing
 /// Tests of `metallb shadow` against upstream MetalLB.
 @Suite struct ShadowReportTests {
   private func report(_ shop: ShopCluster) -> ShadowReport {
-    ShadowReport([shop.service], endpoints: [:], in: shop.cluster, migrated: shop.cluster)
+    ShadowReport([shop.service], endpoints: [:], in: shop.snapshot, migrated: shop.snapshot)
   }
 
   /// Returns an upstream cluster whose owner is the node that both implementations elect.
-  private func upstream(_ change: (inout ShopCluster) -> Void = { _ in }) throws -> ShopCluster {
+  private func upstreamCluster(_ change: (inout ShopCluster) -> Void = { _ in }) throws
+    -> ShopCluster
+  {
     var shop = ShopCluster { $0.image = "quay.io/metallb/controller:v0.15.3" }
     let owner = try #require(
-      try shop.cluster.eligibility(of: shop.service, UsableEndpoints?.none).order.first)
+      try shop.snapshot.eligibility(of: shop.service, UsableEndpoints?.none).order.first)
     shop.owners = [(owner, 3)]
     change(&shop)
     return shop
   }
 
   @Test func `No changes are reported when both implementations agree`() throws {
-    let report = report(try upstream())
+    let report = report(try upstreamCluster())
     #expect(!report.hasDifferences)
     try expectGolden(report.text(.plain), "shadow.txt")
   }
 
   @Test func `Moves observed on the link are reported only for Service addresses`() throws {
-    var report = report(try upstream())
+    var report = report(try upstreamCluster())
     let (one, other) = (MACAddress(number: 0x0a), MACAddress(number: 0x0b))
     let moves = try ["192.0.2.8", "192.0.2.77"].map { text in
       ObservedMove(
@@ -67,56 +69,56 @@ import Testing
         metadata: ObjectMeta(name: "metallb", namespace: ShopCluster.namespace), spec: spec),
       platform: .kubernetes, deployments: [], daemonSets: [try speaker.jsonValue()],
       excludedInterfaces: nil)
-    return try ShadowReport([shop.service], endpoints: [:], in: shop.cluster, preview: preview)
+    return try ShadowReport([shop.service], endpoints: [:], in: shop.snapshot, preview: preview)
   }
 
   @Test func `A lost flag is reported with its effect and a resource that preserves it`() throws {
     let flags = ["--ignore-exclude-lb"]
-    let shop = try upstream { shop in
+    let shop = try upstreamCluster { shop in
       for index in shop.nodes.indices {
         shop.nodes[index].metadata.labels[NodeInfo.exclusionLabel] = ""
       }
     }
     let lost = try report(shop, flags: flags)
-    #expect(lost.moves.map(\.expected) == [nil])
+    #expect(lost.moves.map(\.expectedNode) == [nil])
     try expectGolden(lost.text(.plain), "shadow-settings.txt")
     let spec = try #require(lost.json["metalLB"]).decode(MetalLB.self).spec
     #expect(try !report(shop, flags: flags, spec: spec).hasDifferences)
   }
 
   @Test func `Services of a class that would no longer be handled are reported`() throws {
-    let shop = try upstream {
+    let shop = try upstreamCluster {
       $0.loadBalancerClass = "example.com/lb"
       $0.service.spec?.loadBalancerClass = "example.com/lb"
     }
     let lost = try report(shop, flags: ["--lb-class=example.com/lb"])
-    #expect(lost.abandoned == [shop.service.namespacedName])
+    #expect(lost.abandonedServices == [shop.service.namespacedName])
     #expect(lost.json[path: ["metalLB", "spec", "loadBalancerClass"]] == "example.com/lb")
   }
 
   @Test func `The node selector of the MetalLB resource decides which nodes can announce`() throws {
-    var shop = try upstream()
+    var shop = try upstreamCluster()
     let index = try #require(shop.nodes.firstIndex { $0.metadata.name != shop.owners?.first?.node })
     shop.nodes[index].metadata.labels["role"] = "edge"
     var spec = MetalLB.Spec()
     spec.nodeSelector = ["role": "edge"]
     let moves = try report(shop, flags: [], spec: spec).moves
-    #expect(moves.map(\.expected) == [shop.nodes[index].metadata.name])
+    #expect(moves.map(\.expectedNode) == [shop.nodes[index].metadata.name])
   }
 
   @Test func `A different owner is reported`() throws {
-    let agreed = try upstream().owners?.first?.node
+    let agreed = try upstreamCluster().owners?.first?.node
     let other = agreed == "worker-1" ? "worker-2" : "worker-1"
-    let report = report(try upstream { $0.owners = [(other, 3)] })
-    #expect(report.moves.map(\.expected) == [agreed])
-    #expect(report.moves.map(\.node) == [other])
+    let report = report(try upstreamCluster { $0.owners = [(other, 3)] })
+    #expect(report.moves.map(\.expectedNode) == [agreed])
+    #expect(report.moves.map(\.currentNode) == [other])
     try expectGolden(report.text(.plain), "shadow-move.txt")
   }
 
   @Test func `If no node is eligible, the reason is a sentence in text and a key in JSON`() throws {
     // No node is eligible, because the Service's addresses come from two pools.
     let report = report(
-      try upstream {
+      try upstreamCluster {
         $0.service = ShopCluster.service("web", ["192.0.2.8", "198.51.100.1"])
         $0.pools.append(ShopCluster.pool("other", ["198.51.100.0/29"]))
       })
@@ -127,10 +129,10 @@ import Testing
 
   @Test func `An address that would be lost and an invalid pool are reported`() throws {
     let report = report(
-      try upstream { $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/29"])] })
+      try upstreamCluster { $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/29"])] })
     #expect(report.addressChanges.map(\.before) == [["192.0.2.8"]])
     let rejected = self.report(
-      try upstream { $0.pools.append(ShopCluster.pool("other", ["192.0.2.0/28"])) })
-    #expect(rejected.rejected.count == 1 && rejected.addressChanges.isEmpty)
+      try upstreamCluster { $0.pools.append(ShopCluster.pool("other", ["192.0.2.0/28"])) })
+    #expect(rejected.rejectionMessages.count == 1 && rejected.addressChanges.isEmpty)
   }
 }

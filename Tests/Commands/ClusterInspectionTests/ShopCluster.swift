@@ -22,7 +22,7 @@ struct ShopCluster {
   var sessions: [BGPSessionState] = []
   /// The ServiceBGPStatus objects, or nil if the kind is not installed, as before MetalLB 0.15.
   var bgpStatuses: [ServiceBGPStatus]?
-  var states: [ConfigurationState] = []
+  var configurationStates: [ConfigurationState] = []
   var metalLB: MetalLB?
   /// The address, node and readiness of each endpoint. An empty node name omits `nodeName`.
   var endpoints = [("10.0.0.1", "worker-1", true), ("10.0.0.2", "worker-2", true)]
@@ -35,10 +35,10 @@ struct ShopCluster {
   var namespacePods: [Pod]?
   var events: [Event] = []
   var ownerNodePods: [Pod]?
-  var policies: [NetworkPolicy]?
+  var networkPolicies: [NetworkPolicy]?
   var otherServices: [Service]?
   /// The data in the retained-addresses ConfigMap.
-  var retained: [String: String] = [:]
+  var retainedAddresses: [String: String] = [:]
   var service = service("web", ["192.0.2.8"])
   var image = "localhost/metallb:v1.4.0"
   var loadBalancerClass: String?
@@ -218,7 +218,7 @@ struct ShopCluster {
 
   // MARK: Command input
 
-  var cluster: ClusterSnapshot {
+  var snapshot: ClusterSnapshot {
     var speaker = Container(name: "speaker", image: image)
     speaker.args = loadBalancerClass.map { ["--lb-class=\($0)"] }
     var controller = speaker
@@ -228,8 +228,8 @@ struct ShopCluster {
     var sources = ConfigurationSources(
       ipAddressPools: pools, l2Advertisements: l2Advertisements,
       bgpAdvertisements: bgpAdvertisements, bgpPeers: peers)
-    sources.retained = RetainedAddresses.entries(
-      of: ConfigMap(metadata: ObjectMeta(), data: retained))
+    sources.retainedAddresses = RetainedAddresses.entries(
+      of: ConfigMap(metadata: ObjectMeta(), data: retainedAddresses))
     return ClusterSnapshot(
       location: MetalLBLocation(namespace: Self.namespace),
       components: InstalledComponents(
@@ -237,12 +237,12 @@ struct ShopCluster {
           + (metalLB == nil ? [] : [Self.deployment("operator")]), daemonSets: [daemonSet]),
       metalLB: metalLB,
       sources: sources,
-      nodes: nodes, pods: speakers, layer2Statuses: statuses.map { .found($0) } ?? .notServed,
+      nodes: nodes, pods: speakers, layer2Statuses: layer2Statuses.map { .found($0) } ?? .notServed,
       bgpStatuses: bgpStatuses.map { .found($0) } ?? .notServed,
-      states: .found(states), sessions: .found(sessions), now: Self.now)
+      configurationStates: .found(configurationStates), sessions: .found(sessions), now: Self.now)
   }
 
-  private var statuses: [ServiceL2Status]? {
+  private var layer2Statuses: [ServiceL2Status]? {
     owners?.map { owner in
       ServiceL2Status(
         metadata: ObjectMeta(
@@ -270,12 +270,12 @@ struct ShopCluster {
         })
     for (index, hint) in hints.enumerated() { slice.endpoints?[index].hints = hint }
     return ServiceObjects(
-      service: service, endpoints: endpoints.isEmpty ? [] : [slice], pods: pods,
+      service: service, endpointSlices: endpoints.isEmpty ? [] : [slice], pods: pods,
       namespacePods: namespacePods, events: events.sorted { $0.time < $1.time },
-      ownerNodePods: ownerNodePods, otherServices: otherServices, networkPolicies: policies)
+      ownerNodePods: ownerNodePods, otherServices: otherServices, networkPolicies: networkPolicies)
   }
 
   func explain(_ probeReport: ProbeReport = .none) -> ServiceExplanation {
-    ServiceExplanation(serviceObjects, in: cluster, probeReport: probeReport)
+    ServiceExplanation(serviceObjects, in: snapshot, probeReport: probeReport)
   }
 }

@@ -12,7 +12,7 @@ import Testing
   private func report(
     _ cluster: ShopCluster, _ services: [Service]? = nil
   ) -> StatusReport {
-    let snapshot = cluster.cluster
+    let snapshot = cluster.snapshot
     return StatusReport(
       snapshot, inventory: ServiceInventory(services ?? [cluster.service], in: snapshot))
   }
@@ -81,7 +81,7 @@ import Testing
     deployments: [String] = [], daemonSets: [DaemonSet]? = [],
     _ change: (inout ClusterSnapshot) -> Void = { _ in }
   ) -> StatusReport {
-    var cluster = ShopCluster().cluster
+    var cluster = ShopCluster().snapshot
     cluster.components = InstalledComponents(
       deployments: deployments.map { ShopCluster.deployment($0) }, daemonSets: daemonSets)
     change(&cluster)
@@ -169,7 +169,7 @@ import Testing
   }
 
   @Test func `A Service's state is unknown if its announcing nodes cannot be read`() {
-    var cluster = ShopCluster().cluster
+    var cluster = ShopCluster().snapshot
     cluster.unreadableKinds = [IPAddressPool.resource, ServiceL2Status.resource]
     cluster.sources = ConfigurationSources()
     (cluster.nodes, cluster.pods, cluster.components) = (nil, nil, nil)
@@ -196,7 +196,7 @@ import Testing
         }
       ]
     }
-    var cluster = shop.cluster
+    var cluster = shop.snapshot
     cluster.unreadableKinds = [L2Advertisement.resource, Namespace.resource]
     let explanation = ServiceExplanation(shop.serviceObjects, in: cluster, probeReport: .none)
     #expect(explanation.checks.allSatisfy { $0.state != .failed }, "\(explanation.text())")
@@ -212,7 +212,7 @@ import Testing
   @Test func `A pending Service is attributed to a quarantined address, not to the controller`() {
     let shop = ShopCluster {
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.8-192.0.2.9"])]
-      $0.states = [ExplainCase.quarantine("192.0.2.9", seconds: 480)]
+      $0.configurationStates = [ExplainCase.quarantineState("192.0.2.9", seconds: 480)]
     }
     let report = report(shop, [shop.service, ShopCluster.service("second", [])])
     #expect(report.problems.map(\.reason) == [.quarantined])
@@ -266,7 +266,7 @@ import Testing
       response.state?.unseen = names
       return response
     }
-    let cluster = ShopCluster().cluster
+    let cluster = ShopCluster().snapshot
     let survey = ServiceInventory([ShopCluster().service], in: cluster)
     let report = StatusReport(cluster, inventory: survey, responses: responses)
     let text = try report.page(
@@ -295,7 +295,7 @@ import Testing
       response.state?.unseen = names
       return (node, response)
     }
-    let cluster = ShopCluster().cluster
+    let cluster = ShopCluster().snapshot
     let report = StatusReport(
       cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster),
       responses: Dictionary(uniqueKeysWithValues: responses))
@@ -307,7 +307,7 @@ import Testing
   }
 
   @Test func `A pool is not reported as broken because advertisements are unreadable`() throws {
-    var cluster = ShopCluster { $0.l2Advertisements = [] }.cluster
+    var cluster = ShopCluster { $0.l2Advertisements = [] }.snapshot
     for (missing, result) in [
       ([], .broken), ([L2Advertisement.resource], InspectionResult.unclear),
     ] {
@@ -320,9 +320,9 @@ import Testing
   @Test func `The footer lists what was omitted and who can grant access`() throws {
     var readIssues = ClusterReader.ReadIssues()
     readIssues.otherInstallations = ["lab", "test"]
-    readIssues.queriesForbiddenIn = "metallb-system"
-    readIssues.forbidden = ["nodes", "ipaddresspools in metallb-system"]
-    readIssues.failed = ["bgppeers in metallb-system: internal error"]
+    readIssues.forbiddenQueryNamespace = "metallb-system"
+    readIssues.forbiddenResources = ["nodes", "ipaddresspools in metallb-system"]
+    readIssues.failedRequests = ["bgppeers in metallb-system: internal error"]
     try expectGolden(readIssues.text(CommandBuilder()), "unreadable.txt")
   }
 
@@ -385,10 +385,10 @@ import Testing
         state.map { [ShopCluster.session($0, on: node)] } ?? []
       }
     }
-    let snapshot = cluster.cluster
+    let snapshot = cluster.snapshot
     var survey = ServiceInventory([cluster.service], in: snapshot)
     survey.applyEndpoints(
-      [cluster.service.namespacedName: UsableEndpoints(exist: true, nodes: ["worker-1"])],
+      [cluster.service.namespacedName: UsableEndpoints(hasAny: true, nodes: ["worker-1"])],
       in: snapshot)
     let report = StatusReport(snapshot, inventory: survey)
     #expect(report.result == result)
@@ -438,7 +438,7 @@ import Testing
       reason: "RefusedByFRR", message: "line 7: no such command")
     let report = report(
       ShopCluster {
-        $0.states = (1...5).map { number in
+        $0.configurationStates = (1...5).map { number in
           ConfigurationState(
             metadata: ObjectMeta(
               name: "speaker-\(number)", labels: [StatusLabel.nodeName: "worker-\(number)"]),

@@ -50,7 +50,7 @@ import Testing
   }
 
   @Test func `A full archive keeps the end of oversized files and lists what is missing`() {
-    var files = SupportBundle(limit: 20)
+    var files = SupportBundle(sizeLimit: 20)
     files.add("0123456789", path: "first")
     files.add("one\ntwo\nthree\n", path: "second")
     files.add("more", path: "third", maximumSize: 0)

@@ -6,18 +6,18 @@ import Testing
 
 /// The output of `helm get values --all` for a release that overrides no values.
 @Suite struct ChartDefaultsTests {
-  private static let probe = """
+  private static let probeDefaults = """
     {enabled: true, failureThreshold: 3, initialDelaySeconds: 10, periodSeconds: 10, successThreshold: 1, timeoutSeconds: 1, port: 17472}
     """
 
-  private static let monitor = """
+  private static let monitorDefaults = """
     jobLabel: app.kubernetes.io/name
         interval: null
         metricRelabelings: []
         relabelings: []
     """
 
-  static let dump = """
+  static let defaultValues = """
     imagePullSecrets: []
     nameOverride: ""
     fullnameOverride: ""
@@ -40,12 +40,12 @@ import Testing
         additionalLabels: {}
         annotations: {}
         tlsConfig: {insecureSkipVerify: true}
-        \(monitor)
+        \(monitorDefaults)
       serviceMonitor:
         enabled: false
         speaker: {additionalLabels: {}, annotations: {}, tlsConfig: {insecureSkipVerify: true}}
         controller: {additionalLabels: {}, annotations: {}, tlsConfig: {insecureSkipVerify: true}}
-        \(monitor)
+        \(monitorDefaults)
       prometheusRule:
         enabled: false
         additionalLabels: {}
@@ -78,8 +78,8 @@ import Testing
       affinity: {}
       podAnnotations: {}
       labels: {}
-      livenessProbe: \(probe)
-      readinessProbe: \(probe)
+      livenessProbe: \(probeDefaults)
+      readinessProbe: \(probeDefaults)
       extraContainers: []
     speaker:
       enabled: true
@@ -102,8 +102,8 @@ import Testing
       affinity: {}
       podAnnotations: {}
       labels: {}
-      livenessProbe: \(probe)
-      readinessProbe: \(probe)
+      livenessProbe: \(probeDefaults)
+      readinessProbe: \(probeDefaults)
       startupProbe: {enabled: true, failureThreshold: 30, periodSeconds: 5}
       frr:
         enabled: false
@@ -121,7 +121,9 @@ import Testing
     networkpolicies: {enabled: false, defaultDeny: false, apiPort: 6443}
     """
 
-  @Test(arguments: [dump, "metallb:\n" + dump.split(separator: "\n").map { "  \($0)\n" }.joined()])
+  @Test(arguments: [
+    defaultValues, "metallb:\n" + defaultValues.split(separator: "\n").map { "  \($0)\n" }.joined(),
+  ])
   func `The chart's default values produce no problems`(text: String) throws {
     let values = try ChartValues(yaml: text, namespace: "metallb-system")
     #expect(values.problems.map(\.description) == [])
@@ -137,7 +139,7 @@ import Testing
   }
 
   @Test func `Changing one default reports only that value`() throws {
-    let text = Self.dump.replacing("tolerateMaster: true", with: "tolerateMaster: false")
+    let text = Self.defaultValues.replacing("tolerateMaster: true", with: "tolerateMaster: false")
     let values = try ChartValues(yaml: text, namespace: "metallb-system")
     #expect(values.problems.map(\.path) == ["speaker.tolerateMaster"])
   }

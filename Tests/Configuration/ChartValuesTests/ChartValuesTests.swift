@@ -16,7 +16,7 @@ import Testing
     var spec = "{}"
     var environment: [String: String] = [:]
     /// The paths of the values that have no effect.
-    var problems: [String] = []
+    var expectedProblemPaths: [String] = []
 
     var testDescription: String { values.replacing("\n", with: " ") }
   }
@@ -45,7 +45,7 @@ import Testing
     Row(values: "controller: {logLevel: info}"),
     Row(
       values: "controller: {logLevel: warn}\nspeaker: {logLevel: debug}", spec: "logLevel: debug",
-      problems: [
+      expectedProblemPaths: [
         "controller.logLevel"
       ]),
     Row(
@@ -141,7 +141,7 @@ import Testing
     let values = try Self.read(row.values)
     #expect(try JSONValue(encoding: values.metalLB.spec) == JSONValue(yaml: row.spec))
     #expect(values.options.environment == row.environment)
-    #expect(values.problems.map(\.path) == row.problems)
+    #expect(values.problems.map(\.path) == row.expectedProblemPaths)
     #expect(values.problems.allSatisfy { $0.reason == .withoutEffect })
     #expect(values.isUsable)
     #expect(

@@ -6,7 +6,7 @@ import Testing
 
 /// The examples from the vendor's documentation, verbatim.
 @Suite struct VendorPackTests {
-  private static let manifests = """
+  private static let manifestFlavorValues = """
     manifests:
       metallb:
         images:
@@ -18,7 +18,7 @@ import Testing
         - 192.168.250.48-192.168.250.55
     """
 
-  private static let charts = """
+  private static let chartFlavorValues = """
     charts:
       metallb-full:
         configuration:
@@ -42,7 +42,7 @@ import Testing
           bfdprofiles: {}
     """
 
-  private static let frr = """
+  private static let frrValues = """
     charts:
       metallb-full:
         metallb:
@@ -51,7 +51,7 @@ import Testing
               enabled: true
     """
 
-  private static let airgap = """
+  private static let airGappedValues = """
     pack:
       content:
         images:
@@ -82,7 +82,7 @@ import Testing
   /// The vendor's documentation instructs users to check their addresses with `kubectl describe cm config --namespace
   /// metallb-system`.
   @Test func `The manifest flavor becomes a layer 2 pool in the legacy ConfigMap`() throws {
-    let values = try ChartValues(yaml: Self.manifests, namespace: "elsewhere")
+    let values = try ChartValues(yaml: Self.manifestFlavorValues, namespace: "elsewhere")
     #expect(values.problems == [])
     #expect(values.options.namespace == "metallb-system")
     #expect(values.options.controllerImage == nil)
@@ -120,7 +120,7 @@ import Testing
   }
 
   @Test func `The chart flavor defines objects by name`() throws {
-    let values = try ChartValues(yaml: Self.charts, namespace: "metallb-system")
+    let values = try ChartValues(yaml: Self.chartFlavorValues, namespace: "metallb-system")
     #expect(values.problems == [])
     #expect(values.objects.count == 2)
     let pool = try #require(values.objects.first).decode(IPAddressPool.self)
@@ -155,13 +155,13 @@ import Testing
   }
 
   @Test func `The chart flavor can select FRR mode`() throws {
-    let values = try ChartValues(yaml: Self.frr, namespace: "metallb-system")
+    let values = try ChartValues(yaml: Self.frrValues, namespace: "metallb-system")
     #expect(values.problems == [])
     #expect(values.metalLB.spec?.bgpBackend == "frr")
   }
 
   @Test func `The labels of an air-gapped installation are applied to the namespace`() throws {
-    let values = try ChartValues(yaml: Self.airgap, namespace: "elsewhere")
+    let values = try ChartValues(yaml: Self.airGappedValues, namespace: "elsewhere")
     #expect(values.options.namespace == "metallb-system")
     #expect(
       values.options.namespaceLabels == [

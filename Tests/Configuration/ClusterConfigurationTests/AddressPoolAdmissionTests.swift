@@ -17,7 +17,7 @@ import Testing
       spec: spec)
   }
 
-  private static func current(
+  private static func ipAddressPool(
     _ name: String, _ addresses: [String], created seconds: Int64 = 0
   ) -> IPAddressPool {
     IPAddressPool(
@@ -26,12 +26,12 @@ import Testing
       spec: .init(addresses: addresses))
   }
 
-  private static func rendered(_ pools: AddressPool...) throws -> [LegacyPool] {
+  private static func renderedEntries(_ pools: AddressPool...) throws -> [LegacyPool] {
     try pools.map { try LegacyPool($0) }
   }
 
   /// Formats each decision as `name: addresses in the ConfigMap` or `name: -`, followed by the reason of any error.
-  private static func outcome(_ admission: AddressPoolAdmission) -> [String] {
+  private static func decisionSummaries(of admission: AddressPoolAdmission) -> [String] {
     admission.decisions.map { decision in
       let entry = decision.entry?.addresses.joined(separator: ",") ?? "-"
       let error = decision.error.map { " \($0.reason.rawValue)" } ?? ""
@@ -44,9 +44,9 @@ import Testing
       pools: [
         Self.pool("c", ["10.0.2.0/24"]), Self.pool("a", ["10.0.0.1-10.0.0.9", "2001:db8::/64"]),
         Self.pool("b", ["10.0.1.5"]),
-      ], ipAddressPools: [Self.current("d", ["10.0.3.0/24"])], rendered: [])
+      ], ipAddressPools: [Self.ipAddressPool("d", ["10.0.3.0/24"])], rendered: [])
     #expect(
-      Self.outcome(admission) == [
+      Self.decisionSummaries(of: admission) == [
         "a: 10.0.0.1-10.0.0.9,2001:db8::/64", "b: 10.0.1.5", "c: 10.0.2.0/24",
       ])
     #expect(admission.document.pools.map(\.name) == ["a", "b", "c"])
@@ -59,7 +59,9 @@ import Testing
         Self.pool("b", ["10.0.0.128-10.0.1.5"], created: 1),
       ], ipAddressPools: [], rendered: [])
     #expect(
-      Self.outcome(admission) == ["a: - OverlappingAddresses", "b: 10.0.0.128-10.0.1.5"])
+      Self.decisionSummaries(of: admission) == [
+        "a: - OverlappingAddresses", "b: 10.0.0.128-10.0.1.5",
+      ])
     let error = try #require(admission.decisions[0].error)
     #expect(error.field == "spec.addresses[0]")
     for name in ["10.0.0.0/24", "10.0.0.128-10.0.1.5", "AddressPool metallb-system/b"] {
@@ -70,30 +72,30 @@ import Testing
   @Test func `A new pool loses to an IPAddressPool, even a newer one`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.0.0/24"], created: 1)],
-      ipAddressPools: [Self.current("b", ["10.0.0.0/16"], created: 2)], rendered: [])
-    #expect(Self.outcome(admission) == ["a: - OverlappingAddresses"])
+      ipAddressPools: [Self.ipAddressPool("b", ["10.0.0.0/16"], created: 2)], rendered: [])
+    #expect(Self.decisionSummaries(of: admission) == ["a: - OverlappingAddresses"])
   }
 
   @Test func `A pool that is already in the ConfigMap does not lose to an IPAddressPool`() throws {
     let pool = Self.pool("a", ["10.0.0.0/24"], created: 3)
     let admission = AddressPoolAdmission(
-      pools: [pool], ipAddressPools: [Self.current("b", ["10.0.0.0/16"], created: 2)],
-      rendered: try Self.rendered(pool))
-    #expect(Self.outcome(admission) == ["a: 10.0.0.0/24"])
+      pools: [pool], ipAddressPools: [Self.ipAddressPool("b", ["10.0.0.0/16"], created: 2)],
+      rendered: try Self.renderedEntries(pool))
+    #expect(Self.decisionSummaries(of: admission) == ["a: 10.0.0.0/24"])
   }
 
   @Test func `A pool cannot have the same name as an IPAddressPool`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.0.0/24"])],
-      ipAddressPools: [Self.current("a", ["10.0.1.0/24"])], rendered: [])
-    #expect(Self.outcome(admission) == ["a: - DuplicateName"])
+      ipAddressPools: [Self.ipAddressPool("a", ["10.0.1.0/24"])], rendered: [])
+    #expect(Self.decisionSummaries(of: admission) == ["a: - DuplicateName"])
   }
 
   @Test func `An invalid IPAddressPool does not block other pools`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.0.0/24"])],
-      ipAddressPools: [Self.current("b", ["10.0.0.0/24", "x"])], rendered: [])
-    #expect(Self.outcome(admission) == ["a: 10.0.0.0/24"])
+      ipAddressPools: [Self.ipAddressPool("b", ["10.0.0.0/24", "x"])], rendered: [])
+    #expect(Self.decisionSummaries(of: admission) == ["a: 10.0.0.0/24"])
   }
 
   @Test(arguments: [
@@ -105,15 +107,16 @@ import Testing
   ) throws {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", addresses), Self.pool("b", ["10.0.1.0/24"])], ipAddressPools: [],
-      rendered: try Self.rendered(Self.pool("a", ["10.0.0.0/28"])))
-    #expect(Self.outcome(admission) == ["a: 10.0.0.0/28 \(reason)", "b: 10.0.1.0/24"])
+      rendered: try Self.renderedEntries(Self.pool("a", ["10.0.0.0/28"])))
+    #expect(
+      Self.decisionSummaries(of: admission) == ["a: 10.0.0.0/28 \(reason)", "b: 10.0.1.0/24"])
   }
 
   @Test func `A pool that was never valid is excluded`() {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["x"]), Self.pool("b", ["10.0.1.0/24"])], ipAddressPools: [],
       rendered: [])
-    #expect(Self.outcome(admission) == ["a: - InvalidAddress", "b: 10.0.1.0/24"])
+    #expect(Self.decisionSummaries(of: admission) == ["a: - InvalidAddress", "b: 10.0.1.0/24"])
   }
 
   @Test func `An edit that overlaps other pools keeps the last version of the edited pool`()
@@ -122,25 +125,28 @@ import Testing
     let b = Self.pool("b", ["10.0.1.0/24"], created: 5)
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.0.0/16"], created: 1), b],
-      ipAddressPools: [Self.current("c", ["10.0.2.0/24"], created: 6)],
-      rendered: try Self.rendered(Self.pool("a", ["10.0.0.0/24"]), b))
-    #expect(Self.outcome(admission) == ["a: 10.0.0.0/24 OverlappingAddresses", "b: 10.0.1.0/24"])
+      ipAddressPools: [Self.ipAddressPool("c", ["10.0.2.0/24"], created: 6)],
+      rendered: try Self.renderedEntries(Self.pool("a", ["10.0.0.0/24"]), b))
+    #expect(
+      Self.decisionSummaries(of: admission) == [
+        "a: 10.0.0.0/24 OverlappingAddresses", "b: 10.0.1.0/24",
+      ])
   }
 
   @Test func `Two pools may exchange their addresses`() throws {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("a", ["10.0.1.0/24"]), Self.pool("b", ["10.0.0.0/24"])],
       ipAddressPools: [],
-      rendered: try Self.rendered(
+      rendered: try Self.renderedEntries(
         Self.pool("a", ["10.0.0.0/24"]), Self.pool("b", ["10.0.1.0/24"])))
-    #expect(Self.outcome(admission) == ["a: 10.0.1.0/24", "b: 10.0.0.0/24"])
+    #expect(Self.decisionSummaries(of: admission) == ["a: 10.0.1.0/24", "b: 10.0.0.0/24"])
   }
 
   @Test func `The addresses of a deleted pool can be reused`() throws {
     let admission = AddressPoolAdmission(
       pools: [Self.pool("b", ["10.0.0.0/24"])], ipAddressPools: [],
-      rendered: try Self.rendered(Self.pool("a", ["10.0.0.0/24"])))
-    #expect(Self.outcome(admission) == ["b: 10.0.0.0/24"])
+      rendered: try Self.renderedEntries(Self.pool("a", ["10.0.0.0/24"])))
+    #expect(Self.decisionSummaries(of: admission) == ["b: 10.0.0.0/24"])
   }
 
   @Test func `A rendered pool is recognized as unchanged`() throws {
@@ -155,12 +161,12 @@ import Testing
     let reading = LegacyDocument.read(try first.document.yamlText())
     #expect(reading.problems.isEmpty)
     let again = AddressPoolAdmission(
-      pools: [pool], ipAddressPools: [Self.current("b", ["10.0.0.0/8"], created: 1)],
+      pools: [pool], ipAddressPools: [Self.ipAddressPool("b", ["10.0.0.0/8"], created: 1)],
       rendered: reading.document.pools)
-    #expect(Self.outcome(again) == ["a: 10.0.0.0/24"])
+    #expect(Self.decisionSummaries(of: again) == ["a: 10.0.0.0/24"])
   }
 
-  struct Advertised: CustomTestStringConvertible {
+  struct AdvertisementCase: CustomTestStringConvertible {
     var addresses = ["10.0.0.0/24", "10.0.1.0/28", "2001:db8::/112"]
     var `protocol` = "bgp"
     var entries: [AddressPool.BGPAdvertisement]
@@ -181,42 +187,45 @@ import Testing
   }
 
   @Test(arguments: [
-    Advertised(entries: []),
-    Advertised(entries: [Advertised.entry()]),
-    Advertised(entries: [
-      Advertised.entry(24, v6: 112, localPref: 100), Advertised.entry(32, communities: ["0:65535"]),
+    AdvertisementCase(entries: []),
+    AdvertisementCase(entries: [AdvertisementCase.entry()]),
+    AdvertisementCase(entries: [
+      AdvertisementCase.entry(24, v6: 112, localPref: 100),
+      AdvertisementCase.entry(32, communities: ["0:65535"]),
     ]),
     // The length is ignored for a family in which the pool has no addresses.
-    Advertised(addresses: ["10.0.0.0/24"], entries: [Advertised.entry(v6: 1)]),
-    Advertised(
-      entries: [Advertised.entry(23)], field: "spec.bgpAdvertisements[0].aggregationLength"),
-    Advertised(
-      entries: [Advertised.entry(33)], field: "spec.bgpAdvertisements[0].aggregationLength"),
-    Advertised(
-      entries: [Advertised.entry(v6: 111)], field: "spec.bgpAdvertisements[0].aggregationLengthV6"),
-    Advertised(
-      entries: [Advertised.entry(v6: 129)], field: "spec.bgpAdvertisements[0].aggregationLengthV6"),
-    Advertised(
-      addresses: ["10.0.0.1-10.0.0.6"], entries: [Advertised.entry(31)], field: nil),
-    Advertised(
-      addresses: ["10.0.0.1-10.0.0.6"], entries: [Advertised.entry(30)],
+    AdvertisementCase(addresses: ["10.0.0.0/24"], entries: [AdvertisementCase.entry(v6: 1)]),
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(23)], field: "spec.bgpAdvertisements[0].aggregationLength"),
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(33)], field: "spec.bgpAdvertisements[0].aggregationLength"),
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(v6: 111)],
+      field: "spec.bgpAdvertisements[0].aggregationLengthV6"),
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(v6: 129)],
+      field: "spec.bgpAdvertisements[0].aggregationLengthV6"),
+    AdvertisementCase(
+      addresses: ["10.0.0.1-10.0.0.6"], entries: [AdvertisementCase.entry(31)], field: nil),
+    AdvertisementCase(
+      addresses: ["10.0.0.1-10.0.0.6"], entries: [AdvertisementCase.entry(30)],
       field: "spec.bgpAdvertisements[0].aggregationLength"),
-    Advertised(
-      entries: [Advertised.entry(), Advertised.entry(32, v6: 128, localPref: 0)],
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(), AdvertisementCase.entry(32, v6: 128, localPref: 0)],
       field: "spec.bgpAdvertisements[1]"),
-    Advertised(
-      entries: [Advertised.entry(communities: ["1:2", "1:65536"])],
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(communities: ["1:2", "1:65536"])],
       field: "spec.bgpAdvertisements[0].communities[1]"),
-    Advertised(
-      entries: [Advertised.entry(communities: ["1:2", "1:2"])],
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(communities: ["1:2", "1:2"])],
       field: "spec.bgpAdvertisements[0].communities[1]"),
-    Advertised(
-      entries: [Advertised.entry(communities: ["1:2:3"])],
+    AdvertisementCase(
+      entries: [AdvertisementCase.entry(communities: ["1:2:3"])],
       field: "spec.bgpAdvertisements[0].communities[0]"),
-    Advertised(
-      protocol: "layer2", entries: [Advertised.entry()], field: "spec.bgpAdvertisements"),
+    AdvertisementCase(
+      protocol: "layer2", entries: [AdvertisementCase.entry()], field: "spec.bgpAdvertisements"),
   ])
-  func `The BGP advertisements of a pool are validated`(fixture: Advertised) {
+  func `The BGP advertisements of a pool are validated`(fixture: AdvertisementCase) {
     let admission = AddressPoolAdmission(
       pools: [
         Self.pool(

@@ -20,7 +20,7 @@ struct AffectedComponentsTests {
   }
 
   /// Assembles each version in turn, and returns `controller` and the racks whose components report an error.
-  private func affected(_ versions: ConfigurationSources...) -> [String] {
+  private func affectedComponents(_ versions: ConfigurationSources...) -> [String] {
     var assembler = ConfigurationAssembler()
     var assessment = ConfigurationAssessment()
     for var sources in versions {
@@ -34,17 +34,19 @@ struct AffectedComponentsTests {
 
   @Test func `An invalid pool or ConfigMap affects all components`() {
     let all = ["controller", "a", "b"]
-    #expect(affected(ConfigurationSources(ipAddressPools: [pool("gold", ["ten"])])) == all)
-    #expect(affected(ConfigurationSources(legacy: configMap("peers: ["))) == all)
+    #expect(
+      affectedComponents(ConfigurationSources(ipAddressPools: [pool("gold", ["ten"])])) == all)
+    #expect(affectedComponents(ConfigurationSources(legacy: configMap("peers: ["))) == all)
   }
 
   @Test func `An invalid peer affects the speakers that it selects`() {
-    #expect(affected(ConfigurationSources(bgpPeers: [invalidPeer(selectors("a"))])) == ["a"])
-    #expect(affected(ConfigurationSources(bgpPeers: [invalidPeer(nil)])) == ["a", "b"])
+    #expect(
+      affectedComponents(ConfigurationSources(bgpPeers: [invalidPeer(selectors("a"))])) == ["a"])
+    #expect(affectedComponents(ConfigurationSources(bgpPeers: [invalidPeer(nil)])) == ["a", "b"])
     let entry = configMap(
       "peers: [{my-asn: 1, peer-asn: 2, peer-address: x, node-selectors: [{match-labels: {rack: b}}]}]"
     )
-    #expect(affected(ConfigurationSources(legacy: entry)) == ["b"])
+    #expect(affectedComponents(ConfigurationSources(legacy: entry)) == ["b"])
   }
 
   @Test func `A speaker that still uses the last valid version of a peer is affected`() {
@@ -52,18 +54,22 @@ struct AffectedComponentsTests {
       peer("router") { $0.nodeSelectors = selectors("a") }
     ])
     let invalid = ConfigurationSources(bgpPeers: [invalidPeer(selectors("b"))])
-    #expect(affected(valid, invalid) == ["a", "b"])
+    #expect(affectedComponents(valid, invalid) == ["a", "b"])
   }
 
   @Test func `A peer with malformed selectors affects all speakers`() {
     let malformed = LabelSelector(
       matchLabels: ["rack": "a"], matchExpressions: [.init(key: "x", operator: "Near", values: [])])
-    #expect(affected(ConfigurationSources(bgpPeers: [invalidPeer([malformed])])) == ["a", "b"])
+    #expect(
+      affectedComponents(ConfigurationSources(bgpPeers: [invalidPeer([malformed])])) == ["a", "b"])
   }
 
   @Test func `Two peers for one router affect only the speakers that both select`() {
     let older = peer("older", created: 1) { $0.nodeSelectors = selectors("b") }
-    #expect(affected(ConfigurationSources(bgpPeers: [older, peer("newer", created: 2)])) == ["b"])
+    #expect(
+      affectedComponents(ConfigurationSources(bgpPeers: [older, peer("newer", created: 2)])) == [
+        "b"
+      ])
   }
 
   @Test func `An invalid BGPAdvertisement affects the speakers that it selects`() {
@@ -71,7 +77,7 @@ struct AffectedComponentsTests {
       $0.communities = ["unknown"]
       $0.nodeSelectors = selectors("b")
     }
-    #expect(affected(ConfigurationSources(bgpAdvertisements: [invalid])) == ["b"])
+    #expect(affectedComponents(ConfigurationSources(bgpAdvertisements: [invalid])) == ["b"])
   }
 
   @Test func `An invalid L2Advertisement affects all speakers`() {
@@ -79,6 +85,6 @@ struct AffectedComponentsTests {
       $0.ipAddressPools = ["gold", "gold"]
       $0.nodeSelectors = selectors("b")
     }
-    #expect(affected(ConfigurationSources(l2Advertisements: [invalid])) == ["a", "b"])
+    #expect(affectedComponents(ConfigurationSources(l2Advertisements: [invalid])) == ["a", "b"])
   }
 }

@@ -11,18 +11,18 @@ struct BGPAdvertisementTests {
     var rule: String
     var reason: FieldError.Reason
     var field: String
-    var fragment: String
+    var expectedMessage: String
     var advertisement: BGPAdvertisement
     var testDescription: String { "\(rule) \(field)" }
 
     init(
-      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ fragment: String,
+      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ expectedMessage: String,
       _ change: (inout BGPAdvertisement.Spec) -> Void
     ) {
       self.rule = rule
       self.reason = reason
       self.field = field
-      self.fragment = fragment
+      self.expectedMessage = expectedMessage
       advertisement = bgpAdvertisement("x", change)
     }
   }
@@ -30,7 +30,9 @@ struct BGPAdvertisementTests {
   static let duplicateSelectors = [
     LabelSelector(matchLabels: ["a": "b"]), LabelSelector(matchLabels: ["a": "b"]),
   ]
-  static let malformed = [LabelSelector(matchExpressions: [.init(key: "a", operator: "In")])]
+  static let malformedSelectors = [
+    LabelSelector(matchExpressions: [.init(key: "a", operator: "In")])
+  ]
 
   static let rows: [Row] = [
     Row("A1", .duplicatePool, "spec.ipAddressPools[1]", "\"a\"") {
@@ -51,12 +53,12 @@ struct BGPAdvertisementTests {
     },
     Row(
       "A2", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchExpressions[0].values", "In"
-    ) { $0.ipAddressPoolSelectors = malformed },
+    ) { $0.ipAddressPoolSelectors = malformedSelectors },
     Row("A2", .invalidSelector, "spec.nodeSelectors[0].matchExpressions[0].values", "In") {
-      $0.nodeSelectors = malformed
+      $0.nodeSelectors = malformedSelectors
     },
     Row("A2", .invalidSelector, "spec.serviceSelectors[0].matchExpressions[0].values", "In") {
-      $0.serviceSelectors = malformed
+      $0.serviceSelectors = malformedSelectors
     },
     Row(
       "A3", .invalidAggregationLength, "spec.serviceSelectors",
@@ -175,7 +177,7 @@ struct BGPAdvertisementTests {
     #expect(assessment.reasons == [row.reason])
     #expect(assessment.problems.first?.error.field == row.field)
     #expect(
-      assessment.problems.first?.error.message.contains(row.fragment) == true,
+      assessment.problems.first?.error.message.contains(row.expectedMessage) == true,
       "\(assessment.problems)")
     #expect(assessment.problems.first?.consequence == .excluded)
     #expect(assessment.configuration.pools.first?.bgpAdvertisements.count == 1)
@@ -186,16 +188,16 @@ struct BGPAdvertisementTests {
     ("10.0.0.0-10.0.1.8", 24, true), ("10.0.0.1-10.0.0.9", 24, false),
   ])
   func `An aggregate may not exceed the largest block of any entry`(
-    addresses: String, length: Int32, isTaken: Bool
+    addresses: String, length: Int32, isAccepted: Bool
   ) throws {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", [addresses]), pool("b", ["10.1.0.0/16"])],
         bgpAdvertisements: [bgpAdvertisement("x") { $0.aggregationLength = length }]))
     let pools = assessment.configuration.pools
-    #expect(pools.map(\.bgpAdvertisements.count) == [isTaken ? 1 : 0, 1])
-    #expect(assessment.isValid == isTaken)
-    guard !isTaken else { return }
+    #expect(pools.map(\.bgpAdvertisements.count) == [isAccepted ? 1 : 0, 1])
+    #expect(assessment.isValid == isAccepted)
+    guard !isAccepted else { return }
     let problem = try #require(assessment.problems.first)
     #expect(problem.consequence == .exceptPool("a"))
     #expect(problem.error.message.hasPrefix("invalid aggregation length \(length): prefix "))
@@ -204,11 +206,11 @@ struct BGPAdvertisementTests {
 
   // MARK: Single-valued route attributes
 
-  struct Pair: Sendable, CustomTestStringConvertible {
+  struct ConflictCase: Sendable, CustomTestStringConvertible {
     var testDescription: String
     var addresses: [String] = ["10.0.0.0/16"]
     var nodes: [[String: String]]?
-    var conflicts: Bool
+    var expectsConflict: Bool
     var change: @Sendable (inout BGPAdvertisement.Spec) -> Void
   }
 
@@ -217,63 +219,72 @@ struct BGPAdvertisementTests {
   static let racks = [["rack": "1"], ["rack": "2"]]
 
   /// Each case is compared with an advertisement for peer `p` and the nodes of rack 1.
-  static let pairs: [Pair] = [
-    Pair(testDescription: "the same value", conflicts: false) { $0.localPref = 100 },
-    Pair(testDescription: "another value", nodes: racks, conflicts: true) { $0.localPref = 200 },
-    Pair(testDescription: "none at all", nodes: racks, conflicts: true) { $0.localPref = nil },
-    Pair(testDescription: "another length", nodes: racks, conflicts: false) {
+  static let conflictCases: [ConflictCase] = [
+    ConflictCase(testDescription: "the same value", expectsConflict: false) { $0.localPref = 100 },
+    ConflictCase(testDescription: "another value", nodes: racks, expectsConflict: true) {
+      $0.localPref = 200
+    },
+    ConflictCase(testDescription: "none at all", nodes: racks, expectsConflict: true) {
+      $0.localPref = nil
+    },
+    ConflictCase(testDescription: "another length", nodes: racks, expectsConflict: false) {
       $0.localPref = 200
       $0.aggregationLength = 24
     },
-    Pair(testDescription: "another length of the other family", nodes: racks, conflicts: true) {
+    ConflictCase(
+      testDescription: "another length of the other family", nodes: racks, expectsConflict: true
+    ) {
       $0.localPref = 200
       $0.aggregationLengthV6 = 64
     },
-    Pair(
+    ConflictCase(
       testDescription: "another length of one of two families",
-      addresses: ["10.0.0.0/16", "fd00::/48"], nodes: racks, conflicts: true
+      addresses: ["10.0.0.0/16", "fd00::/48"], nodes: racks, expectsConflict: true
     ) {
       $0.localPref = 200
       $0.aggregationLength = 24
     },
-    Pair(
+    ConflictCase(
       testDescription: "another length of both families", addresses: ["10.0.0.0/16", "fd00::/48"],
-      nodes: racks, conflicts: false
+      nodes: racks, expectsConflict: false
     ) {
       $0.localPref = 200
       $0.aggregationLength = 24
       $0.aggregationLengthV6 = 64
     },
-    Pair(testDescription: "other peers", nodes: racks, conflicts: false) {
+    ConflictCase(testDescription: "other peers", nodes: racks, expectsConflict: false) {
       $0.localPref = 200
       $0.peers = ["q"]
     },
-    Pair(testDescription: "all peers", nodes: racks, conflicts: true) {
+    ConflictCase(testDescription: "all peers", nodes: racks, expectsConflict: true) {
       $0.localPref = 200
       $0.peers = nil
     },
-    Pair(testDescription: "other nodes", nodes: racks, conflicts: false) {
+    ConflictCase(testDescription: "other nodes", nodes: racks, expectsConflict: false) {
       $0.localPref = 200
       $0.nodeSelectors = rack2
     },
-    Pair(
-      testDescription: "selectors that meet", nodes: [["rack": "1", "row": "1"]], conflicts: true
+    ConflictCase(
+      testDescription: "selectors that meet", nodes: [["rack": "1", "row": "1"]],
+      expectsConflict: true
     ) {
       $0.localPref = 200
       $0.nodeSelectors = [LabelSelector(matchLabels: ["row": "1"])]
     },
-    Pair(testDescription: "nodes not known", nodes: nil, conflicts: false) {
+    ConflictCase(testDescription: "nodes not known", nodes: nil, expectsConflict: false) {
       $0.localPref = 200
       $0.nodeSelectors = rack2
     },
-    Pair(testDescription: "for some services", nodes: racks, conflicts: false) {
+    ConflictCase(testDescription: "for some services", nodes: racks, expectsConflict: false) {
       $0.localPref = 200
       $0.serviceSelectors = [LabelSelector(matchLabels: ["a": "b"])]
     },
   ]
 
-  @Test(arguments: pairs)
-  func `The newer of two advertisements that differ only in LOCAL_PREF is excluded`(pair: Pair) {
+  @Test(arguments: conflictCases)
+  func `The newer of two advertisements that differ only in LOCAL_PREF is excluded`(
+    pair: ConflictCase
+  ) {
     let first = bgpAdvertisement("z", created: 1) {
       $0.localPref = 100
       $0.peers = ["p"]
@@ -288,10 +299,10 @@ struct BGPAdvertisementTests {
       ConfigurationSources(
         ipAddressPools: [pool("a", pair.addresses)], bgpAdvertisements: [second, first],
         nodes: pair.nodes))
-    #expect(assessment.reasons == (pair.conflicts ? [.conflictingLocalPref] : []))
+    #expect(assessment.reasons == (pair.expectsConflict ? [.conflictingLocalPref] : []))
     let sources = assessment.configuration.pools.first?.bgpAdvertisements.map(
       \.source.reference.name)
-    #expect(sources == (pair.conflicts ? ["z"] : ["z", "a"]))
+    #expect(sources == (pair.expectsConflict ? ["z"] : ["z", "a"]))
   }
 
   @Test(arguments: ["med", "asPathPrepend", "linkBandwidth"])
@@ -371,11 +382,11 @@ struct BGPAdvertisementTests {
     ),
   ])
   func `An invalid Community is excluded`(
-    aliases: Aliases, reason: FieldError.Reason, fragment: String
+    aliases: Aliases, reason: FieldError.Reason, expectedMessage: String
   ) {
     let assessment = assess(ConfigurationSources(communities: [community("c", aliases)]))
     #expect(assessment.reasons == [reason])
-    #expect(assessment.problems.first?.error.message.contains(fragment) == true)
+    #expect(assessment.problems.first?.error.message.contains(expectedMessage) == true)
   }
 
   // MARK: Echo

@@ -10,7 +10,7 @@ import Testing
 /// Tests the migration from a user-written ConfigMap to objects. Equal definitions are treated as one, and nothing in
 /// the ConfigMap is lost along the way.
 struct ConfigMapMigrationTests {
-  static let text = """
+  static let legacyDocumentText = """
     peers:
     - {my-asn: 64512, peer-asn: 64513, peer-address: 192.0.2.1, password: x, bfd-profile: Fast}
     - {my-asn: 64512, peer-asn: 64512, peer-address: 192.0.2.2, hold-time: 9s,
@@ -29,7 +29,7 @@ struct ConfigMapMigrationTests {
     bfd-profiles: [{name: Fast, receive-interval: 50}, {name: slow, transmit-interval: 900}]
     """
 
-  static func conversion(_ text: String = text) throws -> LegacyConversion {
+  static func conversion(_ text: String = legacyDocumentText) throws -> LegacyConversion {
     let result = LegacyDocument.read(text)
     if let problem = result.problems.first { throw problem }
     return try LegacyConversion(result.document)
@@ -56,7 +56,7 @@ struct ConfigMapMigrationTests {
 
     /// Returns whether all of the other configuration's addresses are assignable and announced, and all its peers
     /// exist. A pool's advertisements may be observed one at a time, so a single advertisement counts as announced.
-    func isAsGood(as other: Self) -> Bool {
+    func preservesConnectivity(of other: Self) -> Bool {
       peers == other.peers && pools.map(\.name) == other.pools.map(\.name)
         && pools.map(\.ranges) == other.pools.map(\.ranges)
         && pools.allSatisfy { !$0.bgpAdvertisements.isEmpty || !$0.l2Advertisements.isEmpty }
@@ -95,11 +95,11 @@ struct ConfigMapMigrationTests {
     throws
   {
     var assembler = ConfigurationAssembler()
-    var sources = ConfigurationSources(bgpPeers: [], legacy: configMap(Self.text))
+    var sources = ConfigurationSources(bgpPeers: [], legacy: configMap(Self.legacyDocumentText))
     let start = assembler.assemble(sources)
     #expect(start.problems == [])
-    let meaning = EffectiveConfiguration(start.configuration)
-    #expect(meaning.pools.map(\.name) == ["bronze", "gold-pool", "silver"])
+    let expectedConfiguration = EffectiveConfiguration(start.configuration)
+    #expect(expectedConfiguration.pools.map(\.name) == ["bronze", "gold-pool", "silver"])
     #expect(
       start.unmigratedEntries.map(\.description) == [
         "pool \"Gold_Pool\"", "pool \"silver\"", "pool \"bronze\"", "peer 192.0.2.1 (AS 64513)",
@@ -111,7 +111,7 @@ struct ConfigMapMigrationTests {
       let assessment = assembler.assemble(sources)
       // A peer may be created before the converted profile that it refers to.
       #expect(assessment.problems.filter { !$0.error.isMissingReference } == [])
-      #expect(EffectiveConfiguration(assessment.configuration) == meaning)
+      #expect(EffectiveConfiguration(assessment.configuration) == expectedConfiguration)
     }
     let both = assembler.assemble(sources)
     #expect(both.problems == [])
@@ -130,27 +130,28 @@ struct ConfigMapMigrationTests {
     var generator = SeededGenerator(seed: 7)
     for _ in 1...200 {
       var assembler = ConfigurationAssembler()
-      var sources = ConfigurationSources(bgpPeers: [], legacy: configMap(Self.text))
-      let meaning = EffectiveConfiguration(assembler.assemble(sources).configuration)
+      var sources = ConfigurationSources(bgpPeers: [], legacy: configMap(Self.legacyDocumentText))
+      let expectedConfiguration = EffectiveConfiguration(assembler.assemble(sources).configuration)
       let order = steps.shuffled(using: &generator)
       let deletion = Int.random(in: 0...order.count, using: &generator)
       for (index, step) in order.enumerated() {
         if index == deletion { sources.legacy = nil }
         step(&sources)
         let now = EffectiveConfiguration(assembler.assemble(sources).configuration)
-        #expect(now.isAsGood(as: meaning))
+        #expect(now.preservesConnectivity(of: expectedConfiguration))
       }
       sources.legacy = nil
       let end = assembler.assemble(sources)
       #expect(end.problems == [])
-      #expect(EffectiveConfiguration(end.configuration) == meaning)
+      #expect(EffectiveConfiguration(end.configuration) == expectedConfiguration)
       #expect(end.configuration == assess(sources).configuration)
     }
   }
 
   @Test func `Deleted entries stay in effect, are reported, and are superseded by objects`() {
     var assembler = ConfigurationAssembler()
-    let before = assembler.assemble(ConfigurationSources(legacy: configMap(Self.text)))
+    let before = assembler.assemble(
+      ConfigurationSources(legacy: configMap(Self.legacyDocumentText)))
     for _ in 1...2 {
       let gone = assembler.assemble(ConfigurationSources())
       #expect(gone.configuration == before.configuration)
@@ -176,7 +177,7 @@ struct ConfigMapMigrationTests {
 
   @Test func `Restoring the ConfigMap with an empty document discards the orphaned entries`() {
     var assembler = ConfigurationAssembler()
-    _ = assembler.assemble(ConfigurationSources(legacy: configMap(Self.text)))
+    _ = assembler.assemble(ConfigurationSources(legacy: configMap(Self.legacyDocumentText)))
     _ = assembler.assemble(ConfigurationSources())
     let empty = assembler.assemble(ConfigurationSources(legacy: configMap("{}")))
     #expect(empty == ConfigurationAssessment())
@@ -186,7 +187,7 @@ struct ConfigMapMigrationTests {
   @Test func `Entries of an adopted ConfigMap remain until their objects are observed`() throws {
     var assembler = ConfigurationAssembler()
     let before = assembler.assemble(
-      ConfigurationSources(bgpPeers: [], legacy: configMap(Self.text)))
+      ConfigurationSources(bgpPeers: [], legacy: configMap(Self.legacyDocumentText)))
     var rendered = configMap(
       "address-pools: [{name: silver, protocol: bgp, addresses: [10.0.1.0/24], auto-assign: false}]"
     )
@@ -199,7 +200,7 @@ struct ConfigMapMigrationTests {
     for step in Self.steps(try Self.conversion()) {
       step(&sources)
       let now = EffectiveConfiguration(assembler.assemble(sources).configuration)
-      #expect(now.isAsGood(as: EffectiveConfiguration(before.configuration)))
+      #expect(now.preservesConnectivity(of: EffectiveConfiguration(before.configuration)))
     }
     let after = assembler.assemble(sources)
     #expect(after.problems == [])
@@ -215,19 +216,19 @@ struct ConfigMapMigrationTests {
   /// An object to add alongside the ConfigMap, and the field in which it differs, or nil if it is equal.
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
-    var field: String?
+    var differingField: String?
     var apply: @Sendable (inout ConfigurationSources) -> Void
     var testDescription: String { rule }
 
     init(
-      _ rule: String, _ field: String?,
+      _ rule: String, _ differingField: String?,
       _ apply: @escaping @Sendable (inout ConfigurationSources) -> Void
     ) {
-      (self.rule, self.field, self.apply) = (rule, field, apply)
+      (self.rule, self.differingField, self.apply) = (rule, differingField, apply)
     }
   }
 
-  static func silver(
+  static func silverPool(
     _ addresses: [String] = ["10.0.1.0/24"], autoAssign: Bool? = false,
     _ change: (inout IPAddressPool.Spec) -> Void = { _ in }
   ) -> IPAddressPool {
@@ -261,22 +262,22 @@ struct ConfigMapMigrationTests {
   }
 
   static let rows: [Row] = [
-    Row("the same pool", nil) { $0.ipAddressPools = [silver()] },
+    Row("the same pool", nil) { $0.ipAddressPools = [silverPool()] },
     Row("addresses in another notation and order", nil) {
-      $0.ipAddressPools = [silver(["10.0.1.128/25", "10.0.1.0-10.0.1.127"])]
+      $0.ipAddressPools = [silverPool(["10.0.1.128/25", "10.0.1.0-10.0.1.127"])]
     },
-    Row("fewer addresses", "spec.addresses") { $0.ipAddressPools = [silver(["10.0.1.0/25"])] },
+    Row("fewer addresses", "spec.addresses") { $0.ipAddressPools = [silverPool(["10.0.1.0/25"])] },
     Row("more addresses", "spec.addresses") {
-      $0.ipAddressPools = [silver(["10.0.1.0/24", "10.0.9.1"])]
+      $0.ipAddressPools = [silverPool(["10.0.1.0/24", "10.0.9.1"])]
     },
     Row("another choice of autoAssign", "spec.autoAssign") {
-      $0.ipAddressPools = [silver(autoAssign: nil)]
+      $0.ipAddressPools = [silverPool(autoAssign: nil)]
     },
     Row("addresses left out", "spec.avoidBuggyIPs") {
-      $0.ipAddressPools = [silver { $0.avoidBuggyIPs = true }]
+      $0.ipAddressPools = [silverPool { $0.avoidBuggyIPs = true }]
     },
     Row("a pool for some", "spec.serviceAllocation") {
-      $0.ipAddressPools = [silver { $0.serviceAllocation = .init(priority: 1) }]
+      $0.ipAddressPools = [silverPool { $0.serviceAllocation = .init(priority: 1) }]
     },
     Row("an AddressPool", nil) { $0.addressPools = [legacyPool()] },
     Row("an AddressPool with the standard advertisement written out", nil) {
@@ -290,7 +291,7 @@ struct ConfigMapMigrationTests {
     },
     Row("an AddressPool and an IPAddressPool", nil) {
       $0.addressPools = [legacyPool()]
-      $0.ipAddressPools = [silver()]
+      $0.ipAddressPools = [silverPool()]
     },
     Row("an AddressPool of another protocol", "spec.protocol") {
       $0.addressPools = [legacyPool { $0.protocol = "layer2" }]
@@ -374,22 +375,24 @@ struct ConfigMapMigrationTests {
 
   @Test(arguments: rows)
   func `An object either equals an entry or is reported with the differing field`(row: Row) throws {
-    let before = ConfigurationSources(bgpPeers: [], legacy: configMap(Self.text))
+    let before = ConfigurationSources(bgpPeers: [], legacy: configMap(Self.legacyDocumentText))
     var after = before
     row.apply(&after)
     let assessment = assess(after)
-    #expect(assessment.problems.map(\.error.field) == [row.field].compactMap(\.self))
+    #expect(assessment.problems.map(\.error.field) == [row.differingField].compactMap(\.self))
     #expect(assessment.problems.allSatisfy { !$0.object.isConfigMap })
     #expect(assessment.configuration.pools.count == 3)
     #expect(assessment.configuration.peers.count == 2)
-    if row.field == nil {
+    if row.differingField == nil {
       #expect(assessment.unmigratedEntries != assess(before).unmigratedEntries)
     } else {
       #expect(
-        assessment.unmigratedEntries.contains { $0.reason?.contains(row.field ?? "") == true })
+        assessment.unmigratedEntries.contains {
+          $0.reason?.contains(row.differingField ?? "") == true
+        })
     }
     let duplicateWarnings = assessment.warnings.filter { $0.reason == .duplicateDefinition }
-    #expect(duplicateWarnings.isEmpty == (row.field != nil))
+    #expect(duplicateWarnings.isEmpty == (row.differingField != nil))
     // No message reveals either password.
     #expect(!assessment.problems.contains { "\($0)".contains(#/\b[xy]\b/#) })
   }
@@ -397,7 +400,7 @@ struct ConfigMapMigrationTests {
   @Test func `An AddressPool can also be deleted once an equal IPAddressPool exists`() {
     let addressPool = Self.legacyPool()
     let both = assess(
-      ConfigurationSources(ipAddressPools: [Self.silver()], addressPools: [addressPool]))
+      ConfigurationSources(ipAddressPools: [Self.silverPool()], addressPools: [addressPool]))
     #expect(both.problems == [])
     #expect(both.configuration.pools.map(\.source.reference.kind) == ["IPAddressPool"])
     #expect(
@@ -407,7 +410,7 @@ struct ConfigMapMigrationTests {
     #expect(both.warnings.map(\.reason) == [.duplicateDefinition, .poolNotAdvertised])
     let other = assess(
       ConfigurationSources(
-        ipAddressPools: [Self.silver(["10.0.1.0/25"])], addressPools: [addressPool]))
+        ipAddressPools: [Self.silverPool(["10.0.1.0/25"])], addressPools: [addressPool]))
     #expect(other.problems.map(\.error.field) == ["spec.addresses"])
   }
 }

@@ -12,7 +12,7 @@ struct ConfigurationAdmissionTests {
     l2Advertisements: [advertisement("all")],
     bgpPeers: [peer("p", created: 1) { $0.bfdProfile = "later" }])
 
-  static func review(
+  static func evaluateAdmission(
     isNew: Bool = false, _ change: (inout ConfigurationSources) -> ConfigurationObject?
   ) -> ConfigurationAdmission {
     var after = sources
@@ -21,7 +21,7 @@ struct ConfigurationAdmissionTests {
   }
 
   @Test func `A valid object is admitted even if another object is already invalid`() {
-    let admission = Self.review { sources in
+    let admission = Self.evaluateAdmission { sources in
       let new = pool("c", ["10.0.2.0/24"], created: 3)
       sources.upsert(new, in: \.ipAddressPools)
       return ConfigurationObject(new)
@@ -31,7 +31,7 @@ struct ConfigurationAdmissionTests {
   }
 
   @Test func `A new object that conflicts is denied`() throws {
-    let admission = Self.review { sources in
+    let admission = Self.evaluateAdmission { sources in
       var new = pool("c", ["10.0.1.7"])
       new.metadata.creationTimestamp = nil
       sources.upsert(new, in: \.ipAddressPools)
@@ -42,7 +42,7 @@ struct ConfigurationAdmissionTests {
   }
 
   @Test func `An older object may not displace a newer one`() throws {
-    let admission = Self.review { sources in
+    let admission = Self.evaluateAdmission { sources in
       let changed = pool("a", ["10.0.0.0/16"], created: 1)
       sources.upsert(changed, in: \.ipAddressPools)
       return ConfigurationObject(changed)
@@ -52,7 +52,7 @@ struct ConfigurationAdmissionTests {
   }
 
   @Test func `A missing reference is only a warning`() {
-    let admission = Self.review { sources in
+    let admission = Self.evaluateAdmission { sources in
       let new = bgpAdvertisement("x") {
         $0.communities = ["later"]
         $0.ipAddressPools = ["c"]
@@ -88,7 +88,7 @@ struct ConfigurationAdmissionTests {
   }
 
   @Test func `Warnings that no other object can resolve are returned on creation`() {
-    let admission = Self.review(isNew: true) { sources in
+    let admission = Self.evaluateAdmission(isNew: true) { sources in
       let new = pool("c", ["10.0.2.9/24"], created: 3)
       sources.upsert(new, in: \.ipAddressPools)
       return ConfigurationObject(new)
@@ -100,7 +100,7 @@ struct ConfigurationAdmissionTests {
   }
 
   @Test func `A deletion that breaks nothing is admitted with its warnings`() {
-    let admission = Self.review { sources in
+    let admission = Self.evaluateAdmission { sources in
       sources.remove(
         NamespacedName(namespace: testNamespace, name: "all"), from: \.l2Advertisements)
       return nil

@@ -225,7 +225,7 @@ struct ConfigurationAssemblerTests {
     #expect(attached.reduce(0) { $0 + $1.preference(nodeLabels: [:]) } == 20)
   }
 
-  struct BadAdvertisement: Sendable, CustomTestStringConvertible {
+  struct InvalidAdvertisementCase: Sendable, CustomTestStringConvertible {
     var rule: String
     var advertisement: L2Advertisement
     var reason: FieldError.Reason
@@ -243,35 +243,39 @@ struct ConfigurationAssemblerTests {
     }
   }
 
-  static let badAdvertisements: [BadAdvertisement] = [
-    BadAdvertisement("A1", .duplicatePool, "spec.ipAddressPools[1]") {
+  static let invalidAdvertisements: [InvalidAdvertisementCase] = [
+    InvalidAdvertisementCase("A1", .duplicatePool, "spec.ipAddressPools[1]") {
       $0.ipAddressPools = ["a", "a"]
     },
-    BadAdvertisement("A2 twice", .duplicateSelector, "spec.nodeSelectors[1]") {
+    InvalidAdvertisementCase("A2 twice", .duplicateSelector, "spec.nodeSelectors[1]") {
       $0.nodeSelectors = [
         LabelSelector(matchLabels: ["a": "b"]), LabelSelector(matchLabels: ["a": "b"]),
       ]
     },
-    BadAdvertisement("A2 key", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchLabels") {
+    InvalidAdvertisementCase(
+      "A2 key", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchLabels"
+    ) {
       $0.ipAddressPoolSelectors = [LabelSelector(matchLabels: ["-": "b"])]
     },
-    BadAdvertisement("A2 value", .invalidSelector, "spec.serviceSelectors[0].matchLabels[a]") {
+    InvalidAdvertisementCase(
+      "A2 value", .invalidSelector, "spec.serviceSelectors[0].matchLabels[a]"
+    ) {
       $0.serviceSelectors = [LabelSelector(matchLabels: ["a": " "])]
     },
-    BadAdvertisement(
+    InvalidAdvertisementCase(
       "A2 preference", .invalidSelector,
       "spec.preferredNodeSelectors[0].preference.matchExpressions[0].operator"
     ) {
       let selector = LabelSelector(matchExpressions: [.init(key: "a", operator: "?")])
       $0.preferredNodeSelectors = [.init(weight: 1, preference: selector)]
     },
-    BadAdvertisement("weight", .invalidWeight, "spec.preferredNodeSelectors[0].weight") {
+    InvalidAdvertisementCase("weight", .invalidWeight, "spec.preferredNodeSelectors[0].weight") {
       $0.preferredNodeSelectors = [.init(weight: 0, preference: LabelSelector())]
     },
   ]
 
-  @Test(arguments: badAdvertisements)
-  func `An invalid advertisement is excluded and reported`(row: BadAdvertisement) {
+  @Test(arguments: invalidAdvertisements)
+  func `An invalid advertisement is excluded and reported`(row: InvalidAdvertisementCase) {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],

@@ -8,7 +8,7 @@ import Testing
 
 /// BGP configuration that is read directly from the legacy ConfigMap.
 struct LegacyBGPTests {
-  static let full = """
+  static let fullDocument = """
     peers:
     - {my-asn: 64512, peer-asn: 64513, peer-address: 192.0.2.1, password: x, bfd-profile: fast}
     - {my-asn: 64512, peer-asn: 64512, peer-address: 192.0.2.2, hold-time: 9s,
@@ -26,7 +26,7 @@ struct LegacyBGPTests {
     """
 
   @Test func `Peers, profiles, community names and advertisements are accepted`() throws {
-    let assessment = assess(ConfigurationSources(legacy: configMap(Self.full)))
+    let assessment = assess(ConfigurationSources(legacy: configMap(Self.fullDocument)))
     #expect(assessment.problems == [])
     #expect(assessment.warnings == [])
     let configuration = assessment.configuration
@@ -48,7 +48,7 @@ struct LegacyBGPTests {
       ConfigurationSources(
         bgpAdvertisements: [bgpAdvertisement("x")],
         bgpPeers: [peer("peer1"), peer("other") { $0.peerAddress = "192.0.2.77" }],
-        communities: [community("c", ["vpn": "9:9"])], legacy: configMap(Self.full)))
+        communities: [community("c", ["vpn": "9:9"])], legacy: configMap(Self.fullDocument)))
     #expect(Set(assessment.reasons) == [.duplicateName, .duplicateCommunity])
     #expect(assessment.configuration.peers.map(\.name) == ["other", "peer1", "peer2"])
     #expect(assessment.configuration.pools.map(\.bgpAdvertisements.count) == [2, 1])
@@ -112,7 +112,7 @@ struct LegacyBGPTests {
 
   @Test func `A document that becomes invalid leaves the configuration unchanged`() {
     var assembler = ConfigurationAssembler()
-    let before = assembler.assemble(ConfigurationSources(legacy: configMap(Self.full)))
+    let before = assembler.assemble(ConfigurationSources(legacy: configMap(Self.fullDocument)))
     let after = assembler.assemble(ConfigurationSources(legacy: configMap("peers: [")))
     #expect(after.reasons == [.invalidDocument])
     #expect(after.configuration.peers == before.configuration.peers)

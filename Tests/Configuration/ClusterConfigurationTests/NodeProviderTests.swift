@@ -5,19 +5,19 @@ import ClusterConfiguration
 
 @Suite struct NodeProviderTests {
   struct Row: CustomTestStringConvertible {
-    var identifier: String?
+    var providerID: String?
     var labels: [String: String] = [:]
     var provider: NodeProvider
 
-    init(_ identifier: String?, _ provider: NodeProvider) {
-      (self.identifier, self.provider) = (identifier, provider)
+    init(_ providerID: String?, _ provider: NodeProvider) {
+      (self.providerID, self.provider) = (providerID, provider)
     }
 
     init(label: String, _ provider: NodeProvider) {
       (labels, self.provider) = ([label: "x"], provider)
     }
 
-    var testDescription: String { "\(identifier ?? labels.keys.first ?? "nothing")" }
+    var testDescription: String { "\(providerID ?? labels.keys.first ?? "nothing")" }
   }
 
   @Test(arguments: [
@@ -56,7 +56,7 @@ import ClusterConfiguration
   ])
   func `The provider is detected from the provider ID, or otherwise from labels`(row: Row) {
     var spec = Node.Spec()
-    spec.providerID = row.identifier
+    spec.providerID = row.providerID
     let node = Node(metadata: ObjectMeta(name: "n", labels: row.labels), spec: spec)
     #expect(NodeProvider(node) == row.provider)
   }

@@ -34,7 +34,7 @@ import Testing
       })
     var spec = Service.Spec(type: "ClusterIP")
     spec.clusterIPs = ["10.96.0.1"]
-    sources.occupied = OccupiedAddresses(
+    sources.occupiedAddresses = OccupiedAddresses(
       [node("a", "10.0.0.1", pods: "10.244.0.0/24"), node("b", "10.0.0.2", pods: "10.244.1.0/24")],
       services: [Service(metadata: ObjectMeta(name: "kubernetes"), spec: spec)])
     var assembler = ConfigurationAssembler()

@@ -11,18 +11,18 @@ struct PeerValidationTests {
     var rule: String
     var reason: FieldError.Reason
     var field: String
-    var fragment: String
+    var expectedMessage: String
     var peer: BGPPeer
     var testDescription: String { "\(rule) \(reason)" }
 
     init(
-      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ fragment: String,
+      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ expectedMessage: String,
       _ change: (inout BGPPeer.Spec) -> Void
     ) {
       self.rule = rule
       self.reason = reason
       self.field = field
-      self.fragment = fragment
+      self.expectedMessage = expectedMessage
       self.peer = ClusterConfigurationTests.peer("a", change)
     }
   }
@@ -139,13 +139,13 @@ struct PeerValidationTests {
     #expect(assessment.reasons == [row.reason])
     #expect(assessment.problems.first?.error.field == row.field)
     #expect(
-      assessment.problems.first?.error.message.contains(row.fragment) == true,
+      assessment.problems.first?.error.message.contains(row.expectedMessage) == true,
       "\(assessment.problems)")
     #expect(assessment.configuration.peers.map(\.name) == ["b"])
     #expect(!assessment.mayBeMissingAddresses)
   }
 
-  struct Timers: Sendable, CustomTestStringConvertible {
+  struct TimerCase: Sendable, CustomTestStringConvertible {
     var hold: String?
     var keepalive: String?
     var expected: ConfiguredPeer.Timers
@@ -153,17 +153,17 @@ struct PeerValidationTests {
   }
 
   @Test(arguments: [
-    Timers(expected: .init()),
-    Timers(hold: "90s", expected: .init(hold: .seconds(90), keepalive: .seconds(30))),
-    Timers(hold: "10s", expected: .init(hold: .seconds(10), keepalive: .seconds(3))),
-    Timers(keepalive: "20s", expected: .init(hold: .seconds(60), keepalive: .seconds(20))),
-    Timers(
+    TimerCase(expected: .init()),
+    TimerCase(hold: "90s", expected: .init(hold: .seconds(90), keepalive: .seconds(30))),
+    TimerCase(hold: "10s", expected: .init(hold: .seconds(10), keepalive: .seconds(3))),
+    TimerCase(keepalive: "20s", expected: .init(hold: .seconds(60), keepalive: .seconds(20))),
+    TimerCase(
       hold: "1m", keepalive: "1m", expected: .init(hold: .seconds(60), keepalive: .seconds(60))),
-    Timers(hold: "0s", keepalive: "0s", expected: .init(hold: .zero, keepalive: .zero)),
-    Timers(hold: "900ms", expected: .init(hold: .zero, keepalive: .zero)),
-    Timers(hold: "3.7s", expected: .init(hold: .seconds(3), keepalive: .seconds(1))),
+    TimerCase(hold: "0s", keepalive: "0s", expected: .init(hold: .zero, keepalive: .zero)),
+    TimerCase(hold: "900ms", expected: .init(hold: .zero, keepalive: .zero)),
+    TimerCase(hold: "3.7s", expected: .init(hold: .seconds(3), keepalive: .seconds(1))),
   ])
-  func `A missing hold or keepalive time is derived from the other`(timers: Timers) {
+  func `A missing hold or keepalive time is derived from the other`(timers: TimerCase) {
     let assessment = assess(
       ConfigurationSources(bgpPeers: [
         peer("a") {

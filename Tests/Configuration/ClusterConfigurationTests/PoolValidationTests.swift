@@ -15,22 +15,22 @@ struct PoolValidationTests {
     var pool: IPAddressPool
     var reason: FieldError.Reason
     var field: String
-    var fragment: String
+    var expectedMessage: String
     var testDescription: String { "\(rule) \(reason)" }
 
     init(
       _ rule: String, _ pool: IPAddressPool, _ reason: FieldError.Reason, _ field: String,
-      _ fragment: String
+      _ expectedMessage: String
     ) {
       self.rule = rule
       self.pool = pool
       self.reason = reason
       self.field = field
-      self.fragment = fragment
+      self.expectedMessage = expectedMessage
     }
   }
 
-  static func selecting(_ requirement: Requirement) -> IPAddressPool {
+  static func poolWithRequirement(_ requirement: Requirement) -> IPAddressPool {
     pool(
       "a", ["10.0.0.0/24"],
       allocation: Allocation(
@@ -97,25 +97,28 @@ struct PoolValidationTests {
         ])), .duplicateSelector,
       "spec.serviceAllocation.serviceSelectors[0].matchExpressions[1]", "\"a\""),
     Row(
-      "P7 value twice", selecting(Requirement(key: "a", operator: "In", values: ["1", "1"])),
+      "P7 value twice",
+      poolWithRequirement(Requirement(key: "a", operator: "In", values: ["1", "1"])),
       .duplicateSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "\"a\""),
     Row(
-      "P8 operator", selecting(Requirement(key: "a", operator: "Equals", values: ["1"])),
+      "P8 operator", poolWithRequirement(Requirement(key: "a", operator: "Equals", values: ["1"])),
       .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].operator", "In, NotIn"),
     Row(
-      "P8 key", selecting(Requirement(key: "", operator: "Exists")), .invalidSelector,
+      "P8 key", poolWithRequirement(Requirement(key: "", operator: "Exists")), .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].key", "label key"),
     Row(
-      "P8 In without values", selecting(Requirement(key: "a", operator: "In")), .invalidSelector,
+      "P8 In without values", poolWithRequirement(Requirement(key: "a", operator: "In")),
+      .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "In"),
     Row(
       "P8 Exists with values",
-      selecting(Requirement(key: "a", operator: "Exists", values: ["1"])), .invalidSelector,
+      poolWithRequirement(Requirement(key: "a", operator: "Exists", values: ["1"])),
+      .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "Exists"),
     Row(
-      "P8 label value", selecting(Requirement(key: "a", operator: "In", values: ["-x"])),
+      "P8 label value", poolWithRequirement(Requirement(key: "a", operator: "In", values: ["-x"])),
       .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values[0]", "label value"),
   ]
@@ -132,7 +135,7 @@ struct PoolValidationTests {
     let error = try #require(throws: FieldError.self) { try ParsedPool(row.pool) }
     #expect(error.reason == row.reason)
     #expect(error.field == row.field)
-    #expect(error.message.contains(row.fragment), "\(error)")
+    #expect(error.message.contains(row.expectedMessage), "\(error)")
   }
 
   @Test(
@@ -151,7 +154,7 @@ struct PoolValidationTests {
     ])
   func `Label keys that Kubernetes accepts are accepted`(key: String) {
     #expect(throws: Never.self) {
-      try ParsedPool(Self.selecting(Requirement(key: key, operator: "Exists")))
+      try ParsedPool(Self.poolWithRequirement(Requirement(key: key, operator: "Exists")))
     }
   }
 
@@ -161,7 +164,7 @@ struct PoolValidationTests {
     ])
   func `Label keys that Kubernetes rejects are rejected`(key: String) {
     #expect(throws: FieldError.self) {
-      try ParsedPool(Self.selecting(Requirement(key: key, operator: "Exists")))
+      try ParsedPool(Self.poolWithRequirement(Requirement(key: key, operator: "Exists")))
     }
   }
 

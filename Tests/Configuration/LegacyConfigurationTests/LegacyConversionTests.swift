@@ -5,7 +5,7 @@ import MetalLBAPI
 import Testing
 
 struct LegacyConversionTests {
-  static let full = """
+  static let fullDocument = """
     peers:
     - {my-asn: 64512, peer-asn: 64513, peer-address: 192.0.2.1, password: hunter2,
        bfd-profile: Fast_BFD, peer-port: 1179, router-id: 192.0.2.9, ebgp-multihop: true}
@@ -35,7 +35,7 @@ struct LegacyConversionTests {
   }
 
   @Test func `Every entry is converted to an object, with upstream's names and order`() throws {
-    let conversion = try Self.convert(Self.full)
+    let conversion = try Self.convert(Self.fullDocument)
     let objects = try conversion.objects()
     #expect(
       objects.map {
@@ -84,7 +84,7 @@ struct LegacyConversionTests {
   }
 
   @Test func `Passwords are moved to Secrets on request and never appear in notes`() throws {
-    let conversion = try Self.convert(Self.full) {
+    let conversion = try Self.convert(Self.fullDocument) {
       $0.createsSecrets = true
       $0.namespace = "lb"
     }
@@ -98,7 +98,7 @@ struct LegacyConversionTests {
   }
 
   @Test func `The output begins with a comment and contains no empty document`() throws {
-    let text = try Self.convert(Self.full).yamlText()
+    let text = try Self.convert(Self.fullDocument).yamlText()
     #expect(text.hasPrefix("# "))
     #expect(!text.hasSuffix("---\n"))
     #expect(text.split(separator: "\n").filter { $0 == "---" }.count == 10)

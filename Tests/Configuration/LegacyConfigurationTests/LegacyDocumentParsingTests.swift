@@ -99,7 +99,7 @@ struct LegacyDocumentParsingTests {
     var testDescription: String { name }
   }
 
-  static let generations: [Row] = [
+  static let formatVersions: [Row] = [
     Row(
       name: "0.1: no advertisements announce nothing", yaml: "{name: a, cidr: [10.0.0.0/24]}",
       pool: LegacyPool(name: "a", protocol: .bgp, addresses: ["10.0.0.0/24"], advertisements: .none)
@@ -144,7 +144,7 @@ struct LegacyDocumentParsingTests {
         advertisements: .listed([LegacyAdvertisement(aggregationLength: 24, localPref: 7)]))),
   ]
 
-  @Test(arguments: generations)
+  @Test(arguments: formatVersions)
   func `Pools in every version of the format are read into the same model`(row: Row) throws {
     #expect(try LegacyDocument(parsing: "address-pools: [\(row.yaml)]").pools == [row.pool])
   }

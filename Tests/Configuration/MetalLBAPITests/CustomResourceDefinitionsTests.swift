@@ -9,13 +9,13 @@ import Testing
   struct Row: CustomTestStringConvertible, Sendable {
     var resource: ResourceKind
     var fields: @Sendable () throws -> Set<String>
-    var schemaOnly: Set<String> = []
+    var schemaOnlyFields: Set<String> = []
     var testDescription: String { resource.kind }
 
-    init<Kind: KubernetesResource>(_ kind: Kind.Type, schemaOnly: Set<String> = []) {
+    init<Kind: KubernetesResource>(_ kind: Kind.Type, schemaOnlyFields: Set<String> = []) {
       resource = Kind.resource
       fields = { try FieldProbe.fields(of: kind) }
-      self.schemaOnly = schemaOnly
+      self.schemaOnlyFields = schemaOnlyFields
     }
   }
 
@@ -44,8 +44,9 @@ import Testing
     #expect(version["name"]?.stringValue == row.resource.version)
     #expect(version["subresources"]?["status"] != nil)
     var inSchema: Set<String> = []
-    Self.collect(try #require(version["schema"]?["openAPIV3Schema"]), at: "", into: &inSchema)
-    inSchema.subtract(row.schemaOnly)
+    Self.collectFields(
+      of: try #require(version["schema"]?["openAPIV3Schema"]), at: "", into: &inSchema)
+    inSchema.subtract(row.schemaOnlyFields)
     let inType = try row.fields()
     let free = inType.filter { $0.hasSuffix(": any") }.map { $0.dropLast(5) }
     inSchema = inSchema.filter { field in
@@ -58,7 +59,7 @@ import Testing
   }
 
   /// Collects the leaves of a schema in the notation of `FieldProbe`. Empty objects do not count as fields.
-  static func collect(_ schema: JSONValue, at path: String, into fields: inout Set<String>) {
+  static func collectFields(of schema: JSONValue, at path: String, into fields: inout Set<String>) {
     if schema["x-kubernetes-preserve-unknown-fields"] == true && schema["properties"] == nil
       || schema["x-kubernetes-int-or-string"] == true
     {
@@ -69,12 +70,13 @@ import Testing
     case "object":
       for (name, property) in schema["properties"]?.objectValue ?? [:]
       where !(path.isEmpty && ["apiVersion", "kind", "metadata"].contains(name)) {
-        collect(property, at: path.isEmpty ? name : "\(path).\(name)", into: &fields)
+        collectFields(of: property, at: path.isEmpty ? name : "\(path).\(name)", into: &fields)
       }
       if let value = schema["additionalProperties"] {
-        collect(value, at: "\(path).*", into: &fields)
+        collectFields(of: value, at: "\(path).*", into: &fields)
       }
-    case "array": if let items = schema["items"] { collect(items, at: "\(path)[]", into: &fields) }
+    case "array":
+      if let items = schema["items"] { collectFields(of: items, at: "\(path)[]", into: &fields) }
     case let type: fields.insert("\(path): \(type ?? "any")")
     }
   }
@@ -223,7 +225,8 @@ import Testing
     #expect(versions.map { $0["name"]?.stringValue } == ["v1beta2", "v1beta1"])
     let fields = try versions.map { version in
       var fields: Set<String> = []
-      Self.collect(try #require(version["schema"]?["openAPIV3Schema"]), at: "", into: &fields)
+      Self.collectFields(
+        of: try #require(version["schema"]?["openAPIV3Schema"]), at: "", into: &fields)
       return fields
     }
     #expect(fields[1].isStrictSubset(of: fields[0]))

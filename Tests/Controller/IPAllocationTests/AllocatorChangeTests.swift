@@ -127,41 +127,49 @@ import Testing
 
   @Test func `Availability increases whenever an address or port is released`() throws {
     var allocator = Allocator(pool("a", "10.0.0.0/31"))
-    let grows = { (change: (inout Allocator) throws -> Void) in
+    let increasesAvailability = { (change: (inout Allocator) throws -> Void) in
       let before = allocator.availabilityGeneration
       try change(&allocator)
       return allocator.availabilityGeneration > before
     }
-    #expect(try !grows { try $0.assign(request("a", sharing: "k"), to: addresses("10.0.0.0")) })
-    #expect(try !grows { try $0.assign(request("a", sharing: "k"), to: addresses("10.0.0.0")) })
     #expect(
-      try grows {
+      try !increasesAvailability {
+        try $0.assign(request("a", sharing: "k"), to: addresses("10.0.0.0"))
+      })
+    #expect(
+      try !increasesAvailability {
+        try $0.assign(request("a", sharing: "k"), to: addresses("10.0.0.0"))
+      })
+    #expect(
+      try increasesAvailability {
         try $0.assign(request("a", ports: [81], sharing: "k"), to: addresses("10.0.0.0"))
       })
-    #expect(try grows { try $0.assign(request("a"), to: addresses("10.0.0.1")) })
-    #expect(try grows { $0.release(request("a").service) })
-    #expect(try !grows { $0.release(request("a").service) })
-    #expect(try grows { _ = $0.setPools([]) })
+    #expect(try increasesAvailability { try $0.assign(request("a"), to: addresses("10.0.0.1")) })
+    #expect(try increasesAvailability { $0.release(request("a").service) })
+    #expect(try !increasesAvailability { $0.release(request("a").service) })
+    #expect(try increasesAvailability { _ = $0.setPools([]) })
   }
 }
 
 @Suite struct CounterTests {
   struct Capacity: CustomTestStringConvertible {
     var entries: [String]
-    var avoid = false
+    var avoidsBuggyIPs = false
     var ipv4: Int64 = 0
     var ipv6: Int64 = 0
-    var testDescription: String { entries.joined(separator: ",") + (avoid ? " avoiding" : "") }
+    var testDescription: String {
+      entries.joined(separator: ",") + (avoidsBuggyIPs ? " avoiding" : "")
+    }
 
     static let rows = [
       Capacity(entries: ["10.0.0.0/24"], ipv4: 256),
-      Capacity(entries: ["10.0.0.0/24"], avoid: true, ipv4: 254),
-      Capacity(entries: ["10.0.0.0/22"], avoid: true, ipv4: 1_016),
-      Capacity(entries: ["10.0.0.0/25", "10.0.1.128/25"], avoid: true, ipv4: 254),
-      Capacity(entries: ["10.0.0.64/26"], avoid: true, ipv4: 64),
-      Capacity(entries: ["10.0.0.0/32", "10.0.0.255/32"], avoid: true, ipv4: 0),
+      Capacity(entries: ["10.0.0.0/24"], avoidsBuggyIPs: true, ipv4: 254),
+      Capacity(entries: ["10.0.0.0/22"], avoidsBuggyIPs: true, ipv4: 1_016),
+      Capacity(entries: ["10.0.0.0/25", "10.0.1.128/25"], avoidsBuggyIPs: true, ipv4: 254),
+      Capacity(entries: ["10.0.0.64/26"], avoidsBuggyIPs: true, ipv4: 64),
+      Capacity(entries: ["10.0.0.0/32", "10.0.0.255/32"], avoidsBuggyIPs: true, ipv4: 0),
       Capacity(entries: ["0.0.0.0/0"], ipv4: 1 << 32),
-      Capacity(entries: ["0.0.0.0/0"], avoid: true, ipv4: 1 << 32 - 1 << 25),
+      Capacity(entries: ["0.0.0.0/0"], avoidsBuggyIPs: true, ipv4: 1 << 32 - 1 << 25),
       Capacity(entries: ["2001:db8::/66"], ipv6: 1 << 62),
       Capacity(entries: ["2001:db8::/64"], ipv6: .max),
       Capacity(entries: ["::/0"], ipv6: .max),
@@ -174,7 +182,7 @@ import Testing
   func `Counts allocatable addresses and saturates on overflow`(row: Capacity) throws {
     var allocator = Allocator()
     let blocks = row.entries.flatMap { AddressRange($0)?.blocks ?? [] }
-    _ = allocator.setPools([Pool(name: "a", blocks: blocks, avoidBuggyIPs: row.avoid)])
+    _ = allocator.setPools([Pool(name: "a", blocks: blocks, avoidBuggyIPs: row.avoidsBuggyIPs)])
     let counters = try #require(allocator.counters(ofPool: "a"))
     #expect(counters.ipv4.capacity == row.ipv4)
     #expect(counters.ipv6.capacity == row.ipv6)

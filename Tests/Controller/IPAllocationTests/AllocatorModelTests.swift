@@ -31,17 +31,17 @@ private struct Model {
     generator = SeededGenerator(seed: seed)
   }
 
-  mutating func chance(_ probability: Double) -> Bool {
+  mutating func randomBool(probability: Double) -> Bool {
     Double.random(in: 0..<1, using: &generator) < probability
   }
 
-  mutating func number(_ range: ClosedRange<Int>) -> Int {
+  mutating func randomInt(in range: ClosedRange<Int>) -> Int {
     Int.random(in: range, using: &generator)
   }
 
   mutating func step() throws {
     let request = randomRequest()
-    switch number(0...19) {
+    switch randomInt(in: 0...19) {
     case 0:
       let pools = randomPools()
       let lost = allocator.setPools(pools)
@@ -52,18 +52,18 @@ private struct Model {
     case 5...7:
       // Simulate a restart or an edit: the Service reclaims its addresses, possibly with different ports or labels.
       var addresses = reference.claims[request.service]?.addresses ?? []
-      if addresses.isEmpty || chance(0.3) { addresses = randomAddresses() }
+      if addresses.isEmpty || randomBool(probability: 0.3) { addresses = randomAddresses() }
       let expected = reference.assign(request, to: addresses)
       let result = try? allocator.assign(request, to: addresses)
       try #require(result?.addresses == expected)
     case 8:
-      let expected = reference.extend(request)
+      let expected = reference.addSecondFamily(request)
       let result = try? allocator.addSecondFamily(request)
       try #require(result?.addresses == expected)
     default:
       let hasNoAddresses = reference.claims[request.service] == nil
       let possible = (try? allocator.check(request)) != nil
-      let offer = request.requestedAddresses.isEmpty ? bestOffer(for: request) : nil
+      let offer = request.requestedAddresses.isEmpty ? bestAddresses(for: request) : nil
       let expected = reference.allocate(request)
       do {
         let result = try allocator.allocate(request)
@@ -81,13 +81,13 @@ private struct Model {
 
   /// Returns the best addresses among the pool evaluations. Pinned pools rank first, then dual-stack results before
   /// single-stack results. Ties are broken by evaluation order.
-  private func bestOffer(for request: ServiceRequest) -> [IPAddress]? {
+  private func bestAddresses(for request: ServiceRequest) -> [IPAddress]? {
     let acceptableFamilies = [request.families.families] + request.families.families.map { [$0] }
     typealias Offer = (group: Int, rank: Int, addresses: [IPAddress])
-    let offers = allocator.evaluatePools(for: request).compactMap { verdict -> Offer? in
-      guard case .available(let addresses) = verdict.outcome else { return nil }
+    let offers = allocator.evaluatePools(for: request).compactMap { evaluation -> Offer? in
+      guard case .available(let addresses) = evaluation.outcome else { return nil }
       let isUnpinned = reference.pools.contains {
-        $0.name == verdict.pool && $0.serviceAllocation == nil
+        $0.name == evaluation.pool && $0.serviceAllocation == nil
       }
       let rank =
         acceptableFamilies.firstIndex(of: addresses.map(\.family)) ?? acceptableFamilies.count
@@ -129,33 +129,36 @@ private struct Model {
   // MARK: Random inputs
 
   mutating func randomRequest() -> ServiceRequest {
-    let first: AddressFamily = chance(0.5) ? .ipv4 : .ipv6
+    let first: AddressFamily = randomBool(probability: 0.5) ? .ipv4 : .ipv6
     let families: FamilyRequirement =
-      switch number(0...3) {
+      switch randomInt(in: 0...3) {
       case 0: .preferDual(first: first)
       case 1: .requireDual(first: first)
       default: .single(first)
       }
-    let ports = (0..<number(1...2)).map { _ in
-      ServicePort(chance(0.8) ? .tcp : .udp, UInt16(number(1...4)))
+    let ports = (0..<randomInt(in: 1...2)).map { _ in
+      ServicePort(randomBool(probability: 0.8) ? .tcp : .udp, UInt16(randomInt(in: 1...4)))
     }
     var request = ServiceRequest(
-      service: ServiceKey(namespace: "ns\(number(0...2))", name: "s\(number(0...9))"),
-      labels: chance(0.5) ? ["tier": chance(0.5) ? "gold" : "silver"] : [:],
+      service: ServiceKey(namespace: "ns\(randomInt(in: 0...2))", name: "s\(randomInt(in: 0...9))"),
+      labels: randomBool(probability: 0.5)
+        ? ["tier": randomBool(probability: 0.5) ? "gold" : "silver"] : [:],
       ports: Array(Set(ports)),
       sharing: SharingIdentity(
-        key: ["", "", "a", "b"][number(0...3)], backendKey: ["", "", "app=x"][number(0...2)]),
+        key: ["", "", "a", "b"][randomInt(in: 0...3)],
+        backendKey: ["", "", "app=x"][randomInt(in: 0...2)]),
       families: families)
-    if chance(0.2) { request.requestedAddresses = randomAddresses() }
-    if chance(0.2) { request.requestedPool = "pool\(number(0...6))" }
+    if randomBool(probability: 0.2) { request.requestedAddresses = randomAddresses() }
+    if randomBool(probability: 0.2) { request.requestedPool = "pool\(randomInt(in: 0...6))" }
     return request
   }
 
   mutating func randomAddresses() -> [IPAddress] {
-    let ipv4 = IPAddress(family: .ipv4, number: 0x0a00_00f8 + UInt128(number(0...40)))
-    let ipv6 = IPAddress(family: .ipv6, number: (0x2001_0db8 << 96) + UInt128(number(0...40)))
+    let ipv4 = IPAddress(family: .ipv4, number: 0x0a00_00f8 + UInt128(randomInt(in: 0...40)))
+    let ipv6 = IPAddress(
+      family: .ipv6, number: (0x2001_0db8 << 96) + UInt128(randomInt(in: 0...40)))
     let both = [ipv4, ipv6].compactMap(\.self)
-    switch number(0...5) {
+    switch randomInt(in: 0...5) {
     case 0: return both
     case 1: return both.reversed()
     case 2, 3: return Array(both.prefix(1))
@@ -167,14 +170,16 @@ private struct Model {
   /// pools.
   mutating func randomPools() -> [Pool] {
     var pools: [Pool] = []
-    for index in 0..<number(0...6) {
+    for index in 0..<randomInt(in: 0...6) {
       var pool = Pool(
-        name: "pool\(index)", blocks: [], autoAssign: chance(0.8), avoidBuggyIPs: chance(0.4))
-      if chance(0.5) {
+        name: "pool\(index)", blocks: [], autoAssign: randomBool(probability: 0.8),
+        avoidBuggyIPs: randomBool(probability: 0.4))
+      if randomBool(probability: 0.5) {
         pool.serviceAllocation = ServiceAllocation(
-          priority: number(0...3) * 10,
-          namespaces: chance(0.5) ? Set((0..<number(0...2)).map { "ns\($0)" }) : nil,
-          serviceSelectors: chance(0.3)
+          priority: randomInt(in: 0...3) * 10,
+          namespaces: randomBool(probability: 0.5)
+            ? Set((0..<randomInt(in: 0...2)).map { "ns\($0)" }) : nil,
+          serviceSelectors: randomBool(probability: 0.3)
             ? [ServiceSelector([.isIn(key: "tier", values: ["gold"])])] : [])
       }
       pools.append(pool)
@@ -186,11 +191,11 @@ private struct Model {
     ] {
       var offset: UInt128 = 0
       while offset < 40 {
-        let size = UInt128(number(1...6))
+        let size = UInt128(randomInt(in: 1...6))
         if let first = base?.advanced(by: offset), let last = base?.advanced(by: offset + size - 1),
-          let range = AddressRange(first, last), chance(0.8)
+          let range = AddressRange(first, last), randomBool(probability: 0.8)
         {
-          pools[number(0...pools.count - 1)].blocks += range.blocks
+          pools[randomInt(in: 0...pools.count - 1)].blocks += range.blocks
         }
         offset += size
       }

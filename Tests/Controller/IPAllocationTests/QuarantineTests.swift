@@ -31,7 +31,7 @@ import Testing
     var allocator = Allocator(pool("a", "10.0.0.0/30"))
     _ = allocator.quarantine(addresses("10.0.0.0")[0])
     #expect(try allocator.allocateStrings(request("s", addresses: ["10.0.0.0"])) == ["10.0.0.0"])
-    #expect(allocator.quarantined.isEmpty)
+    #expect(allocator.quarantinedAddresses.isEmpty)
   }
 
   @Test func `Ending a quarantine does not free an excluded or unpooled address`() throws {

@@ -9,18 +9,18 @@ struct ReferenceAllocator {
   }
 
   private(set) var pools: [Pool] = []
-  private var usable: [String: [IPAddress]] = [:]
+  private var usableAddresses: [String: [IPAddress]] = [:]
   private var owners: [IPAddress: Pool] = [:]
   private(set) var claims: [ServiceKey: Claim] = [:]
 
   /// Returns the pool's allocatable addresses in order of preference.
   func addresses(of pool: Pool, _ family: AddressFamily) -> [IPAddress] {
-    usable[pool.name, default: []].filter { $0.family == family }
+    usableAddresses[pool.name, default: []].filter { $0.family == family }
   }
 
   func owner(of address: IPAddress) -> Pool? { owners[address] }
 
-  private func fits(_ request: ServiceRequest, _ pool: Pool) -> Bool {
+  private func isEligible(_ request: ServiceRequest, for pool: Pool) -> Bool {
     guard let allocation = pool.serviceAllocation else { return true }
     if let namespaces = allocation.namespaces, !namespaces.contains(request.service.namespace) {
       return false
@@ -46,7 +46,7 @@ struct ReferenceAllocator {
     return found.count == families.count ? found : nil
   }
 
-  private func alternatives(_ request: ServiceRequest) -> [[AddressFamily]] {
+  private func familyChoices(for request: ServiceRequest) -> [[AddressFamily]] {
     switch request.families {
     case .single(let family): [[family]]
     case .requireDual: [request.families.families]
@@ -54,7 +54,7 @@ struct ReferenceAllocator {
     }
   }
 
-  private func choose(_ request: ServiceRequest) -> [IPAddress]? {
+  private func chooseAddresses(for request: ServiceRequest) -> [IPAddress]? {
     let requiredFamilies = request.families.families
     if !request.requestedAddresses.isEmpty {
       let requested = request.requestedAddresses.sorted { left, _ in
@@ -64,18 +64,18 @@ struct ReferenceAllocator {
     }
     if let name = request.requestedPool {
       guard let pool = pools.first(where: { $0.name == name }) else { return nil }
-      return alternatives(request).lazy.compactMap { candidates(request, pool, $0) }.first
+      return familyChoices(for: request).lazy.compactMap { candidates(request, pool, $0) }.first
     }
     let priority = { (pool: Pool) in
       let value = pool.serviceAllocation?.priority ?? 0
       return value == 0 ? Int.max : value
     }
-    let open = pools.filter { $0.autoAssign && fits(request, $0) }
+    let open = pools.filter { $0.autoAssign && isEligible(request, for: $0) }
       .sorted { (priority($0), $0.name) < (priority($1), $1.name) }
     for list in [
       open.filter { $0.serviceAllocation != nil }, open.filter { $0.serviceAllocation == nil },
     ] {
-      for families in alternatives(request) {
+      for families in familyChoices(for: request) {
         for pool in list {
           if let found = candidates(request, pool, families) { return found }
         }
@@ -87,7 +87,7 @@ struct ReferenceAllocator {
   mutating func assign(_ request: ServiceRequest, to addresses: [IPAddress]) -> [IPAddress]? {
     let owners = addresses.map { owner(of: $0) }
     guard let pool = owners.first ?? nil, owners.allSatisfy({ $0 == pool }),
-      Set(addresses.map(\.family)).count == addresses.count, fits(request, pool),
+      Set(addresses.map(\.family)).count == addresses.count, isEligible(request, for: pool),
       addresses.allSatisfy({ canAssign(request, $0) })
     else { return nil }
     claims[request.service] = Claim(addresses: addresses, request: request)
@@ -96,7 +96,7 @@ struct ReferenceAllocator {
 
   mutating func allocate(_ request: ServiceRequest) -> [IPAddress]? {
     let previous = claims.removeValue(forKey: request.service)
-    if let chosen = choose(request),
+    if let chosen = chooseAddresses(for: request),
       request.requestedPool == nil || owner(of: chosen[0])?.name == request.requestedPool,
       let assigned = assign(request, to: chosen)
     {
@@ -106,7 +106,7 @@ struct ReferenceAllocator {
     return nil
   }
 
-  mutating func extend(_ request: ServiceRequest) -> [IPAddress]? {
+  mutating func addSecondFamily(_ request: ServiceRequest) -> [IPAddress]? {
     guard let claim = claims[request.service], claim.addresses.count == 1,
       let pool = owner(of: claim.addresses[0]),
       let added = candidates(
@@ -121,7 +121,7 @@ struct ReferenceAllocator {
 
   mutating func setPools(_ pools: [Pool]) -> Set<ServiceKey> {
     self.pools = pools
-    usable = [:]
+    usableAddresses = [:]
     owners = [:]
     for pool in pools {
       for block in pool.blocks {
@@ -129,7 +129,7 @@ struct ReferenceAllocator {
           guard let address = block.first.advanced(by: offset) else { continue }
           let octet = address.bytes.last
           if pool.avoidBuggyIPs, address.family == .ipv4, octet == 0 || octet == 255 { continue }
-          usable[pool.name, default: []].append(address)
+          usableAddresses[pool.name, default: []].append(address)
           owners[address] = pool
         }
       }

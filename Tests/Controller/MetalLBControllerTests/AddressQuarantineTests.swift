@@ -11,8 +11,8 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct AddressQuarantineTests {
   /// Reports an address conflict as a speaker would.
-  private func report(
-    _ address: String, of service: String, announced: Bool, _ harness: ControllerHarness
+  private func reportConflict(
+    _ address: String, of service: String, announced: Bool, in harness: ControllerHarness
   ) async throws {
     let namespace = harness.cluster.namespace
     var object = try await harness.client.create(
@@ -30,14 +30,14 @@ struct AddressQuarantineTests {
   @Test func `A Service gets a new address if another host is using its address`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.3"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("first")
-        try await harness.service("first", has: ["203.0.113.1"])
-        try await report("203.0.113.1", of: "first", announced: false, harness)
-        try await harness.service("first", has: ["203.0.113.2"])
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
+        try await reportConflict("203.0.113.1", of: "first", announced: false, in: harness)
+        try await harness.waitForService("first", toHave: ["203.0.113.2"])
         // No other Service gets the quarantined address either.
         try await harness.createService("second")
-        try await harness.service("second", has: ["203.0.113.3"])
+        try await harness.waitForService("second", toHave: ["203.0.113.3"])
         // The quarantine is held in this process's memory, so it is published in the status for CLI commands to read.
         try await harness.cluster.eventually(ConfigurationState.resource, "controller") { state in
           let quarantined = state?[path: ["status", "extensions", "quarantined"]]?[0]
@@ -59,17 +59,17 @@ struct AddressQuarantineTests {
   {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.4"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("first")
-        try await harness.service("first", has: ["203.0.113.1"])
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
         try await harness.createService("second")
-        try await harness.service("second", has: ["203.0.113.2"])
-        try await report("203.0.113.1", of: "first", announced: true, harness)
+        try await harness.waitForService("second", toHave: ["203.0.113.2"])
+        try await reportConflict("203.0.113.1", of: "first", announced: true, in: harness)
         // The second Service does not hold this address.
-        try await report("203.0.113.1", of: "second", announced: false, harness)
-        try await report("203.0.113.2", of: "second", announced: false, harness)
-        try await harness.service("second", has: ["203.0.113.3"])
-        try await harness.service("first", has: ["203.0.113.1"])
+        try await reportConflict("203.0.113.1", of: "second", announced: false, in: harness)
+        try await reportConflict("203.0.113.2", of: "second", announced: false, in: harness)
+        try await harness.waitForService("second", toHave: ["203.0.113.3"])
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
       }
     }
   }
@@ -80,26 +80,26 @@ struct AddressQuarantineTests {
   {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.4"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("first")
-        try await harness.service("first", has: ["203.0.113.1"])
-        try await report("203.0.113.1", of: "first", announced: true, harness)
-        try await report("203.0.113.1", of: "first", announced: false, harness)
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
+        try await reportConflict("203.0.113.1", of: "first", announced: true, in: harness)
+        try await reportConflict("203.0.113.1", of: "first", announced: false, in: harness)
         // The controller reads reports in order.
         try await harness.createService("second")
-        try await harness.service("second", has: ["203.0.113.2"])
-        try await report("203.0.113.2", of: "second", announced: false, harness)
-        try await harness.service("second", has: ["203.0.113.3"])
-        try await harness.service("first", has: ["203.0.113.1"])
+        try await harness.waitForService("second", toHave: ["203.0.113.2"])
+        try await reportConflict("203.0.113.2", of: "second", announced: false, in: harness)
+        try await harness.waitForService("second", toHave: ["203.0.113.3"])
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
       }
       // Addresses that an earlier controller process assigned are not replaced either.
-      try await harness.running {
-        try await report("203.0.113.3", of: "second", announced: false, harness)
+      try await harness.withController {
+        try await reportConflict("203.0.113.3", of: "second", announced: false, in: harness)
         try await harness.createService("third")
-        try await harness.service("third", has: ["203.0.113.2"])
-        try await report("203.0.113.2", of: "third", announced: false, harness)
-        try await harness.service("third", has: ["203.0.113.4"])
-        try await harness.service("second", has: ["203.0.113.3"])
+        try await harness.waitForService("third", toHave: ["203.0.113.2"])
+        try await reportConflict("203.0.113.2", of: "third", announced: false, in: harness)
+        try await harness.waitForService("third", toHave: ["203.0.113.4"])
+        try await harness.waitForService("second", toHave: ["203.0.113.3"])
       }
     }
   }
@@ -115,19 +115,19 @@ struct AddressQuarantineTests {
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.9"])
       _ = try await client.create(
         BGPAdvertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: .init()))
-      try await harness.running {
+      try await harness.withController {
         for (number, name) in zip(1..., ["layer2", "bgp", "unused"]) {
           try await harness.createService(name)
-          try await harness.service(name, has: ["203.0.113.\(number)"])
+          try await harness.waitForService(name, toHave: ["203.0.113.\(number)"])
         }
-        try await report("203.0.113.1", of: "layer2", announced: true, harness)
+        try await reportConflict("203.0.113.1", of: "layer2", announced: true, in: harness)
         _ = try await client.create(
           ServiceBGPStatus(
             metadata: ObjectMeta(
               name: "bgp", namespace: namespace,
               labels: [StatusLabel.serviceName: "bgp", StatusLabel.serviceNamespace: namespace])))
         try await harness.createService("requested") { $0.spec?.loadBalancerIP = "203.0.113.4" }
-        try await harness.service("requested", has: ["203.0.113.4"])
+        try await harness.waitForService("requested", toHave: ["203.0.113.4"])
         _ = try await client.create(
           ConfigurationState(
             metadata: ObjectMeta(
@@ -138,13 +138,13 @@ struct AddressQuarantineTests {
           ConfigurationState.resource, "speaker-\(node)", namespace: namespace,
           .merge(["status": ["extensions": ["nodeAddresses": .strings(addresses)]]]),
           subresource: "status")
-        try await harness.service("unused", has: ["203.0.113.6"])
+        try await harness.waitForService("unused", toHave: ["203.0.113.6"])
         for (number, name) in [(1, "layer2"), (2, "bgp"), (4, "requested")] {
           try await harness.cluster.eventually(Service.self, name, "the annotation") { service in
             service.map { ServiceAnnotations($0.metadata).configuredOnNodes }
               == "203.0.113.\(number)=\(node)"
           }
-          _ = try await harness.event("addressOfNode", on: name)
+          _ = try await harness.waitForEvent("addressOfNode", on: name)
         }
       }
       try await client.delete(Node.self, node)
@@ -157,14 +157,14 @@ struct AddressQuarantineTests {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1"])
       try await harness.createPool("silver", ["203.0.113.9"])
-      try await harness.running {
+      try await harness.withController {
         let poolRequest = ["metallb.io/address-pool": "gold"]
         try await harness.createService("first") { $0.metadata.annotations = poolRequest }
-        try await harness.service("first", has: ["203.0.113.1"])
-        try await report("203.0.113.1", of: "first", announced: false, harness)
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
+        try await reportConflict("203.0.113.1", of: "first", announced: false, in: harness)
         try await harness.createService("second")
-        try await harness.service("second", has: ["203.0.113.9"])
-        try await harness.service("first", has: ["203.0.113.1"])
+        try await harness.waitForService("second", toHave: ["203.0.113.9"])
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
       }
     }
   }

@@ -38,9 +38,9 @@ import Timekeeping
 
   private let errors = ErrorCount()
   private let clock = ManualClock()
-  private let legacy = SharedMap()
+  private let legacyConfigMap = SharedConfigMap()
 
-  private final class SharedMap: Sendable {
+  private final class SharedConfigMap: Sendable {
     private let map = Mutex<ConfigMap?>(nil)
     var value: ConfigMap? { map.withLock { $0 } }
     func set(_ value: ConfigMap?) { map.withLock { $0 = value } }
@@ -54,15 +54,15 @@ import Timekeeping
       ControllerInformers(
         client: client, options: ControllerOptions(namespace: "metallb-system"), time: time,
         logger: logger),
-      tracker: ConfigurationTracker(time: time) { [legacy] in
-        ConfigurationSources(legacy: legacy.value)
+      tracker: ConfigurationTracker(time: time) { [legacyConfigMap] in
+        ConfigurationSources(legacy: legacyConfigMap.value)
       },
       recorder: EventRecorder(client: client, component: "test", time: time, logger: logger),
       metrics: ControllerMetrics(factory: PrometheusRegistry()),
       manager: Manager(time: time, logger: logger))
   }
 
-  private static let rendered = ConfigMap(
+  private static let renderedConfigMap = ConfigMap(
     metadata: ObjectMeta(
       name: "config", namespace: "metallb-system",
       labels: [LegacyDocument.renderedByLabel: LegacyDocument.renderedByOperator]),
@@ -71,15 +71,15 @@ import Timekeeping
     ])
 
   @Test func `A ConfigMap that is missing only briefly is not reported as an error`() {
-    legacy.set(Self.rendered)
+    legacyConfigMap.set(Self.renderedConfigMap)
     let reconciler = makeReconciler()
     #expect(reconciler.reconcile() == .done)
-    legacy.set(nil)
+    legacyConfigMap.set(nil)
     #expect(reconciler.reconcile() == .requeue(after: .seconds(10)))
     #expect(errors.value == 0)
     // The pool is kept even though nothing has been reported yet.
     #expect(reconciler.current?.configuration.pools.map(\.name) == ["a"])
-    legacy.set(Self.rendered)
+    legacyConfigMap.set(Self.renderedConfigMap)
     clock.advance(by: .seconds(1))
     #expect(reconciler.reconcile() == .done)
     clock.advance(by: .seconds(60))
@@ -88,10 +88,10 @@ import Timekeeping
   }
 
   @Test func `A ConfigMap that stays missing is reported as an error once`() {
-    legacy.set(Self.rendered)
+    legacyConfigMap.set(Self.renderedConfigMap)
     let reconciler = makeReconciler()
     _ = reconciler.reconcile()
-    legacy.set(nil)
+    legacyConfigMap.set(nil)
     _ = reconciler.reconcile()
     clock.advance(by: .seconds(10))
     #expect(reconciler.reconcile() == .done)
@@ -102,9 +102,9 @@ import Timekeeping
   }
 
   @Test func `A permanent error is reported immediately`() {
-    var map = Self.rendered
+    var map = Self.renderedConfigMap
     map.data = ["config": "address-pools: [{name: a, protocol: layer2, addresses: [x]}]"]
-    legacy.set(map)
+    legacyConfigMap.set(map)
     #expect(makeReconciler().reconcile() == .done)
     #expect(errors.value == 1)
   }

@@ -30,7 +30,7 @@ import WebhookTesting
     }
   }
 
-  static func object(
+  static func makeObject(
     _ kind: ValidatingWebhookDescriptor, _ name: String, _ namespace: String, _ spec: JSONValue
   ) -> JSONValue {
     [
@@ -45,10 +45,10 @@ import WebhookTesting
     namespace: String? = nil
   ) async throws {
     _ = try await harness.client.create(
-      object(kind, name, namespace ?? harness.cluster.namespace, spec), kind.resource)
+      makeObject(kind, name, namespace ?? harness.cluster.namespace, spec), kind.resource)
   }
 
-  static func rejection(
+  static func rejectionOfCreate(
     _ kind: ValidatingWebhookDescriptor, _ name: String, _ spec: JSONValue,
     in harness: ControllerHarness,
     namespace: String? = nil
@@ -61,7 +61,7 @@ import WebhookTesting
     }
   }
 
-  static func update(
+  static func rejectionOfUpdate(
     _ kind: ValidatingWebhookDescriptor, _ name: String, _ spec: JSONValue,
     in harness: ControllerHarness
   ) async throws -> KubernetesError? {
@@ -77,11 +77,11 @@ import WebhookTesting
   struct InvalidCase: CustomTestStringConvertible, Sendable {
     var kind: ValidatingWebhookDescriptor
     var spec: JSONValue
-    var fragment: String
+    var expectedMessage: String
     var testDescription: String { "\(kind.resource.kind) \(spec.jsonText)" }
 
-    init(_ kind: ValidatingWebhookDescriptor, _ spec: JSONValue, _ fragment: String) {
-      (self.kind, self.spec, self.fragment) = (kind, spec, fragment)
+    init(_ kind: ValidatingWebhookDescriptor, _ spec: JSONValue, _ expectedMessage: String) {
+      (self.kind, self.spec, self.expectedMessage) = (kind, spec, expectedMessage)
     }
   }
 
@@ -144,7 +144,7 @@ import WebhookTesting
         .bgpPeer, "first", ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
         in: harness)
       for invalidCases in Self.invalidCases {
-        let error = try await Self.rejection(
+        let error = try await Self.rejectionOfCreate(
           invalidCases.kind, "bad", invalidCases.spec, in: harness)
         #expect(error?.code == 403, "\(invalidCases.testDescription): \(error?.message ?? "taken")")
         #expect(
@@ -152,7 +152,7 @@ import WebhookTesting
             "admission webhook \"\(invalidCases.kind.name)\" denied the request: ")
             == true)
         #expect(
-          error?.message.contains(invalidCases.fragment) == true,
+          error?.message.contains(invalidCases.expectedMessage) == true,
           "\(invalidCases.testDescription): \(error?.message ?? "")")
       }
       // The webhook also rejects objects that our CRD schema would already reject.
@@ -165,7 +165,7 @@ import WebhookTesting
         AdmissionRequest(
           uid: "u", operation: .create, apiVersion: "metallb.io/v1beta1", kind: "BGPAdvertisement",
           name: "bad", namespace: harness.cluster.namespace,
-          object: Self.object(
+          object: Self.makeObject(
             .bgpAdvertisement, "bad", harness.cluster.namespace,
             [
               "aggregationLength": 24,
@@ -195,7 +195,8 @@ import WebhookTesting
         .controller, webhooks.handlers, in: harness.cluster, namespaces: [elsewhere]
       ) {
         for (kind, spec) in Self.validCases {
-          let error = try await Self.rejection(kind, "x", spec, in: harness, namespace: elsewhere)
+          let error = try await Self.rejectionOfCreate(
+            kind, "x", spec, in: harness, namespace: elsewhere)
           #expect(
             error?.message.contains(
               "resource must be created in \(harness.cluster.namespace) namespace") == true,
@@ -215,16 +216,16 @@ import WebhookTesting
         .bgpAdvertisement, "all-of-a", ["ipAddressPools": ["a"], "aggregationLength": 24],
         in: harness)
       // An older pool may not overlap a newer one either.
-      let overlap = try await Self.update(
+      let overlap = try await Self.rejectionOfUpdate(
         .ipAddressPool, "a", ["addresses": ["192.0.2.0/24", "198.51.100.7/32"]], in: harness)
       #expect(overlap?.message.contains("overlaps with already defined CIDR") == true)
       // A pool update may not invalidate a valid advertisement.
-      let shrunk = try await Self.update(
+      let shrunk = try await Self.rejectionOfUpdate(
         .ipAddressPool, "a", ["addresses": ["192.0.2.0/28"]], in: harness)
       #expect(shrunk?.message.contains("invalid aggregation length 24: prefix 28") == true)
       #expect(shrunk?.message.contains("BGPAdvertisement") == true)
       #expect(
-        try await Self.update(
+        try await Self.rejectionOfUpdate(
           .ipAddressPool, "a", ["addresses": ["192.0.2.0/24"], "autoAssign": false], in: harness)
           == nil)
     }
@@ -238,7 +239,7 @@ import WebhookTesting
         AddressPool(
           metadata: ObjectMeta(name: "classic", namespace: harness.cluster.namespace),
           spec: .init(protocol: "layer2", addresses: ["192.0.2.0/24"])))
-      let classic = try await Self.rejection(
+      let classic = try await Self.rejectionOfCreate(
         .ipAddressPool, "a", ["addresses": ["192.0.2.9/32"]], in: harness)
       #expect(classic?.message.contains("overlaps with already defined CIDR") == true)
       let text = """
@@ -256,7 +257,7 @@ import WebhookTesting
       _ = try await harness.client.patch(
         ConfigMap.self, "config", namespace: harness.cluster.namespace,
         .merge(["metadata": ["labels": .null]]))
-      let users = try await Self.rejection(
+      let users = try await Self.rejectionOfCreate(
         .ipAddressPool, "c", ["addresses": ["198.51.100.10/32"]], in: harness)
       #expect(users?.message.contains("overlaps with already defined CIDR") == true)
     }
@@ -284,7 +285,8 @@ import WebhookTesting
   {
     try await withHarness { harness in
       let handlers = ConfigurationWebhooks(
-        client: try await harness.cluster.account("uninstalled", []), options: harness.options()
+        client: try await harness.cluster.createAccount("uninstalled", []),
+        options: harness.options()
       ).handlers
       guard
         case .admission(let validate)? = handlers[
@@ -317,10 +319,10 @@ import WebhookTesting
         var request = AdmissionRequest(
           uid: "u", operation: .create, apiVersion: kind.resource.apiVersion,
           kind: kind.resource.kind, name: "x", namespace: namespace,
-          object: Self.object(kind, "x", namespace, spec))
+          object: Self.makeObject(kind, "x", namespace, spec))
         #expect(await validate(request) == .allowed())
         request.operation = .update
-        request.oldObject = Self.object(kind, "x", namespace, .object([:]))
+        request.oldObject = Self.makeObject(kind, "x", namespace, .object([:]))
         return await validate(request)
       }
       let typo = try await review(.l2Advertisement, ["ipAddressPools": ["gilt"]])
@@ -338,7 +340,7 @@ import WebhookTesting
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.0/28"])
       _ = try await harness.client.create(
-        Self.object(.l2Advertisement, "all", harness.cluster.namespace, .object([:])),
+        Self.makeObject(.l2Advertisement, "all", harness.cluster.namespace, .object([:])),
         L2Advertisement.resource)
       var service = try await harness.createService("web")
       service.status = .init(loadBalancer: .init(ingress: [.init(ip: "203.0.113.9")]))
@@ -392,9 +394,9 @@ import WebhookTesting
       let namespace = harness.cluster.namespace
       try await harness.createPool("gold", ["203.0.113.0/28"])
       _ = try await harness.client.create(
-        Self.object(.l2Advertisement, "all", namespace, .object([:])), L2Advertisement.resource)
+        Self.makeObject(.l2Advertisement, "all", namespace, .object([:])), L2Advertisement.resource)
       _ = try await harness.client.create(
-        Self.object(
+        Self.makeObject(
           .addressPool, "old", namespace,
           ["protocol": "layer2", "addresses": ["198.51.100.0/28"]]), AddressPool.resource)
       for (name, address) in [("web", "203.0.113.9"), ("legacy", "198.51.100.9")] {
@@ -451,7 +453,8 @@ import WebhookTesting
         -> ConfigurationSources.Backend
       {
         let options = harness.options(change)
-        return try await ConfigurationWebhooks(client: harness.client, options: options).sources()
+        return try await ConfigurationWebhooks(client: harness.client, options: options)
+          .fetchSources()
           .backend
       }
       #expect(try await backend() == .native)
@@ -485,13 +488,13 @@ import WebhookTesting
         ["myASN": .integer(asn), "peerASN": 64513, "peerAddress": "10.0.0.\(asn % 250)".json]
       }
       try await Self.create(.bgpPeer, "one", peer(64512), in: harness)
-      #expect(try await Self.rejection(.bgpPeer, "two", peer(64520), in: harness) == nil)
+      #expect(try await Self.rejectionOfCreate(.bgpPeer, "two", peer(64520), in: harness) == nil)
       try await harness.client.delete(BGPPeer.self, "two", namespace: namespace)
       var spec = MetalLB.Spec()
       spec.bgpBackend = "frr"
       _ = try await harness.client.create(
         MetalLB(metadata: ObjectMeta(name: "metallb", namespace: namespace), spec: spec))
-      let rejection = try await Self.rejection(.bgpPeer, "two", peer(64520), in: harness)
+      let rejection = try await Self.rejectionOfCreate(.bgpPeer, "two", peer(64520), in: harness)
       #expect(rejection?.code == 403)
     }
     #expect(ConfigurationSources.Backend(nil, bgpType: "") == .native)
@@ -545,7 +548,7 @@ import WebhookTesting
       try await harness.createPool("gold", ["203.0.113.1"])
       let reports = Mutex<[String?]>([])
       let options = harness.options { $0.webhookMode = .onlyWebhook }
-      try await harness.running(
+      try await harness.withController(
         options, readiness: { failure in reports.withLock { $0.append(failure) } }
       ) {
         _ = try await harness.createService("web")

@@ -28,7 +28,7 @@ struct ControllerHarness: Sendable {
   }
 
   /// Runs a controller while `body` runs, then shuts it down gracefully.
-  func running<Result: Sendable>(
+  func withController<Result: Sendable>(
     _ options: ControllerOptions? = nil, as user: APIClient? = nil,
     timing: LeaseTiming = LeaseTiming(), endpoint: (any FloatingIPClient)? = nil,
     readiness: @escaping @Sendable (String?) -> Void = { _ in },
@@ -90,8 +90,8 @@ struct ControllerHarness: Sendable {
 
   /// Waits until the Service has exactly these addresses.
   @discardableResult
-  func service(
-    _ name: String, has addresses: [String]
+  func waitForService(
+    _ name: String, toHave addresses: [String]
   ) async throws -> KubernetesAPI.Service {
     let service = try await cluster.eventually(
       KubernetesAPI.Service.self, name, "\(name) has \(addresses)", within: .seconds(20)
@@ -101,7 +101,7 @@ struct ControllerHarness: Sendable {
   }
 
   /// Waits for an event with this reason. The suite's time limit bounds the wait.
-  func event(_ reason: String, on name: String) async throws -> Event {
+  func waitForEvent(_ reason: String, on name: String) async throws -> Event {
     try await cluster.firstResult(listing: Event.self) { events in
       events.first { $0.involvedObject.name == name && $0.reason == reason }
     }
@@ -114,7 +114,7 @@ struct ControllerHarness: Sendable {
 }
 
 extension KubernetesAPI.Service {
-  var allocatedFrom: String? { metadata.annotations["metallb.io/ip-allocated-from-pool"] }
+  var allocatedFromPool: String? { metadata.annotations["metallb.io/ip-allocated-from-pool"] }
 }
 
 enum HarnessError: Error {

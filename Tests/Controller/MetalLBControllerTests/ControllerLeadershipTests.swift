@@ -31,9 +31,9 @@ import Timekeeping
       // Names break the tie between Services that are created in the same second.
       try await harness.createService("a-older")
       try await harness.createService("b-younger")
-      try await harness.running {
-        try await harness.service("a-older", has: ["203.0.113.1"])
-        try await harness.service("b-younger", has: ["203.0.113.2"])
+      try await harness.withController {
+        try await harness.waitForService("a-older", toHave: ["203.0.113.1"])
+        try await harness.waitForService("b-younger", toHave: ["203.0.113.2"])
         // The younger Service is given the older one's address, so it is reassigned.
         try await assign("b-younger", "203.0.113.1", in: harness)
         let moved = try await harness.cluster.eventually(
@@ -42,7 +42,7 @@ import Timekeeping
           let addresses = service?.ingressIPs ?? []
           return addresses.count == 1 && addresses != ["203.0.113.1"]
         }
-        try await harness.service("a-older", has: ["203.0.113.1"])
+        try await harness.waitForService("a-older", toHave: ["203.0.113.1"])
         // An existing claim takes precedence over age, so an older Service that is given a duplicate address is also
         // reassigned.
         let held = try #require(moved?.ingressIPs.first)
@@ -53,7 +53,7 @@ import Timekeeping
           let addresses = service?.ingressIPs ?? []
           return addresses.count == 1 && addresses != [held]
         }
-        try await harness.service("b-younger", has: [held])
+        try await harness.waitForService("b-younger", toHave: [held])
       }
     }
   }
@@ -65,15 +65,15 @@ import Timekeeping
         try await harness.createService(name)
         try await assign(name, "203.0.113.1", in: harness)
       }
-      try await harness.running {
-        try await harness.service("b-younger", has: ["203.0.113.2"])
-        try await harness.service("a-older", has: ["203.0.113.1"])
+      try await harness.withController {
+        try await harness.waitForService("b-younger", toHave: ["203.0.113.2"])
+        try await harness.waitForService("a-older", toHave: ["203.0.113.1"])
       }
     }
   }
 
   /// Returns a client with the RBAC permissions of upstream's controller, which exclude Leases and ConfigurationStates.
-  func upstreamAccount(_ harness: ControllerHarness) async throws -> APIClient {
+  func createUpstreamAccount(in harness: ControllerHarness) async throws -> APIClient {
     let read = ["get", "list", "watch"]
     let rules = [
       PolicyRule(apiGroups: [""], resources: ["services", "namespaces"], verbs: read),
@@ -91,7 +91,7 @@ import Timekeeping
       PolicyRule(
         apiGroups: ["metallb.io"], resources: ["ipaddresspools/status"], verbs: ["update"]),
     ]
-    return try await harness.cluster.account("controller", rules)
+    return try await harness.cluster.createAccount("controller", rules)
   }
 
   @Test(.faultInjection)
@@ -102,21 +102,21 @@ import Timekeeping
       let namespace = harness.cluster.namespace
       try await harness.createPool("gold", ["203.0.113.0/27"])
       let everything = PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: ["*"])
-      let user = try await harness.cluster.account("first", [everything])
+      let user = try await harness.cluster.createAccount("first", [everything])
       let timing = LeaseTiming(
         duration: .seconds(4), renewDeadline: .seconds(3), retryPeriod: .milliseconds(500))
       let options = harness.options { $0.podName = "first" }
       // This replica keeps running after it loses leadership.
       let first = Task {
-        try await harness.running(options, as: user, timing: timing) {
+        try await harness.withController(options, as: user, timing: timing) {
           try await TimeSource.system.sleep(for: .seconds(150))
         }
       }
       defer { first.cancel() }
       try await harness.createService("early")
-      try await harness.service("early", has: ["203.0.113.0"])
+      try await harness.waitForService("early", toHave: ["203.0.113.0"])
       let successor = harness.options { $0.podName = "second" }
-      try await harness.running(successor, timing: timing) {
+      try await harness.withController(successor, timing: timing) {
         let partition = try harness.cluster.inject(
           .status(500), ["leases.coordination.k8s.io"],
           users: ["system:serviceaccount:\(namespace):first"])
@@ -135,7 +135,7 @@ import Timekeeping
           addresses.formUnion(service?.ingressIPs ?? [])
         }
         #expect(addresses.count == 11)
-        try await harness.service("early", has: ["203.0.113.0"])
+        try await harness.waitForService("early", toHave: ["203.0.113.0"])
         #expect(partition.remove().affected > 0)
       }
       // The successor has released its lease, so the first replica leads again.
@@ -150,7 +150,7 @@ import Timekeeping
     }
   }
 
-  func createDeployment(_ replicas: Int, in harness: ControllerHarness) async throws {
+  func createDeployment(replicas: Int, in harness: ControllerHarness) async throws {
     let labels = ["app": "metallb"]
     var pod = PodSpec()
     pod.containers = [Container(name: "controller", image: "example.org/metallb:v1")]
@@ -167,16 +167,16 @@ import Timekeeping
     async throws
   {
     try await withHarness { harness in
-      let account = try await upstreamAccount(harness)
-      try await createDeployment(1, in: harness)
+      let account = try await createUpstreamAccount(in: harness)
+      try await createDeployment(replicas: 1, in: harness)
       try await harness.createPool("gold", ["203.0.113.1"])
       let options = harness.options {
         $0.deploymentName = "controller"
         $0.memberlistSecretName = "memberlist"
       }
-      try await harness.running(options, as: account) {
+      try await harness.withController(options, as: account) {
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.1"])
+        try await harness.waitForService("web", toHave: ["203.0.113.1"])
         try await harness.cluster.eventually(
           IPAddressPool.self, "gold", "the counters are written"
         ) { $0?.status?.assignedIPv4 == 1 }
@@ -187,11 +187,11 @@ import Timekeeping
 
   @Test func `Multiple replicas exit with an error if Leases are forbidden`() async throws {
     try await withHarness { harness in
-      let account = try await upstreamAccount(harness)
-      try await createDeployment(2, in: harness)
+      let account = try await createUpstreamAccount(in: harness)
+      try await createDeployment(replicas: 2, in: harness)
       let options = harness.options { $0.deploymentName = "controller" }
       await #expect(throws: LeaderElectionError.self) {
-        try await harness.running(options, as: account) {
+        try await harness.withController(options, as: account) {
           // The controller exits on its own before this sleep ends.
           try await TimeSource.system.sleep(for: .seconds(60))
         }

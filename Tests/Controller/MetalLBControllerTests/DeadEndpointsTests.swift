@@ -29,8 +29,8 @@ import Testing
 
   struct Row: CustomTestStringConvertible {
     var slices: [EndpointSlice]
-    var suspected: Set<String> = ["w1"]
-    var removable: [String]
+    var suspectedNodes: Set<String> = ["w1"]
+    var expectedRemovablePods: [String]
     var keptCount = 0
     var testDescription: String
   }
@@ -38,43 +38,45 @@ import Testing
   /// The node `w1` is dead.
   static let rows: [Row] = [
     .init(
-      slices: [slice("web", "a@w1", "b@w2", "c@w1")], removable: ["a", "c"],
+      slices: [slice("web", "a@w1", "b@w2", "c@w1")], expectedRemovablePods: ["a", "c"],
       testDescription: "only the Pods on the dead node are removed"),
     .init(
-      slices: [slice("web", "a@w1")], removable: [], keptCount: 1,
+      slices: [slice("web", "a@w1")], expectedRemovablePods: [], keptCount: 1,
       testDescription: "the last ready Pod stays"),
     .init(
-      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], removable: [], keptCount: 2,
+      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], expectedRemovablePods: [], keptCount: 2,
       testDescription: "a Pod that is not ready is not a replacement"),
     .init(
-      slices: [slice("web", "a@w1", "b@w3")], suspected: ["w1", "w3"], removable: [], keptCount: 1,
+      slices: [slice("web", "a@w1", "b@w3")], suspectedNodes: ["w1", "w3"],
+      expectedRemovablePods: [], keptCount: 1,
       testDescription: "a Pod on a suspected node is not a replacement"),
     .init(
-      slices: [slice("web", "a@w1", "b@w2"), slice("web-primary", "a@w1")], removable: [],
+      slices: [slice("web", "a@w1", "b@w2"), slice("web-primary", "a@w1")],
+      expectedRemovablePods: [],
       keptCount: 1, testDescription: "a Pod is kept if one of its Services needs it"),
     .init(
       slices: [
         slice("web", "a@w1", "b@w2"), slice("web", "a@w1", family: "IPv6"),
-      ], removable: [], keptCount: 1,
+      ], expectedRemovablePods: [], keptCount: 1,
       testDescription: "a Service needs an endpoint of each address family"),
     .init(
-      slices: [slice("web", "!a@w1", "b@w2")], removable: [],
+      slices: [slice("web", "!a@w1", "b@w2")], expectedRemovablePods: [],
       testDescription: "a Pod that is not ready is left alone"),
     .init(
-      slices: [slice(nil, "a@w1", "b@w2")], removable: [],
+      slices: [slice(nil, "a@w1", "b@w2")], expectedRemovablePods: [],
       testDescription: "endpoints without a Service do not count"),
     .init(
-      slices: [slice("web", "@w1", "b@w2")], removable: [],
+      slices: [slice("web", "@w1", "b@w2")], expectedRemovablePods: [],
       testDescription: "an endpoint that is not a Pod is ignored"),
     .init(
-      slices: [slice("web", "a@w1", "@")], removable: ["a"],
+      slices: [slice("web", "a@w1", "@")], expectedRemovablePods: ["a"],
       testDescription: "a host outside the cluster is a replacement"),
   ]
 
   @Test(arguments: rows) func `Only Pods that no Service depends on are removed`(row: Row) {
-    let endpoints = DeadEndpoints(row.slices, dead: ["w1"], suspected: row.suspected)
-    #expect(endpoints.removable.map(\.pod.name) == row.removable)
-    #expect(endpoints.keptCount == row.keptCount)
+    let endpoints = DeadEndpoints(row.slices, dead: ["w1"], suspected: row.suspectedNodes)
+    #expect(endpoints.removable.map(\.pod.name) == row.expectedRemovablePods)
+    #expect(endpoints.keptPodCount == row.keptCount)
   }
 
   @Test func `A removed Pod lists all its Services`() {

@@ -8,14 +8,14 @@ import Testing
 @Suite(.timeLimit(.minutes(3)), .faultInjection)
 struct FaultInjectionTests {
   /// Checks that every Service gets a unique address while the injected faults are active.
-  private func assignsAll(
-    _ inject: @Sendable (TestCluster) throws -> [InjectedFault]
+  private func expectUniqueAddresses(
+    injecting inject: @Sendable (TestCluster) throws -> [InjectedFault]
   ) async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.0/28"])
       let faults = try inject(harness.cluster)
       let names = (0..<12).map { "web-\($0)" }
-      try await harness.running {
+      try await harness.withController {
         for name in names { try await harness.createService(name) }
         var addresses: Set<String> = []
         for name in names {
@@ -31,13 +31,13 @@ struct FaultInjectionTests {
   }
 
   @Test func `All Services get addresses even if every other write conflicts`() async throws {
-    try await assignsAll {
+    try await expectUniqueAddresses {
       [try $0.inject(.conflict, ["services", "services/status"], .init(every: 2))]
     }
   }
 
   @Test func `Lost write responses do not cause duplicate assignments`() async throws {
-    try await assignsAll {
+    try await expectUniqueAddresses {
       [
         try $0.inject(
           .reset(afterProcessing: true), ["services", "services/status"],
@@ -56,7 +56,7 @@ struct FaultInjectionTests {
         .latency(.milliseconds(1500), afterProcessing: true), ["services/status"],
         verbs: ["update"],
         .init(count: 1))
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
         var service = try await harness.cluster.eventually(
           KubernetesAPI.Service.self, "web", "web has an address", within: .seconds(20)
@@ -64,14 +64,14 @@ struct FaultInjectionTests {
         // The response to the controller's write is still in flight.
         service?.metadata.annotations["metallb.io/loadBalancerIPs"] = "203.0.113.7"
         _ = try await harness.client.update(try #require(service))
-        try await harness.service("web", has: ["203.0.113.7"])
+        try await harness.waitForService("web", toHave: ["203.0.113.7"])
       }
       #expect(fault.remove().affected == 1)
     }
   }
 
   @Test func `Server errors, latency and dropped watches only delay assignment`() async throws {
-    try await assignsAll { cluster in
+    try await expectUniqueAddresses { cluster in
       let (status, writes) = (["services/status"], ["update", "patch"])
       return [
         try cluster.inject(.status(500), status, verbs: writes, .init(every: 3)),

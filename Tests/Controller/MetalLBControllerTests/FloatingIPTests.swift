@@ -46,7 +46,7 @@ private final class RecordingEndpoint: FloatingIPClient {
 
   struct Row: Sendable, CustomTestStringConvertible {
     var testDescription: String
-    var known: L2Advertisement.FloatingIP?
+    var lastStatus: L2Advertisement.FloatingIP?
     var owner: String?
     var expected: FloatingIPStep
   }
@@ -56,25 +56,27 @@ private final class RecordingEndpoint: FloatingIPClient {
     Row(
       testDescription: "the first owner", owner: "a", expected: .call(entry("a", 1000, "Calling"))),
     Row(
-      testDescription: "the endpoint knows", known: entry("a", 5, "Accepted"), owner: "a",
+      testDescription: "the endpoint knows", lastStatus: entry("a", 5, "Accepted"), owner: "a",
       expected: .done),
     Row(
-      testDescription: "nobody knows whether the call arrived", known: entry("a", 5, "Calling"),
+      testDescription: "nobody knows whether the call arrived",
+      lastStatus: entry("a", 5, "Calling"),
       owner: "a", expected: .call(entry("a", 5, "Calling"))),
     Row(
-      testDescription: "the next owner", known: entry("a", 5, "Accepted"), owner: "b",
+      testDescription: "the next owner", lastStatus: entry("a", 5, "Accepted"), owner: "b",
       expected: .call(entry("b", 1000, "Calling", after: "a"))),
     Row(
-      testDescription: "a clock that went back", known: entry("a", 7000, "Accepted"), owner: "b",
+      testDescription: "a clock that went back", lastStatus: entry("a", 7000, "Accepted"),
+      owner: "b",
       expected: .call(entry("b", 7001, "Calling", after: "a"))),
     Row(
       testDescription: "a newer owner takes the place of a call that waits",
-      known: entry("b", 5, "Calling", after: "a"), owner: "c",
+      lastStatus: entry("b", 5, "Calling", after: "a"), owner: "c",
       expected: .call(entry("c", 1000, "Calling", after: "a"))),
   ])
   func `Calls the endpoint until it accepts the current owner`(row: Row) {
     #expect(
-      FloatingIPStep(row.known, address: Self.address, owner: row.owner, milliseconds: 1000)
+      FloatingIPStep(row.lastStatus, address: Self.address, owner: row.owner, milliseconds: 1000)
         == row.expected)
   }
 
@@ -82,8 +84,10 @@ private final class RecordingEndpoint: FloatingIPClient {
     let entry = Self.entry("a", 5, "Calling")
     #expect(entry.applying(.outdated(last: 9)).number == 10)
     #expect(entry.applying(.outdated(last: nil)).number == 6)
-    #expect(HTTPFloatingIPClient.response(409, Array(#"{"number": 9}"#.utf8)) == .outdated(last: 9))
-    #expect(HTTPFloatingIPClient.response(302, []) == .failed(status: 302))
+    #expect(
+      HTTPFloatingIPClient.parseResponse(statusCode: 409, body: Array(#"{"number": 9}"#.utf8))
+        == .outdated(last: 9))
+    #expect(HTTPFloatingIPClient.parseResponse(statusCode: 302, body: []) == .failed(status: 302))
   }
 
   // MARK: The controller
@@ -111,9 +115,9 @@ private final class RecordingEndpoint: FloatingIPClient {
       _ = try await client.create(
         L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
       let endpoint = RecordingEndpoint([.failed("500")])
-      try await harness.running(endpoint: endpoint) {
+      try await harness.withController(endpoint: endpoint) {
         try await harness.createService("web")
-        try await harness.service("web", has: [Self.address])
+        try await harness.waitForService("web", toHave: [Self.address])
         // Another load balancer uses the same address on a different network.
         var unmanaged = try await harness.createService("foreign") {
           $0.spec?.loadBalancerClass = "example.com/other"

@@ -12,7 +12,7 @@ import WebhookTesting
 /// Tests migration from the legacy ConfigMap to custom resources while the controller and webhooks are running. No
 /// Service may change its address at any step.
 @Suite(.timeLimit(.minutes(3))) struct LegacyRoundTripTests {
-  private static let text = """
+  private static let legacyYAML = """
     peers:
     - {my-asn: 64512, peer-asn: 64513, peer-address: 192.0.2.1, bfd-profile: fast}
     bgp-communities: {vpn: "1:1"}
@@ -26,23 +26,25 @@ import WebhookTesting
     bfd-profiles: [{name: fast, receive-interval: 50}]
     """
 
-  private static let addresses = [
+  private static let expectedAddresses = [
     "any": "203.0.113.1", "wish": "203.0.113.5", "from-gold": "203.0.113.2",
     "from-silver": "198.51.100.1",
   ]
 
-  private func check(_ harness: ControllerHarness, pool gold: String) async throws {
-    for (name, address) in Self.addresses {
+  private func expectAssignments(in harness: ControllerHarness, goldPoolName gold: String)
+    async throws
+  {
+    for (name, address) in Self.expectedAddresses {
       let pool = name == "from-silver" ? "silver" : gold
       let service = try await harness.cluster.eventually(
         KubernetesAPI.Service.self, name, "\(name) is marked with \(pool)"
-      ) { $0?.allocatedFrom == pool }
+      ) { $0?.allocatedFromPool == pool }
       #expect(service?.ingressIPs == [address])
     }
   }
 
-  private func eventually(
-    _ result: ConfigurationState.ValidationResult, _ harness: ControllerHarness
+  private func waitForValidationResult(
+    _ result: ConfigurationState.ValidationResult, in harness: ControllerHarness
   ) async throws {
     try await harness.cluster.eventually(ConfigurationState.self, "controller", "\(result)") {
       $0?.status?.result == result
@@ -53,13 +55,13 @@ import WebhookTesting
     _ = try await harness.client.create(
       ConfigMap(
         metadata: ObjectMeta(name: "config", namespace: harness.cluster.namespace),
-        data: ["config": Self.text]))
+        data: ["config": Self.legacyYAML]))
   }
 
   /// Creates the Services and returns the resource version after which their addresses must not change.
   private func createServices(_ harness: ControllerHarness) async throws -> String? {
     try await harness.createService("any")
-    try await harness.service("any", has: ["203.0.113.1"])
+    try await harness.waitForService("any", toHave: ["203.0.113.1"])
     try await harness.createService("wish") { $0.spec?.loadBalancerIP = "203.0.113.5" }
     try await harness.createService("from-gold") {
       $0.metadata.annotations["metallb.io/address-pool"] = "Gold_Pool"
@@ -67,7 +69,7 @@ import WebhookTesting
     try await harness.createService("from-silver") {
       $0.metadata.annotations["metallb.universe.tf/address-pool"] = "silver"
     }
-    try await check(harness, pool: "Gold_Pool")
+    try await expectAssignments(in: harness, goldPoolName: "Gold_Pool")
     return try await harness.client.list(
       KubernetesAPI.Service.self, namespace: harness.cluster.namespace
     ).metadata.resourceVersion
@@ -85,20 +87,20 @@ import WebhookTesting
       }
       guard case .modified(let object) = change else { continue }
       let service = try object.decode(KubernetesAPI.Service.self)
-      guard let address = Self.addresses[service.metadata.name] else { continue }
+      guard let address = Self.expectedAddresses[service.metadata.name] else { continue }
       #expect(service.ingressIPs == [address], "\(service.metadata.name)")
     }
-    for name in Self.addresses.keys {
+    for name in Self.expectedAddresses.keys {
       let reasons = Set(try await harness.events(on: name).compactMap(\.reason))
       #expect(reasons.subtracting(["IPAllocated", "deprecatedAnnotation"]) == [])
     }
   }
 
-  private func conversion(_ harness: ControllerHarness) throws -> LegacyConversion {
+  private func makeConversion(for harness: ControllerHarness) throws -> LegacyConversion {
     var options = LegacyConversion.Options()
     options.namespace = harness.cluster.namespace
     let conversion = try LegacyConversion(
-      LegacyDocument.read(Self.text).document, options: options)
+      LegacyDocument.read(Self.legacyYAML).document, options: options)
     #expect(conversion.renamedPools == ["Gold_Pool": "gold-pool"])
     return conversion
   }
@@ -129,29 +131,29 @@ import WebhookTesting
     async throws
   {
     try await withWebhooks { harness in
-      let conversion = try conversion(harness)
+      let conversion = try makeConversion(for: harness)
       try await createConfigMap(harness)
-      let start = try await harness.running {
+      let start = try await harness.withController {
         let start = try await createServices(harness)
         try await apply(conversion, harness)
         // The ConfigMap and the converted objects form one valid configuration.
-        try await check(harness, pool: "gold-pool")
-        try await eventually("Valid", harness)
+        try await expectAssignments(in: harness, goldPoolName: "gold-pool")
+        try await waitForValidationResult("Valid", in: harness)
         try await harness.client.delete(
           ConfigMap.self, "config", namespace: harness.cluster.namespace)
         // Wait for a new Service to be assigned, which shows that the controller has seen the deletion.
         try await harness.createService("after")
-        try await harness.service("after", has: ["203.0.113.3"])
-        try await eventually("Valid", harness)
-        try await check(harness, pool: "gold-pool")
+        try await harness.waitForService("after", toHave: ["203.0.113.3"])
+        try await waitForValidationResult("Valid", in: harness)
+        try await expectAssignments(in: harness, goldPoolName: "gold-pool")
         return start
       }
       try await harness.client.delete(
         KubernetesAPI.Service.self, "after", namespace: harness.cluster.namespace)
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("again")
-        try await harness.service("again", has: ["203.0.113.3"])
-        try await check(harness, pool: "gold-pool")
+        try await harness.waitForService("again", toHave: ["203.0.113.3"])
+        try await expectAssignments(in: harness, goldPoolName: "gold-pool")
         try await harness.client.delete(
           KubernetesAPI.Service.self, "again", namespace: harness.cluster.namespace)
       }
@@ -163,9 +165,9 @@ import WebhookTesting
     async throws
   {
     try await withWebhooks { harness in
-      let conversion = try conversion(harness)
+      let conversion = try makeConversion(for: harness)
       try await createConfigMap(harness)
-      let start = try await harness.running {
+      let start = try await harness.withController {
         let start = try await createServices(harness)
         try await harness.client.delete(
           ConfigMap.self, "config", namespace: harness.cluster.namespace)
@@ -173,10 +175,10 @@ import WebhookTesting
           ConfigurationState.self, "controller", "the deletion is named"
         ) { $0?.status?.errorSummary?.contains("metallb convert") == true }
         #expect(state?.status?.errorSummary?.contains("pool \"Gold_Pool\"") == true)
-        try await check(harness, pool: "Gold_Pool")
+        try await expectAssignments(in: harness, goldPoolName: "Gold_Pool")
         try await apply(conversion, harness)
-        try await check(harness, pool: "gold-pool")
-        try await eventually("Valid", harness)
+        try await expectAssignments(in: harness, goldPoolName: "gold-pool")
+        try await waitForValidationResult("Valid", in: harness)
         return start
       }
       try await checkHistory(harness, from: start)
@@ -192,7 +194,8 @@ import WebhookTesting
         async throws
         -> String
       {
-        let error = try await ConfigurationWebhooksTests.rejection(kind, name, spec, in: harness)
+        let error = try await ConfigurationWebhooksTests.rejectionOfCreate(
+          kind, name, spec, in: harness)
         return error?.message ?? "admitted"
       }
       let pool = try await rejection(
@@ -224,7 +227,7 @@ import WebhookTesting
         AdmissionRequest(
           uid: "u", operation: .create, apiVersion: kind.resource.apiVersion,
           kind: kind.resource.kind, name: "silver", namespace: namespace,
-          object: ConfigurationWebhooksTests.object(
+          object: ConfigurationWebhooksTests.makeObject(
             kind, "silver", namespace,
             ["addresses": ["198.51.100.1-198.51.100.6"], "autoAssign": false])))
       let entry = "ConfigMap \(namespace)/config, pool \"silver\""

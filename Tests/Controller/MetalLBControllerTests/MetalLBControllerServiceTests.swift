@@ -15,12 +15,12 @@ struct MetalLBControllerServiceTests {
   {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("first")
-        let first = try await harness.service("first", has: ["203.0.113.1"])
-        #expect(first.allocatedFrom == "gold")
+        let first = try await harness.waitForService("first", toHave: ["203.0.113.1"])
+        #expect(first.allocatedFromPool == "gold")
         try await harness.createService("second")
-        try await harness.service("second", has: ["203.0.113.2"])
+        try await harness.waitForService("second", toHave: ["203.0.113.2"])
       }
       // The controller has shut down, so all events have been sent.
       let events = try await harness.events(on: "first")
@@ -44,8 +44,8 @@ struct MetalLBControllerServiceTests {
       #expect(Set(kept.metadata.annotations.keys).isDisjoint(with: otherAnnotations.keys))
       await #expect(throws: KubernetesError.self) { try await harness.client.updateStatus(kept) }
 
-      try await harness.running {
-        let served = try await harness.service("web", has: ["203.0.113.1"])
+      try await harness.withController {
+        let served = try await harness.waitForService("web", toHave: ["203.0.113.1"])
         let remembered = poolRequest.merging(
           ["metallb.io/last-addresses": "\(served.namespacedName)=203.0.113.1"]) { $1 }
         #expect(
@@ -53,7 +53,8 @@ struct MetalLBControllerServiceTests {
             == remembered.merging(["metallb.io/ip-allocated-from-pool": "gold"]) { $1 })
         try await harness.createPool("silver", ["198.51.100.1"])
         try await harness.client.delete(pool)
-        #expect(try await harness.service("web", has: []).metadata.annotations == remembered)
+        #expect(
+          try await harness.waitForService("web", toHave: []).metadata.annotations == remembered)
       }
     }
   }
@@ -68,9 +69,9 @@ struct MetalLBControllerServiceTests {
       holder.status = KubernetesAPI.Service.Status(
         loadBalancer: .init(ingress: [.init(ip: "203.0.113.1")]))
       _ = try await harness.client.updateStatus(holder)
-      try await harness.running {
-        try await harness.service("waiting", has: ["203.0.113.2"])
-        try await harness.service("holder", has: ["203.0.113.1"])
+      try await harness.withController {
+        try await harness.waitForService("waiting", toHave: ["203.0.113.2"])
+        try await harness.waitForService("holder", toHave: ["203.0.113.1"])
       }
     }
   }
@@ -78,12 +79,12 @@ struct MetalLBControllerServiceTests {
   @Test func `A pending Service gets the address of a deleted Service`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1"])
-      try await harness.running {
+      try await harness.withController {
         let holder = try await harness.createService("holder")
-        try await harness.service("holder", has: ["203.0.113.1"])
+        try await harness.waitForService("holder", toHave: ["203.0.113.1"])
         try await harness.createService("waiter")
         try await harness.client.delete(holder)
-        try await harness.service("waiter", has: ["203.0.113.1"])
+        try await harness.waitForService("waiter", toHave: ["203.0.113.1"])
       }
       let reasons = try await harness.events(on: "waiter").compactMap(\.reason)
       #expect(reasons.last == "IPAllocated")
@@ -94,21 +95,21 @@ struct MetalLBControllerServiceTests {
   @Test func `Services are reassigned when their pools change`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.0/29"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.0"])
+        try await harness.waitForService("web", toHave: ["203.0.113.0"])
         _ = try await retryOnConflict {
           var current = try await harness.client.get(
             IPAddressPool.self, "gold", namespace: harness.cluster.namespace)
           current.spec.addresses = ["198.51.100.7"]
           return try await harness.client.update(current)
         }
-        try await harness.service("web", has: ["198.51.100.7"])
+        try await harness.waitForService("web", toHave: ["198.51.100.7"])
         try await harness.createPool("silver", ["192.0.2.9"])
         try await harness.client.delete(
           IPAddressPool.self, "gold", namespace: harness.cluster.namespace)
-        let web = try await harness.service("web", has: ["192.0.2.9"])
-        #expect(web.allocatedFrom == "silver")
+        let web = try await harness.waitForService("web", toHave: ["192.0.2.9"])
+        #expect(web.allocatedFromPool == "silver")
       }
     }
   }
@@ -124,17 +125,17 @@ struct MetalLBControllerServiceTests {
           ])
       }
       _ = try await harness.client.create(configMap("203.0.113.1"))
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.1"])
+        try await harness.waitForService("web", toHave: ["203.0.113.1"])
         try await harness.createService("late")
         _ = try await harness.client.update(configMap("203.0.113.1-203.0.113.2"))
-        try await harness.service("late", has: ["203.0.113.2"])
+        try await harness.waitForService("late", toHave: ["203.0.113.2"])
         _ = try await harness.client.update(configMap("nonsense"))
         try await harness.cluster.eventually(ConfigurationState.self, "controller") {
           $0?.status?.result == "Invalid"
         }
-        try await harness.service("late", has: ["203.0.113.2"])
+        try await harness.waitForService("late", toHave: ["203.0.113.2"])
       }
     }
   }
@@ -152,9 +153,9 @@ struct MetalLBControllerServiceTests {
                 "address-pools:\n- {name: gold, protocol: layer2, addresses: [\(address)]}\n"
             ]))
       }
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.2"])
+        try await harness.waitForService("web", toHave: ["203.0.113.2"])
       }
     }
   }
@@ -163,9 +164,9 @@ struct MetalLBControllerServiceTests {
     try await withHarness { harness in
       try await harness.createPool("bad", ["203.0.113.300"])
       try await harness.createPool("good", ["203.0.113.1"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.1"])
+        try await harness.waitForService("web", toHave: ["203.0.113.1"])
         let state = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
           $0?.status?.result == "Invalid"
         }
@@ -208,7 +209,7 @@ struct MetalLBControllerServiceTests {
         BGPPeer(
           metadata: ObjectMeta(name: "router", namespace: namespace),
           spec: BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "router.lan")))
-      try await harness.running {
+      try await harness.withController {
         let state = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
@@ -218,7 +219,7 @@ struct MetalLBControllerServiceTests {
         #expect(
           state?.status?.conditions?.last?.message.contains("peer \"typo\"") == true)
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.1"])
+        try await harness.waitForService("web", toHave: ["203.0.113.1"])
       }
       #expect(try await harness.events(on: "router").map(\.reason) == ["InvalidPeerAddress"])
     }
@@ -236,7 +237,7 @@ struct MetalLBControllerServiceTests {
       _ = try await harness.client.create(
         L2Advertisement(
           metadata: ObjectMeta(name: "astray", namespace: harness.cluster.namespace), spec: spec))
-      try await harness.running {
+      try await harness.withController {
         let warned = try await harness.cluster.eventually(ConfigurationState.self, "controller") {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
@@ -256,7 +257,7 @@ struct MetalLBControllerServiceTests {
   @Test func `Pool address counts appear in the status and metrics`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.0/29", "2001:db8::/64"])
-      try await harness.running {
+      try await harness.withController {
         let web = try await harness.createService("web")
         try await harness.cluster.eventually(IPAddressPool.self, "gold") {
           $0?.status
@@ -284,7 +285,7 @@ struct MetalLBControllerServiceTests {
       let options = harness.options { $0.memberlistSecretName = "metallb-memberlist" }
       var first: Secret?
       for _ in 1...2 {
-        let secret = try await harness.running(options) {
+        let secret = try await harness.withController(options) {
           // The ConfigurationState is written after each startup, including the second.
           try await harness.cluster.eventually(ConfigurationState.self, "controller") {
             $0?.status?.result == "Valid"
@@ -308,7 +309,7 @@ struct MetalLBControllerServiceTests {
 
   /// Creates the controller's Deployment, owned by `owner`.
   private func createDeployment(
-    of owner: ConfigMap? = nil, in harness: ControllerHarness
+    ownedBy owner: ConfigMap? = nil, in harness: ControllerHarness
   ) async throws -> Deployment {
     let labels = ["app": "metallb"]
     var spec = PodSpec()
@@ -325,7 +326,7 @@ struct MetalLBControllerServiceTests {
           template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: spec))))
   }
 
-  private func secret(
+  private func waitForSecret(
     in harness: ControllerHarness, where condition: @escaping @Sendable (Secret) -> Bool
   ) async throws -> Secret {
     let secret = try await harness.cluster.eventually(Secret.self, Self.secretName) {
@@ -345,9 +346,9 @@ struct MetalLBControllerServiceTests {
         $0.memberlistSecretName = Self.secretName
         $0.deploymentName = "controller"
       }
-      let deployment = try await createDeployment(of: owner, in: harness)
-      let created = try await harness.running(options) {
-        try await secret(in: harness) { _ in true }
+      let deployment = try await createDeployment(ownedBy: owner, in: harness)
+      let created = try await harness.withController(options) {
+        try await waitForSecret(in: harness) { _ in true }
       }
       #expect(
         created.metadata.ownerReferences.map(\.uid) == [
@@ -356,17 +357,17 @@ struct MetalLBControllerServiceTests {
       #expect(created.metadata.ownerReferences.allSatisfy { $0.controller != true })
       // Delete the Deployment manually. The operator would recreate it.
       try await client.delete(deployment)
-      let left = try await secret(in: harness) { $0.metadata.ownerReferences.count == 1 }
+      let left = try await waitForSecret(in: harness) { $0.metadata.ownerReferences.count == 1 }
       #expect(left.data == created.data)
-      _ = try await createDeployment(of: owner, in: harness)
+      _ = try await createDeployment(ownedBy: owner, in: harness)
       // Delete the ConfigurationState so that the one awaited below comes from the second controller.
       try await client.deleteCollection(
         ConfigurationState.self, namespace: harness.cluster.namespace)
-      let kept = try await harness.running(options) {
+      let kept = try await harness.withController(options) {
         try await harness.cluster.eventually(ConfigurationState.self, "controller") {
           $0?.status?.result == "Valid"
         }
-        return try await secret(in: harness) { _ in true }
+        return try await waitForSecret(in: harness) { _ in true }
       }
       #expect(kept.data == created.data)
       try await client.delete(owner)
@@ -379,7 +380,7 @@ struct MetalLBControllerServiceTests {
       let client = harness.client
       let owner = try await client.create(
         ConfigMap(metadata: ObjectMeta(name: "owner", namespace: harness.cluster.namespace)))
-      let deployment = try await createDeployment(of: owner, in: harness)
+      let deployment = try await createDeployment(ownedBy: owner, in: harness)
       var old = Secret(
         metadata: ObjectMeta(name: Self.secretName, namespace: harness.cluster.namespace))
       old.metadata.ownerReferences = [
@@ -391,8 +392,8 @@ struct MetalLBControllerServiceTests {
         $0.memberlistSecretName = Self.secretName
         $0.deploymentName = "controller"
       }
-      let completed = try await harness.running(options) {
-        try await secret(in: harness) { $0.metadata.ownerReferences.count == 2 }
+      let completed = try await harness.withController(options) {
+        try await waitForSecret(in: harness) { $0.metadata.ownerReferences.count == 2 }
       }
       #expect(completed.data == ["secretkey": "b2xk"])
       #expect(completed.metadata.ownerReferences.last?.uid == owner.metadata.uid)
@@ -407,17 +408,17 @@ struct MetalLBControllerServiceTests {
         $0.memberlistSecretName = Self.secretName
         $0.deploymentName = "controller"
       }
-      try await harness.running(options) {
-        let first = try await secret(in: harness) { _ in true }
+      try await harness.withController(options) {
+        let first = try await waitForSecret(in: harness) { _ in true }
         try await client.delete(first)
-        let second = try await secret(in: harness) { $0.metadata.uid != first.metadata.uid }
+        let second = try await waitForSecret(in: harness) { $0.metadata.uid != first.metadata.uid }
         #expect(second.data != first.data)
         try await client.delete(deployment)
         try await harness.cluster.waitForDeletion(Secret.self, Self.secretName)
         // Assigning a Service gives the controller time to see the deletion.
         try await harness.createPool("gold", ["203.0.113.1"])
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.1"])
+        try await harness.waitForService("web", toHave: ["203.0.113.1"])
       }
       let left = try await client.find(
         Secret.self, Self.secretName, namespace: harness.cluster.namespace)
@@ -429,7 +430,7 @@ struct MetalLBControllerServiceTests {
     try await withHarness { harness in
       let deployment = try await createDeployment(in: harness)
       let options = harness.options { $0.deploymentName = "controller" }
-      try await harness.running(options) {
+      try await harness.withController(options) {
         let lease = try await harness.cluster.eventually(Lease.self, options.lease.name) {
           $0 != nil
         }
@@ -445,9 +446,9 @@ struct MetalLBControllerServiceTests {
       let (secondIsReady, secondIsReadyContinuation) = AsyncStream.makeStream(of: Void.self)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await harness.running {
+          try await harness.withController {
             try await harness.createService("first")
-            try await harness.service("first", has: ["203.0.113.1"])
+            try await harness.waitForService("first", toHave: ["203.0.113.1"])
             firstLeadsContinuation.yield()
             for await _ in secondIsReady { break }
           }
@@ -456,11 +457,11 @@ struct MetalLBControllerServiceTests {
         }
         group.addTask {
           for await _ in firstLeads { break }
-          try await harness.running(
+          try await harness.withController(
             readiness: { failure in if failure == nil { secondIsReadyContinuation.yield() } }
           ) {
-            try await harness.service("second", has: ["203.0.113.2"])
-            try await harness.service("first", has: ["203.0.113.1"])
+            try await harness.waitForService("second", toHave: ["203.0.113.2"])
+            try await harness.waitForService("first", toHave: ["203.0.113.1"])
           }
         }
         try await group.waitForAll()
@@ -473,7 +474,7 @@ struct MetalLBControllerServiceTests {
       let count = 200
       try await harness.createPool("gold", ["198.51.100.0/24"])
       for index in 0..<count { try await harness.createService("web-\(index)") }
-      try await harness.running {
+      try await harness.withController {
         for index in 0..<count {
           try await harness.cluster.eventually(KubernetesAPI.Service.self, "web-\(index)") {
             $0?.ingressIPs.count == 1

@@ -30,7 +30,9 @@ import Timekeeping
   }
 
   /// Makes the given speakers report these nodes as dead.
-  private func report(_ nodes: [String], by speakers: [String], _ harness: ControllerHarness)
+  private func reportDeadNodes(
+    _ nodes: [String], by speakers: [String], in harness: ControllerHarness
+  )
     async throws
   {
     for speaker in speakers {
@@ -41,7 +43,7 @@ import Timekeeping
   }
 
   /// Waits up to a few seconds for a Pod to become not ready, and returns whether it did.
-  private func isMarked(_ name: String, _ harness: ControllerHarness) async throws -> Bool {
+  private func becomesNotReady(_ name: String, in harness: ControllerHarness) async throws -> Bool {
     for _ in 0..<30 {
       let pod = try await harness.client.get(Pod.self, name, namespace: harness.cluster.namespace)
       if !pod.isReady { return true }
@@ -72,12 +74,12 @@ import Timekeeping
               labels: [EndpointSlice.serviceNameLabel: service]),
             addressType: "IPv4", endpoints: endpoints))
       }
-      try await harness.running(harness.options { $0.marksDeadNodePods = true }) {
+      try await harness.withController(harness.options { $0.marksDeadNodePods = true }) {
         // Reports made before the controller has synced are ignored, so repeat them.
         for _ in 0..<20 {
-          try await report(["w1"], by: ["w2", "w3"], harness)
-          if try await isMarked("web-1", harness) { break }
-          try await report([], by: ["w2", "w3"], harness)
+          try await reportDeadNodes(["w1"], by: ["w2", "w3"], in: harness)
+          if try await becomesNotReady("web-1", in: harness) { break }
+          try await reportDeadNodes([], by: ["w2", "w3"], in: harness)
         }
         let pod = try await harness.client.get(Pod.resource, "web-1", namespace: namespace)
         let condition = pod[path: ["status", "conditions"]]?[0]

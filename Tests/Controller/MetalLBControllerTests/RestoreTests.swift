@@ -10,7 +10,9 @@ import Testing
 @Suite(.timeLimit(.minutes(5)))
 struct RestoreTests {
   /// Waits until `count` Services have an address, and returns them.
-  private func assigned(_ count: Int, _ harness: ControllerHarness) async throws -> [Service] {
+  private func waitForAssignedServices(count: Int, in harness: ControllerHarness) async throws
+    -> [Service]
+  {
     try await harness.cluster.firstResult(listing: Service.self) { services in
       services.count(where: { !$0.ingressIPs.isEmpty }) == count ? services : nil
     }
@@ -20,8 +22,8 @@ struct RestoreTests {
     Dictionary(uniqueKeysWithValues: services.map { ($0.metadata.name, $0.ingressIPs) })
   }
 
-  private func create(
-    _ name: String, annotations: [String: String] = [:], _ harness: ControllerHarness
+  private func createService(
+    _ name: String, annotations: [String: String] = [:], in harness: ControllerHarness
   ) async throws {
     try await harness.createService(name) {
       $0.metadata.annotations = annotations
@@ -38,9 +40,9 @@ struct RestoreTests {
   }
 
   /// Waits until a Service's entry in the retention ConfigMap satisfies the condition.
-  private func entry(
-    of name: String, _ harness: ControllerHarness,
-    _ condition: @escaping @Sendable (RetainedAddresses?) -> Bool
+  private func waitForEntry(
+    of name: String, in harness: ControllerHarness,
+    where condition: @escaping @Sendable (RetainedAddresses?) -> Bool
   ) async throws {
     try await harness.cluster.eventually(ConfigMap.self, RetainedAddresses.configMapName) {
       condition(RetainedAddresses.entries(of: $0).first { $0.service.name == name })
@@ -54,23 +56,23 @@ struct RestoreTests {
       let namespace = harness.cluster.namespace
       let pools = [("gold", "203.0.113.0/24"), ("silver", "198.51.100.0/24")]
       for (name, range) in pools { try await harness.createPool(name, [range]) }
-      let backup = try await harness.running {
-        for index in 0..<500 { try await create("web-\(index)", harness) }
-        return try await assigned(500, harness).shuffled()
+      let backup = try await harness.withController {
+        for index in 0..<500 { try await createService("web-\(index)", in: harness) }
+        return try await waitForAssignedServices(count: 500, in: harness).shuffled()
       }
       try await harness.client.deleteCollection(Service.self, namespace: namespace)
       try await harness.client.deleteCollection(IPAddressPool.self, namespace: namespace)
       let restore = { @Sendable (services: ArraySlice<Service>) in
         for service in services {
-          try await create(
-            service.metadata.name, annotations: service.metadata.annotations, harness)
+          try await createService(
+            service.metadata.name, annotations: service.metadata.annotations, in: harness)
         }
       }
-      try await harness.running { try await restore(backup[..<250]) }
-      let restored = try await harness.running {
+      try await harness.withController { try await restore(backup[..<250]) }
+      let restored = try await harness.withController {
         try await restore(backup[250...])
         for (name, range) in pools.reversed() { try await harness.createPool(name, [range]) }
-        return try await assigned(500, harness)
+        return try await waitForAssignedServices(count: 500, in: harness)
       }
       #expect(addresses(of: restored) == addresses(of: backup))
     }
@@ -81,13 +83,14 @@ struct RestoreTests {
   {
     try await withHarness { harness in
       try await createRetainingPool("203.0.113.0/24", harness)
-      try await harness.running {
+      try await harness.withController {
         for round in 0..<50 {
-          try await create("web", harness)
-          try await harness.client.delete(try await harness.service("web", has: ["203.0.113.0"]))
-          for index in 0..<4 { try await create("other-\(round)-\(index)", harness) }
+          try await createService("web", in: harness)
+          try await harness.client.delete(
+            try await harness.waitForService("web", toHave: ["203.0.113.0"]))
+          for index in 0..<4 { try await createService("other-\(round)-\(index)", in: harness) }
         }
-        _ = try await assigned(200, harness)
+        _ = try await waitForAssignedServices(count: 200, in: harness)
       }
     }
   }
@@ -99,28 +102,29 @@ struct RestoreTests {
     try await withHarness { harness in
       let namespace = harness.cluster.namespace
       try await createRetainingPool("203.0.113.1-203.0.113.9", harness)
-      try await harness.running {
-        try await create("web", harness)
-        try await entry(of: "web", harness) { $0 != nil }
+      try await harness.withController {
+        try await createService("web", in: harness)
+        try await waitForEntry(of: "web", in: harness) { $0 != nil }
       }
       try await harness.client.delete(Service.self, "web", namespace: namespace)
-      try await create("second", harness)
-      try await harness.running {
-        try await harness.service("second", has: ["203.0.113.2"])
-        try await create("web", harness)
-        try await harness.client.delete(try await harness.service("web", has: ["203.0.113.1"]))
+      try await createService("second", in: harness)
+      try await harness.withController {
+        try await harness.waitForService("second", toHave: ["203.0.113.2"])
+        try await createService("web", in: harness)
+        try await harness.client.delete(
+          try await harness.waitForService("web", toHave: ["203.0.113.1"]))
         // Entries are written in order, so once the entry for `third` appears, the deletion has been recorded too.
-        try await create("third", harness)
-        try await entry(of: "third", harness) { $0 != nil }
-        try await entry(of: "web", harness) { $0?.retainedSince != nil }
+        try await createService("third", in: harness)
+        try await waitForEntry(of: "third", in: harness) { $0 != nil }
+        try await waitForEntry(of: "web", in: harness) { $0?.retainedSince != nil }
         _ = try await harness.client.patch(
           ConfigMap.self, RetainedAddresses.configMapName, namespace: namespace,
           .json([["op": "remove", "path": .string("/data/\(namespace).web")]]))
         try await harness.cluster.eventually(IPAddressPool.self, "gold") {
           $0?.status?.assignedIPv4 == 2
         }
-        try await create("fourth", harness)
-        try await harness.service("fourth", has: ["203.0.113.1"])
+        try await createService("fourth", in: harness)
+        try await harness.waitForService("fourth", toHave: ["203.0.113.1"])
       }
     }
   }
@@ -128,11 +132,12 @@ struct RestoreTests {
   @Test func `Pools without retainFor cause no additional writes`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1/32"])
-      try await harness.running {
-        try await create("web", harness)
-        try await harness.client.delete(try await harness.service("web", has: ["203.0.113.1"]))
-        try await create("next", harness)
-        try await harness.service("next", has: ["203.0.113.1"])
+      try await harness.withController {
+        try await createService("web", in: harness)
+        try await harness.client.delete(
+          try await harness.waitForService("web", toHave: ["203.0.113.1"]))
+        try await createService("next", in: harness)
+        try await harness.waitForService("next", toHave: ["203.0.113.1"])
       }
       let stored = try await harness.client.find(
         ConfigMap.self, RetainedAddresses.configMapName, namespace: harness.cluster.namespace)

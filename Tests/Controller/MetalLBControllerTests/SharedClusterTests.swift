@@ -11,10 +11,10 @@ struct SharedClusterTests {
     try await withHarness { harness in
       try await harness.createPool("a-inside", ["10.96.200.0/30"])
       try await harness.createPool("b-outside", ["203.0.113.1/32"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.1"])
-        _ = try await harness.event("OccupiedAddresses", on: "a-inside")
+        try await harness.waitForService("web", toHave: ["203.0.113.1"])
+        _ = try await harness.waitForEvent("OccupiedAddresses", on: "a-inside")
       }
     }
   }
@@ -27,13 +27,13 @@ struct SharedClusterTests {
           metadata: ObjectMeta(name: "kubernetes", namespace: "default"), addressType: "IPv4",
           endpoints: [.init(addresses: ["203.0.113.1"])]), fieldManager: "test", force: true)
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
-        try await harness.service("web", has: ["203.0.113.2"])
+        try await harness.waitForService("web", toHave: ["203.0.113.2"])
         try await harness.createService("api") { $0.spec?.loadBalancerIP = "203.0.113.1" }
-        try await harness.service("api", has: ["203.0.113.1"])
-        _ = try await harness.event("AddressOfAPIServer", on: "api")
-        _ = try await harness.event("OccupiedAddresses", on: "gold")
+        try await harness.waitForService("api", toHave: ["203.0.113.1"])
+        _ = try await harness.waitForEvent("AddressOfAPIServer", on: "api")
+        _ = try await harness.waitForEvent("OccupiedAddresses", on: "gold")
       }
     }
   }
@@ -42,16 +42,16 @@ struct SharedClusterTests {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
       let other = APIClient(configuration: harness.cluster.configuration, userAgent: "microshift")
-      try await harness.running {
+      try await harness.withController {
         try await harness.createService("web")
         for _ in 0..<3 {
-          try await harness.service("web", has: ["203.0.113.1"])
+          try await harness.waitForService("web", toHave: ["203.0.113.1"])
           _ = try await other.patch(
             Service.self, "web", namespace: harness.cluster.namespace,
             .merge(["status": ["loadBalancer": ["ingress": [["ip": "192.0.2.10"]]]]]),
             subresource: "status")
         }
-        let message = try await harness.event("StatusOverwritten", on: "web").message ?? ""
+        let message = try await harness.waitForEvent("StatusOverwritten", on: "web").message ?? ""
         #expect(message.contains("\"microshift\"") && message.contains("loadBalancerClass"))
         let expected = ConfigurationState.ContestedService(
           service: "\(harness.cluster.namespace)/web", manager: "microshift")
@@ -60,7 +60,7 @@ struct SharedClusterTests {
         }
         // The address stays allocated while the controller backs off.
         try await harness.createService("second")
-        try await harness.service("second", has: ["203.0.113.2"])
+        try await harness.waitForService("second", toHave: ["203.0.113.2"])
       }
     }
   }

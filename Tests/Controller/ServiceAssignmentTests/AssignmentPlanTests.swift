@@ -7,13 +7,13 @@ import Testing
 @testable import ServiceAssignment
 
 struct AssignmentPlanTests {
-  static func assess(
-    _ pools: [IPAddressPool], advertised: Bool = true
+  static func assessment(
+    of pools: [IPAddressPool], isAdvertised: Bool = true
   ) -> ConfigurationAssessment {
     var assembler = ConfigurationAssembler()
     let all = L2Advertisement(metadata: ObjectMeta(name: "all", namespace: testNamespace))
     return assembler.assemble(
-      ConfigurationSources(ipAddressPools: pools, l2Advertisements: advertised ? [all] : []))
+      ConfigurationSources(ipAddressPools: pools, l2Advertisements: isAdvertised ? [all] : []))
   }
 
   static let services = [
@@ -28,7 +28,8 @@ struct AssignmentPlanTests {
     services: [Service] = Self.services
   ) -> AssignmentPlan {
     AssignmentPlan(
-      services: services, before: assess(before), after: assess(after, advertised: advertised))
+      services: services, before: assessment(of: before),
+      after: assessment(of: after, isAdvertised: advertised))
   }
 
   @Test func `A change that affects no Service produces an empty plan`() {
@@ -59,7 +60,7 @@ struct AssignmentPlanTests {
   }
 
   @Test func `Changing the load balancer class changes which Services are handled`() {
-    let gold = Self.assess([pool("gold", ["10.0.0.0/24"])])
+    let gold = Self.assessment(of: [pool("gold", ["10.0.0.0/24"])])
     let plan = AssignmentPlan(
       services: Self.services + [service("new") { $0.spec?.loadBalancerClass = "x.example/y" }],
       before: gold, after: gold, newLoadBalancerClass: "x.example/y")

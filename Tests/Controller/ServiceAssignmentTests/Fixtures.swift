@@ -38,7 +38,7 @@ func service(
   return service
 }
 
-func dual(
+func dualStackService(
   _ name: String = "web", policy: IPFamilyPolicy = "PreferDualStack", addresses: [String] = [],
   pool: String? = nil, annotations: [String: String] = [:]
 ) -> Service {
@@ -84,7 +84,7 @@ extension ServiceConvergence {
 }
 
 extension Service {
-  var allocatedFrom: String? { metadata.annotations["metallb.io/ip-allocated-from-pool"] }
+  var allocatedFromPool: String? { metadata.annotations["metallb.io/ip-allocated-from-pool"] }
 }
 
 extension ServiceDecision {

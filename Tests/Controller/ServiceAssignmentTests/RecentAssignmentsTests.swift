@@ -8,44 +8,44 @@ import Testing
   private let service = ServiceKey(namespace: "ns", name: "web")
   private let address = IPAddress("203.0.113.7") ?? .v4(.unspecified)
 
-  private func withAssignment() -> RecentAssignments {
+  private func makeRecentAssignments() -> RecentAssignments {
     var addresses = RecentAssignments()
     addresses.recordAssignment([address], to: service, now: start)
     return addresses
   }
 
-  private func isReplaced(_ addresses: RecentAssignments, after time: Duration) -> Bool {
+  private func canReplace(in addresses: RecentAssignments, after time: Duration) -> Bool {
     var addresses = addresses
     return addresses.tryReplace(address, of: service, now: start + time)
   }
 
   @Test func `An assigned address that has not been announced can be replaced once`() {
-    var addresses = withAssignment()
-    #expect(!isReplaced(RecentAssignments(), after: .zero))
-    #expect(isReplaced(addresses, after: .seconds(600)))
-    #expect(!isReplaced(addresses, after: .seconds(640)))
+    var addresses = makeRecentAssignments()
+    #expect(!canReplace(in: RecentAssignments(), after: .zero))
+    #expect(canReplace(in: addresses, after: .seconds(600)))
+    #expect(!canReplace(in: addresses, after: .seconds(640)))
     let first = addresses.tryReplace(address, of: service, now: start)
-    #expect(first && !isReplaced(addresses, after: .zero))
+    #expect(first && !canReplace(in: addresses, after: .zero))
   }
 
   @Test func `An announced address cannot be replaced`() {
-    var addresses = withAssignment()
+    var addresses = makeRecentAssignments()
     // An announcement for another Service has no effect.
     addresses.recordAnnouncement(
       of: ServiceKey(namespace: "ns", name: "other"), [address], isConfirmed: true, now: start)
-    #expect(isReplaced(addresses, after: .seconds(1)))
+    #expect(canReplace(in: addresses, after: .seconds(1)))
     addresses.recordAnnouncement(of: service, [address], isConfirmed: true, now: start)
-    #expect(!isReplaced(addresses, after: .seconds(1)))
+    #expect(!canReplace(in: addresses, after: .seconds(1)))
   }
 
   @Test func `With recorded owners, an address can be replaced while its owner is probing it`() {
-    var addresses = withAssignment()
+    var addresses = makeRecentAssignments()
     for second in 0..<3 {
       addresses.recordAnnouncement(
         of: service, [address], isConfirmed: false, now: start + .seconds(second))
     }
-    #expect(isReplaced(addresses, after: .seconds(4)))
-    #expect(!isReplaced(addresses, after: .seconds(5)))
+    #expect(canReplace(in: addresses, after: .seconds(4)))
+    #expect(!canReplace(in: addresses, after: .seconds(5)))
   }
 
   @Test func `The number of replacements per Service is limited`() {

@@ -48,7 +48,7 @@ struct ServiceConvergenceLifecycleTests {
     convergence.configure([pool("golden", ["203.0.113.0/29"])])
     let (decision, renamed) = convergence.settle(web)
     #expect(renamed.ingressIPs == web.ingressIPs)
-    #expect(renamed.allocatedFrom == "golden")
+    #expect(renamed.allocatedFromPool == "golden")
     #expect(decision.events == [])
   }
 
@@ -68,7 +68,7 @@ struct ServiceConvergenceLifecycleTests {
     ])
     let (decision, moved) = convergence.settle(web)
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
-    #expect(moved.allocatedFrom == "silver")
+    #expect(moved.allocatedFromPool == "silver")
   }
 
   @Test func `Enabling avoidBuggyIPs reassigns Services with excluded addresses`() {
@@ -80,7 +80,7 @@ struct ServiceConvergenceLifecycleTests {
 
   @Test func `Removing a family from a pool releases both addresses of a dual-stack Service`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]))
-    let web = convergence.settle(dual()).service
+    let web = convergence.settle(dualStackService()).service
     convergence.configure([gold])
     let (decision, moved) = convergence.settle(web)
     #expect(moved.ingressIPs == ["203.0.113.0"])
@@ -89,7 +89,7 @@ struct ServiceConvergenceLifecycleTests {
 
   @Test func `Adding a family to a pool gives a dual-stack Service its second address`() {
     var convergence = ServiceConvergence(gold)
-    let web = convergence.settle(dual()).service
+    let web = convergence.settle(dualStackService()).service
     #expect(web.ingressIPs == ["203.0.113.0"])
     convergence.configure([pool("gold", ["203.0.113.0/29", "2001:db8::/125"])])
     #expect(convergence.settle(web).service.ingressIPs == ["203.0.113.0", "2001:db8::"])
@@ -195,7 +195,7 @@ struct ServiceConvergenceLifecycleTests {
     web.status = nil
     let (decision, released) = convergence.settle(web)
     #expect(decision.outcome == .released)
-    #expect(released.allocatedFrom == nil)
+    #expect(released.allocatedFromPool == nil)
     #expect(convergence.allocator.services(on: ip("203.0.113.0")) == [])
     #expect(convergence.settle(released).decision == ServiceDecision(outcome: .ignored))
   }
@@ -248,7 +248,7 @@ struct ServiceConvergenceLifecycleTests {
   @Test func `A Service waiting for a second family gets it when an address is freed`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::1"]))
     _ = convergence.settle(service("holder", clusterIPs: ["fd96::2"]))
-    let (first, web) = convergence.settle(dual())
+    let (first, web) = convergence.settle(dualStackService())
     #expect(web.ingressIPs == ["203.0.113.0"])
     #expect(first.reasons == [.ipAllocated, .additionalAssignFailed])
     #expect(convergence.settle(web).decision.reasons == [])

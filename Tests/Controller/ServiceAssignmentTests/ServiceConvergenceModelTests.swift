@@ -14,14 +14,14 @@ struct ServiceConvergenceModelTests {
   @Test(arguments: ModelSeeds.batches)
   func `The invariants hold after any sequence of events`(batch: Int) {
     for seed in ModelSeeds.seeds(ofBatch: batch) {
-      if let failure = Self.failure(seed: seed) {
+      if let failure = Self.firstFailure(seed: seed) {
         Issue.record("METALLB_MODEL_FIRST_SEED=\(seed) METALLB_MODEL_SEEDS=1: \(failure)")
         return
       }
     }
   }
 
-  private static func failure(seed: UInt64) -> String? {
+  private static func firstFailure(seed: UInt64) -> String? {
     var model = Model(seed: seed)
     for step in 0..<25 {
       model.performRandomAction()
@@ -42,7 +42,7 @@ private struct Model {
   var queue: Set<String> = []
   var lastCreationTime: Int64 = 0
   /// The addresses that must survive the current step, keyed by the name of each Service that the step does not affect.
-  var untouched: [String: [String]] = [:]
+  var unaffectedAddresses: [String: [String]] = [:]
 
   static let poolChoices = [
     pool("a", ["10.0.0.0-10.0.0.2"]), pool("a", ["10.0.0.1-10.0.0.3", "fd00::/127"]),
@@ -68,41 +68,41 @@ private struct Model {
   // MARK: Random events
 
   mutating func performRandomAction() {
-    untouched = services.mapValues(\.ingressIPs).filter { !$0.value.isEmpty }
+    unaffectedAddresses = services.mapValues(\.ingressIPs).filter { !$0.value.isEmpty }
     switch Int.random(in: 0..<100, using: &random) {
-    case 0..<35: create()
-    case 35..<50: delete()
-    case 50..<80: change()
+    case 0..<35: createService()
+    case 35..<50: deleteService()
+    case 50..<80: changeService()
     case 80..<92:
       changePools()
       reconfigure()
-      untouched = [:]
+      unaffectedAddresses = [:]
     default: restart()
     }
   }
 
-  mutating func create() {
+  mutating func createService() {
     lastCreationTime += 1
     let name = "s\(Int.random(in: 0..<12, using: &random))"
-    untouched[name] = nil
+    unaffectedAddresses[name] = nil
     var service = ServiceAssignmentTests.service(name, created: lastCreationTime)
     randomize(&service)
     services[name] = service
     queue.insert(name)
   }
 
-  mutating func delete() {
+  mutating func deleteService() {
     guard let name = services.keys.sorted().randomElement(using: &random) else { return }
-    untouched[name] = nil
+    unaffectedAddresses[name] = nil
     services[name] = nil
     queue.insert(name)
   }
 
-  mutating func change() {
+  mutating func changeService() {
     guard let name = services.keys.sorted().randomElement(using: &random),
       var service = services[name]
     else { return }
-    untouched[name] = nil
+    unaffectedAddresses[name] = nil
     randomize(&service)
     services[name] = service
     queue.insert(name)
@@ -171,7 +171,7 @@ private struct Model {
     let key = ServiceKey(namespace: "default", name: name)
     guard let service = services[name] else { return convergence.forget(key) }
     let decision = convergence.converge(service)
-    queue.formUnion(decision.evicted.map(\.name))
+    queue.formUnion(decision.evictedServices.map(\.name))
     if let update = decision.update {
       if chance(15) {
         queue.insert(name)
@@ -196,7 +196,7 @@ private struct Model {
       if claim?.addresses.map(\.description) ?? [] != addresses {
         violations.append("\(name) shows \(addresses) and holds \(claim?.addresses ?? [])")
       }
-      if service.allocatedFrom != claim?.pool { violations.append("\(name) has a wrong mark") }
+      if service.allocatedFromPool != claim?.pool { violations.append("\(name) has a wrong mark") }
       if service.spec?.type != "LoadBalancer", !addresses.isEmpty {
         violations.append("\(name) is no load balancer and has \(addresses)")
       }
@@ -224,7 +224,7 @@ private struct Model {
         violations.append("\(address) is held by \(services.map(\.metadata.name))")
       }
     }
-    for (name, before) in untouched {
+    for (name, before) in unaffectedAddresses {
       let now = services[name]?.ingressIPs ?? []
       if Array(now.prefix(before.count)) != before {
         violations.append("\(name) had \(before) and has \(now) without cause")
@@ -249,11 +249,11 @@ private struct Model {
       case .success(let families) = intent.families,
       case .success(let addresses) = intent.requestedAddresses
     else { return nil }
-    return intent.request(families, addresses: addresses)
+    return intent.baseRequest(families, addresses: addresses)
   }
 
   private static func canShare(_ services: [Service]) -> Bool {
-    let requests = services.map { ServiceIntent($0).request(.single(.ipv4)) }
+    let requests = services.map { ServiceIntent($0).baseRequest(.single(.ipv4)) }
     let ports = requests.flatMap(\.ports)
     return Set(requests.map(\.sharing)).count == 1 && requests.allSatisfy { $0.sharing != nil }
       && Set(ports).count == ports.count

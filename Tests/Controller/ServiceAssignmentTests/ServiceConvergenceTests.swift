@@ -9,8 +9,8 @@ import Testing
 
 /// Tests the steps of a single pass, in order.
 struct ServiceConvergenceTests {
-  let pool4 = pool("gold", ["203.0.113.0/29"])
-  let pool46 = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
+  let ipv4Pool = pool("gold", ["203.0.113.0/29"])
+  let dualStackPool = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
 
   // MARK: Type, pools and cluster IPs
 
@@ -21,20 +21,20 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A Service that changes to another type releases its address`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     var web = convergence.settle(service()).service
     #expect(web.ingressIPs == ["203.0.113.0"])
     web.spec?.type = "ClusterIP"
     let (decision, released) = convergence.settle(web)
     #expect(decision.outcome == .released)
     #expect(released.ingressIPs == [])
-    #expect(released.allocatedFrom == nil)
+    #expect(released.allocatedFromPool == nil)
     #expect(convergence.allocator.services(on: ip("203.0.113.0")) == [])
     #expect(convergence.settle(released).decision.update == nil)
   }
 
   @Test func `Node addresses are assigned only on request, with a warning event`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let old = convergence.settle(service("old")).service
     #expect(old.ingressIPs == ["203.0.113.0"])
     var status = Node.Status()
@@ -42,7 +42,7 @@ struct ServiceConvergenceTests {
       NodeAddress(type: "InternalIP", address: $0)
     }
     let occupied = OccupiedAddresses([Node(metadata: ObjectMeta(name: "worker-1"), status: status)])
-    #expect(convergence.setOccupied(occupied).map(\.name) == ["old"])
+    #expect(convergence.setOccupiedAddresses(occupied).map(\.name) == ["old"])
     let again = convergence.converge(old)
     #expect(again.reasons == [.addressOfNode] && again.update == nil)
     #expect(again.events.first?.message.contains("worker-1") == true)
@@ -67,7 +67,7 @@ struct ServiceConvergenceTests {
 
   @Test(arguments: [[], [""]])
   func `The address is released if the Service has no cluster IP`(clusterIPs: [String]) {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let decision = convergence.converge(
       service(clusterIPs: clusterIPs, addresses: ["203.0.113.1"], pool: "gold"))
     #expect(decision.outcome == .failed(.families(.noClusterIP)))
@@ -77,7 +77,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `RequireDualStack in a single-stack cluster fails with an event`() {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     let web = service(addresses: ["203.0.113.1"], pool: "gold") {
       $0.spec?.ipFamilyPolicy = "RequireDualStack"
     }
@@ -91,7 +91,7 @@ struct ServiceConvergenceTests {
   // MARK: Reading the status
 
   @Test func `A Service whose status was cleared gets its address back`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     _ = convergence.settle(service("other"))
     let web = convergence.settle(service("web")).service
     #expect(web.ingressIPs == ["203.0.113.1"])
@@ -101,7 +101,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A claim is kept until it has been written to the status`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     _ = convergence.settle(service("other"))
     #expect(convergence.converge(service("web")).update?.ingressIPs == ["203.0.113.1"])
     convergence.forget(ServiceKey(namespace: "default", name: "other"))
@@ -115,14 +115,14 @@ struct ServiceConvergenceTests {
       ["203.0.113.3", "203.0.113.2"], ["203.0.113.3", "2001:db8::1", "203.0.113.2"],
     ])
   func `If the status has several addresses of one family, the first is kept`(addresses: [String]) {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     let (decision, web) = convergence.settle(service(addresses: addresses))
     #expect(decision.reasons == [])
     #expect(web.ingressIPs == ["203.0.113.3"])
   }
 
   @Test func `An invalid address in the status is replaced`() {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     let (decision, web) = convergence.settle(service(addresses: ["nonsense"], pool: "gold"))
     #expect(decision.reasons == [.noLBIPsIPFamily, .ipAllocated])
     #expect(web.ingressIPs == ["203.0.113.0"])
@@ -130,7 +130,7 @@ struct ServiceConvergenceTests {
 
   @Test(arguments: [["None"], ["10.96.0.1", "10.96.0.2"], ["10.96.0.1", "fd96::1", "10.96.0.2"]])
   func `Invalid cluster IPs leave the status unchanged`(clusterIPs: [String]) {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let decision = convergence.converge(
       service(clusterIPs: clusterIPs, addresses: ["203.0.113.1"], pool: "gold"))
     #expect(decision.outcome == .failed(.families(.invalidClusterIPs(clusterIPs))))
@@ -139,7 +139,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `An address of the wrong family is replaced without a ClearAssignment event`() {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     let (decision, web) = convergence.settle(
       service(clusterIPs: ["fd96::1"], addresses: ["203.0.113.1"], pool: "gold"))
     #expect(web.ingressIPs == ["2001:db8::"])
@@ -148,30 +148,31 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A PreferDualStack Service keeps its address if only one family is available`() {
-    var convergence = ServiceConvergence(pool4)
-    let (decision, web) = convergence.settle(dual(addresses: ["203.0.113.3"], pool: "gold"))
+    var convergence = ServiceConvergence(ipv4Pool)
+    let (decision, web) = convergence.settle(
+      dualStackService(addresses: ["203.0.113.3"], pool: "gold"))
     #expect(web.ingressIPs == ["203.0.113.3"])
     #expect(decision.reasons == [.additionalAssignFailed])
   }
 
   @Test func `A Service that requires two families gets a second address`() {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     let web = convergence.settle(
-      dual(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
+      dualStackService(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
     ).service
     #expect(web.ingressIPs == ["203.0.113.3", "2001:db8::"])
     // Here the Service's pool has no IPv6 addresses, so the Service moves to another pool.
-    var elsewhere = ServiceConvergence(pool4, pool("silver", ["198.51.100.1", "2001:db8::1"]))
+    var elsewhere = ServiceConvergence(ipv4Pool, pool("silver", ["198.51.100.1", "2001:db8::1"]))
     let moved = elsewhere.settle(
-      dual(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
+      dualStackService(policy: "RequireDualStack", addresses: ["203.0.113.3"], pool: "gold")
     ).service
     #expect(moved.ingressIPs == ["198.51.100.1", "2001:db8::1"])
     #expect(elsewhere.allocator.services(on: ip("203.0.113.3")) == [])
   }
 
   @Test func `A Service that changes to single-stack keeps the address of the remaining family`() {
-    var convergence = ServiceConvergence(pool46)
-    let pair = dual(addresses: ["203.0.113.3", "2001:db8::2"], pool: "gold")
+    var convergence = ServiceConvergence(dualStackPool)
+    let pair = dualStackService(addresses: ["203.0.113.3", "2001:db8::2"], pool: "gold")
     convergence.adopt([pair])
     var web = pair
     web.spec?.ipFamilyPolicy = "SingleStack"
@@ -181,7 +182,7 @@ struct ServiceConvergenceTests {
     #expect(decision.reasons == [])
     #expect(convergence.allocator.services(on: ip("203.0.113.3")) == [])
     // The same applies if the address request is invalid.
-    var restarted = ServiceConvergence(pool46)
+    var restarted = ServiceConvergence(dualStackPool)
     restarted.adopt([pair])
     web.metadata.annotations["metallb.io/loadBalancerIPs"] = "nonsense"
     let (rejection, kept) = restarted.settle(web)
@@ -191,10 +192,11 @@ struct ServiceConvergenceTests {
 
   @Test(arguments: ["198.51.100.9", "198.51.100.9,2001:db8:1::9"])
   func `A request outside all pools fails and reports the address`(addresses: String) throws {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     let requesting = ["metallb.io/loadBalancerIPs": addresses]
     let web =
-      addresses.contains(",") ? dual(annotations: requesting) : service(annotations: requesting)
+      addresses.contains(",")
+      ? dualStackService(annotations: requesting) : service(annotations: requesting)
     let (decision, rejected) = convergence.settle(web)
     #expect(decision.reasons == [.allocationFailed])
     let cause = AllocationError.notInAnyPool(try #require(IPAddress("198.51.100.9")))
@@ -206,7 +208,7 @@ struct ServiceConvergenceTests {
   // MARK: Keeping current addresses
 
   @Test func `An existing address is adopted unchanged`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let decision = convergence.converge(service(addresses: ["203.0.113.5"], pool: "gold"))
     #expect(decision.outcome == .assigned(.init(pool: "gold", addresses: [ip("203.0.113.5")])))
     #expect(decision.update == nil)
@@ -214,26 +216,26 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `The order of dual-stack addresses is never changed`() {
-    var convergence = ServiceConvergence(pool46)
-    let web = dual(
+    var convergence = ServiceConvergence(dualStackPool)
+    let web = dualStackService(
       addresses: ["2001:db8::1", "203.0.113.1"], pool: "gold",
       annotations: ["metallb.io/loadBalancerIPs": "203.0.113.1,2001:db8::1"])
     #expect(convergence.converge(web).update == nil)
   }
 
   @Test func `An address that is no longer in any pool is replaced`() throws {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let (decision, web) = convergence.settle(service(addresses: ["198.51.100.1"], pool: "old"))
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
     let cause = AllocationError.notInAnyPool(try #require(IPAddress("198.51.100.1")))
     #expect(decision.events.first?.message.hasPrefix("current IP [\"198.51.100.1\"]") == true)
     #expect(decision.events.first?.message.hasSuffix("\(cause)") == true)
     #expect(web.ingressIPs == ["203.0.113.0"])
-    #expect(web.allocatedFrom == "gold")
+    #expect(web.allocatedFromPool == "gold")
   }
 
   @Test func `When a change breaks address sharing, the changed Service loses the address`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let key = ["metallb.io/allow-shared-ip": "k"]
     var old = convergence.settle(service("old", created: 1, annotations: key, port: 80)).service
     let newer = convergence.settle(
@@ -244,17 +246,17 @@ struct ServiceConvergenceTests {
     let decision = convergence.converge(old)
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
     #expect(decision.update?.ingressIPs == ["203.0.113.1"])
-    #expect(decision.evicted == [])
+    #expect(decision.evictedServices == [])
     #expect(convergence.converge(newer).update == nil)
   }
 
   @Test func `When two Services have the same address, the older one keeps it`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let newer = convergence.settle(service("young", created: 2)).service
     let old = convergence.converge(
       service("old", created: 1, addresses: newer.ingressIPs, pool: "gold"))
     #expect(old.update == nil)
-    #expect(old.evicted == [ServiceKey(namespace: "default", name: "young")])
+    #expect(old.evictedServices == [ServiceKey(namespace: "default", name: "young")])
     let (decision, healed) = convergence.settle(newer)
     #expect(decision.reasons == [.clearAssignment, .ipAllocated])
     #expect(healed.ingressIPs == ["203.0.113.1"])
@@ -272,34 +274,34 @@ struct ServiceConvergenceTests {
     // Simulate a failed write by converging again without confirming.
     let again = convergence.converge(old)
     #expect(again.update?.ingressIPs == [])
-    #expect(again.evicted == [])
+    #expect(again.evictedServices == [])
     #expect(convergence.converge(newer).update == nil)
   }
 
   @Test func `A younger Service never takes an address from an older one`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let old = convergence.settle(service("old", created: 1)).service
     let (decision, newer) = convergence.settle(
       service("young", created: 2, addresses: old.ingressIPs, pool: "gold"))
     #expect(newer.ingressIPs == ["203.0.113.1"])
-    #expect(decision.evicted == [])
+    #expect(decision.evictedServices == [])
   }
 
   // MARK: Requested pool, requested addresses and second family
 
   @Test func `Requesting a different pool moves the Service`() {
-    var convergence = ServiceConvergence(pool4, pool("silver", ["198.51.100.0/29"]))
+    var convergence = ServiceConvergence(ipv4Pool, pool("silver", ["198.51.100.0/29"]))
     let (decision, web) = convergence.settle(
       service(
         addresses: ["203.0.113.1"], pool: "gold",
         annotations: ["metallb.io/address-pool": "silver"]))
     #expect(web.ingressIPs == ["198.51.100.0"])
-    #expect(web.allocatedFrom == "silver")
+    #expect(web.allocatedFromPool == "silver")
     #expect(decision.reasons == [.ipAllocated])
   }
 
   @Test func `An invalid address request keeps the current address`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let decision = convergence.converge(
       service(
         addresses: ["203.0.113.1"], pool: "gold",
@@ -311,7 +313,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `Requesting a different address moves the Service`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let web = convergence.settle(
       service(addresses: ["203.0.113.1"], pool: "gold") { $0.spec?.loadBalancerIP = "203.0.113.6" }
     ).service
@@ -319,15 +321,16 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `The second family is appended from the same pool`() {
-    var convergence = ServiceConvergence(pool46)
-    let (decision, web) = convergence.settle(dual(addresses: ["203.0.113.3"], pool: "gold"))
+    var convergence = ServiceConvergence(dualStackPool)
+    let (decision, web) = convergence.settle(
+      dualStackService(addresses: ["203.0.113.3"], pool: "gold"))
     #expect(web.ingressIPs == ["203.0.113.3", "2001:db8::"])
     #expect(decision.reasons == [.ipAllocated])
     #expect(convergence.converge(web).update == nil)
   }
 
   @Test func `PreferDualStack in a single-stack cluster does not flap`() {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     var web = service { $0.spec?.ipFamilyPolicy = "PreferDualStack" }
     web = convergence.settle(web).service
     #expect(web.ingressIPs == ["203.0.113.0"])
@@ -335,8 +338,8 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A Service that requests only its current address gets no second one`() {
-    var convergence = ServiceConvergence(pool46)
-    let web = dual(
+    var convergence = ServiceConvergence(dualStackPool)
+    let web = dualStackService(
       addresses: ["203.0.113.3"], pool: "gold",
       annotations: ["metallb.io/loadBalancerIPs": "203.0.113.3"])
     for _ in 1...3 { #expect(convergence.settle(web).decision.update == nil) }
@@ -345,8 +348,8 @@ struct ServiceConvergenceTests {
   // MARK: Allocation
 
   @Test func `Dual-stack addresses are ordered by ipFamilies`() {
-    var convergence = ServiceConvergence(pool46)
-    var web = dual()
+    var convergence = ServiceConvergence(dualStackPool)
+    var web = dualStackService()
     web.spec?.ipFamilies = ["IPv6", "IPv4"]
     #expect(convergence.converge(web).update?.ingressIPs == ["2001:db8::", "203.0.113.0"])
   }
@@ -392,7 +395,7 @@ struct ServiceConvergenceTests {
       $0.spec?.selector = ["b": "2", "a": "1"]
     }
     #expect(
-      ServiceIntent(web).request(.single(.ipv4))
+      ServiceIntent(web).baseRequest(.single(.ipv4))
         == ServiceRequest(
           service: ServiceKey(namespace: "default", name: "web"), labels: ["app": "web"],
           ports: [ServicePort(.tcp, 53), ServicePort(.udp, 53), ServicePort(.sctp, 9)],
@@ -402,7 +405,7 @@ struct ServiceConvergenceTests {
   // MARK: Status and annotations
 
   @Test func `Deprecated annotations are reported in a pass that changes the Service`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let (decision, web) = convergence.settle(
       service(annotations: [
         "metallb.universe.tf/address-pool": "gold", "metallb.universe.tf/allow-shared-ip": "k",
@@ -412,7 +415,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `Ingress entries from other controllers are kept after ours`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     var web = service()
     web.status = Service.Status(
       loadBalancer: .init(ingress: [
@@ -438,7 +441,7 @@ struct ServiceConvergenceTests {
   /// MetalLB before 0.13.9 wrote no pool annotation, and the pool was replaced while no controller was running.
   @Test(arguments: [["198.51.100.0"], ["198.51.100.0", "2001:db8:9::1"]])
   func `An unannotated address from a deleted pool is replaced`(addresses: [String]) {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let first = convergence.settle(service(addresses: addresses))
     #expect(first.service.ingressIPs == ["203.0.113.0"])
     #expect(first.decision.reasons == [.ipAllocated, .clearAssignment])
@@ -451,7 +454,7 @@ struct ServiceConvergenceTests {
     let first = convergence.settle(old)
     #expect(first.decision.reasons == [.allocationFailed])
     #expect(first.decision.update == nil)
-    convergence.configure([pool4])
+    convergence.configure([ipv4Pool])
     #expect(convergence.settle(old).service.ingressIPs == ["203.0.113.0"])
   }
 
@@ -461,14 +464,14 @@ struct ServiceConvergenceTests {
     }, service(addresses: ["192.0.2.7", "192.0.2.8"]),
   ])
   func `Addresses assigned by another load balancer are kept`(web: Service) {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let first = convergence.settle(web)
     #expect(first.service.ingressIPs == ["203.0.113.0"] + web.ingressIPs)
     #expect(first.decision.reasons == [.ipAllocated, .foreignIngress])
   }
 
   @Test func `Fields that the API server adds to our entries are preserved`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let web = service(addresses: ["203.0.113.1"], pool: "gold") {
       $0.status?.loadBalancer?.ingress?[0].ipMode = "VIP"
     }
@@ -476,9 +479,9 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `A missing pool annotation is written`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let web = convergence.settle(service(addresses: ["203.0.113.1"])).service
-    #expect(web.allocatedFrom == "gold")
+    #expect(web.allocatedFromPool == "gold")
   }
 
   @Test(arguments: [
@@ -491,7 +494,7 @@ struct ServiceConvergenceTests {
     ("metallb.io/allow-shraed-ip", "metallb.io/allow-shared-ip"),
   ])
   func `An unrecognized annotation is reported once`(key: String, suggestion: String?) {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     let web = service(annotations: [key: "gold"])
     let (decision, written) = convergence.settle(web)
     #expect(decision.reasons == [.ipAllocated, .unknownAnnotation])
@@ -512,12 +515,12 @@ struct ServiceConvergenceTests {
   private static let addressCountAnnotation = "metallb.io/addresses"
 
   @Test func `A Service gets and keeps the number of addresses that it requests`() {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     var web = convergence.settle(service(annotations: [Self.addressCountAnnotation: "3"])).service
     #expect(web.ingressIPs == ["203.0.113.0", "203.0.113.1", "203.0.113.2"])
     #expect(convergence.settle(web).decision.update == nil)
     // The addresses survive a restart.
-    var next = ServiceConvergence(pool4)
+    var next = ServiceConvergence(ipv4Pool)
     next.adopt([web])
     #expect(next.settle(service("other")).service.ingressIPs == ["203.0.113.3"])
     #expect(next.settle(web).decision.update == nil)
@@ -530,7 +533,7 @@ struct ServiceConvergenceTests {
   }
 
   @Test func `The address count applies to each family`() {
-    var convergence = ServiceConvergence(pool46)
+    var convergence = ServiceConvergence(dualStackPool)
     let web = service(
       clusterIPs: ["10.96.0.1", "fd00::1"], annotations: [Self.addressCountAnnotation: "2"]
     ) {
@@ -559,7 +562,7 @@ struct ServiceConvergenceTests {
     ["metallb.io/addresses": "2", "metallb.io/loadBalancerIPs": "203.0.113.5"],
   ])
   func `An invalid count is reported and releases no addresses`(annotations: [String: String]) {
-    var convergence = ServiceConvergence(pool4)
+    var convergence = ServiceConvergence(ipv4Pool)
     var web = convergence.settle(service(annotations: [Self.addressCountAnnotation: "2"])).service
     web.metadata.annotations.merge(annotations) { $1 }
     let (decision, after) = convergence.settle(web)

@@ -10,7 +10,7 @@ import Testing
 private let gold = pool("gold", ["203.0.113.1-203.0.113.4"])
 private let silver = pool("silver", ["198.51.100.1-198.51.100.4"])
 
-private func extended(_ pool: IPAddressPool, _ extensions: IPAddressPool.Extensions)
+private func poolWithExtensions(_ pool: IPAddressPool, _ extensions: IPAddressPool.Extensions)
   -> IPAddressPool
 {
   var pool = pool
@@ -19,7 +19,9 @@ private func extended(_ pool: IPAddressPool, _ extensions: IPAddressPool.Extensi
 }
 
 /// Returns a Service as a backup tool restores it: with its annotations, but without a status.
-private func restored(_ name: String, _ address: String, pool: String = "gold", created: Int64 = 0)
+private func restoredService(
+  _ name: String, _ address: String, pool: String = "gold", created: Int64 = 0
+)
   -> Service
 {
   service(
@@ -27,7 +29,8 @@ private func restored(_ name: String, _ address: String, pool: String = "gold", 
     annotations: ["metallb.io/last-addresses": "default/\(name)=\(address)"])
 }
 
-private func requesting(_ name: String, _ address: String, namespace: String = "default") -> Service
+private func requestingService(_ name: String, _ address: String, namespace: String = "default")
+  -> Service
 {
   service(name, created: 9, annotations: ["metallb.io/loadBalancerIPs": address]) {
     $0.metadata.namespace = namespace
@@ -36,7 +39,7 @@ private func requesting(_ name: String, _ address: String, namespace: String = "
 
 extension ServiceConvergence {
   /// Converges the Service and returns its addresses.
-  fileprivate mutating func addresses(_ service: Service) -> [String] {
+  fileprivate mutating func settledAddresses(of service: Service) -> [String] {
     settle(service).service.ingressIPs
   }
 
@@ -49,13 +52,13 @@ extension ServiceConvergence {
   @Test func `The annotation is written with the status and restores the addresses in order`() {
     let both = pool("gold", ["203.0.113.0/29", "2001:db8::/125"])
     var first = ServiceConvergence(both)
-    var exported = first.settle(dual(addresses: ["2001:db8::5", "203.0.113.3"])).service
+    var exported = first.settle(dualStackService(addresses: ["2001:db8::5", "203.0.113.3"])).service
     #expect(
       exported.metadata.annotations["metallb.io/last-addresses"]
         == "default/web=2001:db8::5,203.0.113.3")
     exported.status = nil
     var second = ServiceConvergence(both)
-    #expect(second.addresses(exported) == ["2001:db8::5", "203.0.113.3"])
+    #expect(second.settledAddresses(of: exported) == ["2001:db8::5", "203.0.113.3"])
   }
 
   @Test(arguments: [
@@ -69,7 +72,7 @@ extension ServiceConvergence {
     var convergence = ServiceConvergence(
       gold, pool("manual", ["198.51.100.1"], autoAssign: false),
       pool("team", ["192.0.2.1"], allocation: .init(namespaces: ["team"])))
-    _ = convergence.settle(requesting("holder", "203.0.113.4"))
+    _ = convergence.settle(requestingService("holder", "203.0.113.4"))
     let (decision, result) = convergence.settle(
       service(annotations: ["metallb.io/last-addresses": text]))
     #expect(result.ingressIPs == ["203.0.113.1"] && decision.reasons == [.ipAllocated])
@@ -88,8 +91,9 @@ extension ServiceConvergence {
   func `Requested addresses are allocated first, then previous ones, then the rest`(isWaiting: Bool)
   {
     let services = [
-      service("automatic", created: 1), restored("displaced", "203.0.113.1", created: 2),
-      restored("previous", "203.0.113.2", created: 3), requesting("explicit", "203.0.113.1"),
+      service("automatic", created: 1), restoredService("displaced", "203.0.113.1", created: 2),
+      restoredService("previous", "203.0.113.2", created: 3),
+      requestingService("explicit", "203.0.113.1"),
     ]
     var convergence = ServiceConvergence(gold)
     if isWaiting {
@@ -100,7 +104,7 @@ extension ServiceConvergence {
     } else {
       convergence.adopt(services)
     }
-    let assigned = services.flatMap { convergence.addresses($0) }
+    let assigned = services.flatMap { convergence.settledAddresses(of: $0) }
     #expect(assigned == ["203.0.113.3", "203.0.113.4", "203.0.113.2", "203.0.113.1"])
   }
 
@@ -110,8 +114,8 @@ extension ServiceConvergence {
     }
     var convergence = ServiceConvergence(gold)
     convergence.adopt([service(), migrated])
-    #expect(convergence.addresses(service()) == ["203.0.113.2"])
-    #expect(convergence.addresses(migrated) == ["203.0.113.1"])
+    #expect(convergence.settledAddresses(of: service()) == ["203.0.113.2"])
+    #expect(convergence.settledAddresses(of: migrated) == ["203.0.113.1"])
   }
 
   @Test func `Services keep their addresses while pools are deleted and restored one at a time`() {
@@ -127,33 +131,33 @@ extension ServiceConvergence {
 
   @Test func `A restored Service waits only briefly for a missing pool`() {
     var convergence = ServiceConvergence(gold)
-    let web = restored("web", "198.51.100.3", pool: "silver")
+    let web = restoredService("web", "198.51.100.3", pool: "silver")
     convergence.now = Timestamp(seconds: 100)
     let decision = convergence.settle(web).decision
     #expect(
       decision.outcome == .failed(.waitingForPool("silver")) && decision.retryAfter == .seconds(10))
     convergence.now = Timestamp(seconds: 110)
-    #expect(convergence.addresses(web) == ["203.0.113.1"])
+    #expect(convergence.settledAddresses(of: web) == ["203.0.113.1"])
   }
 
   @Test func `A pool that replaces another one also serves requests for the old name`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(service(annotations: ["metallb.io/address-pool": "gold"])).service
-    let renamed = extended(pool("public", gold.spec.addresses), .init(replaces: "gold"))
+    let renamed = poolWithExtensions(pool("public", gold.spec.addresses), .init(replaces: "gold"))
     for pools in [[gold, renamed], [renamed]] {
       convergence.configure(pools)
       let result = convergence.settle(web).service
-      #expect(result.ingressIPs == web.ingressIPs && result.allocatedFrom == "public")
+      #expect(result.ingressIPs == web.ingressIPs && result.allocatedFromPool == "public")
     }
   }
 }
 
 @Suite struct RetentionTests {
-  private let retaining = extended(gold, .init(retainFor: "1h"))
+  private let retainingPool = poolWithExtensions(gold, .init(retainFor: "1h"))
 
   /// Returns a `ServiceConvergence` in which `a` (203.0.113.1) and then `b` (203.0.113.2) have been deleted.
-  private func withDeletedServices() -> ServiceConvergence {
-    var convergence = ServiceConvergence(retaining)
+  private func makeConvergenceWithDeletedServices() -> ServiceConvergence {
+    var convergence = ServiceConvergence(retainingPool)
     for name in ["a", "b"] { _ = convergence.settle(service(name)) }
     for (name, time) in [("a", Int64(100)), ("b", 200)] {
       convergence.now = Timestamp(seconds: time)
@@ -163,66 +167,67 @@ extension ServiceConvergence {
   }
 
   @Test func `A retained address cannot be taken through another Service's annotation`() {
-    var convergence = withDeletedServices()
-    #expect(convergence.addresses(restored("other", "203.0.113.1")) == ["203.0.113.3"])
-    #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
+    var convergence = makeConvergenceWithDeletedServices()
+    #expect(
+      convergence.settledAddresses(of: restoredService("other", "203.0.113.1")) == ["203.0.113.3"])
+    #expect(convergence.settledAddresses(of: service("b")) == ["203.0.113.2"])
     #expect(
       convergence.retainedAddresses.filter { $0.retainedSince != nil }.map(\.key) == ["default.a"])
   }
 
   @Test func `Only a request from the same namespace overrides a retention`() {
-    var convergence = withDeletedServices()
+    var convergence = makeConvergenceWithDeletedServices()
     let owner = ServiceKey(namespace: "default", name: "b")
     #expect(
-      convergence.settle(requesting("x", "203.0.113.2", namespace: "team")).decision.outcome
+      convergence.settle(requestingService("x", "203.0.113.2", namespace: "team")).decision.outcome
         == .failed(.allocation(.retained(ip("203.0.113.2"), for: owner))))
-    let (decision, result) = convergence.settle(requesting("y", "203.0.113.2"))
+    let (decision, result) = convergence.settle(requestingService("y", "203.0.113.2"))
     #expect(result.ingressIPs == ["203.0.113.2"])
     #expect(decision.reasons == [.ipAllocated, .retentionOverridden])
   }
 
   @Test func `An exhausted pool reassigns the address that has been retained longest`() {
-    var convergence = withDeletedServices()
+    var convergence = makeConvergenceWithDeletedServices()
     for name in ["c", "d"] {
       #expect(convergence.settle(service(name)).decision.reasons == [.ipAllocated])
     }
     let (decision, result) = convergence.settle(service("e"))
     #expect(result.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons == [.ipAllocated, .retentionOverridden])
-    #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
+    #expect(convergence.settledAddresses(of: service("b")) == ["203.0.113.2"])
   }
 
   @Test func `A retention ends when it expires or retainFor is removed from the pool`() {
-    var convergence = withDeletedServices()
+    var convergence = makeConvergenceWithDeletedServices()
     convergence.now = Timestamp(seconds: 3_700)
     #expect(convergence.expireRetentions() == .seconds(100))
-    #expect(convergence.addresses(service("c")) == ["203.0.113.1"])
+    #expect(convergence.settledAddresses(of: service("c")) == ["203.0.113.1"])
     convergence.configure([gold])
     convergence.adopt([])
     #expect(convergence.retainedAddresses == [])
-    #expect(convergence.addresses(service("d")) == ["203.0.113.2"])
+    #expect(convergence.settledAddresses(of: service("d")) == ["203.0.113.2"])
   }
 
   @Test func `Addresses are retained if the pool is deleted before its Services`() {
-    var convergence = ServiceConvergence(retaining)
+    var convergence = ServiceConvergence(retainingPool)
     let services = ["a", "b"].map { convergence.settle(service($0)).service }
     convergence.configure([])
     for service in services { _ = convergence.settle(service) }
     for name in ["a", "b"] { convergence.delete(name) }
-    convergence.configure([retaining])
-    #expect(convergence.addresses(service("b")) == ["203.0.113.2"])
-    #expect(convergence.addresses(service("a")) == ["203.0.113.1"])
+    convergence.configure([retainingPool])
+    #expect(convergence.settledAddresses(of: service("b")) == ["203.0.113.2"])
+    #expect(convergence.settledAddresses(of: service("a")) == ["203.0.113.1"])
   }
 
   @Test func `Services that shared an address both get it back`() {
-    var convergence = ServiceConvergence(retaining)
+    var convergence = ServiceConvergence(retainingPool)
     _ = convergence.settle(service("first"))
     let pair = [53, 54].map {
       service("dns\($0)", annotations: ["metallb.io/allow-shared-ip": "dns"], port: $0)
     }
     for service in pair { _ = convergence.settle(service) }
     for name in ["dns53", "dns54"] { convergence.delete(name) }
-    #expect(convergence.addresses(service("other")) == ["203.0.113.3"])
+    #expect(convergence.settledAddresses(of: service("other")) == ["203.0.113.3"])
     for service in pair {
       let (decision, result) = convergence.settle(service)
       #expect(result.ingressIPs == ["203.0.113.2"] && decision.reasons == [.ipAllocated])
@@ -230,7 +235,7 @@ extension ServiceConvergence {
   }
 
   @Test func `ConfigMap entries round-trip, and malformed entries are skipped`() {
-    let entries = withDeletedServices().retainedAddresses.sorted { $0.key < $1.key }
+    let entries = makeConvergenceWithDeletedServices().retainedAddresses.sorted { $0.key < $1.key }
     var data = Dictionary(uniqueKeysWithValues: entries.map { ($0.key, $0.value) })
     #expect(data["default.a"] == "203.0.113.1 1970-01-01T00:01:40Z")
     data.merge(["web": "203.0.113.3", "default.c": "", "default.d": "203.0.113.4 never"]) { $1 }
@@ -239,16 +244,18 @@ extension ServiceConvergence {
 }
 
 @Suite struct ExternalAddressTests {
-  private let externalIPPool = extended(gold, .init(externalIPs: "Request"))
+  private let externalIPPool = poolWithExtensions(gold, .init(externalIPs: "Request"))
 
-  private func withExternalIP(_ address: String, type: ServiceType = .loadBalancer) -> Service {
+  private func serviceWithExternalIP(_ address: String, type: ServiceType = .loadBalancer)
+    -> Service
+  {
     service("gateway") {
       $0.spec?.type = type
       $0.spec?.externalIPs = [address]
     }
   }
 
-  private func ofOtherClass(_ address: String) -> Service {
+  private func serviceOfOtherClass(address: String) -> Service {
     service("gateway", addresses: [address]) { $0.spec?.loadBalancerClass = "example.com/other" }
   }
 
@@ -256,11 +263,13 @@ extension ServiceConvergence {
   func `An externally used address is skipped, and the error names its Service`(isInStatus: Bool) {
     var convergence = ServiceConvergence(gold)
     let user =
-      isInStatus ? ofOtherClass("203.0.113.1") : withExternalIP("203.0.113.1", type: "ClusterIP")
+      isInStatus
+      ? serviceOfOtherClass(address: "203.0.113.1")
+      : serviceWithExternalIP("203.0.113.1", type: "ClusterIP")
     #expect(convergence.settle(user).decision.update == nil)
-    #expect(convergence.addresses(service()) == ["203.0.113.2"])
+    #expect(convergence.settledAddresses(of: service()) == ["203.0.113.2"])
     #expect(
-      convergence.settle(requesting("x", "203.0.113.1")).decision.outcome
+      convergence.settle(requestingService("x", "203.0.113.1")).decision.outcome
         == .failed(
           .allocation(.usedExternally(ip("203.0.113.1"), by: ServiceKey(user.namespacedName)))))
     convergence.delete("gateway")
@@ -272,12 +281,14 @@ extension ServiceConvergence {
     var convergence = ServiceConvergence(
       gold, pool("team", ["192.0.2.1"], allocation: .init(namespaces: ["team"])))
     let web = convergence.settle(service()).service
-    var tenant = withExternalIP("203.0.113.1", type: "ClusterIP")
+    var tenant = serviceWithExternalIP("203.0.113.1", type: "ClusterIP")
     tenant.spec?.externalIPs?.append("192.0.2.1")
     convergence.adopt([tenant, web])
     #expect(convergence.settle(web).decision.update == nil)
     #expect(
-      convergence.addresses(service("app") { $0.metadata.namespace = "team" }) == ["192.0.2.1"])
+      convergence.settledAddresses(of: service("app") { $0.metadata.namespace = "team" }) == [
+        "192.0.2.1"
+      ])
   }
 
   @Test(arguments: [false, true])
@@ -285,18 +296,19 @@ extension ServiceConvergence {
     isRequested: Bool
   ) {
     var convergence = ServiceConvergence(gold)
-    var web = convergence.settle(isRequested ? requesting("web", "203.0.113.1") : service()).service
-    _ = convergence.settle(withExternalIP("203.0.113.1", type: "ClusterIP"))
+    var web = convergence.settle(isRequested ? requestingService("web", "203.0.113.1") : service())
+      .service
+    _ = convergence.settle(serviceWithExternalIP("203.0.113.1", type: "ClusterIP"))
     web.status = nil
-    #expect(convergence.addresses(web) == ["203.0.113.1"])
+    #expect(convergence.settledAddresses(of: web) == ["203.0.113.1"])
   }
 
   @Test func `A Service's own external IP is withheld only from other Services`() {
     var convergence = ServiceConvergence(pool("gold", ["203.0.113.1"]))
-    let gateway = withExternalIP("203.0.113.1")
+    let gateway = serviceWithExternalIP("203.0.113.1")
     convergence.adopt([gateway])
-    #expect(convergence.addresses(service()) == [])
-    #expect(convergence.addresses(gateway) == ["203.0.113.1"])
+    #expect(convergence.settledAddresses(of: service()) == [])
+    #expect(convergence.settledAddresses(of: gateway) == ["203.0.113.1"])
   }
 
   @Test func `A long list of external IPs causes only a few events`() {
@@ -307,13 +319,13 @@ extension ServiceConvergence {
 
   @Test func `External IPs count as a request only if the pool allows it`() {
     var convergence = ServiceConvergence(gold)
-    let (decision, existing) = convergence.settle(withExternalIP("203.0.113.3"))
+    let (decision, existing) = convergence.settle(serviceWithExternalIP("203.0.113.3"))
     #expect(existing.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons == [.ipAllocated, .addressNotAnnounced])
     convergence.configure([externalIPPool])
-    #expect(convergence.addresses(existing) == ["203.0.113.1"])
+    #expect(convergence.settledAddresses(of: existing) == ["203.0.113.1"])
     convergence.delete("gateway")
-    let (next, recreated) = convergence.settle(withExternalIP("203.0.113.3"))
+    let (next, recreated) = convergence.settle(serviceWithExternalIP("203.0.113.3"))
     #expect(recreated.ingressIPs == ["203.0.113.3"] && next.reasons == [.ipAllocated])
   }
 
@@ -322,16 +334,18 @@ extension ServiceConvergence {
     policy: IPFamilyPolicy
   ) {
     var convergence = ServiceConvergence(
-      extended(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]), .init(externalIPs: "Request")))
-    var gateway = dual(policy: policy)
+      poolWithExtensions(
+        pool("gold", ["203.0.113.0/29", "2001:db8::/125"]), .init(externalIPs: "Request")))
+    var gateway = dualStackService(policy: policy)
     gateway.spec?.externalIPs = ["203.0.113.3"]
-    #expect(convergence.addresses(gateway) == ["203.0.113.3", "2001:db8::"])
+    #expect(convergence.settledAddresses(of: gateway) == ["203.0.113.3", "2001:db8::"])
   }
 
   @Test func `An address outside all pools is reported once`() {
     var convergence = ServiceConvergence(
-      extended(gold, .init(externalIPs: "Request", announceForClasses: ["example.com/other"])))
-    for gateway in [withExternalIP("192.0.2.9"), ofOtherClass("192.0.2.9")] {
+      poolWithExtensions(
+        gold, .init(externalIPs: "Request", announceForClasses: ["example.com/other"])))
+    for gateway in [serviceWithExternalIP("192.0.2.9"), serviceOfOtherClass(address: "192.0.2.9")] {
       let (decision, result) = convergence.settle(gateway)
       #expect(
         decision.events.contains {

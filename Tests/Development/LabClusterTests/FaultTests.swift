@@ -3,7 +3,7 @@ import Testing
 @testable import LabCluster
 
 @Suite struct FaultTests {
-  private static let update = request("PUT", "apis/apps/v1/namespaces/ns/deployments/d")
+  private static let updateRequest = request("PUT", "apis/apps/v1/namespaces/ns/deployments/d")
 
   private static func request(_ method: String, _ target: String) -> RequestAttributes {
     RequestAttributes(method: method, target: target, token: nil)
@@ -54,7 +54,7 @@ import Testing
     ] as [(Fault.Match, Bool)])
   func `A fault applies to requests that match all of its lists`(match: Fault.Match, matches: Bool)
   {
-    #expect(Fault(.reset(), match).applies(to: Self.update) == matches)
+    #expect(Fault(.reset(), match).applies(to: Self.updateRequest) == matches)
   }
 
   @Test func `Some effects have default verbs`() {
@@ -67,21 +67,23 @@ import Testing
     #expect(matches(.gone, "GET", "?continue=a"))
   }
 
-  private func hits(_ schedule: Fault.Schedule, of requests: Int) -> [Int] {
+  private func affectedRequests(_ schedule: Fault.Schedule, outOf requests: Int) -> [Int] {
     let faults = FaultInjector()
     _ = faults.inject(Fault(.reset(), .init(), schedule))
-    return (1...requests).filter { _ in faults.outcome(for: Self.update).decision != nil }
+    return (1...requests).filter { _ in
+      faults.outcome(for: Self.updateRequest).responseEffect != nil
+    }
   }
 
   @Test func `A schedule determines which requests are affected`() {
-    #expect(hits(.init(), of: 3) == [1, 2, 3])
-    #expect(hits(.init(every: 2), of: 6) == [2, 4, 6])
-    #expect(hits(.init(after: 2, every: 2), of: 6) == [4, 6])
-    #expect(hits(.init(count: 2), of: 6) == [1, 2])
-    #expect(hits(.init(probability: 0), of: 6) == [])
+    #expect(affectedRequests(.init(), outOf: 3) == [1, 2, 3])
+    #expect(affectedRequests(.init(every: 2), outOf: 6) == [2, 4, 6])
+    #expect(affectedRequests(.init(after: 2, every: 2), outOf: 6) == [4, 6])
+    #expect(affectedRequests(.init(count: 2), outOf: 6) == [1, 2])
+    #expect(affectedRequests(.init(probability: 0), outOf: 6) == [])
     let some = Fault.Schedule(probability: 0.3, seed: 11)
-    #expect(hits(some, of: 1000) == hits(some, of: 1000))
-    #expect(250..<350 ~= hits(some, of: 1000).count)
+    #expect(affectedRequests(some, outOf: 1000) == affectedRequests(some, outOf: 1000))
+    #expect(250..<350 ~= affectedRequests(some, outOf: 1000).count)
   }
 
   @Test func `Delays add up, and the first effect that determines the response wins`() {
@@ -91,10 +93,10 @@ import Testing
     _ = faults.inject(Fault(.status(500)))
     _ = faults.inject(Fault(.latency(.milliseconds(3))))
     _ = faults.inject(Fault(.latency(.milliseconds(4), afterProcessing: true)))
-    let first = faults.outcome(for: Self.update)
+    let first = faults.outcome(for: Self.updateRequest)
     #expect(first.delay == .milliseconds(5) && first.responseDelay == .milliseconds(4))
-    #expect(first.decision == .conflict)
-    #expect(faults.outcome(for: Self.update).decision == .status(500))
+    #expect(first.responseEffect == .conflict)
+    #expect(faults.outcome(for: Self.updateRequest).responseEffect == .status(500))
     #expect(faults.remove(conflict) == FaultCounts(matched: 2, affected: 1))
     #expect(faults.remove(conflict) == FaultCounts())
   }

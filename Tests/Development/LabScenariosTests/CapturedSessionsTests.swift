@@ -34,7 +34,7 @@ import Testing
         frame(.open, port: 40_001, isFromNode: false), frame(.open, port: 40_001),
         frame(.fin, port: 40_001, isFromNode: false), frame(.open, port: 40_002),
       ], with: router)
-    #expect(sessions.counts == [node: 2])
+    #expect(sessions.sessionCounts == [node: 2])
     #expect(sessions.overlappingNodes.isEmpty)
   }
 
@@ -48,7 +48,7 @@ import Testing
     let complete = frame(.open, port: 40_001)
     for length in 0..<complete.bytes.count {
       let truncated = CapturedFrame(time: .zero, bytes: Array(complete.bytes.prefix(length)))
-      #expect(CapturedSessions(in: [truncated], with: router).counts.isEmpty)
+      #expect(CapturedSessions(in: [truncated], with: router).sessionCounts.isEmpty)
     }
   }
 }

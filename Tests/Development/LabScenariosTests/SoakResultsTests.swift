@@ -10,9 +10,9 @@ struct SoakResultsTests {
     threads: Int = 8
   ) -> ProcessUsage {
     ProcessUsage(
-      binary: binary, node: binary == "/speaker" ? "node-3" : "node-1", process: process,
-      memory: .init(residentBytes: memory * 3, privateBytes: memory), descriptors: descriptors,
-      threads: threads)
+      binary: binary, node: binary == "/speaker" ? "node-3" : "node-1", processID: process,
+      memory: .init(residentBytes: memory * 3, privateBytes: memory), descriptorCount: descriptors,
+      threadCount: threads)
   }
 
   private func results(_ sample: (Int) -> [ProcessUsage]) -> SoakResults {

@@ -9,12 +9,12 @@ struct LabJournalTests {
     .interface("mlab-1234-0"), .namespace("mlab-1234-node-1"), .cgroup("mlab-1234"),
   ])
   func `Entries round-trip through the file`(_ entry: LabJournal.Entry) {
-    #expect(LabJournal.entry(LabJournal.line(entry)[...]) == entry)
+    #expect(LabJournal.parseEntry(LabJournal.line(for: entry)[...]) == entry)
   }
 
   @Test(arguments: ["", "process 12", "process x 1", "namespace", "directory a b", "other x"])
   func `Invalid lines are skipped`(_ line: String) {
-    #expect(LabJournal.entry(line[...]) == nil)
+    #expect(LabJournal.parseEntry(line[...]) == nil)
   }
 
   @Test func `A lab has an owner only while the original process is running`() throws {

@@ -18,26 +18,26 @@ extension Tag {
     "needs root and the tools of hack/install-packages"),
   .timeLimit(.minutes(3)))
 struct LabNamespaceTests {
-  static let left = LabAddress("192.0.2.1/24")
-  static let right = LabAddress("192.0.2.2/24")
+  static let leftAddress = LabAddress("192.0.2.1/24")
+  static let rightAddress = LabAddress("192.0.2.2/24")
 
   /// Runs `body` in a lab with two namespaces connected by a link.
-  static func withPair<Value: Sendable>(
+  static func withConnectedNamespaces<Value: Sendable>(
     _ body: (Lab, LabNamespace, LabNamespace) async throws -> Value
   ) async throws -> Value {
     try await withLab { lab in
       let a = try await lab.addNamespace("a")
       let b = try await lab.addNamespace("b")
       try await lab.connect(
-        LinkEnd(a, "eth0", addresses: [try #require(left)]),
-        LinkEnd(b, "eth0", addresses: [try #require(right)]))
+        LinkEnd(a, "eth0", addresses: [try #require(leftAddress)]),
+        LinkEnd(b, "eth0", addresses: [try #require(rightAddress)]))
       return try await body(lab, a, b)
     }
   }
 
   @Test func `Namespaces on a link reach each other, and nothing is left afterwards`() async throws
   {
-    let (name, directory) = try await Self.withPair { lab, a, _ in
+    let (name, directory) = try await Self.withConnectedNamespaces { lab, a, _ in
       try await a.run(["arping", "-c", "1", "-w", "5", "-I", "eth0", "192.0.2.2"])
       return (lab.name, lab.directory)
     }
@@ -65,7 +65,7 @@ struct LabNamespaceTests {
   }
 
   @Test func `Captured frames have kernel timestamps`() async throws {
-    try await Self.withPair { _, a, b in
+    try await Self.withConnectedNamespaces { _, a, b in
       try await b.withCapture(on: "eth0", filter: "arp") { capture in
         try await a.run(["arping", "-U", "-c", "1", "-I", "eth0", "192.0.2.1"])
         let frame = try #require(
@@ -90,7 +90,7 @@ struct LabNamespaceTests {
   }
 
   @Test func `A link carries no frames while it drops them all or is down`() async throws {
-    try await Self.withPair { _, a, b in
+    try await Self.withConnectedNamespaces { _, a, b in
       let probe = ["arping", "-c", "1", "-w", "1", "-I", "eth0", "192.0.2.2"]
       try await b.dropFrames(percent: 100, on: "eth0")
       #expect(try await !a.runUnchecked(probe).status.isSuccess)

@@ -111,7 +111,7 @@ struct LabRouterTests {
       try await network.waitForBFD()
       try await network.nodes[0].namespace.setLink("eth0", up: false)
       try await network.waitForNextHops([network.nodes[1]])
-      #expect(try await network.fetch(from: [network.nodes[1]]).isEmpty)
+      #expect(try await network.unexpectedResponders(expecting: [network.nodes[1]]).isEmpty)
     }
   }
 
@@ -125,7 +125,7 @@ struct LabRouterTests {
         for server in network.servers { group.addTask { _ = try await server.run() } }
         group.addTask {
           try await network.waitForNextHops(network.nodes)
-          #expect(try await network.fetch(from: network.nodes).isEmpty)
+          #expect(try await network.unexpectedResponders(expecting: network.nodes).isEmpty)
           try await body(network)
           throw CancellationError()
         }
@@ -205,7 +205,7 @@ private struct RoutedService: Sendable {
   func waitForBFD() async throws {
     let query =
       router.software == .frr ? "vtysh -c 'show bfd peers brief'" : "birdc show bfd sessions"
-    let command = "\(try await router.enterCommand()) \(query)"
+    let command = "\(try await router.nsenterPrefix()) \(query)"
     while true {
       let response = try await CommandRunner.runUnchecked(["sh", "-c", command]).output.lowercased()
       if response.split(whereSeparator: \.isWhitespace).count(where: { $0 == "up" }) == nodes.count
@@ -217,7 +217,7 @@ private struct RoutedService: Sendable {
   }
 
   /// Sends requests until all of these nodes have responded, and returns any other nodes that responded.
-  func fetch(from expected: [LabRouter]) async throws -> Set<String> {
+  func unexpectedResponders(expecting expected: [LabRouter]) async throws -> Set<String> {
     let labels = Set(expected.map(\.namespace.label))
     var seen: Set<String> = []
     while !labels.isSubset(of: seen) {

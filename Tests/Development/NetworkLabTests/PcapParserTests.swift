@@ -5,7 +5,7 @@ import Testing
 
 struct PcapParserTests {
   /// A header and two frames of 3 and 1 bytes at 1.000002 s and 2.5 s.
-  static let littleEndian: [UInt8] =
+  static let littleEndianCapture: [UInt8] =
     [0xd4, 0xc3, 0xb2, 0xa1, 2, 0, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 0, 1, 0, 0, 0]
     + [1, 0, 0, 0, 2, 0, 0, 0, 3, 0, 0, 0, 3, 0, 0, 0, 7, 8, 9]
     + [2, 0, 0, 0, 0x20, 0xa1, 7, 0, 1, 0, 0, 0, 1, 0, 0, 0, 5]
@@ -16,13 +16,13 @@ struct PcapParserTests {
 
   @Test func `Frames are parsed with their timestamps`() throws {
     var stream = PcapParser()
-    #expect(try stream.append(Self.littleEndian) == Self.frames)
+    #expect(try stream.append(Self.littleEndianCapture) == Self.frames)
   }
 
   @Test func `A stream may arrive in pieces of any size`() throws {
     var stream = PcapParser()
     var frames: [CapturedFrame] = []
-    for byte in Self.littleEndian { frames += try stream.append([byte]) }
+    for byte in Self.littleEndianCapture { frames += try stream.append([byte]) }
     #expect(frames == Self.frames)
   }
 
@@ -44,7 +44,7 @@ struct PcapParserTests {
     var damaged = PcapParser()
     #expect(throws: LabError.malformedCapture("unexpected frame length of 4294967295 bytes")) {
       try damaged.append(
-        Self.littleEndian[..<24] + [UInt8](repeating: 0, count: 8)
+        Self.littleEndianCapture[..<24] + [UInt8](repeating: 0, count: 8)
           + [UInt8](repeating: 0xff, count: 8))
     }
   }

@@ -124,7 +124,7 @@ import Testing
     page.add("## Annotations on Services")
     page.add("For complete examples, see [Services](../configuration/services.md).")
     for annotation in ServiceAnnotation.allCases {
-      page.entry(annotation.key, [], Self.description(of: annotation))
+      page.addEntry(annotation.key, [], Self.description(of: annotation))
     }
     page.add("### Deprecated names")
     page.add(
@@ -136,7 +136,7 @@ import Testing
       ServiceAnnotation.allCases.compactMap(\.deprecatedKey).map { "- `\($0)`" }.joined(
         separator: "\n"))
     func add(_ keys: [Key]) {
-      for key in keys { page.entry(key.name, [key.place], key.description) }
+      for key in keys { page.addEntry(key.name, [key.place], key.description) }
     }
     page.add("## Annotations on other objects")
     add(Self.otherAnnotations)
@@ -156,6 +156,6 @@ import Testing
       "MetalLB components use these annotations to exchange information. Do not edit them or depend on their format."
     )
     add(Self.internalAnnotations)
-    try page.expect(named: "annotations.md")
+    try page.expectUpToDate(named: "annotations.md")
   }
 }

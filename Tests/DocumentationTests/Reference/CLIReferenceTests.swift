@@ -83,7 +83,7 @@ import Testing
     for command in dump.command.visibleSubcommands {
       Self.add(command, parents: ["metallb"], to: &page)
     }
-    try page.expect(named: "cli.md")
+    try page.expectUpToDate(named: "cli.md")
   }
 
   private static func add(_ command: Command, parents: [String], to page: inout ReferencePage) {
@@ -117,7 +117,7 @@ import Testing
       if let values = argument.allValues, !values.allSatisfy({ text.contains($0) }) {
         text += " Allowed values: \(values.map { "`\($0)`" }.joined(separator: ", "))."
       }
-      page.entry(argument.synopsis, argument.attributes, text)
+      page.addEntry(argument.synopsis, argument.attributes, text)
     }
     for subcommand in command.visibleSubcommands { add(subcommand, parents: path, to: &page) }
   }

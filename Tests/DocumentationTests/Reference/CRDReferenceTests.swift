@@ -45,7 +45,7 @@ import Testing
     for kind in Self.groups.flatMap(\.kinds) {
       try Self.add(kind, try #require(definitions[kind]), to: &page)
     }
-    try page.expect(named: "crds.md")
+    try page.expectUpToDate(named: "crds.md")
   }
 
   private static func add(_ kind: String, _ definition: JSONValue, to page: inout ReferencePage)
@@ -78,7 +78,7 @@ import Testing
       let additional = others.filter { !paths.contains($0.path) }
       if !additional.isEmpty { page.add("That version also accepts:") }
       for field in additional {
-        page.entry(field.path, field.attributes, try description(of: field.schema))
+        page.addEntry(field.path, field.attributes, try description(of: field.schema))
       }
     }
 
@@ -88,7 +88,7 @@ import Testing
       page.add("### \(kind) \(part)")
       page.add(try description(of: schema[path: ["properties", part]] ?? [:]))
       for field in members {
-        page.entry(
+        page.addEntry(
           String(field.path.dropFirst(part.count + 1)), field.attributes,
           try description(of: field.schema))
       }

@@ -78,7 +78,7 @@ import Testing
             "Set to `true` to create PodMonitors. Cannot be combined with `DEPLOY_SERVICEMONITORS`."
           ),
           (
-            "DEPLOY_PROMETHEUSRULES", defaultText(defaults.hasPrometheusRules),
+            "DEPLOY_PROMETHEUSRULES", defaultText(defaults.createsPrometheusRules),
             "Set to `true` to create a PrometheusRule with the MetalLB alerts."
           ),
           (
@@ -100,7 +100,7 @@ import Testing
         "These variables control network policies and the nodes that announce addresses.",
         [
           (
-            "DISABLE_NETWORK_POLICIES", defaultText(!defaults.hasNetworkPolicies),
+            "DISABLE_NETWORK_POLICIES", defaultText(!defaults.createsNetworkPolicies),
             "Set to `true` to stop the operator from creating NetworkPolicies. This does not remove the policies that are part of the installation manifest."
           ),
           (
@@ -205,9 +205,9 @@ import Testing
       page.add("## \(section.title)")
       page.add(section.introduction)
       for variable in section.variables {
-        page.entry(variable.name, [variable.fact].compactMap(\.self), variable.description)
+        page.addEntry(variable.name, [variable.fact].compactMap(\.self), variable.description)
       }
     }
-    try page.expect(named: "operator-environment.md")
+    try page.expectUpToDate(named: "operator-environment.md")
   }
 }

@@ -62,7 +62,7 @@ import Testing
       """)
     Self.addEvents(to: &page)
     Self.addConditions(to: &page)
-    try page.expect(named: "events.md")
+    try page.expectUpToDate(named: "events.md")
   }
 
   private static func addEvents(to page: inout ReferencePage) {
@@ -70,14 +70,14 @@ import Testing
       for reason in EventReason.allCases {
         let description = ReasonDescriptions.of(reason)
         if description.subject == subject {
-          page.entry(reason.rawValue, [description.type], description.text)
+          page.addEntry(reason.rawValue, [description.type], description.text)
         }
       }
     }
     page.add("## Events on Services")
     page.add("### Address assignment")
     for reason in ServiceEvent.Reason.allCases {
-      page.entry(
+      page.addEntry(
         reason.rawValue, [reason.isWarning ? "Warning" : "Normal"], ReasonDescriptions.of(reason))
     }
     page.add("### Announcement")
@@ -106,14 +106,14 @@ import Testing
       last valid version or ignores the resource. The rest of the configuration stays in effect.
       """)
     for reason in FieldError.Reason.allCases.sorted(by: { $0.rawValue < $1.rawValue }) {
-      page.entry(reason.rawValue, [], ReasonDescriptions.of(reason))
+      page.addEntry(reason.rawValue, [], ReasonDescriptions.of(reason))
     }
     page.add("### Configuration warnings")
     page.add(
       "A warning points to a setting that is valid but is probably a mistake. The resource stays in effect."
     )
     for reason in ConfigurationWarning.Reason.allCases.sorted(by: { $0.rawValue < $1.rawValue }) {
-      page.entry(reason.rawValue, [], ReasonDescriptions.of(reason))
+      page.addEntry(reason.rawValue, [], ReasonDescriptions.of(reason))
     }
   }
 
@@ -126,7 +126,7 @@ import Testing
       page.add("### \(type.rawValue)")
       page.add("This condition is \(ReasonDescriptions.of(type))")
       for reason in MetalLBReason.allCases where ReasonDescriptions.of(reason).condition == type {
-        page.entry(reason.rawValue, [], ReasonDescriptions.of(reason).text)
+        page.addEntry(reason.rawValue, [], ReasonDescriptions.of(reason).text)
       }
     }
     page.add("## AddressPool conditions")
@@ -136,13 +136,13 @@ import Testing
       recovers. The reason is one of the following, or a [configuration error](#configuration-errors).
       """)
     for reason in AddressPoolReason.allCases {
-      page.entry(reason.rawValue, [], ReasonDescriptions.of(reason))
+      page.addEntry(reason.rawValue, [], ReasonDescriptions.of(reason))
     }
     page.add("## ConfigurationState conditions")
     page.add(
       "The controller and each speaker set these conditions on their own ConfigurationState.")
     for condition in ReasonDescriptions.configurationState {
-      page.entry(
+      page.addEntry(
         condition.type,
         ["reason: " + condition.reasons.map { "`\($0)`" }.joined(separator: " or ")], condition.text
       )

@@ -15,7 +15,7 @@ import Testing
       """)
     page.add("## Chart values")
     func add(_ setting: ChartSetting, prefix: String) {
-      page.entry(
+      page.addEntry(
         prefix + setting.name, setting.defaultValue.map { ["default: `\($0.jsonText)`"] } ?? [],
         ReferencePage.markdown(setting.description))
       for member in setting.members { add(member, prefix: "\(prefix)\(setting.name).") }
@@ -49,6 +49,6 @@ import Testing
       page.add("- \(row[0])")
       page.add("    Reason: \(ReferencePage.markdown(String(row[1]))).")
     }
-    try page.expect(named: "helm-values.md")
+    try page.expectUpToDate(named: "helm-values.md")
   }
 }

@@ -217,9 +217,9 @@ import Testing
           labels.isEmpty
           ? metric.type : "\(metric.type); label\(metric.labels.count > 1 ? "s" : ""): \(labels)"
         let sentences = [help.hasSuffix(".") ? help : "\(help).", metric.note]
-        page.entry(metric.name, [facts], sentences.filter { !$0.isEmpty }.joined(separator: " "))
+        page.addEntry(metric.name, [facts], sentences.filter { !$0.isEmpty }.joined(separator: " "))
       }
     }
-    try page.expect(named: "metrics.md")
+    try page.expectUpToDate(named: "metrics.md")
   }
 }

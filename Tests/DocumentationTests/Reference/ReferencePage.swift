@@ -25,14 +25,15 @@ struct ReferencePage {
   ///   - name: The name of the item, which is shown in code font.
   ///   - attributes: Short Markdown phrases, such as a type, that follow the name in parentheses.
   ///   - description: One paragraph of Markdown.
-  mutating func entry(_ name: String, _ attributes: [String] = [], _ description: String) {
+  mutating func addEntry(_ name: String, _ attributes: [String] = [], _ description: String) {
     let suffix = attributes.isEmpty ? "" : " (\(attributes.joined(separator: ", ")))"
     add("- **`\(name)`**\(suffix)")
     add("    \(description)")
   }
 
   /// Compares the page with its file, or rewrites the file if `METALLB_UPDATE_GOLDEN` is 1.
-  func expect(named name: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
+  func expectUpToDate(named name: String, sourceLocation: SourceLocation = #_sourceLocation) throws
+  {
     try expectFile(
       blocks.joined(separator: "\n\n") + "\n",
       at: SourceFile.repository.appending(path: "docs/reference/\(name)"),

@@ -14,7 +14,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   private struct Failure: Error {}
 
   /// Runs the controller while `body` runs.
-  private func running<Key>(
+  private func withRunningController<Key>(
     _ controller: Controller<Key>, _ body: () async throws -> Void
   ) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -39,7 +39,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       if attempt < 3 { throw Failure() }
       return .done
     }
-    try await running(controller) {
+    try await withRunningController(controller) {
       var seen = runs.makeAsyncIterator()
       queue.add("a")
       #expect(await seen.next() == "a")
@@ -62,7 +62,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       run.yield()
       return .requeue(after: .seconds(30))
     }
-    try await running(controller) {
+    try await withRunningController(controller) {
       var seen = runs.makeAsyncIterator()
       queue.add("a")
       await seen.next()
@@ -88,7 +88,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       running.withLock { $0[key, default: 0] -= 1 }
       return .done
     }
-    try await self.running(controller) {
+    try await self.withRunningController(controller) {
       var starts = starts.makeAsyncIterator()
       controller.queue.add("a")
       controller.queue.add("b")
@@ -104,12 +104,13 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let latch = Latch()
     let (runs, run) = AsyncStream.makeStream(of: Bool.self)
     let controller = Controller<String>(
-      name: "test", queue: WorkQueue(), logger: noOpLogger, ready: { try await latch.wait() }
+      name: "test", queue: WorkQueue(), logger: noOpLogger,
+      waitUntilReady: { try await latch.wait() }
     ) { _ in
       run.yield(latch.isOpen)
       return .done
     }
-    try await running(controller) {
+    try await withRunningController(controller) {
       controller.queue.add("a")
       latch.open()
       var runs = runs.makeAsyncIterator()
@@ -148,7 +149,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let never = Latch()
     let controller = Controller<String>(
       name: "test", queue: WorkQueue(), logger: noOpLogger,
-      ready: {
+      waitUntilReady: {
         waiting.yield()
         try await never.wait()
       }

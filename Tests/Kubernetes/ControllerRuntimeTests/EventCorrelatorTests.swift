@@ -17,14 +17,14 @@ import Testing
         resourceVersion: version), type: type, reason: reason, message: message)
   }
 
-  private func created(_ decision: EventCorrelator.Decision) -> Event? {
+  private func createdEvent(in decision: EventCorrelator.Decision) -> Event? {
     if case .create(let event) = decision { event } else { nil }
   }
 
   @Test func `a new event has all its fields set`() {
     var correlator = EventCorrelator(component: "metallb-controller", host: "node1")
-    let event = created(
-      correlator.decide(makeContent(type: .warning), now: start, wallTime: wallClockTime))
+    let event = createdEvent(
+      in: correlator.decide(makeContent(type: .warning), now: start, wallTime: wallClockTime))
     #expect(event?.metadata.namespace == "ns")
     #expect(event?.metadata.name.hasPrefix("svc.") == true)
     #expect(event?.involvedObject.name == "svc")
@@ -42,7 +42,8 @@ import Testing
   @Test func `a repeated event increments the count, and a different event is created`() {
     var correlator = EventCorrelator(component: "c", host: nil)
     let name =
-      created(correlator.decide(makeContent(), now: start, wallTime: wallClockTime))?.metadata
+      createdEvent(in: correlator.decide(makeContent(), now: start, wallTime: wallClockTime))?
+      .metadata
       .name ?? ""
     let later = wallClockTime.advanced(by: .seconds(3))
     #expect(
@@ -56,7 +57,7 @@ import Testing
       makeContent("other"), makeContent(object: "svc2"), makeContent(type: .warning),
       makeContent(reason: "Left"),
     ] {
-      let event = created(correlator.decide(other, now: start, wallTime: wallClockTime))
+      let event = createdEvent(in: correlator.decide(other, now: start, wallTime: wallClockTime))
       #expect(event?.count == 1)
       names.insert(event?.metadata.name ?? "")
     }
@@ -67,7 +68,8 @@ import Testing
     var correlator = EventCorrelator(component: "c", host: nil)
     _ = correlator.decide(makeContent(), now: start, wallTime: wallClockTime)
     let late = start.advanced(by: .seconds(600))
-    #expect(created(correlator.decide(makeContent(), now: late, wallTime: wallClockTime)) != nil)
+    #expect(
+      createdEvent(in: correlator.decide(makeContent(), now: late, wallTime: wallClockTime)) != nil)
   }
 
   @Test func `each object has its own rate limit`() {
@@ -102,8 +104,8 @@ import Testing
   @Test func `cluster-scoped events go to the default namespace, and long names are truncated`() {
     var correlator = EventCorrelator(component: "c", host: nil)
     let name = String(repeating: "x", count: 253)
-    let event = created(
-      correlator.decide(
+    let event = createdEvent(
+      in: correlator.decide(
         makeContent(object: name, namespace: nil), now: start, wallTime: wallClockTime))
     #expect(event?.metadata.namespace == "default")
     #expect(event?.metadata.name.count == 253)

@@ -44,7 +44,9 @@ import Testing
   }
 
   /// Runs the informer until its store has synced and `body` has returned.
-  private func sync(_ informer: Informer<ConfigMap>, then body: () -> Void = {}) async throws {
+  private func runUntilSynced(_ informer: Informer<ConfigMap>, then body: () -> Void = {})
+    async throws
+  {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await informer.run() }
       try await informer.waitForSync()
@@ -59,7 +61,7 @@ import Testing
       try await Self.serveList(request, response)
     } _: { server in
       let informer = makeInformer(server, filter: Self.longFilter)
-      try await sync(informer) { informer.setFilter(.labels(Self.longFilter + "y")) }
+      try await runUntilSynced(informer) { informer.setFilter(.labels(Self.longFilter + "y")) }
       #expect(informer.store.count == 1)
       #expect(server.requests.count { $0.query("labelSelector") != nil } == 1)
     }
@@ -78,7 +80,7 @@ import Testing
       }
       try await Self.serveList(request, response)
     } _: { server in
-      try await sync(makeInformer(server, filter: Self.longFilter))
+      try await runUntilSynced(makeInformer(server, filter: Self.longFilter))
       let lastList = server.requests.last { $0.target.contains("configmaps") }
       #expect((lastList?.query("labelSelector") == nil) == isReachable)
     }
@@ -96,12 +98,12 @@ import Testing
           $0.key.lowercased() == "accept-encoding" && $0.value == "gzip"
         })
       else { return try await Self.serveList(request, response) }
-      try await response.head(200, headers: ["Content-Encoding": "gzip"])
+      try await response.sendHead(200, headers: ["Content-Encoding": "gzip"])
       try await response.write(bytes: body)
       try await response.end()
     } _: { server in
       let informer = makeInformer(server)
-      try await sync(informer)
+      try await runUntilSynced(informer)
       #expect(informer.store.count == 1 && server.requests.count { $0.query("watch") == nil } == 2)
     }
   }

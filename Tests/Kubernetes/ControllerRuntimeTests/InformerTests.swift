@@ -14,7 +14,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct InformerTests {
   /// Runs the informer while `body` runs.
-  private func running<R>(
+  private func withRunningInformer<R>(
     _ informer: Informer<R>,
     _ body: @escaping @Sendable (AsyncStream<Change<R>>) async throws -> Void
   ) async throws {
@@ -27,8 +27,8 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  private func map(
-    _ name: String, _ cluster: TestCluster, labels: [String: String] = [:],
+  private func makeConfigMap(
+    _ name: String, in cluster: TestCluster, labels: [String: String] = [:],
     data: [String: String] = [:]
   ) -> ConfigMap {
     ConfigMap(
@@ -48,9 +48,10 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let written = Mutex<ConfigMap?>(nil)
       informer.skipOwnWrites(
         lastWrite: { _ in written.withLock { $0 } }, hasBacklog: { hasBacklog })
-      try await running(informer) { changes in
+      try await withRunningInformer(informer) { changes in
         try await informer.waitForSync()
-        var object = try await client.create(map("own", cluster, labels: ["app": "x"]))
+        var object = try await client.create(
+          makeConfigMap("own", in: cluster, labels: ["app": "x"]))
         object.data = ["k": "2"]
         object = try await client.update(object)
         object.data = ["k": "as the writer has it"]
@@ -69,12 +70,12 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   @Test func `changing the filter delivers only the difference`() async throws {
     try await withTestCluster { cluster in
       for name in ["a", "b", "c"] {
-        _ = try await cluster.client.create(map(name, cluster, labels: ["app": name]))
+        _ = try await cluster.client.create(makeConfigMap(name, in: cluster, labels: ["app": name]))
       }
       let informer = Informer<ConfigMap>(
         client: cluster.client, namespace: cluster.namespace, logger: noOpLogger)
       informer.setFilter(.labels("app in (a)"))
-      try await running(informer) { changes in
+      try await withRunningInformer(informer) { changes in
         var changes = changes.makeAsyncIterator()
         #expect(await changes.next()?.new?.metadata.name == "a")
         informer.setFilter(.labels("app in (a,b)"))
@@ -88,13 +89,13 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `a field selector that the server does not support is dropped`() async throws {
     try await withTestCluster { cluster in
-      _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
+      _ = try await cluster.client.create(makeConfigMap("a", in: cluster, labels: ["app": "x"]))
       let informer = Informer<ConfigMap>(
         client: cluster.client, namespace: cluster.namespace, labelSelector: "app=x",
         logger: noOpLogger
       )
       informer.setFilter(.fields("spec.type=LoadBalancer"))
-      try await running(informer) { _ in
+      try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
         #expect(informer.store.keys.map(\.name) == ["a"])
       }
@@ -105,7 +106,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     async throws
   {
     try await withTestCluster { cluster in
-      _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
+      _ = try await cluster.client.create(makeConfigMap("a", in: cluster, labels: ["app": "x"]))
       try cluster.inject(.gone, ["configmaps"], verbs: ["watch"], .init(count: 1))
       let isWaiting = Latch()
       let policy = ListPolicy(isCompressed: true) {
@@ -115,7 +116,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let informer = Informer<ConfigMap>(
         client: cluster.client, namespace: cluster.namespace, labelSelector: "app=x",
         listPolicy: policy, logger: noOpLogger)
-      try await running(informer) { _ in
+      try await withRunningInformer(informer) { _ in
         try await isWaiting.wait()
         #expect(informer.hasSynced && informer.store.count == 1)
       }
@@ -125,20 +126,20 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   @Test func `a store tracks changes on the server`() async throws {
     try await withTestCluster { cluster in
       let client = cluster.client
-      _ = try await client.create(map("old", cluster, labels: ["app": "x"]))
-      _ = try await client.create(map("other", cluster, labels: ["app": "y"]))
+      _ = try await client.create(makeConfigMap("old", in: cluster, labels: ["app": "x"]))
+      _ = try await client.create(makeConfigMap("other", in: cluster, labels: ["app": "y"]))
       let informer = Informer<ConfigMap>(
         client: client, namespace: cluster.namespace, labelSelector: "app=x", logger: noOpLogger
       ) { $0.data?["secret"] = nil }
       #expect(!informer.hasSynced)
-      try await running(informer) { changes in
+      try await withRunningInformer(informer) { changes in
         var changes = changes.makeAsyncIterator()
         try await informer.waitForSync()
         #expect(informer.store.keys.map(\.name) == ["old"])
         #expect(await changes.next()?.key.name == "old")
 
         var new = try await client.create(
-          map("new", cluster, labels: ["app": "x"], data: ["secret": "s", "k": "1"]))
+          makeConfigMap("new", in: cluster, labels: ["app": "x"], data: ["secret": "s", "k": "1"]))
         let added = await changes.next()
         #expect(added?.old == nil)
         #expect(added?.new?.data == ["k": "1"])
@@ -166,11 +167,11 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `the watched kind can differ from the kind of the Swift type`() async throws {
     try await withTestCluster { cluster in
-      _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
+      _ = try await cluster.client.create(makeConfigMap("a", in: cluster, labels: ["app": "x"]))
       let informer = Informer<PartialObject>(
         client: cluster.client, kind: ConfigMap.resource, namespace: cluster.namespace,
         labelSelector: "app", logger: noOpLogger)
-      try await running(informer) { _ in
+      try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
         #expect(informer.store.values.map(\.metadata.labels) == [["app": "x"]])
       }
@@ -182,7 +183,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let kind = ResourceKind(group: "nosuch.example", version: "v1", kind: "X", plural: "xs")
       let informer = Informer<PartialObject>(
         client: cluster.client, kind: kind, isOptional: true, logger: noOpLogger)
-      try await running(informer) { _ in
+      try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
         #expect(informer.unavailableError?.isNotFound == true)
         #expect(informer.store.count == 0)
@@ -195,14 +196,14 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     isOptional: Bool, level: Logger.Level
   ) async throws {
     let (levels, continuation) = AsyncStream.makeStream(of: Logger.Level.self)
-    let logger = Logger(label: "test") { _ in Unavailability(levels: continuation) }
+    let logger = Logger(label: "test") { _ in UnavailableKindLogHandler(levels: continuation) }
     try await ScriptedServer.run { _, response in
       try await response.fail(404, reason: "NotFound")
     } _: { server in
       let informer = Informer<PartialObject>(
         client: APIClient(configuration: server.configuration), kind: ConfigMap.resource,
         isOptional: isOptional, logger: logger)
-      try await running(informer) { _ in
+      try await withRunningInformer(informer) { _ in
         for await logged in levels {
           #expect(logged == level)
           break
@@ -212,7 +213,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   /// Captures the level at which the informer logs that it cannot read a kind.
-  private struct Unavailability: LogHandler {
+  private struct UnavailableKindLogHandler: LogHandler {
     var metadata: Logger.Metadata = [:]
     var logLevel = Logger.Level.info
     let levels: AsyncStream<Logger.Level>.Continuation
@@ -247,15 +248,15 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             "items": [["metadata": ["name": "a", "resourceVersion": "1"]]],
           ])
       case 2:
-        try await response.head(200)
+        try await response.sendHead(200)
         try await response.write(event("ADDED", "b", "6") + #"{"type":"ADD"#)
         try await response.disconnect()
       case 3:
-        try await response.head(200)
+        try await response.sendHead(200)
         try await response.write(event("ADDED", "c", "7") + event("DELETED", "a", "8"))
         try await response.end()
       case 4:
-        try await response.head(200)
+        try await response.sendHead(200)
         let gone = #"{"kind":"Status","code":410,"reason":"Expired"}"#
         try await response.write(#"{"type":"ERROR","object":\#(gone)}"# + "\n")
         try await response.hang()
@@ -271,7 +272,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
             ],
           ])
       default:
-        try await response.head(200)
+        try await response.sendHead(200)
         try await response.hang()
       }
     } _: { server in
@@ -279,7 +280,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let informer = Informer<ConfigMap>(
         client: APIClient(configuration: server.configuration),
         time: TimeSource(clock: clock), logger: noOpLogger)
-      try await running(informer) { changes in
+      try await withRunningInformer(informer) { changes in
         var changes = changes.makeAsyncIterator()
         var seen: [String] = []
         for _ in 0..<2 { seen.append(await changes.next()?.text ?? "") }
@@ -300,7 +301,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   {
     try await ScriptedServer.run { request, response in
       if request.query("sendInitialEvents") == nil { return try await response.hang() }
-      try await response.head(200)
+      try await response.sendHead(200)
       let bad = #"{"metadata":{"name":"bad","resourceVersion":"2"},"data":"not a map"}"#
       let lines = [
         #"{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"1"}}}"#,
@@ -315,7 +316,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     } _: { server in
       let informer = Informer<ConfigMap>(
         client: APIClient(configuration: server.configuration), logger: noOpLogger)
-      try await running(informer) { changes in
+      try await withRunningInformer(informer) { changes in
         for await change in changes where change.key.name == "z" { break }
         #expect(Set(informer.store.keys.map(\.name)) == ["a", "bad", "z"])
         let bad = informer.store[NamespacedName(name: "bad")]
@@ -327,7 +328,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   @Test func `a silent watch is closed and resumed from its last version`() async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { request, response in
-      try await response.head(200)
+      try await response.sendHead(200)
       if request.query("sendInitialEvents") != nil {
         try await response.write(
           #"{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"9","#
@@ -338,7 +339,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let informer = Informer<ConfigMap>(
         client: APIClient(configuration: server.configuration),
         time: TimeSource(clock: clock), logger: noOpLogger)
-      try await running(informer) { _ in
+      try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
         await clock.waitForSleepers()
         clock.advance(by: .seconds(375))
@@ -354,14 +355,14 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       let informer = Informer<ConfigMap>(
         client: cluster.client, namespace: cluster.namespace, labelSelector: "app",
         logger: noOpLogger)
-      try await running(informer) { changes in
+      try await withRunningInformer(informer) { changes in
         var changes = changes.makeAsyncIterator()
         try await informer.waitForSync()
-        _ = try await cluster.client.create(map("a", cluster, labels: ["app": "x"]))
+        _ = try await cluster.client.create(makeConfigMap("a", in: cluster, labels: ["app": "x"]))
         #expect(await changes.next()?.key.name == "a")
         try cluster.inject(.gone, ["configmaps"], .init(count: 1))
         try cluster.closeWatches()
-        _ = try await cluster.client.create(map("b", cluster, labels: ["app": "x"]))
+        _ = try await cluster.client.create(makeConfigMap("b", in: cluster, labels: ["app": "x"]))
         #expect(await changes.next()?.key.name == "b")
       }
     }

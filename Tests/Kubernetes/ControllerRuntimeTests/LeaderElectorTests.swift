@@ -13,8 +13,8 @@ import Timekeeping
 private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct LeaderElectorTests {
-  private func elector(
-    _ identity: String, _ cluster: TestCluster, time: TimeSource = .system,
+  private func makeElector(
+    _ identity: String, in cluster: TestCluster, time: TimeSource = .system,
     timing: LeaseTiming = LeaseTiming()
   ) -> LeaderElector {
     LeaderElector(
@@ -26,7 +26,9 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       let timing = LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(20))
-      let (a, b) = (elector("a", cluster, timing: timing), elector("b", cluster, timing: timing))
+      let (a, b) = (
+        makeElector("a", in: cluster, timing: timing), makeElector("b", in: cluster, timing: timing)
+      )
       #expect(throws: LeaderElectionError.notLeading(lease: a.lease)) { try a.checkLeadership() }
       let first = ServiceGroup(services: [a], logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { group in
@@ -53,7 +55,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `a leader whose renewals time out steps down by the renew deadline`() async throws {
     let clock = ManualClock()
-    let stored = LeaseBox()
+    let stored = LeaseCreateStub()
     try await ScriptedServer.run { request, response in
       if request.method == "POST" {
         try await response.send(201, stored.store(request.body))
@@ -104,7 +106,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await ScriptedServer.run { request, response in
       switch request.method {
       case "POST":
-        let lease = try LeaseBox().store(request.body)
+        let lease = try LeaseCreateStub().store(request.body)
         stored.withLock { $0 = lease }
         created.yield()
         try await response.hang()
@@ -170,7 +172,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await withTestCluster { cluster in
       let timing = LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(20))
-      let elector = elector("a", cluster, timing: timing)
+      let elector = makeElector("a", in: cluster, timing: timing)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           await #expect(throws: LeaderElectionError.lost(lease: elector.lease)) {
@@ -189,7 +191,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 }
 
 /// Responds to a create request by echoing its body with a resource version.
-private struct LeaseBox: Sendable {
+private struct LeaseCreateStub: Sendable {
   func store(_ body: String) throws -> JSONValue {
     var lease = try JSONValue(parsing: body)
     lease[path: ["metadata", "resourceVersion"]] = "1"

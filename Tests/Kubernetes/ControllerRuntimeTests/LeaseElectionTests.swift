@@ -6,37 +6,37 @@ import Testing
 @Suite struct LeaseElectionTests {
   private let start = ContinuousClock.now
   private let wallClockTime = Timestamp(seconds: 1_800_000_000)
-  private let name = NamespacedName(namespace: "ns", name: "lease")
+  private let leaseName = NamespacedName(namespace: "ns", name: "lease")
 
-  private func election(_ identity: String) -> LeaseElection {
-    LeaseElection(lease: name, identity: identity, timing: LeaseTiming())
+  private func makeElection(identity: String) -> LeaseElection {
+    LeaseElection(lease: leaseName, identity: identity, timing: LeaseTiming())
   }
 
-  private func lease(
-    holder: String, seconds: Int = 15, renewed: Int64 = 0, transitions: Int = 3
+  private func makeLease(
+    holder: String, durationSeconds: Int = 15, renewedAt: Int64 = 0, transitions: Int = 3
   ) -> Lease {
     var spec = Lease.Spec()
     spec.holderIdentity = holder
-    spec.leaseDurationSeconds = seconds
+    spec.leaseDurationSeconds = durationSeconds
     spec.acquireTime = MicroTime(Timestamp(seconds: 1_700_000_000))
-    spec.renewTime = MicroTime(Timestamp(seconds: 1_700_000_000 + renewed))
+    spec.renewTime = MicroTime(Timestamp(seconds: 1_700_000_000 + renewedAt))
     spec.leaseTransitions = transitions
     return Lease(
       metadata: ObjectMeta(name: "lease", namespace: "ns", resourceVersion: "1"), spec: spec)
   }
 
-  private func after(_ seconds: Int) -> ContinuousClock.Instant {
+  private func instant(afterSeconds seconds: Int) -> ContinuousClock.Instant {
     start.advanced(by: .seconds(seconds))
   }
 
   @Test func `a missing lease is created`() {
-    var election = election("a")
+    var election = makeElection(identity: "a")
     guard case .create(let lease) = election.nextStep(for: nil, now: start, wallTime: wallClockTime)
     else {
       Issue.record("no creation")
       return
     }
-    #expect(lease.namespacedName == name)
+    #expect(lease.namespacedName == leaseName)
     #expect(lease.spec?.holderIdentity == "a")
     #expect(lease.spec?.leaseDurationSeconds == 15)
     #expect(lease.spec?.leaseTransitions == 0)
@@ -49,20 +49,20 @@ import Testing
   }
 
   @Test func `leadership ends ten seconds after the renewal was sent`() {
-    var election = election("a")
-    election.recordWrite(lease(holder: "a"), sentAt: start)
-    #expect(election.isLeader(at: after(9)))
-    #expect(!election.isLeader(at: after(10)))
-    election.recordWrite(lease(holder: "a", renewed: 8), sentAt: after(8))
-    #expect(election.isLeader(at: after(17)))
-    #expect(!election.isLeader(at: after(18)))
+    var election = makeElection(identity: "a")
+    election.recordWrite(makeLease(holder: "a"), sentAt: start)
+    #expect(election.isLeader(at: instant(afterSeconds: 9)))
+    #expect(!election.isLeader(at: instant(afterSeconds: 10)))
+    election.recordWrite(makeLease(holder: "a", renewedAt: 8), sentAt: instant(afterSeconds: 8))
+    #expect(election.isLeader(at: instant(afterSeconds: 17)))
+    #expect(!election.isLeader(at: instant(afterSeconds: 18)))
     // A write must finish before another candidate can take over, which happens after 15 seconds at the earliest.
     #expect(LeaseTiming().requestTimeout + LeaseTiming().renewDeadline < LeaseTiming().duration)
   }
 
   @Test func `a renewal preserves the other fields of the lease`() {
-    var election = election("a")
-    let held = lease(holder: "a")
+    var election = makeElection(identity: "a")
+    let held = makeLease(holder: "a")
     guard
       case .update(let renewed) = election.nextStep(for: held, now: start, wallTime: wallClockTime)
     else {
@@ -76,24 +76,27 @@ import Testing
   }
 
   @Test func `a lease is not taken over while its holder keeps renewing it`() {
-    var election = election("b")
+    var election = makeElection(identity: "b")
     for round in 0..<10 {
-      let held = lease(holder: "a", renewed: Int64(round))
+      let held = makeLease(holder: "a", renewedAt: Int64(round))
       #expect(
-        election.nextStep(for: held, now: after(round * 10), wallTime: wallClockTime) == .wait)
+        election.nextStep(
+          for: held, now: instant(afterSeconds: round * 10), wallTime: wallClockTime) == .wait)
     }
     #expect(election.holder == "a")
   }
 
   @Test func `a lease that is not renewed is taken over after its duration`() {
-    var election = election("b")
-    let held = lease(holder: "a", seconds: 20)
+    var election = makeElection(identity: "b")
+    let held = makeLease(holder: "a", durationSeconds: 20)
     // The holder's clock may be off by years, so only the local clock is used.
     #expect(election.nextStep(for: held, now: start, wallTime: wallClockTime) == .wait)
-    #expect(election.nextStep(for: held, now: after(19), wallTime: wallClockTime) == .wait)
+    #expect(
+      election.nextStep(for: held, now: instant(afterSeconds: 19), wallTime: wallClockTime) == .wait
+    )
     guard
       case .update(let taken) = election.nextStep(
-        for: held, now: after(20), wallTime: wallClockTime)
+        for: held, now: instant(afterSeconds: 20), wallTime: wallClockTime)
     else {
       Issue.record("not taken over")
       return
@@ -105,16 +108,16 @@ import Testing
   }
 
   @Test func `a lease without a holder is acquired immediately`() {
-    var election = election("b")
+    var election = makeElection(identity: "b")
     guard
       case .update(let taken) = election.nextStep(
-        for: lease(holder: ""), now: start, wallTime: wallClockTime)
+        for: makeLease(holder: ""), now: start, wallTime: wallClockTime)
     else {
       Issue.record("not taken")
       return
     }
     #expect(taken.spec?.holderIdentity == "b")
-    var empty = lease(holder: "")
+    var empty = makeLease(holder: "")
     empty.spec = nil
     guard case .update = election.nextStep(for: empty, now: start, wallTime: wallClockTime) else {
       Issue.record("not taken")
@@ -123,16 +126,16 @@ import Testing
   }
 
   @Test func `releasing a lease lets another candidate acquire it`() {
-    var election = election("a")
-    let held = lease(holder: "a")
+    var election = makeElection(identity: "a")
+    let held = makeLease(holder: "a")
     election.recordWrite(held, sentAt: start)
     let released = election.release(held, wallTime: wallClockTime)
     #expect(released?.spec?.holderIdentity == "")
     #expect(released?.spec?.leaseDurationSeconds == 1)
     #expect(released?.spec?.leaseTransitions == 3)
     #expect(!election.isLeader(at: start))
-    #expect(election.release(lease(holder: "b"), wallTime: wallClockTime) == nil)
-    var next = self.election("b")
+    #expect(election.release(makeLease(holder: "b"), wallTime: wallClockTime) == nil)
+    var next = self.makeElection(identity: "b")
     if let released,
       case .update = next.nextStep(for: released, now: start, wallTime: wallClockTime)
     {

@@ -19,12 +19,12 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   private final class Log: Sendable {
     private let entries = Mutex<[String]>([])
 
-    var all: [String] { entries.withLock { $0 } }
+    var recordedEntries: [String] { entries.withLock { $0 } }
 
     func append(_ entry: String) { entries.withLock { $0.append(entry) } }
 
     func wait(for entry: String, count: Int = 1) async throws {
-      while all.count(where: { $0 == entry }) < count {
+      while recordedEntries.count(where: { $0 == entry }) < count {
         try Task.checkCancellation()
         await Task.yield()
       }
@@ -70,7 +70,8 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   /// Runs the manager while `body` runs, then shuts it down gracefully.
-  private func running(_ manager: Manager, _ body: () async throws -> Void) async throws {
+  private func withRunningManager(_ manager: Manager, _ body: () async throws -> Void) async throws
+  {
     let group = ServiceGroup(services: [manager], logger: noOpLogger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
@@ -81,7 +82,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   /// Returns a watch that enqueues `key` immediately and reports that it has synced once `latch` opens.
-  private func watch(_ key: String, syncedBy latch: Latch, _ log: Log) -> Watch<String> {
+  private func makeWatch(_ key: String, syncedBy latch: Latch, log: Log) -> Watch<String> {
     Watch(
       waitForSync: {
         log.append("sync \(key)")
@@ -102,14 +103,14 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let (manager, log, synced) = (Manager(logger: noOpLogger), Log(), Latch())
     manager.add(
       KeyedReconciler(
-        queue: manager.makeQueue(), watches: [watch("slow", syncedBy: synced, log)],
+        queue: manager.makeQueue(), watches: [makeWatch("slow", syncedBy: synced, log: log)],
         onReady: { log.append("ready") }, body: { log.append($0) }), name: "slow")
     let source = EventSource<Int>()
     manager.add(
       KeyedReconciler(
         queue: manager.makeQueue(), watches: [source.watch.compactMap { $0 > 1 ? "\($0)" : nil }],
         body: { log.append($0) }), name: "fast")
-    try await running(manager) {
+    try await withRunningManager(manager) {
       try await log.wait(for: "sync slow")
       for event in [1, 2] { source.send(event) }
       try await log.wait(for: "2")
@@ -118,7 +119,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await log.wait(for: "slow")
       #expect(manager.hasSynced)
     }
-    #expect(log.all == ["sync slow", "2", "ready", "slow"])
+    #expect(log.recordedEntries == ["sync slow", "2", "ready", "slow"])
   }
 
   @Test func `a serial manager waits for all caches and runs one reconcile at a time`() async throws
@@ -131,7 +132,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     for (index, key) in ["a", "b"].enumerated() {
       manager.add(
         KeyedReconciler(
-          queue: queues[index], watches: [watch(key, syncedBy: latches[index], Log())],
+          queue: queues[index], watches: [makeWatch(key, syncedBy: latches[index], log: Log())],
           onReady: { #expect(latches.allSatisfy { $0.isOpen }) },
           body: { _ in
             log.append("begin")
@@ -140,7 +141,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
           }), name: key)
     }
     latches[0].open()
-    try await running(manager) {
+    try await withRunningManager(manager) {
       for _ in 0..<1000 { await Task.yield() }
       latches[1].open()
       // Wait until both workers have dequeued their keys.
@@ -148,7 +149,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       release.open()
       try await log.wait(for: "end", count: 2)
     }
-    #expect(log.all == ["begin", "end", "begin", "end"])
+    #expect(log.recordedEntries == ["begin", "end", "begin", "end"])
   }
 
   @Test func `a failed reconcile is reported, and retried on the manager's clock`() async throws {
@@ -157,13 +158,13 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       isSerial: true, time: TimeSource(clock: clock), logger: noOpLogger,
       onReconcile: { log.append("\($0) \($1)") })
     let reconciler = KeyedReconciler(queue: manager.makeQueue()) { _ in
-      if log.all.isEmpty { throw Failure() }
+      if log.recordedEntries.isEmpty { throw Failure() }
     }
     manager.add(reconciler, name: "test")
     reconciler.queue.add("a")
-    try await running(manager) {
+    try await withRunningManager(manager) {
       await clock.waitForSleepers()
-      #expect(log.all == ["test false"])
+      #expect(log.recordedEntries == ["test false"])
       clock.advance(by: .seconds(1))
       try await log.wait(for: "test true")
     }
@@ -176,20 +177,20 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     manager.add(
       KeylessReconciler(trigger: trigger, watches: [source.watch]) { log.append("run") },
       name: "test")
-    try await running(manager) {
+    try await withRunningManager(manager) {
       for round in 1...2 {
         let due = clock.now.advanced(by: .seconds(2))
         source.send(())
         clock.advance(by: .seconds(1))
         source.send(())
         while clock.deadlines != [due] { await Task.yield() }
-        #expect(log.all.count == round - 1)
+        #expect(log.recordedEntries.count == round - 1)
         clock.advance(to: due)
         try await log.wait(for: "run", count: round)
         while !trigger.queue.isIdle { await Task.yield() }
       }
     }
-    #expect(log.all.count == 2)
+    #expect(log.recordedEntries.count == 2)
   }
 
   @Test func `a standby runs its services, but writes and reconciles only as the leader`()
@@ -211,19 +212,19 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask { try await other.run() }
         try await other.waitForLeadership()
-        try await running(manager) {
+        try await withRunningManager(manager) {
           try await log.wait(for: "standby")
           try await log.wait(for: "start always")
           await #expect(throws: KubernetesError.self) { try await client.create(object) }
-          #expect(Set(log.all) == ["candidate", "standby", "start always"])
+          #expect(Set(log.recordedEntries) == ["candidate", "standby", "start always"])
           tasks.cancelAll()
           try await log.wait(for: "key")
           try await log.wait(for: "start leader")
           _ = try await client.create(object)
         }
       }
-      #expect(log.all[3] == "leader")
-      #expect(log.all.suffix(2) == ["stop leader", "stop always"])
+      #expect(log.recordedEntries[3] == "leader")
+      #expect(log.recordedEntries.suffix(2) == ["stop leader", "stop always"])
       #expect(!elector.isLeader)
     }
   }
@@ -244,7 +245,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         try await log.wait(for: "standby")
         tasks.cancelAll()
       }
-      #expect(log.all == ["candidate", "leader", "candidate", "standby"])
+      #expect(log.recordedEntries == ["candidate", "leader", "candidate", "standby"])
     }
   }
 }

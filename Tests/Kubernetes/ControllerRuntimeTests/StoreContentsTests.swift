@@ -4,7 +4,7 @@ import Testing
 @testable import ControllerRuntime
 
 @Suite struct StoreContentsTests {
-  private func map(_ name: String, _ value: String, version: String = "1") -> ConfigMap {
+  private func configMap(_ name: String, _ value: String, version: String = "1") -> ConfigMap {
     ConfigMap(
       metadata: ObjectMeta(name: name, namespace: "ns", resourceVersion: version),
       data: ["value": value])
@@ -12,14 +12,14 @@ import Testing
 
   private func key(_ name: String) -> NamespacedName { NamespacedName(namespace: "ns", name: name) }
 
-  private let byValue = StoreIndex<ConfigMap>(name: "value") {
+  private let valueIndex = StoreIndex<ConfigMap>(name: "value") {
     $0.data.map { [$0["value"] ?? ""] } ?? []
   }
 
   @Test func `changes carry the old and the new object`() {
     var contents = StoreContents<ConfigMap>()
-    let first = map("a", "1")
-    let second = map("a", "2", version: "2")
+    let first = configMap("a", "1")
+    let second = configMap("a", "2", version: "2")
     #expect(contents.upsert(first) == Change(key: key("a"), old: nil, new: first))
     #expect(contents.upsert(second) == Change(key: key("a"), old: first, new: second))
     #expect(contents.remove(key("a")) == Change(key: key("a"), old: second, new: nil))
@@ -28,17 +28,17 @@ import Testing
 
   @Test func `upserting an identical object reports no change`() {
     var contents = StoreContents<ConfigMap>()
-    _ = contents.upsert(map("a", "1"))
-    #expect(contents.upsert(map("a", "1")) == nil)
-    #expect(contents.upsert(map("a", "1", version: "2")) != nil)
+    _ = contents.upsert(configMap("a", "1"))
+    #expect(contents.upsert(configMap("a", "1")) == nil)
+    #expect(contents.upsert(configMap("a", "1", version: "2")) != nil)
   }
 
   @Test func `replacing the contents reports deletions, additions and updates`() {
     var contents = StoreContents<ConfigMap>()
-    let (a, b, c) = (map("a", "1"), map("b", "1"), map("c", "1"))
+    let (a, b, c) = (configMap("a", "1"), configMap("b", "1"), configMap("c", "1"))
     for object in [a, b, c] { _ = contents.upsert(object) }
-    let changed = map("b", "2", version: "2")
-    let new = map("d", "1")
+    let changed = configMap("b", "2", version: "2")
+    let new = configMap("d", "1")
     let changes = contents.replace([key("a"): a, key("b"): changed, key("d"): new])
     #expect(
       Set(changes) == [
@@ -51,36 +51,36 @@ import Testing
 
   @Test func `an unreadable object stays at its last readable version`() {
     var contents = StoreContents<ConfigMap>()
-    let a = map("a", "1")
+    let a = configMap("a", "1")
     _ = contents.upsert(a)
-    _ = contents.upsert(map("b", "1"))
+    _ = contents.upsert(configMap("b", "1"))
     let changes = contents.replace([:], keeping: [key("a"), key("never seen")])
     #expect(changes.map(\.key) == [key("b")])
     #expect(contents.objects == [key("a"): a])
   }
 
   @Test func `indexes are updated on every change`() {
-    var contents = StoreContents(indexes: [byValue])
+    var contents = StoreContents(indexes: [valueIndex])
     func names(_ value: String) -> [String] {
       contents.keys(index: "value", key: value).map(\.name).sorted()
     }
-    _ = contents.upsert(map("a", "1"))
-    _ = contents.upsert(map("b", "1"))
+    _ = contents.upsert(configMap("a", "1"))
+    _ = contents.upsert(configMap("b", "1"))
     #expect(names("1") == ["a", "b"])
-    _ = contents.upsert(map("a", "2", version: "2"))
+    _ = contents.upsert(configMap("a", "2", version: "2"))
     #expect(names("1") == ["b"])
     #expect(names("2") == ["a"])
     _ = contents.remove(key("b"))
     #expect(names("1") == [])
-    _ = contents.replace([key("c"): map("c", "1")])
+    _ = contents.replace([key("c"): configMap("c", "1")])
     #expect(names("1") == ["c"])
     #expect(names("2") == [])
     #expect(contents.keys(index: "nosuch", key: "1").isEmpty)
   }
 
   @Test func `a store can be queried by key, namespace and index`() {
-    let store = Store(indexes: [byValue])
-    _ = store.upsert(map("a", "1"))
+    let store = Store(indexes: [valueIndex])
+    _ = store.upsert(configMap("a", "1"))
     _ = store.upsert(
       ConfigMap(metadata: ObjectMeta(name: "a", namespace: "other"), data: ["value": "1"]))
     #expect(store[key("a")]?.data == ["value": "1"])
@@ -92,7 +92,7 @@ import Testing
   }
 
   @Test func `a status write is not a generation change`() {
-    var old = map("a", "1")
+    var old = configMap("a", "1")
     old.metadata.generation = 1
     old.metadata.uid = "u"
     var new = old
@@ -104,6 +104,7 @@ import Testing
     #expect(Change(key: key("a"), old: old, new: new).isGenerationChange)
     #expect(Change(key: key("a"), old: nil, new: new).isGenerationChange)
     #expect(Change(key: key("a"), old: old, new: nil).isGenerationChange)
-    #expect(Change(key: key("a"), old: map("a", "1"), new: map("a", "2")).isGenerationChange)
+    #expect(
+      Change(key: key("a"), old: configMap("a", "1"), new: configMap("a", "2")).isGenerationChange)
   }
 }

@@ -7,7 +7,7 @@ import Timekeeping
 @testable import KubernetesAPI
 
 /// A `WatchStateMachine` with a simulated clock, a seeded random number generator and a jitter-free backoff.
-private struct Script {
+private struct WatchDriver {
   typealias Machine = WatchStateMachine<ConfigMap>
 
   var machine: Machine
@@ -26,8 +26,8 @@ private struct Script {
   }
 
   /// Returns a script whose state machine is watching from `version`.
-  static func watching(from version: String = "10") -> Script {
-    var script = Script(streamsLists: false)
+  static func watching(from version: String = "10") -> WatchDriver {
+    var script = WatchDriver(streamsLists: false)
     _ = script.step(.start)
     _ = script.step(.listed(WatchSnapshot(version: version)))
     _ = script.step(.watchOpened)
@@ -36,7 +36,7 @@ private struct Script {
 }
 
 @Suite struct WatchStateMachineTests {
-  private func map(_ name: String, version: String) -> ConfigMap {
+  private func configMap(_ name: String, version: String) -> ConfigMap {
     ConfigMap(metadata: ObjectMeta(name: name, namespace: "ns", resourceVersion: version))
   }
 
@@ -54,7 +54,7 @@ private struct Script {
   }
 
   /// Returns the resource version from which the last action starts a watch, or `""` for a streaming list.
-  private func watched(_ actions: [WatchStateMachine<ConfigMap>.Action]) -> String? {
+  private func watchedVersion(_ actions: [WatchStateMachine<ConfigMap>.Action]) -> String? {
     guard case .watch(let options, _) = actions.last else { return nil }
     return options.resourceVersion ?? ""
   }
@@ -62,9 +62,9 @@ private struct Script {
   // MARK: Normal operation
 
   @Test func `a list is followed by a watch from the list's resource version`() {
-    var script = Script(streamsLists: false)
+    var script = WatchDriver(streamsLists: false)
     #expect(script.step(.start) == [.list])
-    let list = snapshot("10", map("a", version: "7"))
+    let list = snapshot("10", configMap("a", version: "7"))
     let actions = script.step(.listed(list))
     #expect(actions.first == .replace(list))
     guard case .watch(let options, let idleTimeout) = actions.last else {
@@ -79,20 +79,20 @@ private struct Script {
   }
 
   @Test func `events update the store, and bookmarks update only the resource version`() {
-    var script = Script.watching()
-    let a = map("a", version: "11")
+    var script = WatchDriver.watching()
+    let a = configMap("a", version: "11")
     #expect(script.step(.received(.upsert(a, version: "11"))) == [.upsert(a)])
     #expect(script.step(.received(.remove(key("a"), version: "12"))) == [.remove(key("a"))])
     #expect(script.step(.received(.unreadable(key("b"), version: "13"))) == [])
-    #expect(watched(script.step(.watchEnded)) == "13")
+    #expect(watchedVersion(script.step(.watchEnded)) == "13")
     _ = script.step(.watchOpened)
     let bookmark = DecodedWatchEvent<ConfigMap>.bookmark(version: "20", isEndOfInitialEvents: false)
     #expect(script.step(.received(bookmark)) == [])
-    #expect(watched(script.step(.watchEnded)) == "20")
+    #expect(watchedVersion(script.step(.watchEnded)) == "20")
   }
 
   @Test func `a streaming list collects objects until its bookmark, then continues as a watch`() {
-    var script = Script(streamsLists: true)
+    var script = WatchDriver(streamsLists: true)
     let start = script.step(.start)
     guard case .watch(let options, _) = start.last else {
       Issue.record("\(start)")
@@ -100,24 +100,26 @@ private struct Script {
     }
     #expect(options.sendsInitialEvents && options.resourceVersion == nil)
     #expect(script.step(.watchOpened) == [])
-    let (a, b, b2) = (map("a", version: "1"), map("b", version: "2"), map("b", version: "4"))
+    let (a, b, b2) = (
+      configMap("a", version: "1"), configMap("b", version: "2"), configMap("b", version: "4")
+    )
     #expect(script.step(.received(.upsert(a, version: "1"))) == [])
     #expect(script.step(.received(.upsert(b, version: "2"))) == [])
     #expect(script.step(.received(.remove(key("a"), version: "3"))) == [])
     #expect(script.step(.received(.upsert(b2, version: "4"))) == [])
     #expect(script.step(.received(.unreadable(key("c"), version: "5"))) == [])
     var expected = snapshot("9", b2)
-    expected.unreadable = [key("c")]
+    expected.unreadableKeys = [key("c")]
     let end = DecodedWatchEvent<ConfigMap>.bookmark(version: "9", isEndOfInitialEvents: true)
     #expect(script.step(.received(end)) == [.replace(expected)])
     #expect(script.step(.received(.upsert(a, version: "10"))) == [.upsert(a)])
-    #expect(watched(script.step(.watchEnded)) == "10")
+    #expect(watchedVersion(script.step(.watchEnded)) == "10")
   }
 
   @Test(arguments: [400, 422]) func `regular lists are used once streaming lists are rejected`(
     code: Int
   ) {
-    var script = Script(streamsLists: true)
+    var script = WatchDriver(streamsLists: true)
     _ = script.step(.start)
     #expect(script.step(.failed(error(code))) == [.list])
     _ = script.step(.listed(snapshot("10")))
@@ -128,10 +130,10 @@ private struct Script {
 
   @Test func `an interrupted streaming list is followed by a regular list`() {
     for event in [WatchStateMachine<ConfigMap>.Event.watchEnded, .watchTimedOut] {
-      var script = Script(streamsLists: true)
+      var script = WatchDriver(streamsLists: true)
       _ = script.step(.start)
       _ = script.step(.watchOpened)
-      _ = script.step(.received(.upsert(map("a", version: "1"), version: "1")))
+      _ = script.step(.received(.upsert(configMap("a", version: "1"), version: "1")))
       #expect(script.step(event).last == .wait(.seconds(1)))
       #expect(script.step(.waitFinished) == [.list])
       #expect(script.step(.listed(snapshot("9"))).first == .replace(snapshot("9")))
@@ -140,16 +142,16 @@ private struct Script {
 
   /// With an outdated etcd, Kubernetes 1.34 accepts a streaming list request and then sends only an error.
   @Test func `a failed streaming list falls back to a regular list and is tried again later`() {
-    var script = Script(streamsLists: true)
+    var script = WatchDriver(streamsLists: true)
     _ = script.step(.start)
     _ = script.step(.watchOpened)
     let disabled = APIStatus(
       message: "the required storage feature RequestWatchProgress is disabled", code: 500)
     #expect(script.step(.received(.error(disabled))).last == .list)
-    let list = snapshot("10", map("a", version: "7"))
+    let list = snapshot("10", configMap("a", version: "7"))
     #expect(script.step(.listed(list)).first == .replace(list))
     _ = script.step(.watchOpened)
-    #expect(watched(script.step(.received(.error(APIStatus(code: 410))))) == "")
+    #expect(watchedVersion(script.step(.received(.error(APIStatus(code: 410))))) == "")
     // A repeated failure causes a backoff, to avoid adding load to a struggling server.
     #expect(script.step(.failed(error(503))).last == .wait(.seconds(2)))
     #expect(script.step(.waitFinished) == [.list])
@@ -158,7 +160,7 @@ private struct Script {
   // MARK: Watch failures
 
   @Test func `410 triggers an immediate relist, and a repeated 410 backs off`() {
-    var script = Script.watching()
+    var script = WatchDriver.watching()
     let gone = error(410)
     var status = APIStatus(message: "message", code: 410)
     status.reason = "Expired"
@@ -173,12 +175,12 @@ private struct Script {
   }
 
   @Test func `410 as an HTTP status also triggers an immediate relist`() {
-    var script = Script.watching()
+    var script = WatchDriver.watching()
     #expect(script.step(.failed(error(410))) == [.report(error(410), retry: nil), .list])
   }
 
   @Test func `a ResourceVersionTooLarge error triggers a relist`() {
-    var script = Script.watching()
+    var script = WatchDriver.watching()
     let ahead = KubernetesError(
       APIStatus(
         message: "Too large resource version",
@@ -190,23 +192,23 @@ private struct Script {
   }
 
   @Test func `401 renews the credentials and is retried immediately the first time`() {
-    var script = Script.watching()
+    var script = WatchDriver.watching()
     let first = script.step(.failed(error(401)))
     #expect(first.dropLast() == [.report(error(401), retry: nil), .renewCredentials])
-    #expect(watched(first) == "10")
+    #expect(watchedVersion(first) == "10")
     #expect(
       script.step(.failed(error(401))) == [
         .report(error(401), retry: .seconds(2)), .renewCredentials, .wait(.seconds(2)),
       ])
-    #expect(watched(script.step(.waitFinished)) == "10")
+    #expect(watchedVersion(script.step(.waitFinished)) == "10")
     _ = script.step(.watchOpened)
     // The server accepted the credentials, so the next 401 is again retried immediately.
     let again = script.step(.failed(error(401)))
-    #expect(watched(again) == "10")
+    #expect(watchedVersion(again) == "10")
   }
 
   @Test func `an initializing watch cache is retried quickly a limited number of times`() {
-    var script = Script(streamsLists: true)
+    var script = WatchDriver(streamsLists: true)
     _ = script.step(.start)
     let filling = KubernetesError(
       APIStatus(message: "storage is (re)initializing", code: 429), retryAfter: .seconds(1),
@@ -215,7 +217,7 @@ private struct Script {
       #expect(
         script.step(.failed(filling))
           == [.report(filling, retry: nil), .wait(.milliseconds(milliseconds))])
-      #expect(watched(script.step(.waitFinished)) == "")
+      #expect(watchedVersion(script.step(.waitFinished)) == "")
     }
     guard case .report(_, let retry?) = script.step(.failed(filling)).first else {
       Issue.record("a cache that never fills is worth a warning")
@@ -225,10 +227,10 @@ private struct Script {
   }
 
   @Test(arguments: [409, 429]) func `Retry-After is honored up to a limit`(code: Int) {
-    var script = Script.watching()
+    var script = WatchDriver.watching()
     let busy = error(code, retryAfter: .seconds(7))
     #expect(script.step(.failed(busy)) == [.report(busy, retry: .seconds(7)), .wait(.seconds(7))])
-    #expect(watched(script.step(.waitFinished)) == "10")
+    #expect(watchedVersion(script.step(.waitFinished)) == "10")
     let excessive = error(code, retryAfter: .seconds(86_400))
     #expect(script.step(.failed(excessive)).last == .wait(.seconds(300)))
   }
@@ -240,24 +242,24 @@ private struct Script {
   func `other failures back off and resume from the last version`(
     failure: KubernetesError.Failure
   ) {
-    var script = Script.watching()
-    _ = script.step(.received(.upsert(map("a", version: "11"), version: "11")))
+    var script = WatchDriver.watching()
+    _ = script.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
     let error = KubernetesError(failure)
     for seconds in [1, 2, 4, 8, 8] {
       #expect(
         script.step(.failed(error)) == [
           .report(error, retry: .seconds(seconds)), .wait(.seconds(seconds)),
         ])
-      #expect(watched(script.step(.waitFinished)) == "11")
+      #expect(watchedVersion(script.step(.waitFinished)) == "11")
     }
     // Receiving an event resets the backoff.
     _ = script.step(.watchOpened)
-    _ = script.step(.received(.upsert(map("a", version: "12"), version: "12")))
+    _ = script.step(.received(.upsert(configMap("a", version: "12"), version: "12")))
     #expect(script.step(.failed(error)).last == .wait(.seconds(1)))
   }
 
   @Test func `a failed list is retried with backoff`() {
-    var script = Script(streamsLists: false)
+    var script = WatchDriver(streamsLists: false)
     _ = script.step(.start)
     for seconds in [1, 2, 4] {
       #expect(script.step(.failed(error(500))).last == .wait(.seconds(seconds)))
@@ -268,7 +270,7 @@ private struct Script {
   }
 
   @Test func `an ERROR event is handled like a failed request`() {
-    var script = Script.watching()
+    var script = WatchDriver.watching()
     let status = APIStatus(message: "boom", code: 500)
     let error = KubernetesError(status, request: "watch")
     #expect(
@@ -278,25 +280,25 @@ private struct Script {
   }
 
   @Test func `a watch that the server closes is reopened immediately`() {
-    var script = Script.watching()
-    #expect(watched(script.step(.watchEnded, after: .seconds(300))) == "10")
+    var script = WatchDriver.watching()
+    #expect(watchedVersion(script.step(.watchEnded, after: .seconds(300))) == "10")
   }
 
   @Test func `watches that the server closes immediately are retried with backoff`() {
-    var script = Script.watching()
+    var script = WatchDriver.watching()
     #expect(script.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(1)))
     _ = script.step(.waitFinished)
     _ = script.step(.watchOpened)
     #expect(script.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(2)))
     _ = script.step(.waitFinished)
     _ = script.step(.watchOpened)
-    _ = script.step(.received(.upsert(map("a", version: "11"), version: "11")))
-    #expect(watched(script.step(.watchEnded)) == "11")
+    _ = script.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
+    #expect(watchedVersion(script.step(.watchEnded)) == "11")
   }
 
   @Test func `a watch that times out reconnects from the last resource version`() {
-    var script = Script.watching()
-    _ = script.step(.received(.upsert(map("a", version: "11"), version: "11")))
-    #expect(watched(script.step(.watchTimedOut, after: .seconds(400))) == "11")
+    var script = WatchDriver.watching()
+    _ = script.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
+    #expect(watchedVersion(script.step(.watchTimedOut, after: .seconds(400))) == "11")
   }
 }

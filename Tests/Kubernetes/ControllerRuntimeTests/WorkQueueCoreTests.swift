@@ -5,12 +5,12 @@ import Testing
 
 @Suite struct WorkQueueCoreTests {
   private let start = ContinuousClock.now
-  private func queue() -> WorkQueueCore<String> {
+  private func makeQueue() -> WorkQueueCore<String> {
     WorkQueueCore(baseDelay: .milliseconds(5), maximumDelay: .seconds(1))
   }
 
   @Test func `a key that is added repeatedly is dequeued once`() {
-    var queue = queue()
+    var queue = makeQueue()
     for key in ["a", "b", "a", "a"] { queue.add(key, priority: 0) }
     #expect(queue.queuedCount == 2)
     #expect(queue.next() == "a")
@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test func `a key that is added during processing is requeued when processing finishes`() {
-    var queue = queue()
+    var queue = makeQueue()
     queue.add("a", priority: 0)
     #expect(queue.next() == "a")
     queue.add("a", priority: 0)
@@ -34,7 +34,7 @@ import Testing
   }
 
   @Test func `keys are dequeued by priority, then in FIFO order`() {
-    var queue = queue()
+    var queue = makeQueue()
     queue.add("low", priority: -1)
     queue.add("a", priority: 0)
     queue.add("b", priority: 0)
@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test func `the priority of a queued key can be raised but not lowered`() {
-    var queue = queue()
+    var queue = makeQueue()
     for key in ["a", "b", "c"] { queue.add(key, priority: 0) }
     queue.add("c", priority: 1)
     queue.add("c", priority: -1)
@@ -52,7 +52,7 @@ import Testing
   }
 
   @Test func `a key that is added during processing keeps its highest priority`() {
-    var queue = queue()
+    var queue = makeQueue()
     queue.add("a", priority: 0)
     _ = queue.next()
     queue.add("a", priority: 3)
@@ -63,7 +63,7 @@ import Testing
   }
 
   @Test func `delayed keys are queued when they are due, earliest first`() {
-    var queue = queue()
+    var queue = makeQueue()
     queue.add("late", due: start.advanced(by: .seconds(2)), priority: 0)
     queue.add("early", due: start.advanced(by: .seconds(1)), priority: 0)
     #expect(queue.advance(to: start) == start.advanced(by: .seconds(1)))
@@ -77,7 +77,7 @@ import Testing
   }
 
   @Test func `the earliest of several delayed additions wins`() {
-    var queue = queue()
+    var queue = makeQueue()
     queue.add("a", due: start.advanced(by: .seconds(5)), priority: 0)
     queue.add("a", due: start.advanced(by: .seconds(1)), priority: 0)
     queue.add("a", due: start.advanced(by: .seconds(3)), priority: 0)
@@ -90,7 +90,7 @@ import Testing
   }
 
   @Test func `a delayed key that becomes due during processing is processed again`() {
-    var queue = queue()
+    var queue = makeQueue()
     queue.add("a", priority: 0)
     _ = queue.next()
     queue.add("a", due: start, priority: 0)
@@ -101,23 +101,23 @@ import Testing
   }
 
   @Test func `failures double the delay of each key independently, up to the maximum`() {
-    var queue = queue()
-    let delays = (0..<10).map { _ in queue.nextDelay("a") }
+    var queue = makeQueue()
+    let delays = (0..<10).map { _ in queue.recordFailure(of: "a") }
     let expected = [5, 10, 20, 40, 80, 160, 320, 640, 1000, 1000].map {
       Duration.milliseconds($0)
     }
     #expect(delays == expected)
-    #expect(queue.nextDelay("b") == .milliseconds(5))
+    #expect(queue.recordFailure(of: "b") == .milliseconds(5))
     queue.forget("a")
-    #expect(queue.nextDelay("a") == .milliseconds(5))
-    for _ in 0..<100 { _ = queue.nextDelay("a") }
-    #expect(queue.nextDelay("a") == .seconds(1))
+    #expect(queue.recordFailure(of: "a") == .milliseconds(5))
+    for _ in 0..<100 { _ = queue.recordFailure(of: "a") }
+    #expect(queue.recordFailure(of: "a") == .seconds(1))
   }
 
   /// Compares the queue with a naive model under random operations from a seeded generator.
   @Test(arguments: 0..<20) func `random operations match a naive model`(seed: UInt64) {
     var random = SeededGenerator(seed: seed)
-    var queue = queue()
+    var queue = makeQueue()
     var waiting: [String] = []
     var processing: Set<String> = []
     var again: Set<String> = []

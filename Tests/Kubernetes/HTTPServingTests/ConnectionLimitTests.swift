@@ -10,7 +10,7 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct ConnectionLimitTests {
   private func port(of server: ServedEndpoint) throws -> Int {
-    try #require(server.base.split(separator: ":").last.flatMap { Int($0) })
+    try #require(server.baseURL.split(separator: ":").last.flatMap { Int($0) })
   }
 
   /// Opens connections without sending anything.
@@ -53,8 +53,8 @@ import Testing
       return endpoint
     }) { server in
       let port = try port(of: server)
-      let noOpLogger = try await connect(1, to: port)
-      try await noOpLogger[0].closeFuture.get()
+      let silentClients = try await connect(1, to: port)
+      try await silentClients[0].closeFuture.get()
       let nonReadingClient = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .channelOption(.autoRead, value: false).connect(host: "127.0.0.1", port: port).get()
       // On a busy machine, the idle timeout may expire before the request is sent, so ignore write failures.

@@ -14,7 +14,7 @@ import Testing
         address: .loopback(port: 0), readiness: readiness, logger: Logger(label: "test"),
         onListening: onListening)
     }) { (server: ServedEndpoint) async throws in
-      let ok = Response(status: 200, body: "ok", type: "text/plain; charset=utf-8")
+      let ok = Response(status: 200, body: "ok", contentType: "text/plain; charset=utf-8")
       #expect(try await server.get("/healthz") == ok)
       #expect(try await server.get("/readyz").status == 503)
       #expect(
@@ -38,7 +38,7 @@ import Testing
         onListening: onListening)
     }) { server in
       let before = Int(Date.now.timeIntervalSince1970)
-      let request = HTTPClientRequest(url: server.base + "/healthz")
+      let request = HTTPClientRequest(url: server.baseURL + "/healthz")
       let response = try await server.client.execute(request, timeout: .seconds(10))
       let after = Int(Date.now.timeIntervalSince1970)
       let date = try #require(response.headers.first(name: "date"))

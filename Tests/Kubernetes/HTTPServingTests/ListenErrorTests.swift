@@ -10,7 +10,7 @@ import Testing
         address: .loopback(port: 0), readiness: Readiness([]), logger: logger,
         onListening: onListening)
     }) { (server: ServedEndpoint) async throws in
-      let port = try #require(server.base.split(separator: ":").last.flatMap { Int($0) })
+      let port = try #require(server.baseURL.split(separator: ":").last.flatMap { Int($0) })
       let second = HealthEndpoint(
         address: .loopback(port: port), readiness: Readiness([]), logger: logger)
       let error = await #expect(throws: ListenError.self) { try await second.run() }

@@ -11,14 +11,15 @@ import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct MetricsEndpointTests {
   let registry = PrometheusRegistry()
-  let page = Response(
-    status: 200, body: "# TYPE x counter\nx 1\n", type: "text/plain; version=0.0.4; charset=utf-8")
+  let expectedResponse = Response(
+    status: 200, body: "# TYPE x counter\nx 1\n",
+    contentType: "text/plain; version=0.0.4; charset=utf-8")
 
   init() {
     Counter(label: "x", factory: registry).increment()
   }
 
-  func endpoint(
+  func makeEndpoint(
     _ security: MetricsEndpoint.Security, _ authorizer: MetricsAuthorizer? = nil,
     _ onListening: @escaping @Sendable (Int) async -> Void
   ) -> MetricsEndpoint {
@@ -36,8 +37,9 @@ import Testing
   }
 
   @Test func `Serves the registry over plain HTTP`() async throws {
-    try await withService({ endpoint(.plain, nil, $0) }) { (server: ServedEndpoint) async throws in
-      #expect(try await server.get("/metrics") == page)
+    try await withService({ makeEndpoint(.plain, nil, $0) }) {
+      (server: ServedEndpoint) async throws in
+      #expect(try await server.get("/metrics") == expectedResponse)
       #expect(try await server.get("/").status == 404)
     }
   }
@@ -62,28 +64,29 @@ import Testing
   }
 
   @Test func `Serves the registry over HTTPS with a self-signed certificate`() async throws {
-    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
+    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
     try await withService(
-      { endpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
+      { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
       tls: Self.trusting(certificate)
     ) { (server: ServedEndpoint) async throws in
-      #expect(try await server.get("/metrics") == page)
+      #expect(try await server.get("/metrics") == expectedResponse)
     }
   }
 
   @Test func `Rejects TLS versions below the minimum`() async throws {
-    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
+    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
     var client = Self.trusting(certificate)
     client.maximumTLSVersion = .tlsv12
     let limits = try ServerTLSOptions(
       minimumVersion: "VersionTLS12", cipherSuites: "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
       curvePreferences: "29")
-    try await withService({ endpoint(.tls(.fixed(certificate), limits), nil, $0) }, tls: client) {
+    try await withService({ makeEndpoint(.tls(.fixed(certificate), limits), nil, $0) }, tls: client)
+    {
       (server: ServedEndpoint) async throws in
-      #expect(try await server.get("/metrics") == page)
+      #expect(try await server.get("/metrics") == expectedResponse)
     }
     try await withService(
-      { endpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) }, tls: client
+      { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) }, tls: client
     ) { (server: ServedEndpoint) async throws in
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
     }
@@ -100,36 +103,36 @@ import Testing
     let renewed = try source.load()
     both.trustRoots = .certificates(renewed.chain)
     try first.write(to: directory.path)
-    try await withService({ endpoint(.tls(source, ServerTLSOptions()), nil, $0) }, tls: both) {
+    try await withService({ makeEndpoint(.tls(source, ServerTLSOptions()), nil, $0) }, tls: both) {
       (server: ServedEndpoint) async throws in
       // The client trusts only the second certificate.
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
       try second.write(to: directory.path)
-      #expect(try await server.get("/metrics") == page)
+      #expect(try await server.get("/metrics") == expectedResponse)
       // The server keeps using the last valid certificate while the files are being replaced.
       try "garbage".write(toPath: directory.path + "/tls.crt")
-      #expect(try await server.get("/metrics") == page)
+      #expect(try await server.get("/metrics") == expectedResponse)
       try second.write(to: directory.path)
-      #expect(try await server.get("/metrics") == page)
+      #expect(try await server.get("/metrics") == expectedResponse)
     }
   }
 
   @Test func `Shutdown does not wait for the TLS close of idle connections`() async throws {
-    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: now())
+    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
     let configuration = try tlsConfiguration(
       source: .fixed(certificate), options: ServerTLSOptions(), logger: Logger(label: "test"))
     #expect(configuration.shutdownTimeout <= .milliseconds(100))
     try await withService(
-      { endpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
+      { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
       tls: Self.trusting(certificate)
     ) { (server: ServedEndpoint) async throws in
       // Leave a connection open in the client's pool. The service must stop anyway.
-      #expect(try await server.get("/metrics", keepsConnection: true) == page)
+      #expect(try await server.get("/metrics", keepsConnection: true) == expectedResponse)
     }
   }
 
   @Test func `Startup fails if the directory has no certificate`() async throws {
-    let missing = endpoint(.tls(.directory("/nonexistent"), ServerTLSOptions())) { _ in }
+    let missing = makeEndpoint(.tls(.directory("/nonexistent"), ServerTLSOptions())) { _ in }
     await #expect(throws: CertificateError.self) { try await missing.run() }
   }
 
@@ -142,10 +145,10 @@ import Testing
       default: .unauthenticated
       }
     }
-    try await withService({ endpoint(.plain, authorizer, $0) }) {
+    try await withService({ makeEndpoint(.plain, authorizer, $0) }) {
       (server: ServedEndpoint) async throws in
-      #expect(try await server.get("/metrics", authorization: "Bearer good") == page)
-      #expect(try await server.get("/metrics", authorization: "bearer good") == page)
+      #expect(try await server.get("/metrics", authorization: "Bearer good") == expectedResponse)
+      #expect(try await server.get("/metrics", authorization: "bearer good") == expectedResponse)
       #expect(try await server.get("/metrics").status == 401)
       #expect(try await server.get("/metrics", authorization: "Basic good").status == 401)
       #expect(try await server.get("/metrics", authorization: "Bearer unknown").status == 401)
@@ -156,6 +159,6 @@ import Testing
 }
 
 /// Returns the current Unix time in seconds.
-func now() -> Int64 {
+func currentUnixTime() -> Int64 {
   Int64(time(nil))
 }

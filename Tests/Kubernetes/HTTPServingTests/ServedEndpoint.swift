@@ -10,27 +10,27 @@ import ServiceLifecycle
 struct Response: Equatable {
   var status: Int
   var body: String
-  var type: String?
+  var contentType: String?
 }
 
 /// A client for a service that listens on loopback.
 struct ServedEndpoint {
   let client: HTTPClient
-  let base: String
+  let baseURL: String
 
   /// Sends a GET request on a new connection, so that it gets a fresh handshake. The connection is closed afterward
   /// unless `keepsConnection` is set.
   func get(
     _ path: String, authorization: String? = nil, keepsConnection: Bool = false
   ) async throws -> Response {
-    var request = HTTPClientRequest(url: base + path)
+    var request = HTTPClientRequest(url: baseURL + path)
     if !keepsConnection { request.headers.add(name: "connection", value: "close") }
     if let authorization { request.headers.add(name: "authorization", value: authorization) }
     let response = try await client.execute(request, timeout: .seconds(10))
     let bytes = try await response.body.collect(upTo: 1 << 20)
     return Response(
       status: Int(response.status.code), body: String(buffer: bytes),
-      type: response.headers.first(name: "content-type"))
+      contentType: response.headers.first(name: "content-type"))
   }
 }
 
@@ -52,7 +52,7 @@ func withService(
       tasks.addTask { try await group.run() }
       for await port in ports {
         let base = "\(tls == nil ? "http" : "https")://127.0.0.1:\(port)"
-        try await body(ServedEndpoint(client: client, base: base))
+        try await body(ServedEndpoint(client: client, baseURL: base))
         await group.triggerGracefulShutdown()
         return
       }

@@ -60,7 +60,7 @@ import Testing
     #expect(limits == ServerTLSOptions())
   }
 
-  struct Rejection: CustomTestStringConvertible {
+  struct InvalidFlagCase: CustomTestStringConvertible {
     var version = "VersionTLS12"
     var suites = ""
     var curves = ""
@@ -68,21 +68,21 @@ import Testing
     var testDescription: String { "\(error)" }
 
     static let rows = [
-      Rejection(version: "1.2", error: .unknownVersion("1.2")),
-      Rejection(version: "VersionTLS14", error: .unknownVersion("VersionTLS14")),
-      Rejection(suites: "AES", error: .unknownCipherSuite("AES")),
-      Rejection(
+      InvalidFlagCase(version: "1.2", error: .unknownVersion("1.2")),
+      InvalidFlagCase(version: "VersionTLS14", error: .unknownVersion("VersionTLS14")),
+      InvalidFlagCase(suites: "AES", error: .unknownCipherSuite("AES")),
+      InvalidFlagCase(
         version: "", suites: "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", error: .cipherSuitesNeedTLS12),
-      Rejection(curves: "x25519", error: .unknownCurve("x25519")),
-      Rejection(curves: "0", error: .unknownCurve("0")),
-      Rejection(curves: "65536", error: .unknownCurve("65536")),
-      Rejection(curves: "29,29", error: .duplicateCurve(29)),
-      Rejection(curves: "4587,4587", error: .duplicateCurve(4587)),
+      InvalidFlagCase(curves: "x25519", error: .unknownCurve("x25519")),
+      InvalidFlagCase(curves: "0", error: .unknownCurve("0")),
+      InvalidFlagCase(curves: "65536", error: .unknownCurve("65536")),
+      InvalidFlagCase(curves: "29,29", error: .duplicateCurve(29)),
+      InvalidFlagCase(curves: "4587,4587", error: .duplicateCurve(4587)),
     ]
   }
 
-  @Test(arguments: Rejection.rows)
-  func `An invalid flag value throws the matching error`(row: Rejection) {
+  @Test(arguments: InvalidFlagCase.rows)
+  func `An invalid flag value throws the matching error`(row: InvalidFlagCase) {
     #expect(throws: row.error) {
       try ServerTLSOptions(
         minimumVersion: row.version, cipherSuites: row.suites, curvePreferences: row.curves)

@@ -8,7 +8,7 @@ final class TemporaryDirectory {
 
   init() throws {
     var template = Array("/tmp/metallb-test-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else { throw FileError(number: errno) }
+    guard mkdtemp(&template) != nil else { throw FileError(errorCode: errno) }
     path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
@@ -19,14 +19,14 @@ final class TemporaryDirectory {
 }
 
 struct FileError: Error {
-  var number: Int32
+  var errorCode: Int32
 }
 
 extension String {
   func write(toPath path: String) throws {
-    guard let file = fopen(path, "w") else { throw FileError(number: errno) }
+    guard let file = fopen(path, "w") else { throw FileError(errorCode: errno) }
     defer { fclose(file) }
-    guard fputs(self, file) >= 0 else { throw FileError(number: errno) }
+    guard fputs(self, file) >= 0 else { throw FileError(errorCode: errno) }
   }
 }
 
@@ -36,7 +36,7 @@ struct PEMPair {
   var key: String
 
   init(name: String) throws {
-    (certificate, key) = try ServingCertificate.selfSignedPEM(names: [name], at: now())
+    (certificate, key) = try ServingCertificate.selfSignedPEM(names: [name], at: currentUnixTime())
   }
 
   func write(to directory: String) throws {

@@ -73,7 +73,7 @@ import Testing
   @Test func `Member lookups agree with the fully decoded value`() throws {
     var generator = SeededGenerator(seed: 11)
     for _ in 0..<2000 {
-      let value = Self.random(depth: 5, using: &generator)
+      let value = Self.randomValue(depth: 5, using: &generator)
       let text = try JSONText(parsing: value.jsonBytes)
       #expect(text.value == value)
       #expect(try JSONValue(encoding: [value]) == [value])
@@ -95,7 +95,7 @@ import Testing
     }
   }
 
-  private static func random(depth: Int, using generator: inout SeededGenerator) -> JSONValue {
+  private static func randomValue(depth: Int, using generator: inout SeededGenerator) -> JSONValue {
     let texts = ["", "name", "a\"b", "\\", "}", "[1", "é,:"]
     switch Int.random(in: 0..<(depth > 0 ? 8 : 4), using: &generator) {
     case 0: return .null
@@ -105,13 +105,13 @@ import Testing
     case 4:
       return .array(
         (0..<Int.random(in: 0...3, using: &generator)).map { _ in
-          random(depth: depth - 1, using: &generator)
+          randomValue(depth: depth - 1, using: &generator)
         })
     default:
       var object = JSONObject()
       for key in ["type", "object", "metadata", "name", "managedFields", "a\"b"]
       where Bool.random(using: &generator) {
-        object[key] = random(depth: depth - 1, using: &generator)
+        object[key] = randomValue(depth: depth - 1, using: &generator)
       }
       return .object(object)
     }

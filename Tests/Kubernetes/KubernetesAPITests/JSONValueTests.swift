@@ -43,7 +43,7 @@ import Testing
     #expect(try JSONValue(parsing: value.prettyPrinted()) == value)
   }
 
-  static let rejected: [(String, JSONParsingError.Reason)] = [
+  static let malformedTexts: [(String, JSONParsingError.Reason)] = [
     ("", .unexpectedEnd),
     ("{", .unexpectedEnd),
     ("\"a", .unexpectedEnd),
@@ -63,7 +63,7 @@ import Testing
     ("1 2", .trailingBytes),
   ]
 
-  @Test(arguments: rejected)
+  @Test(arguments: malformedTexts)
   func `Malformed text is rejected with the reason`(
     text: String, reason: JSONParsingError.Reason
   ) {

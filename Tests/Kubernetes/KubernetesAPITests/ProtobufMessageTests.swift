@@ -41,17 +41,17 @@ import Testing
     #expect(try Self.service(unknown + Self.field(1, Self.field(1, "a"))).metadata.name == "a")
   }
 
-  private static let highest = [UInt8](repeating: 0xFF, count: 8) + [0x7F]
+  private static let maximumVarint = [UInt8](repeating: 0xFF, count: 8) + [0x7F]
   private static let errorCases: [([UInt8], ProtobufError)] = [
     ([0x80], .truncated),
     ([0x0A, 2, 0], .truncated),
-    ([0x0A] + highest, .truncated),
+    ([0x0A] + maximumVarint, .truncated),
     ([0x7D, 1, 2, 3], .truncated),
     ([UInt8](repeating: 0x80, count: 11), .varintTooLong),
     ([0x0B], .unknownWireType(3)),
     ([0x08, 1], .wrongWireType(field: 1)),
     (field(1, field(7, "text")), .wrongWireType(field: 7)),
-    (field(1, field(8, [8], highest)), .outOfRange(field: 8)),
+    (field(1, field(8, [8], maximumVarint)), .outOfRange(field: 8)),
   ]
 
   @Test(arguments: errorCases)

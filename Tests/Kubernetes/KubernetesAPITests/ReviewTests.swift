@@ -2,7 +2,7 @@ import KubernetesAPI
 import Testing
 
 struct ReviewTests {
-  static let admission: JSONValue = [
+  static let admissionReview: JSONValue = [
     "apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
     "request": [
       "uid": "u-1", "kind": ["group": "metallb.io", "version": "v1beta1", "kind": "IPAddressPool"],
@@ -12,7 +12,7 @@ struct ReviewTests {
   ]
 
   @Test func `An admission review is parsed`() throws {
-    let request = try AdmissionRequest(review: Self.admission.jsonBytes)
+    let request = try AdmissionRequest(review: Self.admissionReview.jsonBytes)
     #expect(
       request
         == AdmissionRequest(
@@ -59,7 +59,7 @@ struct ReviewTests {
   @Test(arguments: invalidFields) func `A malformed review is rejected`(
     _ invalidField: InvalidField
   ) throws {
-    var review = Self.admission
+    var review = Self.admissionReview
     review[path: invalidField.path] = invalidField.value
     #expect(throws: invalidField.error) { try AdmissionRequest(review: review.jsonBytes) }
   }
@@ -72,7 +72,7 @@ struct ReviewTests {
   }
 
   @Test func `Every truncation of a review is rejected without trapping`() {
-    let bytes = Self.admission.jsonBytes
+    let bytes = Self.admissionReview.jsonBytes
     for count in 0..<bytes.count {
       #expect(throws: ReviewError.self) { try AdmissionRequest(review: bytes[..<count]) }
     }
@@ -80,12 +80,12 @@ struct ReviewTests {
 
   @Test func `Admission responses match the API schema`() {
     #expect(
-      AdmissionResponse.allowed(warnings: ["careful"]).review(uid: "u-1") == [
+      AdmissionResponse.allowed(warnings: ["careful"]).reviewBody(uid: "u-1") == [
         "apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
         "response": ["uid": "u-1", "allowed": true, "warnings": ["careful"]],
       ])
     #expect(
-      AdmissionResponse.denied("overlaps").review(uid: "u-2") == [
+      AdmissionResponse.denied("overlaps").reviewBody(uid: "u-2") == [
         "apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
         "response": [
           "uid": "u-2", "allowed": false,
@@ -99,7 +99,7 @@ struct ReviewTests {
 
   @Test func `Long warnings are truncated`() {
     let review = AdmissionResponse.allowed(warnings: [String(repeating: "x", count: 300)])
-      .review(uid: "u")
+      .reviewBody(uid: "u")
     let warning = review[path: ["response", "warnings"]]?.arrayValue?.first?.stringValue
     #expect(warning?.count == 256)
     #expect(warning?.hasSuffix("…") == true)
@@ -117,12 +117,12 @@ struct ReviewTests {
     #expect(request.desiredAPIVersion == "metallb.io/v1beta2")
     #expect(request.objects == [["kind": "BGPPeer"]])
     #expect(
-      ConversionResponse.converted(request.objects).review(uid: "c-1")["response"] == [
+      ConversionResponse.converted(request.objects).reviewBody(uid: "c-1")["response"] == [
         "uid": "c-1", "convertedObjects": [["kind": "BGPPeer"]],
         "result": ["metadata": .object([:]), "status": "Success"],
       ])
     #expect(
-      ConversionResponse.failed("no").review(uid: "c-1")["response"] == [
+      ConversionResponse.failed("no").reviewBody(uid: "c-1")["response"] == [
         "uid": "c-1", "convertedObjects": [],
         "result": ["metadata": .object([:]), "status": "Failure", "message": "no"],
       ])

@@ -15,7 +15,7 @@ import Timekeeping
   private var time: TimeSource {
     TimeSource(
       clock: clock,
-      sinceEpoch: { [clock, epoch] in .microseconds(epoch.microseconds) + clock.elapsed })
+      timeSinceEpoch: { [clock, epoch] in .microseconds(epoch.microseconds) + clock.elapsed })
   }
 
   private func configuration(

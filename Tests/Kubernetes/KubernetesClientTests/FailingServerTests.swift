@@ -20,7 +20,7 @@ import Timekeeping
     return APIClient(configuration: configuration, userAgent: "test", time: time)
   }
 
-  private func failure(
+  private func captureError(
     _ body: () async throws -> some Any
   ) async throws -> KubernetesError {
     do {
@@ -84,7 +84,9 @@ import Timekeeping
       try await response.fail(
         429, reason: "TooManyRequests", message: "busy", headers: ["Retry-After": "31"])
     } _: { server in
-      let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
+      let error = try await captureError {
+        try await client(server).get(kind, "a", namespace: "ns")
+      }
       #expect(error.failure == .tooManyRequests)
       #expect(error.retryAfter == .seconds(31))
       #expect(error.isTransient)
@@ -96,7 +98,9 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.fail(503, headers: ["Retry-After": "0"])
     } _: { server in
-      let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
+      let error = try await captureError {
+        try await client(server).get(kind, "a", namespace: "ns")
+      }
       #expect(error.failure == .serverError)
       #expect(server.requests.count == APIClient.maximumAttempts)
     }
@@ -108,13 +112,13 @@ import Timekeeping
     } _: { server in
       let client = client(server)
       let object: JSONValue = ["metadata": ["name": "a", "namespace": "ns"]]
-      _ = try await failure { try await client.create(object, kind) }
-      _ = try await failure {
+      _ = try await captureError { try await client.create(object, kind) }
+      _ = try await captureError {
         try await client.patch(kind, "a", namespace: "ns", .json([]))
       }
       #expect(server.requests.map(\.method) == ["POST", "PATCH"])
-      _ = try await failure { try await client.update(object, kind) }
-      _ = try await failure {
+      _ = try await captureError { try await client.update(object, kind) }
+      _ = try await captureError {
         try await client.apply(object, kind, fieldManager: "test")
       }
       #expect(server.requests.count == 2 + 2 * APIClient.maximumAttempts)
@@ -125,7 +129,9 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.fail(500, reason: "InternalError", message: "boom")
     } _: { server in
-      let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
+      let error = try await captureError {
+        try await client(server).get(kind, "a", namespace: "ns")
+      }
       #expect(error.failure == .serverError)
       #expect(error.message == "boom")
       #expect(server.requests.count == 1)
@@ -157,7 +163,7 @@ import Timekeeping
       }
     } _: { server in
       let client = client(server, credentials: .tokenFile(path))
-      let error = try await failure { try await client.get(kind, "a", namespace: "ns") }
+      let error = try await captureError { try await client.get(kind, "a", namespace: "ns") }
       #expect(error.failure == .unauthorized)
       #expect(server.requests.count == 2)
       try directory.write("token", "new\n")
@@ -175,7 +181,7 @@ import Timekeeping
       try await response.hang()
     } _: { server in
       let client = client(server, time: TimeSource(clock: clock)).withTimeout(.seconds(4))
-      async let error = failure { try await client.get(kind, "a", namespace: "ns") }
+      async let error = captureError { try await client.get(kind, "a", namespace: "ns") }
       await clock.waitForSleepers()
       #expect(clock.deadlines == [clock.start.advanced(by: .seconds(4))])
       clock.advance(by: .seconds(4))
@@ -189,12 +195,12 @@ import Timekeeping
   @Test func `the timeout also applies to a stalled response body`() async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { _, response in
-      try await response.head(200)
+      try await response.sendHead(200)
       try await response.write("{\"kind\":")
       try await response.hang()
     } _: { server in
       let client = client(server, time: TimeSource(clock: clock))
-      async let error = failure { try await client.get(kind, "a", namespace: "ns") }
+      async let error = captureError { try await client.get(kind, "a", namespace: "ns") }
       await clock.waitForSleepers()
       clock.advance(by: .seconds(30))
       let timeout = try await error
@@ -204,18 +210,22 @@ import Timekeeping
 
   @Test func `a connection that breaks is a connection error`() async throws {
     try await ScriptedServer.run { _, response in
-      try await response.head(200, headers: ["Content-Length": "100"])
+      try await response.sendHead(200, headers: ["Content-Length": "100"])
       try await response.write("{\"kind\":")
       try await response.disconnect()
     } _: { server in
-      let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
+      let error = try await captureError {
+        try await client(server).get(kind, "a", namespace: "ns")
+      }
       #expect(error.failure == .connection)
       #expect(error.isTransient)
     }
     // Nothing listens on this port.
     let unreachableClient = APIClient(
       configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
-    let refused = try await failure { try await unreachableClient.get(kind, "a", namespace: "ns") }
+    let refused = try await captureError {
+      try await unreachableClient.get(kind, "a", namespace: "ns")
+    }
     #expect(refused.failure == .connection)
   }
 
@@ -230,10 +240,10 @@ import Timekeeping
       let client = client(server)
       _ = try await client.get(kind, "a", namespace: "ns")
       let object: JSONValue = ["metadata": ["name": "a", "namespace": "ns"]]
-      _ = try await failure { try await client.create(object, kind) }
-      _ = try await failure { try await client.update(object, kind) }
+      _ = try await captureError { try await client.create(object, kind) }
+      _ = try await captureError { try await client.update(object, kind) }
       #expect(server.requests.map(\.method) == ["GET", "GET", "POST", "PUT"])
-      let error = try await failure { try await client.get(kind, "a", namespace: "ns") }
+      let error = try await captureError { try await client.get(kind, "a", namespace: "ns") }
       #expect(error.failure == .connection)
       #expect(server.requests.count == 4 + APIClient.maximumAttempts)
     }
@@ -243,11 +253,13 @@ import Timekeeping
     body: String
   ) async throws {
     try await ScriptedServer.run { _, response in
-      try await response.head(200)
+      try await response.sendHead(200)
       try await response.write(body)
       try await response.end()
     } _: { server in
-      let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
+      let error = try await captureError {
+        try await client(server).get(kind, "a", namespace: "ns")
+      }
       #expect(error.failure == .malformedResponse)
       #expect(!error.isTransient)
     }
@@ -255,11 +267,13 @@ import Timekeeping
 
   @Test func `an error page from a proxy becomes an error with its status code`() async throws {
     try await ScriptedServer.run { _, response in
-      try await response.head(502)
+      try await response.sendHead(502)
       try await response.write("<html>Bad Gateway</html>")
       try await response.end()
     } _: { server in
-      let error = try await failure { try await client(server).get(kind, "a", namespace: "ns") }
+      let error = try await captureError {
+        try await client(server).get(kind, "a", namespace: "ns")
+      }
       #expect(error.failure == .serverError)
       #expect(error.code == 502 && error.status == nil)
     }
@@ -269,7 +283,7 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.send(200, ["metadata": ["name": ["not": "a string"]]])
     } _: { server in
-      let error = try await failure {
+      let error = try await captureError {
         try await client(server).get(ConfigMap.self, "a", namespace: "ns")
       }
       #expect(error.failure == .malformedResponse)
@@ -319,7 +333,7 @@ import Timekeeping
 
   // MARK: Watches
 
-  private func watch(_ client: APIClient) async throws -> [WatchEvent] {
+  private func collectWatchEvents(_ client: APIClient) async throws -> [WatchEvent] {
     var events: [WatchEvent] = []
     for try await event in try await client.watch(kind, namespace: "ns") { events.append(event) }
     return events
@@ -329,7 +343,7 @@ import Timekeeping
     let line = #"{"type":"ADDED","object":{"metadata":{"name":"ä"}}}"# + "\n"
     let text = line + line + "\n" + line
     try await ScriptedServer.run { _, response in
-      try await response.head(200)
+      try await response.sendHead(200)
       var rest = Array(text.utf8)[...]
       while let byte = rest.popFirst() {
         // Send one byte per chunk, which also splits multibyte characters.
@@ -338,7 +352,7 @@ import Timekeeping
       try await response.end()
     } _: { server in
       let object: JSONValue = ["metadata": ["name": "ä"]]
-      let added = try await watch(client(server)).map { event -> JSONValue in
+      let added = try await collectWatchEvents(client(server)).map { event -> JSONValue in
         guard case .added(let object) = event else { return .null }
         return try object.value()
       }
@@ -352,22 +366,22 @@ import Timekeeping
   ])
   func `a line that is not a valid event terminates the watch`(line: String) async throws {
     try await ScriptedServer.run { _, response in
-      try await response.head(200)
+      try await response.sendHead(200)
       try await response.write(line)
       try await response.hang()
     } _: { server in
-      let error = try await failure { try await watch(client(server)) }
+      let error = try await captureError { try await collectWatchEvents(client(server)) }
       #expect(error.failure == .malformedResponse)
     }
   }
 
   @Test func `a disconnect in the middle of a line is a connection error`() async throws {
     try await ScriptedServer.run { _, response in
-      try await response.head(200)
+      try await response.sendHead(200)
       try await response.write("{\"type\":\"ADDED\",")
       try await response.disconnect()
     } _: { server in
-      let error = try await failure { try await watch(client(server)) }
+      let error = try await captureError { try await collectWatchEvents(client(server)) }
       #expect(error.failure == .connection)
     }
   }
@@ -377,7 +391,7 @@ import Timekeeping
       try await response.fail(
         429, reason: "TooManyRequests", message: "later", headers: ["Retry-After": "2"])
     } _: { server in
-      let error = try await failure { try await watch(client(server)) }
+      let error = try await captureError { try await collectWatchEvents(client(server)) }
       #expect(error.failure == .tooManyRequests)
       #expect(error.retryAfter == .seconds(2))
       #expect(error.message == "later")
@@ -389,7 +403,7 @@ import Timekeeping
       try await response.fail(401, reason: "Unauthorized", message: "Unauthorized")
     } _: { server in
       let client = client(server, credentials: .token(SecretBytes("s3cret")))
-      let error = try await failure { try await client.get(kind, "a", namespace: "ns") }
+      let error = try await captureError { try await client.get(kind, "a", namespace: "ns") }
       #expect(server.requests.first?.headers["Authorization"] == "Bearer s3cret")
       var dump = ""
       Swift.dump(error, to: &dump)

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct KubeconfigTests {
   /// Returns a kubeconfig with the given lines added to its cluster and user entries.
-  private func text(cluster: String = "", user: String = "") -> String {
+  private func kubeconfigText(cluster: String = "", user: String = "") -> String {
     func indented(_ text: String) -> String {
       text.split(separator: "\n").map { "      \($0)\n" }.joined()
     }
@@ -32,17 +32,17 @@ import Testing
   }
 
   private func credentials(_ user: String) throws -> ClientConfiguration.Credentials {
-    try ClientConfiguration.kubeconfig(text: text(user: user)).credentials
+    try ClientConfiguration.kubeconfig(text: kubeconfigText(user: user)).credentials
   }
 
   @Test func `the current context selects the cluster, user and namespace`() throws {
-    let configuration = try ClientConfiguration.kubeconfig(text: text(user: "token: abc"))
+    let configuration = try ClientConfiguration.kubeconfig(text: kubeconfigText(user: "token: abc"))
     #expect(configuration.server == "https://192.0.2.1:6443")
     #expect(configuration.namespace == "team")
     #expect(configuration.credentials == .token(SecretBytes("abc")))
     #expect(configuration.tls == ClientConfiguration.TLS())
     let minimal = try ClientConfiguration.kubeconfig(
-      text: text(user: "token: abc"), context: "bare")
+      text: kubeconfigText(user: "token: abc"), context: "bare")
     #expect(minimal.namespace == "default")
     #expect(minimal.credentials == .none)
   }
@@ -53,7 +53,7 @@ import Testing
       tls-server-name: api.example
       insecure-skip-tls-verify: true
       """
-    let configuration = try ClientConfiguration.kubeconfig(text: text(cluster: cluster))
+    let configuration = try ClientConfiguration.kubeconfig(text: kubeconfigText(cluster: cluster))
     #expect(
       configuration.tls
         == ClientConfiguration.TLS(
@@ -93,7 +93,7 @@ import Testing
     defer { directory.remove() }
     let user = "client-certificate: pki/c.pem\nclient-key: /abs/k.pem"
     let path = try directory.write(
-      "config", text(cluster: "certificate-authority: ca.crt", user: user))
+      "config", kubeconfigText(cluster: "certificate-authority: ca.crt", user: user))
     let configuration = try ClientConfiguration.kubeconfig(path: path, environment: [:])
     #expect(configuration.tls.certificateAuthority == .file("\(directory.path)/ca.crt"))
     #expect(
@@ -106,7 +106,7 @@ import Testing
         apiVersion: client.authentication.k8s.io/v1
         command: bin/login
       """
-    let other = try directory.write("other", text(user: exec))
+    let other = try directory.write("other", kubeconfigText(user: exec))
     let plugin = ExecPlugin(command: "\(directory.path)/bin/login")
     #expect(
       try ClientConfiguration.kubeconfig(path: other, environment: [:]).credentials
@@ -122,7 +122,7 @@ import Testing
       contexts: [{name: x, context: {cluster: c, user: u}}]
       users: [{name: u, user: {token: first}}]
       """)
-    let second = try directory.write("second", text(user: "token: second"))
+    let second = try directory.write("second", kubeconfigText(user: "token: second"))
     let third = try directory.write("third", "current-context: x")
     let environment = ["KUBECONFIG": "\(first):/nosuch:\(second):\(third)"]
     let main = try ClientConfiguration.kubeconfig(environment: environment)
@@ -135,7 +135,7 @@ import Testing
 
   @Test func `errors identify the missing entry or file`() {
     #expect(throws: ClientConfigurationError.missingContext(name: "nosuch")) {
-      try ClientConfiguration.kubeconfig(text: text(), context: "nosuch")
+      try ClientConfiguration.kubeconfig(text: kubeconfigText(), context: "nosuch")
     }
     #expect(throws: ClientConfigurationError.missingContext(name: "")) {
       try ClientConfiguration.kubeconfig(text: "kind: Config")
@@ -172,7 +172,7 @@ import Testing
     cluster: String, user: String
   ) throws {
     do {
-      _ = try ClientConfiguration.kubeconfig(text: text(cluster: cluster, user: user))
+      _ = try ClientConfiguration.kubeconfig(text: kubeconfigText(cluster: cluster, user: user))
       Issue.record("accepted")
     } catch .unsupported(_, let fix) {
       #expect(!fix.isEmpty)

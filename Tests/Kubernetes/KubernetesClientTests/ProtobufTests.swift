@@ -42,11 +42,11 @@ import Testing
   ]
 
   @Test func `every property of a Service is the same in both encodings`() async throws {
-    try await compare(Service.self, Self.services, except: ["generation"])
+    try await compareEncodings(Service.self, Self.services, except: ["generation"])
   }
 
   @Test func `every property of an EndpointSlice is the same in both encodings`() async throws {
-    try await compare(EndpointSlice.self, Self.slices)
+    try await compareEncodings(EndpointSlice.self, Self.slices)
   }
 
   @Test func `every property of a Node is the same in both encodings`() async throws {
@@ -57,13 +57,13 @@ import Testing
        "conditions": [{"type": "Ready", "status": "True", "reason": "Fine", "message": "m",
          "lastHeartbeatTime": "2026-01-02T00:00:00Z", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}}
       """
-    try await compare(Node.self, [node], except: ["generation", "namespace"])
+    try await compareEncodings(Node.self, [node], except: ["generation", "namespace"])
   }
 
   /// Creates an object from each sample and checks that its Protobuf and JSON encodings decode to the same value.
   ///
   /// - Parameter unset: The properties that the server never sets for this kind.
-  private func compare<R: KubernetesResource>(
+  private func compareEncodings<R: KubernetesResource>(
     _ type: R.Type, _ samples: [String], except unset: Set<String> = []
   ) async throws {
     try await withTestCluster(isExclusive: !R.resource.isNamespaced) { cluster in
@@ -86,7 +86,7 @@ import Testing
         // Include the sample itself, because an older server drops newer fields.
         Self.recordProperties(of: [json, try sample.decode(R.self)], in: &properties)
       }
-      #expect(Set(properties.filter { !$1 }.keys.map(Self.lastName)).isSubset(of: unset))
+      #expect(Set(properties.filter { !$1 }.keys.map(Self.lastPathComponent)).isSubset(of: unset))
 
       let json = try await client.list(R.resource, namespace: namespace).items
       let options = ListOptions(limit: 1, representation: .protobuf)
@@ -105,7 +105,7 @@ import Testing
     }
   }
 
-  private static func lastName(_ path: String) -> String {
+  private static func lastPathComponent(_ path: String) -> String {
     String(path.split(separator: ".").last ?? "")
   }
 

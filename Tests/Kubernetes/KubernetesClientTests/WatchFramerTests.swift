@@ -4,7 +4,7 @@ import Testing
 @testable import KubernetesClient
 
 @Suite struct WatchFramerTests {
-  private func lines(_ framer: inout WatchFramer) throws -> [String] {
+  private func drainEvents(_ framer: inout WatchFramer) throws -> [String] {
     var lines: [String] = []
     while let line = try framer.next() { lines.append(String(decoding: line, as: UTF8.self)) }
     return lines
@@ -16,7 +16,7 @@ import Testing
       var (framer, seen) = (empty, [String]())
       for start in stride(from: 0, to: bytes.count, by: size) {
         framer.append(ByteBuffer(bytes: bytes[start..<min(start + size, bytes.count)]))
-        seen += try lines(&framer)
+        seen += try drainEvents(&framer)
       }
       #expect(seen == events)
     }
@@ -32,15 +32,15 @@ import Testing
     framer.append(ByteBuffer(string: "on"))
     #expect(try framer.next() == nil)
     framer.append(ByteBuffer(string: "e\ntw"))
-    #expect(try lines(&framer) == ["one"])
+    #expect(try drainEvents(&framer) == ["one"])
     framer.append(ByteBuffer(string: "o\n"))
-    #expect(try lines(&framer) == ["two"])
+    #expect(try drainEvents(&framer) == ["two"])
   }
 
   @Test func `a line at the size limit is accepted, and a longer one is rejected`() throws {
     var framer = WatchFramer(.lines, limit: 3)
     framer.append(ByteBuffer(string: "abc\n"))
-    #expect(try lines(&framer) == ["abc"])
+    #expect(try drainEvents(&framer) == ["abc"])
     framer.append(ByteBuffer(string: "abcd\n"))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }
     // An oversized line is detected before its end arrives.

@@ -6,12 +6,12 @@ import Testing
 @testable import WebhookServer
 
 struct CertificatePlannerTests {
-  static let name = "metallb-webhook-service.metallb-system.svc"
-  let planner = CertificatePlanner(names: [name])
+  static let dnsName = "metallb-webhook-service.metallb-system.svc"
+  let planner = CertificatePlanner(names: [dnsName])
   /// The start of the simulated time: 2026-01-01T00:00:00Z.
   let start = Timestamp(seconds: 1_767_225_600)
 
-  func days(_ count: Int) -> Timestamp { start.advanced(by: .seconds(count * 86_400)) }
+  func timestamp(afterDays count: Int) -> Timestamp { start.advanced(by: .seconds(count * 86_400)) }
 
   func plannedCertificates(
     _ data: [String: String]?, served: WebhookCertificates? = nil, at now: Timestamp,
@@ -37,11 +37,11 @@ struct CertificatePlannerTests {
     let created = try plannedCertificates(nil, at: start)
     let leaf = try #require(created.chain.first)
     let authority = try #require(created.authorities.first)
-    #expect(leaf.dnsNames == [Self.name])
+    #expect(leaf.dnsNames == [Self.dnsName])
     #expect(leaf.isSigned(by: authority))
     #expect(authority.subject == CertificateSubject(commonName: "cert", organizations: ["metallb"]))
-    #expect(leaf.validity.upperBound == days(365).seconds)
-    #expect(authority.validity.upperBound == days(3650).seconds)
+    #expect(leaf.validity.upperBound == timestamp(afterDays: 365).seconds)
+    #expect(authority.validity.upperBound == timestamp(afterDays: 3650).seconds)
     #expect(created.authorityKey?.text.hasPrefix("-----BEGIN RSA PRIVATE KEY-----") == true)
     #expect(Set(created.secretData.keys) == ["ca.crt", "ca.key", "tls.crt", "tls.key"])
     #expect(try isKept(created, until: start.advanced(by: .seconds(12 * 3600)), at: start))
@@ -55,11 +55,12 @@ struct CertificatePlannerTests {
     throws
   {
     let first = try plannedCertificates(nil, at: start)
-    #expect(try isKept(first, at: days(274)))
-    let second = try plannedCertificates(first.secretData, served: first, at: days(275))
+    #expect(try isKept(first, at: timestamp(afterDays: 274)))
+    let second = try plannedCertificates(
+      first.secretData, served: first, at: timestamp(afterDays: 275))
     #expect(second.authorities == first.authorities)
     #expect(second.chain != first.chain)
-    #expect(second.chain.first?.validity.upperBound == days(275 + 365).seconds)
+    #expect(second.chain.first?.validity.upperBound == timestamp(afterDays: 275 + 365).seconds)
   }
 
   @Test func `An expiring CA is trusted alongside its successor and removed a day later`() throws {
@@ -67,8 +68,8 @@ struct CertificatePlannerTests {
     policy.serverLifetime = policy.authorityLifetime
     let first = try plannedCertificates(nil, at: start)
     // Renew the server certificate so that it is not due before the CA.
-    let last = try plannedCertificates(first.secretData, at: days(3500))
-    let late = days(3570)
+    let last = try plannedCertificates(first.secretData, at: timestamp(afterDays: 3500))
+    let late = timestamp(afterDays: 3570)
     let second = try plannedCertificates(last.secretData, served: last, at: late)
     #expect(second.authorities.count == 2)
     #expect(second.authorities.last == first.authorities.first)
@@ -83,16 +84,16 @@ struct CertificatePlannerTests {
 
   @Test func `No certificate outlives its CA`() throws {
     let first = try plannedCertificates(nil, at: start)
-    let late = try plannedCertificates(first.secretData, at: days(3500))
+    let late = try plannedCertificates(first.secretData, at: timestamp(afterDays: 3500))
     #expect(late.chain.first?.validity.upperBound == first.authorities.first?.validity.upperBound)
   }
 
   @Test func `The CA of the served certificate stays trusted after the Secret is deleted`() throws {
     let first = try plannedCertificates(nil, at: start)
-    let second = try plannedCertificates(nil, served: first, at: days(1))
+    let second = try plannedCertificates(nil, served: first, at: timestamp(afterDays: 1))
     #expect(second.authorities.first != first.authorities.first)
     #expect(second.authorities.contains(try #require(first.authorities.first)))
-    #expect(try plannedCertificates(nil, at: days(1)).authorities.count == 1)
+    #expect(try plannedCertificates(nil, at: timestamp(afterDays: 1)).authorities.count == 1)
   }
 
   @Test func `Only the last three previous CAs stay trusted`() throws {
@@ -105,12 +106,12 @@ struct CertificatePlannerTests {
   }
 
   static let keys = ["ca.crt", "ca.key", "tls.crt", "tls.key"]
-  static let garbage: [String?] = [
+  static let corruptValues: [String?] = [
     nil, "", "%%%", encodeBase64(Array("hello".utf8)),
     encodeBase64(Array("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n".utf8)),
   ]
 
-  @Test(arguments: keys, garbage)
+  @Test(arguments: keys, corruptValues)
   func `Corrupting any one entry of the Secret still results in usable certificates`(
     _ key: String, _ value: String?
   ) throws {
@@ -123,7 +124,7 @@ struct CertificatePlannerTests {
         Issue.record("not kept")
         return
       }
-      let renewed = try plannedCertificates(data, at: days(300))
+      let renewed = try plannedCertificates(data, at: timestamp(afterDays: 300))
       #expect(renewed.authorities.first != first.authorities.first)
       return
     }
@@ -160,11 +161,11 @@ struct CertificatePlannerTests {
     else { throw UnusableCertificateError("nothing written") }
     let repaired = try plannedCertificates(certificates.secretData, at: start)
     #expect(repaired.authorities == certificates.authorities)
-    #expect(repaired.chain.first?.dnsNames == [Self.name])
+    #expect(repaired.chain.first?.dnsNames == [Self.dnsName])
   }
 
   /// One P-256 CA and one Ed25519 CA, both without a subjectKeyIdentifier and valid for ten years from 2026-12-24.
-  static let unrelatedAuthorities = [
+  static let externalAuthorities = [
     """
     -----BEGIN PRIVATE KEY-----
     MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgrls5vdhyeilwv5Vu
@@ -196,7 +197,7 @@ struct CertificatePlannerTests {
     """,
   ]
 
-  @Test(arguments: unrelatedAuthorities)
+  @Test(arguments: externalAuthorities)
   func `An external CA is either reused or superseded by a new CA`(
     pem: String
   ) throws {
@@ -206,9 +207,9 @@ struct CertificatePlannerTests {
       "ca.crt": encodeBase64(Array("-----BEGIN CERTIFICATE\(parts[1])\n".utf8)),
     ]
     let theirs = try #require(StoredCertificates(data).authorities.first)
-    let created = try plannedCertificates(data, at: days(400))
+    let created = try plannedCertificates(data, at: timestamp(afterDays: 400))
     #expect(created.authorities.contains(theirs))
-    #expect(try isKept(created, at: days(400)))
+    #expect(try isKept(created, at: timestamp(afterDays: 400)))
   }
 
   @Test func `A bundle with too many CAs is discarded`() throws {

@@ -12,7 +12,7 @@ import Timekeeping
 
 /// Tests certificate management against a real API server, whose webhook calls must never fail.
 @Suite(.timeLimit(.minutes(3))) struct CertificateReconcilerTests {
-  static let pods = ResourceKind(version: "v1", kind: "ConfigMap", plural: "configmaps")
+  static let configMaps = ResourceKind(version: "v1", kind: "ConfigMap", plural: "configmaps")
 
   /// A test cluster with a webhook that is registered for the ConfigMaps in the test's namespace.
   struct Fixture: Sendable {
@@ -27,7 +27,7 @@ import Timekeeping
     ) -> CertificateReconciler {
       CertificateReconciler(
         secret: secret, planner: planner, targets: targets ?? [registration],
-        client: cluster.client, time: time, logger: noOpLogger, readiness: readiness)
+        client: cluster.client, time: time, logger: noOpLogger, onReadinessChange: readiness)
     }
 
     /// Registers a validating webhook that calls the test server at `port`. That server denies ConfigMaps whose names
@@ -56,18 +56,18 @@ import Timekeeping
       _ = try await cluster.client.create(body, registration.resource)
     }
 
-    func create(_ name: String) async throws {
+    func createConfigMap(_ name: String) async throws {
       _ = try await cluster.client.create(
         ConfigMap(metadata: ObjectMeta(name: name, namespace: cluster.namespace)))
     }
 
     /// Creates a ConfigMap. Retries while the webhook call fails, because the API server applies a changed registration
     /// asynchronously.
-    func createOnceAdmitted(_ name: String) async throws {
+    func createConfigMapWhenAdmitted(_ name: String) async throws {
       let deadline = ContinuousClock.now + .seconds(30)
       while true {
         do {
-          return try await create(name)
+          return try await createConfigMap(name)
         } catch let error as KubernetesError where error.code == 500 && .now < deadline {
           try await Task.sleep(for: .milliseconds(20))
         }
@@ -85,7 +85,7 @@ import Timekeeping
       return text.flatMap { decodeBase64($0) }.map { String(decoding: $0, as: UTF8.self) }
     }
 
-    func stored() async throws -> StoredCertificates {
+    func storedCertificates() async throws -> StoredCertificates {
       let secret = try await cluster.client.get(
         Secret.self, secret.name, namespace: secret.namespace)
       return StoredCertificates(secret.data ?? [:])
@@ -105,20 +105,21 @@ import Timekeeping
   }
 
   /// Runs the reconcilers, and an endpoint for each, while `body` runs. `body` receives the endpoints' ports.
-  func running(
+  func withRunningReconcilers(
     _ reconcilers: [CertificateReconciler], _ body: ([Int]) async throws -> Void
   ) async throws {
     let (ports, continuation) = AsyncStream<Int>.makeStream()
     let endpoints = reconcilers.map { reconciler in
       WebhookEndpoint(
-        address: .loopback(port: 0), certificate: reconciler.servedCertificate.source,
+        address: .loopback(port: 0), certificateSource: reconciler.servedCertificate.source,
         tlsOptions: ServerTLSOptions(),
         handlers: [
           "/validate": .admission {
             $0.name.hasPrefix("bad") ? .denied("no \($0.name)") : .allowed()
           }
         ],
-        logger: noOpLogger, ready: { try await reconciler.servedCertificate.waitUntilAvailable() },
+        logger: noOpLogger,
+        waitUntilReady: { try await reconciler.servedCertificate.waitUntilAvailable() },
         onListening: { continuation.yield($0) })
     }
     let services: [any ServiceLifecycle.Service] = reconcilers + endpoints
@@ -151,15 +152,15 @@ import Timekeeping
     try await withFixture { fixture in
       let ready = ReadyLatch()
       let reconciler = fixture.reconciler { ready.record($0) }
-      try await running([reconciler]) { ports in
+      try await withRunningReconcilers([reconciler]) { ports in
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         try await ready.latch.wait()
-        try await fixture.createOnceAdmitted("good")
+        try await fixture.createConfigMapWhenAdmitted("good")
         let rejection = await #expect(throws: KubernetesError.self) {
-          try await fixture.create("bad")
+          try await fixture.createConfigMap("bad")
         }
         #expect(
           rejection?.message.contains("\"configmaps.example.com\" denied the request: no bad")
@@ -174,7 +175,7 @@ import Timekeeping
         #expect(
           own?["fieldsV1"]?.jsonText.contains("f:caBundle") == true
             && own?["fieldsV1"]?.jsonText.contains("f:rules") == false)
-        let stored = try await fixture.stored()
+        let stored = try await fixture.storedCertificates()
         #expect(stored.canSign)
         #expect(stored.chain.first?.dnsNames == ["localhost"])
       }
@@ -188,9 +189,9 @@ import Timekeeping
       // Nothing listens on this port. Only the registration matters here.
       try await fixture.register(port: 1)
       let ready = ReadyLatch()
-      try await running([fixture.reconciler { ready.record($0) }]) { _ in
+      try await withRunningReconcilers([fixture.reconciler { ready.record($0) }]) { _ in
         try await ready.latch.wait()
-        let stored = try await fixture.stored()
+        let stored = try await fixture.storedCertificates()
         let authority = try #require(stored.authorities.first).pem
         #expect(try await fixture.bundle().contains(authority))
         #expect(ready.failures.withLock { $0.first } == "waiting for a certificate")
@@ -202,7 +203,7 @@ import Timekeeping
     try await withFixture { fixture in
       let target = fixture.registration
       let read = ["get", "list", "watch"]
-      let client = try await fixture.cluster.account(
+      let client = try await fixture.cluster.createAccount(
         "reconciler",
         [
           PolicyRule(apiGroups: [""], resources: ["secrets"], verbs: read + ["create", "update"]),
@@ -212,8 +213,8 @@ import Timekeeping
       let (states, continuation) = AsyncStream<Bool>.makeStream()
       let reconciler = CertificateReconciler(
         secret: fixture.secret, names: ["localhost"], targets: [target], client: client,
-        logger: noOpLogger, readiness: { continuation.yield($0 == nil) })
-      try await running([reconciler]) { _ in
+        logger: noOpLogger, onReadinessChange: { continuation.yield($0 == nil) })
+      try await withRunningReconcilers([reconciler]) { _ in
         for await isReady in states where isReady { break }
         try await fixture.register(port: 1)
         for await isReady in states where !isReady { break }
@@ -260,15 +261,15 @@ import Timekeeping
     try await withFixture { fixture in
       let ready = ReadyLatch()
       let reconciler = fixture.reconciler { ready.record($0) }
-      try await running([reconciler]) { ports in
+      try await withRunningReconcilers([reconciler]) { ports in
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
-        try await fixture.createOnceAdmitted("good")
+        try await fixture.createConfigMapWhenAdmitted("good")
       }
       let rejection = await #expect(throws: KubernetesError.self) {
-        try await fixture.create("later")
+        try await fixture.createConfigMap("later")
       }
       #expect(rejection?.code == 500)
       #expect(
@@ -276,14 +277,14 @@ import Timekeeping
       _ = try await fixture.cluster.client.patch(
         fixture.registration.resource, fixture.registration.name,
         .json([["op": "replace", "path": "/webhooks/0/failurePolicy", "value": "Ignore"]]))
-      try await fixture.createOnceAdmitted("later")
+      try await fixture.createConfigMapWhenAdmitted("later")
     }
   }
 
   @Test func `An edited or removed CA bundle is restored`() async throws {
     try await withFixture { fixture in
       let ready = ReadyLatch()
-      try await running([fixture.reconciler { ready.record($0) }]) { ports in
+      try await withRunningReconcilers([fixture.reconciler { ready.record($0) }]) { ports in
         try await fixture.register(port: ports[0])
         let injected = try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
@@ -295,7 +296,7 @@ import Timekeeping
           [
             [
               "op": "replace", "path": path,
-              "value": .string(encodeBase64(Array(try newCertificates().trustBundle.utf8))),
+              "value": .string(encodeBase64(Array(try makeCertificates().trustBundle.utf8))),
             ]
           ],
         ]
@@ -307,7 +308,7 @@ import Timekeeping
             fixture.registration.resource, fixture.registration.name, "the bundle is back"
           ) { Fixture.bundle(of: $0) == original }
         }
-        try await fixture.createOnceAdmitted("good")
+        try await fixture.createConfigMapWhenAdmitted("good")
       }
     }
   }
@@ -343,12 +344,13 @@ import Timekeeping
       ]
       _ = try await fixture.cluster.client.create(definition, target.resource)
       let ready = ReadyLatch()
-      try await running([fixture.reconciler(targets: [target]) { ready.record($0) }]) { _ in
+      try await withRunningReconcilers([fixture.reconciler(targets: [target]) { ready.record($0) }])
+      { _ in
         try await ready.latch.wait()
         let object = try await fixture.cluster.client.get(target.resource, name)
         let bundle = object[path: ["spec", "conversion", "webhook", "clientConfig", "caBundle"]]?
           .stringValue.flatMap { decodeBase64($0) }
-        let authority = try #require(try await fixture.stored().authorities.first)
+        let authority = try #require(try await fixture.storedCertificates().authorities.first)
         #expect(
           String(decoding: bundle ?? [], as: UTF8.self)
             == authority.pem)
@@ -361,15 +363,15 @@ import Timekeeping
     try await withFixture { fixture in
       let latches = (0..<3).map { _ in ReadyLatch() }
       let reconcilers = latches.map { latch in fixture.reconciler { latch.record($0) } }
-      try await running(reconcilers) { ports in
+      try await withRunningReconcilers(reconcilers) { ports in
         try await fixture.register(port: ports[2])
         for latch in latches { try await latch.latch.wait() }
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
-        try await fixture.createOnceAdmitted("good")
+        try await fixture.createConfigMapWhenAdmitted("good")
         let chains = Set(reconcilers.map { $0.servedCertificate.certificates?.chain })
-        #expect(chains == [try await fixture.stored().chain])
+        #expect(chains == [try await fixture.storedCertificates().chain])
         let secret = try await fixture.cluster.client.get(
           Secret.self, fixture.secret.name, namespace: fixture.secret.namespace)
         try await fixture.cluster.client.delete(secret)
@@ -378,13 +380,14 @@ import Timekeeping
         ) { other in
           other.map { $0.metadata.uid != secret.metadata.uid && $0.data?.count == 4 } ?? false
         }
-        try await fixture.createOnceAdmitted("better")
+        try await fixture.createConfigMapWhenAdmitted("better")
       }
     }
   }
 
   /// Creates ConfigMaps continuously until `body` returns, and throws if any is rejected. Returns the number created.
-  func underLoad(_ fixture: Fixture, _ body: @Sendable () async throws -> Void) async throws -> Int
+  func withAdmissionLoad(_ fixture: Fixture, _ body: @Sendable () async throws -> Void) async throws
+    -> Int
   {
     let done = Latch()
     return try await withThrowingTaskGroup(of: Int.self) { tasks in
@@ -393,7 +396,7 @@ import Timekeeping
           var count = 0
           while !done.isOpen {
             count += 1
-            try await fixture.create("load-\(worker)-\(count)")
+            try await fixture.createConfigMap("load-\(worker)-\(count)")
           }
           return count
         }
@@ -405,8 +408,10 @@ import Timekeeping
     }
   }
 
-  func isServing(_ reconciler: CertificateReconciler, _ fixture: Fixture) async throws {
-    let chain = try await fixture.stored().chain
+  func waitUntilServingStoredCertificate(_ reconciler: CertificateReconciler, _ fixture: Fixture)
+    async throws
+  {
+    let chain = try await fixture.storedCertificates().chain
     while reconciler.servedCertificate.certificates?.chain != chain {
       try await TimeSource.system.sleep(for: .milliseconds(50))
     }
@@ -417,14 +422,14 @@ import Timekeeping
     try await withFixture { fixture in
       let ready = ReadyLatch()
       let reconciler = fixture.reconciler { ready.record($0) }
-      try await running([reconciler]) { ports in
+      try await withRunningReconcilers([reconciler]) { ports in
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
         let client = fixture.cluster.client
-        let calls = try await underLoad(fixture) {
-          var chain = try await fixture.stored().chain
+        let calls = try await withAdmissionLoad(fixture) {
+          var chain = try await fixture.storedCertificates().chain
           for round in 0..<2 {
             if round == 0 {
               try await client.delete(
@@ -441,8 +446,8 @@ import Timekeeping
               let stored = StoredCertificates(secret?.data ?? [:])
               return !stored.chain.isEmpty && stored.chain != before
             }
-            try await isServing(reconciler, fixture)
-            chain = try await fixture.stored().chain
+            try await waitUntilServingStoredCertificate(reconciler, fixture)
+            chain = try await fixture.storedCertificates().chain
           }
         }
         #expect(calls > 0)
@@ -456,7 +461,7 @@ import Timekeeping
       let ahead = Mutex(Duration.seconds(-3580 * 86_400))
       let time = TimeSource(
         clock: ContinuousClock(),
-        sinceEpoch: { TimeSource.systemTime() + ahead.withLock(\.self) })
+        timeSinceEpoch: { TimeSource.systemTime() + ahead.withLock(\.self) })
       var policy = CertificatePolicy()
       policy.serverLifetime = policy.authorityLifetime
       policy.renewBefore = 1
@@ -470,13 +475,13 @@ import Timekeeping
           metadata: ObjectMeta(name: fixture.secret.name, namespace: fixture.secret.namespace),
           data: first.secretData))
       let reconciler = fixture.reconciler(time: time)
-      try await running([reconciler]) { ports in
+      try await withRunningReconcilers([reconciler]) { ports in
         #expect(reconciler.servedCertificate.certificates == first)
         try await fixture.register(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.bundle(of: $0) != nil }
-        let calls = try await underLoad(fixture) {
+        let calls = try await withAdmissionLoad(fixture) {
           ahead.withLock { $0 = .zero }
           // Any event triggers a reconcile. Without one, the reconciler would check within twelve hours.
           _ = try await fixture.cluster.client.patch(
@@ -485,7 +490,7 @@ import Timekeeping
           try await fixture.cluster.eventually(
             Secret.self, fixture.secret.name, "a second authority"
           ) { StoredCertificates($0?.data ?? [:]).authorities.count == 2 }
-          try await isServing(reconciler, fixture)
+          try await waitUntilServingStoredCertificate(reconciler, fixture)
         }
         #expect(calls > 0)
         #expect(

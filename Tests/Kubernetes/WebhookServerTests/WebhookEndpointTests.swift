@@ -12,11 +12,11 @@ import Timekeeping
 
 @Suite(.timeLimit(.minutes(2))) struct WebhookEndpointTests {
   let certificates: WebhookCertificates
-  let served = ServedCertificate()
+  let servedCertificate = ServedCertificate()
 
   init() throws {
-    certificates = try newCertificates()
-    try served.replace(certificates)
+    certificates = try makeCertificates()
+    try servedCertificate.replace(certificates)
   }
 
   static let handlers: [String: WebhookHandler] = [
@@ -34,7 +34,7 @@ import Timekeeping
 
   func withServer(_ body: (ServedWebhooks) async throws -> Void) async throws {
     try await withWebhooks(
-      Self.handlers, served: served, trusting: certificates.trustBundle, body)
+      Self.handlers, served: servedCertificate, trusting: certificates.trustBundle, body)
   }
 
   static func review(_ name: String, padding: Int = 0) -> JSONValue {
@@ -64,7 +64,8 @@ import Timekeeping
   @Test func `HTTP/2 is used only when it is enabled`() async throws {
     for usesHTTP2 in [false, true] {
       try await withWebhooks(
-        Self.handlers, served: served, trusting: certificates.trustBundle, usesHTTP2: usesHTTP2
+        Self.handlers, served: servedCertificate, trusting: certificates.trustBundle,
+        usesHTTP2: usesHTTP2
       ) { server in
         let response = try await server.post(
           "/validate", json: Self.review("good", padding: 100_000))
@@ -147,19 +148,19 @@ import Timekeeping
       let share = BodyBudget.Reservation(budget)
       #expect(share.reserve(60))
       #expect(!share.reserve(60))
-      #expect(budget.available == 40)
+      #expect(budget.availableBytes == 40)
     }
-    #expect(budget.available == 100)
+    #expect(budget.availableBytes == 100)
   }
 
   @Test func `New connections get a new certificate, and existing ones stay open`() async throws {
-    let second = try newCertificates()
+    let second = try makeCertificates()
     let bundle = certificates.trustBundle
     try await withWebhooks(
-      Self.handlers, served: served, trusting: bundle
+      Self.handlers, served: servedCertificate, trusting: bundle
     ) { server in
       #expect(try await server.post("/validate", json: Self.review("good")).status == 200)
-      try served.replace(second)
+      try servedCertificate.replace(second)
       // This reuses the existing connection, which was established with the first certificate.
       #expect(try await server.post("/validate", json: Self.review("good")).status == 200)
       var configuration = HTTPClient.Configuration(
@@ -183,7 +184,7 @@ import Timekeeping
       }
     ]
     try await withWebhooks(
-      handlers, served: served, trusting: certificates.trustBundle
+      handlers, served: servedCertificate, trusting: certificates.trustBundle
     ) { server in
       async let response = server.post("/validate", json: Self.review("good"))
       try await started.wait()
@@ -198,7 +199,7 @@ import Timekeeping
     let bundle = certificates.trustBundle
     await #expect(throws: Stop.self) {
       try await withWebhooks(
-        Self.handlers, served: served, trusting: bundle, linger: .seconds(3600)
+        Self.handlers, served: servedCertificate, trusting: bundle, shutdownDelay: .seconds(3600)
       ) { server in
         await server.group.triggerGracefulShutdown()
         let response = try await server.post("/validate", json: Self.review("good"))

@@ -45,7 +45,7 @@ struct ServedWebhooks: Sendable {
   }
 }
 
-func newCertificates(_ now: Timestamp = .now) throws -> WebhookCertificates {
+func makeCertificates(at now: Timestamp = .now) throws -> WebhookCertificates {
   let plan = try CertificatePlanner(names: ["localhost"]).plan(for: nil, served: nil, now: now)
   guard case .write(let certificates, _) = plan else { throw UnusableCertificateError("none") }
   return certificates
@@ -63,13 +63,14 @@ extension TLSConfiguration {
 /// Runs an endpoint while `body` sends requests to it.
 func withWebhooks(
   _ handlers: [String: WebhookHandler], served: ServedCertificate, trusting bundle: String,
-  usesHTTP2: Bool = false, linger: Duration = .zero, _ body: (ServedWebhooks) async throws -> Void
+  usesHTTP2: Bool = false, shutdownDelay: Duration = .zero,
+  _ body: (ServedWebhooks) async throws -> Void
 ) async throws {
   let (ports, continuation) = AsyncStream<Int>.makeStream()
   let endpoint = WebhookEndpoint(
-    address: .loopback(port: 0), certificate: served.source, tlsOptions: ServerTLSOptions(),
-    usesHTTP2: usesHTTP2, handlers: handlers, shutdownDelay: linger, logger: noOpLogger,
-    ready: { try await served.waitUntilAvailable() },
+    address: .loopback(port: 0), certificateSource: served.source, tlsOptions: ServerTLSOptions(),
+    usesHTTP2: usesHTTP2, handlers: handlers, shutdownDelay: shutdownDelay, logger: noOpLogger,
+    waitUntilReady: { try await served.waitUntilAvailable() },
     onListening: { continuation.yield($0) })
   let group = ServiceGroup(services: [endpoint], logger: noOpLogger)
   var configuration = HTTPClient.Configuration(tlsConfiguration: try .trusting(bundle))

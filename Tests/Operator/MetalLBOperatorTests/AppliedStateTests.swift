@@ -98,7 +98,7 @@ import Testing
     #expect(!isCurrent(Self.desired))
   }
 
-  private static let container = ["spec", "template", "spec", "containers"]
+  private static let containersPath = ["spec", "template", "spec", "containers"]
 
   struct Edit: Sendable, CustomTestStringConvertible {
     var testDescription: String
@@ -126,7 +126,7 @@ import Testing
       ]
     },
     Edit(testDescription: "a value in an item") {
-      $0[path: container] = [
+      $0[path: containersPath] = [
         [
           "name": "speaker", "image": "two", "args": ["--port=1"],
           "ports": [["name": "metrics", "containerPort": 1, "protocol": "TCP"]],
@@ -135,7 +135,7 @@ import Testing
       ]
     },
     Edit(testDescription: "a quantity") {
-      $0[path: container] = [
+      $0[path: containersPath] = [
         [
           "name": "speaker", "image": "one", "args": ["--port=1"],
           "ports": [["name": "metrics", "containerPort": 1, "protocol": "TCP"]],
@@ -143,7 +143,7 @@ import Testing
         ]
       ]
     },
-    Edit(testDescription: "all items gone") { $0[path: container] = [] },
+    Edit(testDescription: "all items gone") { $0[path: containersPath] = [] },
   ])
   func `A manual edit is a difference`(edit: Edit) {
     #expect(!isCurrent(Self.live(edit.change)))
@@ -208,45 +208,49 @@ import Testing
     ["metadata": ["managedFields": .array(entries)]]
   }
 
-  private static let ours: JSONValue = [
+  private static let operatorEntry: JSONValue = [
     "manager": "metallb-operator", "operation": "Apply",
     "fieldsV1": ["f:spec": ["f:a": [:]]],
   ]
-  private static let predecessor: JSONValue = [
+  private static let legacyOperatorEntry: JSONValue = [
     "manager": "manager", "operation": "Update",
     "fieldsV1": ["f:spec": ["f:a": [:], "f:b": ["f:c": [:]]]],
   ]
-  private static let status: JSONValue = [
+  private static let statusEntry: JSONValue = [
     "manager": "manager", "operation": "Update", "subresource": "status",
     "fieldsV1": ["f:status": [:]],
   ]
 
   @Test func `Transfers the predecessor's fields once`() throws {
-    let fields = ManagedFields(Self.object(Self.predecessor, Self.ours, Self.status))
+    let fields = ManagedFields(
+      Self.object(Self.legacyOperatorEntry, Self.operatorEntry, Self.statusEntry))
     #expect(fields.hasLegacyManager)
-    let entries = try #require(fields.takingOver(by: "metallb-operator", isFirst: false))
+    let entries = try #require(
+      fields.transferringOwnership(to: "metallb-operator", includingInstallers: false))
     #expect(
       entries == [
         [
           "manager": "metallb-operator", "operation": "Apply",
           "fieldsV1": ["f:spec": ["f:a": [:], "f:b": ["f:c": [:]]]],
-        ], Self.status,
+        ], Self.statusEntry,
       ])
     #expect(
       ManagedFields(["metadata": ["managedFields": .array(entries)]])
-        .takingOver(by: "metallb-operator", isFirst: false) == nil)
+        .transferringOwnership(to: "metallb-operator", includingInstallers: false) == nil)
   }
 
   @Test func `Transfers fields only after our manager has applied the object`() {
     #expect(
-      ManagedFields(Self.object(Self.predecessor)).takingOver(
-        by: "metallb-operator", isFirst: false) == nil)
-    #expect(!ManagedFields(Self.object(Self.ours, Self.status)).hasLegacyManager)
+      ManagedFields(Self.object(Self.legacyOperatorEntry)).transferringOwnership(
+        to: "metallb-operator", includingInstallers: false) == nil)
+    #expect(!ManagedFields(Self.object(Self.operatorEntry, Self.statusEntry)).hasLegacyManager)
   }
 
   @Test func `Recognizes objects that only upstream's operator wrote`() {
-    #expect(ManagedFields(Self.object(Self.predecessor)).hasOnlyLegacyManager)
-    #expect(!ManagedFields(Self.object(Self.predecessor, Self.ours)).hasOnlyLegacyManager)
+    #expect(ManagedFields(Self.object(Self.legacyOperatorEntry)).hasOnlyLegacyManager)
+    #expect(
+      !ManagedFields(Self.object(Self.legacyOperatorEntry, Self.operatorEntry)).hasOnlyLegacyManager
+    )
     #expect(!ManagedFields([:]).hasOnlyLegacyManager)
   }
 }

@@ -9,7 +9,7 @@ import Testing
 
 /// Tests installations with each BGP backend, using both upstream's images and ours.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct BackendTests {
-  private static let upstream = [
+  private static let upstreamImageVariables = [
     "CONTROLLER_IMAGE": "example.org/controller:v0.16.1",
     "SPEAKER_IMAGE": "example.org/speaker:v0.16.1",
   ]
@@ -25,7 +25,7 @@ import Testing
           spec.frrk8sConfig?.namespace = "frr-k8s-system"
         }
       }
-      try await fixture.withOperator(Self.upstream) {
+      try await fixture.withOperator(Self.upstreamImageVariables) {
         try await fixture.eventuallyCondition("Progressing", "True")
         try await fixture.reportWorkloadsReady()
         if backend == .frrK8s { try await fixture.reportFRRK8sReady() }
@@ -38,19 +38,19 @@ import Testing
         DaemonSet.self, "speaker", namespace: fixture.namespace)
       #expect(BGPBackend(speaker: speaker) == backend)
       // A new process reconciles everything again. Its event for a new pool shows that it has finished.
-      let before = fixture.writes.count
-      try await fixture.withOperator(Self.upstream) {
+      let before = fixture.writeCounter.count
+      try await fixture.withOperator(Self.upstreamImageVariables) {
         try await fixture.createPool("silver", ["x"])
         try await fixture.eventuallyEvent("InvalidAddress", about: "silver")
       }
       // The only writes are the new pool's status and its event.
-      #expect(fixture.writes.count - before == 2)
+      #expect(fixture.writeCounter.count - before == 2)
     }
   }
 
   @Test func `MetalLB becomes available only after frr-k8s is ready`() async throws {
     try await withOperatorFixture { fixture in
-      try await fixture.withOperator(Self.upstream) {
+      try await fixture.withOperator(Self.upstreamImageVariables) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
         try await fixture.eventuallyExists(Deployment.self, "controller")
         try await fixture.reportWorkloadsReady()
@@ -115,7 +115,7 @@ import Testing
   @Test(.needsExclusiveCluster) func `Switching from frr-k8s removes its objects`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
       let webhook = FRRK8sWebhook.resource
-      try await fixture.withOperator(Self.upstream) {
+      try await fixture.withOperator(Self.upstreamImageVariables) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
         try await fixture.cluster.eventually(
           webhook, ObjectName.frrK8sWebhookConfiguration
@@ -128,7 +128,7 @@ import Testing
       }
       try await fixture.client.delete(webhook, ObjectName.frrK8sWebhookConfiguration)
       try await createConfigurations(fixture.namespace, fixture)
-      try await fixture.withOperator(Self.upstream) {
+      try await fixture.withOperator(Self.upstreamImageVariables) {
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["bgpBackend": "native"]]))
@@ -221,7 +221,7 @@ import Testing
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
       let webhook = FRRK8sWebhook.resource
-      try await fixture.withOperator(Self.upstream) {
+      try await fixture.withOperator(Self.upstreamImageVariables) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
         try await fixture.cluster.eventually(
           webhook, ObjectName.frrK8sWebhookConfiguration
@@ -252,7 +252,7 @@ import Testing
       let client = fixture.client
       let external = fixture.cluster.uniqueName("frr-k8s")
       _ = try await client.create(Namespace(metadata: ObjectMeta(name: external)))
-      let variables = Self.upstream.merging(
+      let variables = Self.upstreamImageVariables.merging(
         // Without the MetalLB resource, only the environment specifies the namespace.
         isWatched ? [:] : ["FRRK8S_EXTERNAL_NAMESPACE": external]
       ) { $1 }
@@ -314,7 +314,9 @@ import Testing
 
   @Test func `Conflicting settings are reported and nothing is changed`() async throws {
     try await withOperatorFixture { fixture in
-      let variables = Self.upstream.merging(["FRRK8S_HTTPS_METRICS_PORT": "9120"]) { $1 }
+      let variables = Self.upstreamImageVariables.merging(["FRRK8S_HTTPS_METRICS_PORT": "9120"]) {
+        $1
+      }
       try await fixture.withOperator(variables) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
         let degraded = try await fixture.eventuallyCondition(

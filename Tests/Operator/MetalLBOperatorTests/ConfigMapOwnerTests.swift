@@ -19,7 +19,7 @@ import Testing
     ])
   }
 
-  /// Returns configuration sources with the named AddressPools, which match the pool entries in `text`.
+  /// Returns configuration sources with the named AddressPools, which match the pool entries in `legacyDocument`.
   private static func sources(_ names: String...) -> ConfigurationSources {
     let addresses = ["gold": "10.0.0.0/24", "silver": "10.0.1.0/24"]
     return ConfigurationSources(
@@ -31,12 +31,12 @@ import Testing
       })
   }
 
-  private static let adopt: JSONValue = ["metallb.io/adopt": "true"]
+  private static let adoptAnnotations: JSONValue = ["metallb.io/adopt": "true"]
 
   @Test func `The operator owns a ConfigMap that is missing or that it rendered`() throws {
     #expect(ConfigMapOwner(nil, sources: Self.sources()) == .ownedByOperator)
     let rendered = try Self.configMap(
-      labels: ["metallb.io/rendered-by": "metallb-operator"], text: Self.text)
+      labels: ["metallb.io/rendered-by": "metallb-operator"], text: Self.legacyDocument)
     #expect(ConfigMapOwner(rendered, sources: Self.sources()) == .ownedByOperator)
   }
 
@@ -64,7 +64,7 @@ import Testing
         sources: Self.sources()) == .ownedByUser)
   }
 
-  private static let text = """
+  private static let legacyDocument = """
     peers:
     - {my-asn: 64512, peer-asn: 64513, peer-address: 10.9.0.1}
     address-pools:
@@ -73,20 +73,20 @@ import Testing
     """
 
   @Test func `Adoption waits until no entry would be lost`() throws {
-    let object = try Self.configMap(annotations: Self.adopt, text: Self.text)
+    let object = try Self.configMap(annotations: Self.adoptAnnotations, text: Self.legacyDocument)
     #expect(
       ConfigMapOwner(object, sources: Self.sources("gold"))
         == .adoptionPending(missing: ["pool \"silver\"", "peer 10.9.0.1 (AS 64513)"]))
-    let pools = Self.text.split(separator: "\n").dropFirst(2).joined(separator: "\n")
+    let pools = Self.legacyDocument.split(separator: "\n").dropFirst(2).joined(separator: "\n")
     #expect(
       ConfigMapOwner(
-        try Self.configMap(annotations: Self.adopt, text: pools),
+        try Self.configMap(annotations: Self.adoptAnnotations, text: pools),
         sources: Self.sources("gold", "silver"))
         == .adopted)
   }
 
   @Test func `An unreadable ConfigMap is not adopted`() throws {
-    let object = try Self.configMap(annotations: Self.adopt, text: "address-pools: 5")
+    let object = try Self.configMap(annotations: Self.adoptAnnotations, text: "address-pools: 5")
     guard case .adoptionPending = ConfigMapOwner(object, sources: Self.sources()) else {
       Issue.record("took over what it cannot read")
       return
@@ -94,7 +94,7 @@ import Testing
   }
 
   @Test func `A ConfigMap is not adopted while a resource differs from its entry`() throws {
-    let object = try Self.configMap(annotations: Self.adopt, text: Self.text)
+    let object = try Self.configMap(annotations: Self.adoptAnnotations, text: Self.legacyDocument)
     var sources = Self.sources("gold", "silver")
     sources.addressPools[0].spec.addresses = ["10.0.0.0/25"]
     var spec = BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "10.9.0.1")
@@ -117,7 +117,7 @@ import Testing
 
   @Test func `An IPAddressPool replaces an entry only if it is advertised the same way`() throws {
     let object = try Self.configMap(
-      annotations: Self.adopt,
+      annotations: Self.adoptAnnotations,
       text: "address-pools: [{name: gold, protocol: layer2, addresses: [10.0.0.0/24]}]")
     var sources = ConfigurationSources(ipAddressPools: [
       IPAddressPool(

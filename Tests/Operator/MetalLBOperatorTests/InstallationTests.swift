@@ -116,7 +116,7 @@ import Testing
         #expect(speaker.spec?.template.spec.containers?.first?.image == OperatorFixture.image)
 
         for node in ["a", "b"] {
-          try await fixture.setState(of: "pull-\(node)", ["running": [:]])
+          try await fixture.setContainerState(of: "pull-\(node)", ["running": [:]])
         }
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "it has the new image") {
           $0?.spec?.template.spec.containers?.first?.image == newer

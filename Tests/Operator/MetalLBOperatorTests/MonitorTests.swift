@@ -13,7 +13,7 @@ import Testing
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
       for kind in Monitors.kinds {
-        try await fixture.cluster.installCRDs(yaml: OperatorFixture.openKind(kind))
+        try await fixture.cluster.installCRDs(yaml: OperatorFixture.schemalessCRD(for: kind))
       }
       try await fixture.createMetalLB()
       try await fixture.withOperator([
@@ -70,7 +70,8 @@ import Testing
         try await fixture.installMetalLB()
         try await fixture.eventuallyCondition("Degraded", "False")
       }
-      try await fixture.cluster.installCRDs(yaml: OperatorFixture.openKind(Monitors.serviceMonitor))
+      try await fixture.cluster.installCRDs(
+        yaml: OperatorFixture.schemalessCRD(for: Monitors.serviceMonitor))
       try await fixture.withOperator(variables) {
         try await eventually(Monitors.serviceMonitor, "speaker-monitor", exists: true, fixture)
       }

@@ -9,11 +9,11 @@ import Testing
 
 /// Runs the operator in a cluster with a mutating admission webhook, such as a policy engine would install.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct MutatingAdmissionTests {
-  private static let newer = "example.org/metallb:v2"
+  private static let newImage = "example.org/metallb:v2"
 
   /// A Python webhook server that rewrites images, injects a container, removes a field, and stamps every object with a
   /// new number.
-  private static let server = """
+  private static let webhookScript = """
     import base64, http.server, itertools, json, ssl, sys
     numbers = itertools.count()
 
@@ -75,7 +75,7 @@ import Testing
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
         _ = try await Subprocess.run(
-          .name("python3"), arguments: ["-c", Self.server, "\(port)", directory],
+          .name("python3"), arguments: ["-c", Self.webhookScript, "\(port)", directory],
           output: .discarded, error: .discarded)
       }
       defer { group.cancelAll() }
@@ -170,16 +170,18 @@ import Testing
   {
     try await withWebhook(for: resources) { fixture in
       try await fixture.withOperator { try await fixture.installMetalLB() }
-      try await fixture.withOperator(["SPEAKER_IMAGE": Self.newer]) {
+      try await fixture.withOperator(["SPEAKER_IMAGE": Self.newImage]) {
         let pull = try await fixture.eventuallyExists(DaemonSet.self, "speaker-image")
         for node in ["a", "b"] {
           try await fixture.createPod(
             "pull-\(node)", of: pull, state: ["waiting": ["reason": "ImagePullBackOff"]])
         }
         try await fixture.eventuallyCondition("Degraded", "True", reason: "ImageUnavailable")
-        for node in ["a", "b"] { try await fixture.setState(of: "pull-\(node)", ["running": [:]]) }
+        for node in ["a", "b"] {
+          try await fixture.setContainerState(of: "pull-\(node)", ["running": [:]])
+        }
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "it has the new image") {
-          Self.container(of: $0)?.image?.hasSuffix(Self.newer) == true
+          Self.container(of: $0)?.image?.hasSuffix(Self.newImage) == true
         }
         try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker-image")
         try await fixture.reportWorkloadsReady()

@@ -19,7 +19,7 @@ import Timekeeping
   }
 
   /// Patches a Pod's status. Returns the error if the patch is denied, or `nil` if it is allowed.
-  private func rejection(
+  private func attemptStatusPatch(
     _ pod: Pod, _ change: JSONValue, _ client: APIClient
   ) async throws -> KubernetesError? {
     do {
@@ -68,8 +68,10 @@ import Timekeeping
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await ShippedInstallationTests().install(.kubernetes, fixture)
-      let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
-      let controller = try await ShippedInstallationTests().client(of: "controller", fixture)
+      let account = try await ShippedInstallationTests().client(
+        forAccount: "manager-account", fixture)
+      let controller = try await ShippedInstallationTests().client(
+        forAccount: "controller", fixture)
       let pod = try await createPod(fixture)
       let notReadyPatch: JSONValue = [
         "status": ["conditions": [["type": "Ready", "status": "False"]]]
@@ -77,7 +79,7 @@ import Timekeeping
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.eventuallyExists(Deployment.self, "controller")
-        #expect(try await rejection(pod, notReadyPatch, controller)?.isRBACDenied == true)
+        #expect(try await attemptStatusPatch(pod, notReadyPatch, controller)?.isRBACDenied == true)
 
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
@@ -92,7 +94,8 @@ import Timekeeping
         try await eventually {
           attempt += 1
           let forbidden: JSONValue = ["metadata": ["labels": ["attempt": "\(attempt)"]]]
-          return try await rejection(pod, forbidden, controller)?.message.contains("MetalLB may")
+          return try await attemptStatusPatch(pod, forbidden, controller)?.message.contains(
+            "MetalLB may")
             == true
         }
         for change: JSONValue in [
@@ -105,17 +108,17 @@ import Timekeeping
           ["status": ["conditions": [["type": "ContainersReady", "$patch": "delete"]]]],
           ["status": ["conditions": [["type": "Ready", "$patch": "delete"]]]],
         ] {
-          let rejection = try await rejection(pod, change, controller)
+          let rejection = try await attemptStatusPatch(pod, change, controller)
           #expect(rejection?.message.contains("MetalLB may") == true, "\(change.jsonText)")
         }
-        #expect(try await rejection(pod, notReadyPatch, controller) == nil)
+        #expect(try await attemptStatusPatch(pod, notReadyPatch, controller) == nil)
         let marked = try await fixture.client.get(
           Pod.self, "web", namespace: fixture.namespace)
         #expect(!marked.isReady)
         let back: JSONValue = ["status": ["conditions": [["type": "Ready", "status": "True"]]]]
-        #expect(try await rejection(pod, back, controller) != nil)
+        #expect(try await attemptStatusPatch(pod, back, controller) != nil)
         // The policy does not restrict other users.
-        #expect(try await rejection(pod, back, fixture.client) == nil)
+        #expect(try await attemptStatusPatch(pod, back, fixture.client) == nil)
 
         // Like any other object, the policy is restored after a manual deletion.
         try await fixture.client.delete(NodeFailure.policy, Self.name)
@@ -129,7 +132,7 @@ import Timekeeping
           $0?.spec?.replicas == 1
         }
         try await eventually {
-          try await rejection(pod, notReadyPatch, controller)?.isRBACDenied == true
+          try await attemptStatusPatch(pod, notReadyPatch, controller)?.isRBACDenied == true
         }
       }
     }
@@ -138,7 +141,8 @@ import Timekeeping
   @Test func `The permission is removed with the MetalLB object`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await ShippedInstallationTests().install(.kubernetes, fixture)
-      let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
+      let account = try await ShippedInstallationTests().client(
+        forAccount: "manager-account", fixture)
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
         try await eventuallyPermissions(true, fixture)

@@ -10,7 +10,7 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct OpenShiftTests {
   @Test func `A change of the TLS profile is applied to the Pods immediately`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
-      try await fixture.becomeOpenShift()
+      try await fixture.installOpenShiftCRDs()
       try await create(TLSProfile.resource, "cluster", [:], fixture)
       try await fixture.createMetalLB()
       try await fixture.withOperator(["TLS_MIN_VERSION": "VersionTLS13"]) {
@@ -40,7 +40,7 @@ import Testing
 
   @Test func `The operator's own servers follow the TLS profile`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
-      try await fixture.becomeOpenShift()
+      try await fixture.installOpenShiftCRDs()
       try await create(TLSProfile.resource, "cluster", [:], fixture)
       let (updates, continuation) = AsyncStream.makeStream(of: OperatorEnvironment.TLSOptions.self)
       try await fixture.withOperator(
@@ -70,7 +70,7 @@ import Testing
     async throws
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
-      try await fixture.becomeOpenShift()
+      try await fixture.installOpenShiftCRDs()
       let network = NetworkOperator.networkResource
       try await create(NetworkOperator.resource, "network", version("4.16.9"), fixture)
       try await create(

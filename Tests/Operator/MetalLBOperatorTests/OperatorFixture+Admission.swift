@@ -31,7 +31,7 @@ extension OperatorFixture {
       RoleBinding(
         metadata: metadata, roleRef: RoleReference(kind: "Role", name: name),
         subjects: [Subject(kind: "ServiceAccount", name: name, namespace: namespace)]))
-    let account = try await cluster.account(
+    let account = try await cluster.createAccount(
       name, rules(ClusterRole.resource, ClusterRoleBinding.resource))
     try await waitForCaches("the operator has its permissions") { [namespace] in
       do {
@@ -57,7 +57,7 @@ extension OperatorFixture {
   }
 
   /// Creates a LimitRange for containers that rejects a CPU request of 100m.
-  func limitCPU(_ limits: JSONValue) async throws {
+  func createCPULimitRange(_ limits: JSONValue) async throws {
     var item = limits
     item["type"] = "Container"
     _ = try await client.create(
@@ -71,7 +71,7 @@ extension OperatorFixture {
     try await waitForAdmission(admits: false, pod)
   }
 
-  /// Creates a Pod as a dry run with the client `account`. Returns the API server's error, or `nil` if the Pod is
+  /// Creates a Pod as a dry run with the client `createAccount`. Returns the API server's error, or `nil` if the Pod is
   /// admitted.
   func admissionError(_ pod: PodSpec, as account: APIClient) async throws -> KubernetesError? {
     do {

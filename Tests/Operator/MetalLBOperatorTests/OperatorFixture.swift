@@ -15,7 +15,7 @@ import Timekeeping
 /// A test fixture that runs the operator against a test cluster, in the test's namespace.
 struct OperatorFixture {
   let cluster: TestCluster
-  let writes = WriteCounter()
+  let writeCounter = WriteCounter()
   /// The registry to which all operators started by this fixture report their metrics.
   let metrics = PrometheusRegistry.withHelpTexts()
   /// How long Pods must be missing before the operator reports why.
@@ -56,7 +56,7 @@ struct OperatorFixture {
     options.podDiagnosisInterval = podDiagnosisInterval
     options.progressDeadline = progressDeadline
     let user = if let user { user } else { try await operatorClient() }
-    let counting = user.guardingWrites { [writes] in writes.increment() }
+    let counting = user.guardingWrites { [writeCounter] in writeCounter.increment() }
     let service = Operator(
       // With leader election, the operator installs its own write guard.
       client: isElected ? user : counting,
@@ -64,7 +64,7 @@ struct OperatorFixture {
       logger: Logger(label: "operator") { _ in SwiftLogNoOpLogHandler() })
     return try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await service.run() }
-      group.addTask { for await options in service.tls { onTLS(options) } }
+      group.addTask { for await options in service.tlsUpdates { onTLS(options) } }
       defer { group.cancelAll() }
       return try await body()
     }
@@ -143,10 +143,10 @@ struct OperatorFixture {
     var metadata = template.metadata
     (metadata.name, metadata.namespace) = (name, namespace)
     _ = try await client.create(Pod(metadata: metadata, spec: template.spec))
-    try await setState(of: name, state)
+    try await setContainerState(of: name, state)
   }
 
-  func setState(of pod: String, _ state: JSONValue) async throws {
+  func setContainerState(of pod: String, _ state: JSONValue) async throws {
     let status: JSONValue = [
       "name": "speaker-image", "image": "", "imageID": "", "ready": false, "restartCount": 0,
       "state": state,
@@ -167,7 +167,7 @@ struct OperatorFixture {
   }
 
   /// Returns the YAML of a CRD for a third-party kind, with a schema that accepts any object.
-  static func openKind(_ kind: ResourceKind) -> String {
+  static func schemalessCRD(for kind: ResourceKind) -> String {
     """
     apiVersion: apiextensions.k8s.io/v1
     kind: CustomResourceDefinition
@@ -191,14 +191,14 @@ struct OperatorFixture {
   }
 
   /// Installs OpenShift's CRDs, so that the operator detects the cluster as OpenShift.
-  func becomeOpenShift() async throws {
+  func installOpenShiftCRDs() async throws {
     let route = ResourceKind(
       group: "route.openshift.io", version: "v1", kind: "Route", plural: "routes")
     for kind in [
       route, SecurityContextConstraints.resource, TLSProfile.resource, NetworkOperator.resource,
       NetworkOperator.networkResource,
     ] {
-      try await cluster.installCRDs(yaml: Self.openKind(kind))
+      try await cluster.installCRDs(yaml: Self.schemalessCRD(for: kind))
     }
   }
 

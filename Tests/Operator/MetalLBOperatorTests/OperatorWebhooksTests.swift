@@ -39,11 +39,11 @@ import WebhookTesting
 
   struct InvalidSpec: CustomTestStringConvertible, Sendable {
     var spec: JSONValue
-    var fragment: String
+    var expectedMessage: String
     var testDescription: String { spec.jsonText }
   }
 
-  static func weight(_ weight: Int64, _ kind: String = "nodeAffinity") -> JSONValue {
+  static func affinitySpec(weight: Int64, kind: String = "nodeAffinity") -> JSONValue {
     let term: JSONValue =
       kind == "nodeAffinity"
       ? [
@@ -69,22 +69,23 @@ import WebhookTesting
         "speakerTolerations": [
           ["key": "a", "operator": "Exists", "effect": "NoSchedule", "tolerationSeconds": 5]
         ]
-      ], fragment: "spec.speakerTolerations[0].tolerationSeconds"),
+      ], expectedMessage: "spec.speakerTolerations[0].tolerationSeconds"),
     InvalidSpec(
       spec: [
         "controllerTolerations": [["key": "a", "operator": "Exists", "tolerationSeconds": 5]]
-      ], fragment: "spec.controllerTolerations[0].tolerationSeconds"),
-    InvalidSpec(spec: weight(0), fragment: "[0].weight"),
-    InvalidSpec(spec: weight(101), fragment: "[0].weight"),
-    InvalidSpec(spec: weight(101, "podAffinity"), fragment: "[0].weight"),
+      ], expectedMessage: "spec.controllerTolerations[0].tolerationSeconds"),
+    InvalidSpec(spec: affinitySpec(weight: 0), expectedMessage: "[0].weight"),
+    InvalidSpec(spec: affinitySpec(weight: 101), expectedMessage: "[0].weight"),
     InvalidSpec(
-      spec: ["bgpBackend": "quagga"], fragment: "spec.bgpBackend"),
+      spec: affinitySpec(weight: 101, kind: "podAffinity"), expectedMessage: "[0].weight"),
+    InvalidSpec(
+      spec: ["bgpBackend": "quagga"], expectedMessage: "spec.bgpBackend"),
     InvalidSpec(
       spec: ["bgpBackend": "frr-k8s-external"],
-      fragment: "spec.frrk8sConfig.namespace"),
+      expectedMessage: "spec.frrk8sConfig.namespace"),
     InvalidSpec(
       spec: ["frrk8sConfig": ["alwaysBlock": ["10.0.0.0/8", "ten"]]],
-      fragment: "spec.frrk8sConfig.alwaysBlock[1]"),
+      expectedMessage: "spec.frrk8sConfig.alwaysBlock[1]"),
   ]
 
   @Test func `Invalid MetalLB objects are rejected on creation and on update, naming the field`()
@@ -106,16 +107,17 @@ import WebhookTesting
         #expect(
           rejection?.message.contains(
             "\"metallbvalidationwebhook.metallb.io\" denied the request: ") == true)
-        #expect(rejection?.message.contains(bad.fragment) == true, "\(rejection?.message ?? "")")
+        #expect(
+          rejection?.message.contains(bad.expectedMessage) == true, "\(rejection?.message ?? "")")
       }
-      _ = try await client.create(object(Self.weight(10)), MetalLB.resource)
+      _ = try await client.create(object(Self.affinitySpec(weight: 10)), MetalLB.resource)
       for bad in Self.invalidSpecs {
         let rejection = await #expect(throws: KubernetesError.self) {
           try await client.patch(
             MetalLB.resource, "metallb", namespace: cluster.namespace,
             .merge(["spec": bad.spec]))
         }
-        #expect(rejection?.message.contains(bad.fragment) == true)
+        #expect(rejection?.message.contains(bad.expectedMessage) == true)
       }
       _ = try await client.patch(
         MetalLB.resource, "metallb", namespace: cluster.namespace,
@@ -124,21 +126,21 @@ import WebhookTesting
     }
   }
 
-  private static let required = "requiredDuringSchedulingIgnoredDuringExecution"
+  private static let requiredTermsKey = "requiredDuringSchedulingIgnoredDuringExecution"
 
-  static let misspelled: [(kind: String, affinity: JSONValue)] = [
+  static let malformedAffinities: [(kind: String, affinity: JSONValue)] = [
     ("podAntiAfinity", [:]),
     (
       "nodeAffinity",
-      .object([required: ["nodeSelectorTerms": [["matchExpresions": .array([])]]]])
+      .object([requiredTermsKey: ["nodeSelectorTerms": [["matchExpresions": .array([])]]]])
     ),
-    ("nodeAffinity", .object([required: [:]])),
-    ("nodeAffinity", .object([required: .array([])])),
-    ("podAffinity", .object([required: [["namespaces": ["a"]]]])),
+    ("nodeAffinity", .object([requiredTermsKey: [:]])),
+    ("nodeAffinity", .object([requiredTermsKey: .array([])])),
+    ("podAffinity", .object([requiredTermsKey: [["namespaces": ["a"]]]])),
     ("podAffinity", ["preferredDuringSchedulingIgnoredDuringExecution": [["weight": 1]]]),
   ]
 
-  @Test(arguments: misspelled)
+  @Test(arguments: malformedAffinities)
   func `A misspelled affinity is rejected under the strict validation that kubectl requests`(
     kind: String, affinity: JSONValue
   ) async throws {
@@ -200,10 +202,10 @@ import WebhookTesting
 
   struct InvalidPool: Sendable {
     var spec: JSONValue
-    var fragment: String
+    var expectedMessage: String
 
-    init(_ spec: JSONValue, _ fragment: String) {
-      (self.spec, self.fragment) = (spec, fragment)
+    init(_ spec: JSONValue, _ expectedMessage: String) {
+      (self.spec, self.expectedMessage) = (spec, expectedMessage)
     }
 
     static func bgp(_ addresses: String, _ advertisements: [JSONValue]) -> JSONValue {
@@ -272,7 +274,7 @@ import WebhookTesting
           try await client.create(object(badName, bad.spec), AddressPool.resource)
         }
         #expect(
-          rejection?.message.contains(bad.fragment) == true,
+          rejection?.message.contains(bad.expectedMessage) == true,
           "\(bad.spec.jsonText): \(rejection?.message ?? "")")
         let update = await #expect(throws: KubernetesError.self) {
           try await client.patch(

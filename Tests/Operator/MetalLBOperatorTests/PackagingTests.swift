@@ -64,7 +64,8 @@ struct PackagingTests {
       var installation = try installation(fixture)
       installation.createsNamespace = false
       try await apply(installation, fixture)
-      let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
+      let account = try await ShippedInstallationTests().client(
+        forAccount: "manager-account", fixture)
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.cluster.eventually(resource, "frrconfigurations.\(frrK8sGroup)") {
           $0 != nil
@@ -90,7 +91,8 @@ struct PackagingTests {
       var installation = try installation(fixture)
       installation.createsNamespace = false
       try await apply(installation, fixture)
-      let account = try await ShippedInstallationTests().client(of: "manager-account", fixture)
+      let account = try await ShippedInstallationTests().client(
+        forAccount: "manager-account", fixture)
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
         let name = "metallb-node-failure"
@@ -189,7 +191,7 @@ struct PackagingTests {
       let converted = try BGPPeerConversion.convert(read, to: "metallb.io/v1beta2")
       #expect(converted["spec"]?["vrf"] == "red")
 
-      let speaker = try await ShippedInstallationTests().client(of: "speaker", fixture)
+      let speaker = try await ShippedInstallationTests().client(forAccount: "speaker", fixture)
       // Poll, because there is no event when the authorizer picks up a new binding.
       while (try? await speaker.list(Secret.self, namespace: namespace)) == nil {
         try await Task.sleep(for: .milliseconds(20))

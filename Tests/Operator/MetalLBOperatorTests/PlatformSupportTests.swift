@@ -10,7 +10,7 @@ import Testing
     var status: PlatformSupport.Status
     var reason: MetalLBReason
     /// The strings that the message must contain, in order.
-    var texts: [String] = []
+    var expectedSubstrings: [String] = []
     var loadBalancerClass: String?
     var configure: @Sendable (inout PlatformInfo) throws -> Void
   }
@@ -43,7 +43,7 @@ import Testing
     ]
   }
 
-  private static func proxy(_ text: String) -> ConfigMap {
+  private static func kubeProxyConfigMap(_ text: String) -> ConfigMap {
     ConfigMap(
       metadata: ObjectMeta(name: "kube-proxy", namespace: "kube-system"),
       data: ["config.conf": text])
@@ -61,7 +61,7 @@ import Testing
     },
     Row(
       testDescription: "too old", status: .unsupported, reason: .kubernetesTooOld,
-      texts: ["1.25", "1.26"]
+      expectedSubstrings: ["1.25", "1.26"]
     ) { $0.version = KubernetesVersion(major: 1, minor: 25) },
     Row(testDescription: "own machines", status: .supported, reason: .supported) {
       $0.add(node())
@@ -70,7 +70,7 @@ import Testing
     },
     Row(
       testDescription: "a cloud without layer 2", status: .unsupported, reason: .cloudUnsupported,
-      texts: ["2 nodes are on AWS", "EKS"]
+      expectedSubstrings: ["2 nodes are on AWS", "EKS"]
     ) {
       $0.add(node("aws:///a/i-1"))
       $0.add(node("aws:///a/i-2"))
@@ -78,25 +78,25 @@ import Testing
     },
     Row(
       testDescription: "OpenStack", status: .supported, reason: .supportedWithAdvice,
-      texts: ["1 node is on OpenStack", "spoofing"]
+      expectedSubstrings: ["1 node is on OpenStack", "spoofing"]
     ) { $0.add(node("openstack:///x")) },
     Row(
       testDescription: "an unlisted cloud", status: .unknown, reason: .cloudUnknown,
-      texts: ["ARP"]
+      expectedSubstrings: ["ARP"]
     ) { $0.add(node("linode://1")) },
     Row(
       testDescription: "several findings, the worst first", status: .unsupported,
       reason: .cloudUnsupported,
-      texts: ["Azure", "strict ARP", "unrecognized provider", "OVH"]
+      expectedSubstrings: ["Azure", "strict ARP", "unrecognized provider", "OVH"]
     ) {
       $0.add(node("ovh://1"))
       $0.add(node("linode://1"))
       $0.add(node("azure:///x"))
-      $0.add(kubeProxy: proxy("mode: ipvs"))
+      $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs"))
     },
     Row(
       testDescription: "IP failover of OpenShift", status: .unsupported, reason: .ipFailoverPresent,
-      texts: ["Deployment other/ipfailover"]
+      expectedSubstrings: ["Deployment other/ipfailover"]
     ) {
       let variable = "OPENSHIFT_HA_VIRTUAL_IPS"
       $0.add(
@@ -105,7 +105,7 @@ import Testing
     },
     Row(
       testDescription: "keepalived-vip", status: .unsupported, reason: .ipFailoverPresent,
-      texts: ["DaemonSet other/a-vip"]
+      expectedSubstrings: ["DaemonSet other/a-vip"]
     ) {
       for name in ["b-vip", "a-vip"] {
         let image = "registry:5000/google_containers/kube-keepalived-vip:0.11@sha256:00"
@@ -115,7 +115,7 @@ import Testing
     },
     Row(
       testDescription: "ServiceLB at work", status: .unsupported, reason: .serviceLBPresent,
-      texts: ["DaemonSet kube-system/svclb-web-1", "--disable=servicelb"]
+      expectedSubstrings: ["DaemonSet kube-system/svclb-web-1", "--disable=servicelb"]
     ) {
       let labels = ["svccontroller.k3s.cattle.io/svcname": "web"]
       $0.add(
@@ -124,7 +124,7 @@ import Testing
     },
     Row(
       testDescription: "ServiceLB enabled", status: .unsupported, reason: .serviceLBPresent,
-      texts: ["Node n1"]
+      expectedSubstrings: ["Node n1"]
     ) { $0.add(node("k3s://n1", arguments: #"["server","--disable","traefik"]"#)) },
     Row(
       testDescription: "ServiceLB beside a class", status: .supported, reason: .supported,
@@ -139,7 +139,7 @@ import Testing
     },
     Row(
       testDescription: "another MetalLB by its labels", status: .unsupported,
-      reason: .otherMetalLBPresent, texts: ["DaemonSet other/speaker"]
+      reason: .otherMetalLBPresent, expectedSubstrings: ["DaemonSet other/speaker"]
     ) {
       let labels = ["app": "metallb", "component": "speaker"]
       $0.add(
@@ -148,7 +148,8 @@ import Testing
     },
     Row(
       testDescription: "a MetalLB of the chart in the same namespace", status: .unsupported,
-      reason: .otherMetalLBPresent, texts: ["DaemonSet metallb-system/metallb-speaker"],
+      reason: .otherMetalLBPresent,
+      expectedSubstrings: ["DaemonSet metallb-system/metallb-speaker"],
       loadBalancerClass: "x"
     ) {
       let labels = [
@@ -177,14 +178,14 @@ import Testing
     },
     Row(
       testDescription: "IPVS without strict ARP", status: .unsupported, reason: .strictARPRequired,
-      texts: ["kube-system/kube-proxy", "nftables", "ipvs.strictARP"]
-    ) { $0.add(kubeProxy: proxy("mode: ipvs\nipvs:\n  strictARP: false\n")) },
+      expectedSubstrings: ["kube-system/kube-proxy", "nftables", "ipvs.strictARP"]
+    ) { $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs\nipvs:\n  strictARP: false\n")) },
     Row(testDescription: "kube-proxy as it should be", status: .supported, reason: .supported) {
       for text in [
         "mode: ipvs\nipvs:\n  strictARP: true\n", "mode: iptables\nipvs:\n  strictARP: false\n",
         "mode: \"\"", "", "{", "kind: x",
       ] {
-        $0.add(kubeProxy: proxy(text))
+        $0.add(kubeProxy: kubeProxyConfigMap(text))
         #expect(!$0.isStrictARPMissing)
       }
     },
@@ -198,7 +199,7 @@ import Testing
     #expect(support.reason == row.reason)
     #expect(support.message.isEmpty == (row.reason == .supported))
     var rest = support.message[...]
-    for text in row.texts {
+    for text in row.expectedSubstrings {
       let range = try #require(rest.firstRange(of: text), "\(text) in \(support.message)")
       rest = rest[range.upperBound...]
     }

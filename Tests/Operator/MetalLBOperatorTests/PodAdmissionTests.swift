@@ -109,7 +109,7 @@ import Testing
     async throws
   {
     try await withFixture { fixture in
-      try await fixture.limitCPU(["min": ["cpu": "200m"]])
+      try await fixture.createCPULimitRange(["min": ["cpu": "200m"]])
       try await fixture.createMetalLB {
         $0.speakerConfig = .init()
         $0.speakerConfig?.resources = ["requests": ["cpu": "150m"]]
@@ -133,7 +133,7 @@ import Testing
     limits: JSONValue, priorityClass: String?
   ) async throws {
     try await withFixture { fixture in
-      try await fixture.limitCPU(limits)
+      try await fixture.createCPULimitRange(limits)
       _ = try await fixture.client.create(
         ServiceAccount(
           metadata: ObjectMeta(name: ServiceAccountName.frrK8s, namespace: fixture.namespace))
@@ -158,7 +158,8 @@ import Testing
           let error = try await fixture.admissionError(pod, as: account)
           #expect(error == nil, "\(workload.key)")
           #expect(pod.priorityClassName != nil, "\(workload.key)")
-          #expect(workload.metadata.annotations[PriorityAdmission.requestAnnotation] != nil)
+          #expect(
+            workload.metadata.annotations[PriorityAdmission.requestRejectionAnnotation] != nil)
         }
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
         try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
@@ -229,7 +230,7 @@ import Testing
   func `Using the Kubernetes manifest on OpenShift is reported`() async throws {
     try await withFixture(isExclusive: true) { fixture in
       let account = try await fixture.operatorClient()
-      try await fixture.becomeOpenShift()
+      try await fixture.installOpenShiftCRDs()
       try await fixture.createMetalLB()
       try await fixture.withOperator(as: account) {
         let degraded = try await fixture.eventuallyCondition(

@@ -32,7 +32,7 @@ import Testing
       func allowed() async throws -> JSONValue? {
         try await fixture.client.get(Self.scc, "metallb-speaker")["allowedCapabilities"]
       }
-      try await fixture.becomeOpenShift()
+      try await fixture.installOpenShiftCRDs()
       try await fixture.withOperator {
         try await fixture.installMetalLB()
         // The speakers wait for frr-k8s.

@@ -9,7 +9,7 @@ import WebhookTesting
 
 /// Tests the use of the built-in priority classes, in namespaces that admit them and in namespaces that do not.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct PriorityClassResolverTests {
-  private static let rejection = "insufficient quota to match these scopes"
+  private static let rejectionMessage = "insufficient quota to match these scopes"
 
   /// Rejects Pods with a priority class while `body` runs, as a quota might.
   private func withQuota<Result: Sendable>(
@@ -23,7 +23,7 @@ import WebhookTesting
     names.webhooks = [webhook]
     let handler = WebhookHandler.admission { request in
       request.object?[path: ["spec", "priorityClassName"]] == nil
-        ? .allowed() : .denied(Self.rejection)
+        ? .allowed() : .denied(Self.rejectionMessage)
     }
     return try await withRegisteredWebhooks(
       names, [webhook.path: handler], in: fixture.cluster, body)
@@ -55,13 +55,13 @@ import WebhookTesting
           let rejected = try await speaker(fixture)
           #expect(rejected.spec?.template.spec.priorityClassName == nil)
           #expect(
-            rejected.metadata.annotations[PriorityAdmission.classAnnotation]?.contains(
-              Self.rejection)
+            rejected.metadata.annotations[PriorityAdmission.classRejectionAnnotation]?.contains(
+              Self.rejectionMessage)
               == true
           )
           try await fixture.cluster.eventually(MetalLB.self, "metallb", "says why") { metalLB in
             metalLB?.status?.conditions?.contains {
-              $0.type == "PlatformSupported" && $0.message.contains(Self.rejection)
+              $0.type == "PlatformSupported" && $0.message.contains(Self.rejectionMessage)
             } ?? false
           }
         }
@@ -78,7 +78,7 @@ import WebhookTesting
           .merge(["spec": ["speakerConfig": ["priorityClassName": "system-node-critical"]]]))
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "has the class") {
           $0?.spec?.template.spec.priorityClassName == "system-node-critical"
-            && $0?.metadata.annotations[PriorityAdmission.classAnnotation] == nil
+            && $0?.metadata.annotations[PriorityAdmission.classRejectionAnnotation] == nil
         }
       }
     }

@@ -117,7 +117,7 @@ import Testing
         try await fixture.eventuallyExists(ConfigMap.self, "config")
       }
       // A new process reconciles everything again. The status of a new pool shows that it has finished.
-      let before = fixture.writes.count
+      let before = fixture.writeCounter.count
       try await fixture.withOperator(variables) {
         try await fixture.createPool("silver", ["x"])
         try await fixture.eventuallyPool("silver", accepted: "False", reason: "InvalidAddress")
@@ -129,7 +129,7 @@ import Testing
         try await fixture.eventuallyEvent("InvalidAddress", about: "wood")
       }
       // One status update and one event for each pool.
-      #expect(fixture.writes.count - before == 4)
+      #expect(fixture.writeCounter.count - before == 4)
     }
   }
 

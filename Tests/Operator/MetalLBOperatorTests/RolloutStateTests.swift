@@ -43,9 +43,9 @@ import Testing
     var controller: Deployment? = RolloutStateTests.deployment()
     var speaker: DaemonSet? = RolloutStateTests.daemonSet()
     /// The workload that is expected to be reported as not ready, or `nil` if all are ready.
-    var waiting: String?
+    var unreadyWorkload: String?
 
-    var readiness: RolloutState {
+    var rolloutState: RolloutState {
       RolloutState([.deployment("controller", controller), .daemonSet("speaker", speaker)])
     }
   }
@@ -55,45 +55,45 @@ import Testing
     Row(testDescription: "two replicas", controller: deployment(replicas: 2, ready: 2, updated: 2)),
     Row(
       testDescription: "no Deployment", controller: nil,
-      waiting: "Deployment controller"),
+      unreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "no DaemonSet", speaker: nil,
-      waiting: "DaemonSet speaker"),
+      unreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "old generation of the Deployment", controller: deployment(observed: 1),
-      waiting: "Deployment controller"),
+      unreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "old generation of the DaemonSet", speaker: daemonSet(observed: nil),
-      waiting: "DaemonSet speaker"),
+      unreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "no replica ready", controller: deployment(ready: nil),
-      waiting: "Deployment controller"),
+      unreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "a replica of an old version",
       controller: deployment(replicas: 2, ready: 2, updated: 1),
-      waiting: "Deployment controller"),
+      unreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "not scheduled everywhere", speaker: daemonSet(current: 2),
-      waiting: "DaemonSet speaker"),
+      unreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "a speaker not ready", speaker: daemonSet(ready: 2),
-      waiting: "DaemonSet speaker"),
+      unreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "a speaker of an old version", speaker: daemonSet(updated: 2),
-      waiting: "DaemonSet speaker"),
+      unreadyWorkload: "DaemonSet speaker"),
   ]
 
   @Test(arguments: rows) func `Names the workload that is not ready`(row: Row) throws {
-    guard case .waiting(let message) = row.readiness else {
-      #expect(row.readiness == .ready && row.waiting == nil)
+    guard case .waiting(let message) = row.rolloutState else {
+      #expect(row.rolloutState == .ready && row.unreadyWorkload == nil)
       return
     }
-    #expect(message.hasPrefix(try #require(row.waiting)))
+    #expect(message.hasPrefix(try #require(row.unreadyWorkload)))
   }
 
   @Test func `Progress messages match the golden file`() throws {
     let lines = Self.rows.compactMap { row -> String? in
-      guard case .waiting(let message) = row.readiness else { return nil }
+      guard case .waiting(let message) = row.rolloutState else { return nil }
       return "\(row.testDescription)\n  \(message)\n"
     }
     try expectGolden(lines.joined(), "progress-messages.txt")

@@ -11,7 +11,7 @@ import Testing
 
 /// Tests how Helm, Flux and Argo CD interpret the status of a MetalLB resource.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct RolloutStatusTests {
-  enum Rollout: String {
+  enum RolloutHealth: String {
     case inProgress = "Progressing"
     case failed = "Degraded"
     case current = "Healthy"
@@ -30,7 +30,7 @@ import Testing
   private static let hasLua = (ProcessInfo.processInfo.environment["PATH"] ?? "")
     .split(separator: ":").contains { FileManager.default.isExecutableFile(atPath: "\($0)/lua5.1") }
 
-  private static let rows: [(RolloutState?, MetalLBReason?, Rollout)] = [
+  private static let rows: [(RolloutState?, MetalLBReason?, RolloutHealth)] = [
     (.ready, nil, .current),
     (.waiting("x"), nil, .inProgress),
     (.waiting("x"), .podsRejected, .failed),
@@ -56,41 +56,42 @@ import Testing
 
   @Test func `Only problems that block the rollout make it fail`() {
     for (rollout, reason, expected) in Self.rows {
-      #expect(Rollout(Self.metalLB(rollout, reason)) == expected, "\(rollout) \(reason as Any)")
+      #expect(
+        RolloutHealth(Self.metalLB(rollout, reason)) == expected, "\(rollout) \(reason as Any)")
     }
   }
 
   @Test(.enabled(if: hasLua, "needs the Debian package lua5.1"))
   func `The Argo CD health check agrees with kstatus`() async throws {
     for (rollout, reason, expected) in Self.rows {
-      let health = try await health(Self.metalLB(rollout, reason))
+      let health = try await argoCDHealth(Self.metalLB(rollout, reason))
       #expect(health == expected, "\(rollout) \(reason as Any)")
     }
     var changed = Self.metalLB(.ready, nil)
     changed.metadata.generation = 3
-    #expect(try await health(changed) == .inProgress)
-    #expect(try await health(MetalLB(metadata: changed.metadata)) == .inProgress)
+    #expect(try await argoCDHealth(changed) == .inProgress)
+    #expect(try await argoCDHealth(MetalLB(metadata: changed.metadata)) == .inProgress)
   }
 
   @Test func `A resource is in progress from its creation until its speakers are ready`()
     async throws
   {
     try await withOperatorFixture { fixture in
-      #expect(Rollout(try await fixture.createMetalLB()) == .inProgress)
+      #expect(RolloutHealth(try await fixture.createMetalLB()) == .inProgress)
       try await fixture.withOperator {
         let observed = try await fixture.cluster.eventually(MetalLB.self, "metallb") {
           $0?.status?.observedGeneration == 1
         }
-        #expect(observed.map(Rollout.init) == .inProgress)
+        #expect(observed.map(RolloutHealth.init) == .inProgress)
         try await fixture.reportWorkloadsReady()
         try await fixture.cluster.eventually(MetalLB.self, "metallb", "it is current") {
-          $0.map(Rollout.init) == .current
+          $0.map(RolloutHealth.init) == .current
         }
       }
       let changed = try await fixture.client.patch(
         MetalLB.self, "metallb", namespace: fixture.namespace,
         .merge(["spec": ["logLevel": "debug"]]))
-      #expect(Rollout(changed) == .inProgress)
+      #expect(RolloutHealth(changed) == .inProgress)
     }
   }
 
@@ -111,19 +112,19 @@ import Testing
   }
 
   /// Runs the Argo CD health check from `samples/` against a MetalLB resource.
-  private func health(_ metalLB: MetalLB) async throws -> Rollout? {
+  private func argoCDHealth(_ metalLB: MetalLB) async throws -> RolloutHealth? {
     let script = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../samples/argocd/health.lua").standardized.path
     let luaSource =
-      "obj = \(Self.lua(try metalLB.jsonValue())) io.write(dofile([[\(script)]]).status)"
+      "obj = \(Self.luaLiteral(try metalLB.jsonValue())) io.write(dofile([[\(script)]]).status)"
     let result = try await Subprocess.run(
       .name("lua5.1"), arguments: ["-e", luaSource], output: .string(limit: 4096))
-    return Rollout(rawValue: result.standardOutput)
+    return RolloutHealth(rawValue: result.standardOutput)
   }
 
-  private static func lua(_ value: JSONValue) -> String {
-    if let items = value.arrayValue { return "{\(items.map(lua).joined(separator: ", "))}" }
+  private static func luaLiteral(_ value: JSONValue) -> String {
+    if let items = value.arrayValue { return "{\(items.map(luaLiteral).joined(separator: ", "))}" }
     guard let members = value.objectValue else { return value.jsonText }
-    return "{\(members.map { "['\($0.key)'] = \(lua($0.value))" }.joined(separator: ", "))}"
+    return "{\(members.map { "['\($0.key)'] = \(luaLiteral($0.value))" }.joined(separator: ", "))}"
   }
 }

@@ -10,12 +10,12 @@ import Testing
 /// Scenarios from upstream's test suites that fit no other suite. `Scenarios.md` lists where the others are tested.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct ScenarioTests {
   /// The environment variables that select upstream's images, which support every backend.
-  private static let upstream = [
+  private static let upstreamImageVariables = [
     "CONTROLLER_IMAGE": "example.org/controller:v0.16.1",
     "SPEAKER_IMAGE": "example.org/speaker:v0.16.1",
   ]
 
-  private func containers(_ daemonSet: DaemonSet?) -> [String] {
+  private func containerNames(of daemonSet: DaemonSet?) -> [String] {
     daemonSet?.spec?.template.spec.containers?.map(\.name) ?? []
   }
 
@@ -29,19 +29,19 @@ import Testing
   func `Switching backends removes the objects that only the previous backend needs`() async throws
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
-      try await fixture.withOperator(Self.upstream) {
+      try await fixture.withOperator(Self.upstreamImageVariables) {
         try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
         try await fixture.eventuallyExists(DaemonSet.self, "frr-k8s")
         try await setBackend("frr", fixture)
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "frr") {
-          containers($0) == ["speaker", "frr", "reloader", "frr-metrics"]
+          containerNames(of: $0) == ["speaker", "frr", "reloader", "frr-metrics"]
         }
         try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
         try await fixture.cluster.waitForDeletion(Deployment.self, "statuscleaner")
         try await fixture.eventuallyExists(ConfigMap.self, "frr-startup")
         try await setBackend("native", fixture)
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "native") {
-          containers($0) == ["speaker"]
+          containerNames(of: $0) == ["speaker"]
         }
         try await fixture.cluster.waitForDeletion(ConfigMap.self, "frr-startup")
         // If the resource specifies no backend, the running backend is kept.
@@ -52,7 +52,7 @@ import Testing
       }
       let speaker = try await fixture.client.get(
         DaemonSet.self, "speaker", namespace: fixture.namespace)
-      #expect(containers(speaker) == ["speaker"])
+      #expect(containerNames(of: speaker) == ["speaker"])
     }
   }
 
@@ -62,7 +62,7 @@ import Testing
     try await withOperatorFixture(isExclusive: true) { fixture in
       var startup: ConfigMap?
       for label in ["first", "second"] {
-        try await fixture.withOperator(Self.upstream) {
+        try await fixture.withOperator(Self.upstreamImageVariables) {
           if label == "first" { try await fixture.createMetalLB { $0.bgpBackend = "frr" } }
           let map = try await fixture.eventuallyExists(ConfigMap.self, "frr-startup")
           try await fixture.eventuallyCondition("Progressing", "True")

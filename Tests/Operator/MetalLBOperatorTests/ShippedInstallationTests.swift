@@ -37,7 +37,7 @@ struct ShippedInstallationTests {
 
   /// Returns a client that authenticates with the token of a service account.
   func client(
-    of account: String, _ fixture: OperatorFixture
+    forAccount account: String, _ fixture: OperatorFixture
   ) async throws -> APIClient {
     let path = ServiceAccount.resource.path(
       namespace: fixture.namespace, name: account, subresource: "token")
@@ -57,7 +57,7 @@ struct ShippedInstallationTests {
   @Test(arguments: Platform.allCases)
   func `Every object that upstream's validation expects exists`(platform: Platform) async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
-      if platform == .openshift { try await fixture.becomeOpenShift() }
+      if platform == .openshift { try await fixture.installOpenShiftCRDs() }
       try await install(platform, fixture)
       let namespace = try await fixture.client.get(Namespace.self, fixture.namespace)
       #expect(namespace.metadata.labels["pod-security.kubernetes.io/enforce"] == "privileged")
@@ -75,7 +75,7 @@ struct ShippedInstallationTests {
   @Test func `The operator's permissions cover a MetalLB object's whole lifecycle`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
-      let account = try await client(of: "manager-account", fixture)
+      let account = try await client(forAccount: "manager-account", fixture)
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.createPool("gold", ["192.0.2.0/28"])
@@ -104,7 +104,7 @@ struct ShippedInstallationTests {
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
-      let account = try await client(of: "manager-account", fixture)
+      let account = try await client(forAccount: "manager-account", fixture)
       let namespace = fixture.namespace
       let text = """
         peers: [{my-asn: 64512, peer-asn: 64513, peer-address: 10.9.0.1, bfd-profile: fast}]
@@ -154,7 +154,7 @@ struct ShippedInstallationTests {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       for name in ["manager-account", "controller", "speaker"] {
-        let account = try await client(of: name, fixture)
+        let account = try await client(forAccount: name, fixture)
         await #expect(throws: KubernetesError.self) {
           try await account.list(Secret.self, namespace: "kube-system")
         }
@@ -170,7 +170,7 @@ struct ShippedInstallationTests {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       let webhooks = OperatorWebhooks(
-        client: try await client(of: "manager-account", fixture),
+        client: try await client(forAccount: "manager-account", fixture),
         environment: try OperatorEnvironment(
           variables: [
             "OPERATOR_NAMESPACE": fixture.namespace, "CONTROLLER_IMAGE": OperatorFixture.image,
@@ -220,7 +220,8 @@ struct ShippedInstallationTests {
       let reconciler = CertificateReconciler(
         secret: NamespacedName(namespace: fixture.namespace, name: names.secret),
         names: ["\(names.service).\(fixture.namespace).svc"],
-        targets: [registration] + conversions, client: try await client(of: account, fixture),
+        targets: [registration] + conversions,
+        client: try await client(forAccount: account, fixture),
         logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await reconciler.run() }
@@ -251,9 +252,9 @@ struct ShippedInstallationTests {
       let reconciler = CertificateReconciler(
         secret: NamespacedName(namespace: fixture.namespace, name: names.secret),
         names: ["localhost"], targets: [.validatingWebhooks("acme-\(names.configuration)")],
-        client: try await client(of: "webhook-server", fixture),
+        client: try await client(forAccount: "webhook-server", fixture),
         logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-        readiness: { continuation.yield($0 ?? "ready") })
+        onReadinessChange: { continuation.yield($0 ?? "ready") })
       await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await reconciler.run() }
         defer { group.cancelAll() }
@@ -334,9 +335,9 @@ struct ShippedInstallationTests {
 
   @Test func `On OpenShift, the SCC is created and deleted with the MetalLB object`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
-      try await fixture.becomeOpenShift()
+      try await fixture.installOpenShiftCRDs()
       try await install(.openshift, fixture)
-      let account = try await client(of: "manager-account", fixture)
+      let account = try await client(forAccount: "manager-account", fixture)
       let resource = SecurityContextConstraints.resource
       try await fixture.withOperator(isElected: true, as: account) {
         try await fixture.createMetalLB()

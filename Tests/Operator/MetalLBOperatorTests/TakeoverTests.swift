@@ -8,7 +8,7 @@ import Testing
 
 /// Tests how the operator replaces workloads that were installed from upstream's manifests.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct TakeoverTests {
-  private func install(_ fixture: OperatorFixture) async throws {
+  private func installUpstreamSpeaker(_ fixture: OperatorFixture) async throws {
     let speaker = """
       apiVersion: apps/v1
       kind: DaemonSet
@@ -47,7 +47,7 @@ import Testing
   {
     try await withOperatorFixture { fixture in
       let (client, namespace) = (fixture.client, fixture.namespace)
-      try await install(fixture)
+      try await installUpstreamSpeaker(fixture)
       try await fixture.withOperator {
         try await fixture.createMetalLB()
         let degraded = try await fixture.eventuallyCondition(

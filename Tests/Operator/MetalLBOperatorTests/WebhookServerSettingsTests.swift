@@ -6,9 +6,9 @@ import Testing
 
 /// Tests the TLS settings that the operator passes to the webhook server.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct WebhookServerSettingsTests {
-  private static let name = "metallb-tls-config"
+  private static let configMapName = "metallb-tls-config"
 
-  private func createServer(_ name: String, _ fixture: OperatorFixture) async throws {
+  private func createServerPod(_ name: String, _ fixture: OperatorFixture) async throws {
     var spec = PodSpec()
     spec.containers = [Container(name: "webhook-server", image: "example.org/metallb:v1")]
     let labels = ["app": "metallb", "component": name == "other" ? "other" : "webhook-server"]
@@ -21,9 +21,9 @@ import Testing
     async throws
   {
     try await withOperatorFixture { fixture in
-      try await createServer("first", fixture)
+      try await createServerPod("first", fixture)
       try await fixture.withOperator {
-        let map = try await fixture.eventuallyExists(ConfigMap.self, Self.name)
+        let map = try await fixture.eventuallyExists(ConfigMap.self, Self.configMapName)
         #expect(
           map.data
             == ["TLS_CIPHER_SUITES": "", "TLS_CURVE_PREFERENCES": "", "TLS_MIN_VERSION": ""])
@@ -33,7 +33,7 @@ import Testing
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
         try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
       }
-      let map = try await fixture.eventuallyExists(ConfigMap.self, Self.name)
+      let map = try await fixture.eventuallyExists(ConfigMap.self, Self.configMapName)
       #expect(map.metadata.deletionTimestamp == nil)
       // The settings were always empty, so the Pod is not restarted.
       let pod = try await fixture.client.get(Pod.self, "first", namespace: fixture.namespace)
@@ -48,7 +48,7 @@ import Testing
         "TLS_CURVE_PREFERENCES": "29",
       ]
       try await fixture.withOperator(variables) {
-        _ = try await fixture.cluster.eventually(ConfigMap.self, Self.name) {
+        _ = try await fixture.cluster.eventually(ConfigMap.self, Self.configMapName) {
           $0?.data
             == ["TLS_CIPHER_SUITES": "", "TLS_CURVE_PREFERENCES": "29", "TLS_MIN_VERSION": ""]
         }
@@ -60,10 +60,10 @@ import Testing
     async throws
   {
     try await withOperatorFixture { fixture in
-      try await createServer("first", fixture)
-      try await createServer("other", fixture)
+      try await createServerPod("first", fixture)
+      try await createServerPod("other", fixture)
       try await fixture.withOperator(["TLS_MIN_VERSION": "VersionTLS12"]) {
-        try await fixture.cluster.eventually(ConfigMap.self, Self.name) {
+        try await fixture.cluster.eventually(ConfigMap.self, Self.configMapName) {
           $0?.data?["TLS_MIN_VERSION"] == "VersionTLS12"
         }
         try await fixture.cluster.waitForDeletion(Pod.self, "first")

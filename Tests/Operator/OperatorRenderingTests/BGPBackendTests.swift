@@ -33,7 +33,7 @@ import Testing
         == backend)
   }
 
-  struct Images: CustomTestStringConvertible {
+  struct ImageCase: CustomTestStringConvertible {
     var controller: String
     var speaker: String
     var upstreamOverride: String? = nil
@@ -44,28 +44,28 @@ import Testing
   }
 
   @Test(arguments: [
-    Images(
+    ImageCase(
       controller: "quay.io/metallb/controller:v0.16.1", speaker: "quay.io/metallb/speaker:v0.16.1",
       areUpstreamImages: true),
-    Images(
+    ImageCase(
       controller: "example.org/metallb:1", speaker: "example.org/metallb:1",
       areUpstreamImages: false),
     // Our image under two different names.
-    Images(
+    ImageCase(
       controller: "example.org/a/metallb:1", speaker: "mirror.example.org/metallb:1",
       areUpstreamImages: false),
-    Images(
+    ImageCase(
       controller: "example.org/metallb-controller:1", speaker: "example.org/metallb-speaker:1",
       areUpstreamImages: false),
-    Images(
+    ImageCase(
       controller: "example.org/controller:1", speaker: "example.org/speaker:1",
       upstreamOverride: "false",
       areUpstreamImages: false),
-    Images(
+    ImageCase(
       controller: "example.org/metallb-controller:1", speaker: "example.org/metallb-speaker:1",
       upstreamOverride: "true", areUpstreamImages: true),
   ])
-  func `Upstream's images are recognized`(row: Images) throws {
+  func `Upstream's images are recognized`(row: ImageCase) throws {
     var variables = [
       "OPERATOR_NAMESPACE": "a", "CONTROLLER_IMAGE": row.controller, "SPEAKER_IMAGE": row.speaker,
     ]

@@ -45,14 +45,14 @@ import Testing
   @Test(arguments: Combination.all.filter { [.frr, .frrK8s].contains($0.backend) })
   func `Renders the monitors of`(combination: Combination) throws {
     var input = try Self.input(combination.backend, combination.platform)
-    input.environment.hasPrometheusRules = combination.platform == .kubernetes
+    input.environment.createsPrometheusRules = combination.platform == .kubernetes
     var monitors: [JSONValue] = []
     for kind in [OperatorEnvironment.Monitors.services, .pods] {
       input.environment.monitors = kind
       monitors += try Workloads.render(input).filter {
         $0.resource.group == Monitors.group || $0.name.name == "metrics-token"
       }.map(\.value)
-      input.environment.hasPrometheusRules = false
+      input.environment.createsPrometheusRules = false
     }
     try expectGolden(
       try monitors.yamlDocuments(),

@@ -7,14 +7,14 @@ import Testing
 /// The bundle as shipped in `bundle/`. `ShippedFilesTests` checks that the two are identical.
 struct BundleFixture {
   let files: [OperatorBundle.File]
-  let version: JSONValue
+  let clusterServiceVersion: JSONValue
 
   init(_ platform: Platform = .openshift) throws {
     let installation = Installation(
       platform: platform, image: try ImageReference(Installation.defaultImage))
     files = try OperatorBundle.files(installation)
     let name = "manifests/metallb-operator.clusterserviceversion.yaml"
-    version = try JSONValue(yaml: try #require(files.first { $0.path == name }).text)
+    clusterServiceVersion = try JSONValue(yaml: try #require(files.first { $0.path == name }).text)
   }
 
   func yaml(_ path: String) throws -> JSONValue {
@@ -28,19 +28,21 @@ struct BundleFixture {
     }
   }
 
-  var definitions: [JSONValue] {
+  var crds: [JSONValue] {
     get throws { try manifests.filter { $0["kind"] == "CustomResourceDefinition" } }
   }
 
-  var owned: [JSONValue] {
-    version[path: ["spec", "customresourcedefinitions", "owned"]]?.arrayValue ?? []
+  var ownedCRDEntries: [JSONValue] {
+    clusterServiceVersion[path: ["spec", "customresourcedefinitions", "owned"]]?.arrayValue ?? []
   }
 
-  var strategy: JSONValue { version[path: ["spec", "install", "spec"]] ?? [:] }
+  var installStrategy: JSONValue {
+    clusterServiceVersion[path: ["spec", "install", "spec"]] ?? [:]
+  }
 
   var deployments: [(name: String, deployment: Deployment)] {
     get throws {
-      try (strategy["deployments"]?.arrayValue ?? []).map { entry in
+      try (installStrategy["deployments"]?.arrayValue ?? []).map { entry in
         var object: JSONValue = [
           "apiVersion": "apps/v1", "kind": "Deployment", "metadata": ["name": entry["name"] ?? ""],
         ]

@@ -15,7 +15,7 @@ import Testing
     var testDescription: String { image }
   }
 
-  static let current = [
+  static let currentArguments = [
     ["--port=9120", "--health-probe-port=17472", "--log-level=info", "--webhook-mode=disabled"],
     ["--port=9120", "--health-probe-port=17472", "--log-level=info"],
   ]
@@ -34,17 +34,18 @@ import Testing
       ], probe: "9120/metrics"),
     Row(
       image: "example.org/metallb/COMPONENT:v0.16.0",
-      arguments: current.map { $0.filter { !$0.hasPrefix("--health") } }, probe: "9120",
+      arguments: currentArguments.map { $0.filter { !$0.hasPrefix("--health") } }, probe: "9120",
       scheme: "https"),
     Row(
-      image: "quay.io/metallb/COMPONENT:v0.16.1", arguments: current, probe: "17472/healthz",
+      image: "quay.io/metallb/COMPONENT:v0.16.1", arguments: currentArguments,
+      probe: "17472/healthz",
       scheme: "https"),
     Row(
-      image: "quay.io/metallb/COMPONENT:main", arguments: current, probe: "17472/healthz",
+      image: "quay.io/metallb/COMPONENT:main", arguments: currentArguments, probe: "17472/healthz",
       scheme: "https"),
     // Our image always gets the current flags, regardless of its tag.
     Row(
-      image: "registry.local/metallb:v0.9.0", arguments: current, probe: "17472/healthz",
+      image: "registry.local/metallb:v0.9.0", arguments: currentArguments, probe: "17472/healthz",
       scheme: "https"),
   ])
   func `Pods get the flags and probes that their image supports`(row: Row) throws {

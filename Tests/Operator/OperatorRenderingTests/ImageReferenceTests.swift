@@ -2,7 +2,7 @@ import OperatorRendering
 import Testing
 
 @Suite struct ImageReferenceTests {
-  struct Accepted: CustomTestStringConvertible {
+  struct ValidReference: CustomTestStringConvertible {
     var text: String
     var repository: String
     var tag: String?
@@ -14,20 +14,20 @@ import Testing
     "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
   @Test(arguments: [
-    Accepted(text: "speaker", repository: "speaker"),
-    Accepted(text: "speaker:main", repository: "speaker", tag: "main"),
-    Accepted(
+    ValidReference(text: "speaker", repository: "speaker"),
+    ValidReference(text: "speaker:main", repository: "speaker", tag: "main"),
+    ValidReference(
       text: "quay.io/metallb/speaker:v0.14.9", repository: "quay.io/metallb/speaker", tag: "v0.14.9"
     ),
-    Accepted(text: "registry:5000/speaker", repository: "registry:5000/speaker"),
-    Accepted(text: "registry:5000/a/b:1", repository: "registry:5000/a/b", tag: "1"),
-    Accepted(text: "[fd00::1]:5000/a:1", repository: "[fd00::1]:5000/a", tag: "1"),
-    Accepted(text: "a/b@\(digest)", repository: "a/b", digest: digest),
-    Accepted(text: "a/b:v1@\(digest)", repository: "a/b", tag: "v1", digest: digest),
-    Accepted(
+    ValidReference(text: "registry:5000/speaker", repository: "registry:5000/speaker"),
+    ValidReference(text: "registry:5000/a/b:1", repository: "registry:5000/a/b", tag: "1"),
+    ValidReference(text: "[fd00::1]:5000/a:1", repository: "[fd00::1]:5000/a", tag: "1"),
+    ValidReference(text: "a/b@\(digest)", repository: "a/b", digest: digest),
+    ValidReference(text: "a/b:v1@\(digest)", repository: "a/b", tag: "v1", digest: digest),
+    ValidReference(
       text: "r:5000/a/b:v1@\(digest)", repository: "r:5000/a/b", tag: "v1", digest: digest),
   ])
-  func `Takes references apart and keeps them whole`(fixture: Accepted) throws {
+  func `Takes references apart and keeps them whole`(fixture: ValidReference) throws {
     let reference = try ImageReference(fixture.text)
     #expect(reference.description == fixture.text)
     #expect(reference.repository == fixture.repository)

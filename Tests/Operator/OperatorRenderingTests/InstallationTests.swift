@@ -135,9 +135,9 @@ import Testing
 
   @Test func `Installation options are applied to the objects`() throws {
     var installation = try Self.installation(.kubernetes)
-    installation.overrides.controller = try ImageReference("example.org/c:1")
-    installation.overrides.frr = try ImageReference("example.org/frr:1")
-    installation.variables = ["METRICS_PORT": "7472"]
+    installation.imageOverrides.controller = try ImageReference("example.org/c:1")
+    installation.imageOverrides.frr = try ImageReference("example.org/frr:1")
+    installation.additionalVariables = ["METRICS_PORT": "7472"]
     installation.namespaceLabels = ["team": "network"]
     installation.validationFailurePolicy = .ignore
     let objects = try installation.objects()
@@ -220,7 +220,7 @@ import Testing
       spec.extensions?.sidecarResources = limits
     }
     input.backend = backend
-    input.pullsSpeakerImage = true
+    input.prepullsSpeakerImage = true
     for object in try Workloads.render(input) {
       let pod = object.value[path: ["spec", "template", "spec"]]
       for container in ["initContainers", "containers"].flatMap({ pod?[$0]?.arrayValue ?? [] }) {

@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct MetalLBValidationTests {
   /// Returns the paths of the invalid fields.
-  private func problems(_ change: (inout MetalLB.Spec) -> Void) throws -> [String] {
+  private func invalidFields(_ change: (inout MetalLB.Spec) -> Void) throws -> [String] {
     var spec = MetalLB.Spec()
     change(&spec)
     return MetalLBValidation.problems(in: spec, environment: try WorkloadsTests.environment())
@@ -43,10 +43,10 @@ import Testing
     try expectGolden(problems.map { "\($0)\n" }.joined(), "validation-messages.txt")
   }
 
-  @Test func `Accepts an empty object`() throws { #expect(try problems { _ in }.isEmpty) }
+  @Test func `Accepts an empty object`() throws { #expect(try invalidFields { _ in }.isEmpty) }
 
   @Test func `tolerationSeconds requires the NoExecute effect`() throws {
-    let addressProblems = try problems { spec in
+    let reportedFields = try invalidFields { spec in
       spec.controllerTolerations = [
         Toleration(key: "a", effect: "NoExecute", tolerationSeconds: 5),
         Toleration(key: "a", effect: "NoSchedule", tolerationSeconds: 0),
@@ -55,7 +55,7 @@ import Testing
       spec.speakerTolerations = [Toleration(key: "b", tolerationSeconds: 1)]
     }
     #expect(
-      addressProblems == [
+      reportedFields == [
         "spec.controllerTolerations[2].tolerationSeconds",
         "spec.speakerTolerations[0].tolerationSeconds",
       ])
@@ -64,7 +64,7 @@ import Testing
   @Test(arguments: [0, 1, 100, 101, -1]) func `Weights must be from 1 to 100`(weight: Int) throws {
     let term: JSONValue = ["weight": .integer(Int64(weight))]
     for kind in ["nodeAffinity", "podAffinity", "podAntiAffinity"] {
-      let addressProblems = try problems { spec in
+      let reportedFields = try invalidFields { spec in
         spec.speakerConfig = .init()
         spec.speakerConfig?.affinity = .object([
           kind: ["preferredDuringSchedulingIgnoredDuringExecution": [term]]
@@ -72,7 +72,7 @@ import Testing
       }
       let field =
         "spec.speakerConfig.affinity.\(kind).preferredDuringSchedulingIgnoredDuringExecution[0].weight"
-      #expect(addressProblems == (1...100 ~= weight ? [] : [field]))
+      #expect(reportedFields == (1...100 ~= weight ? [] : [field]))
     }
   }
 
@@ -81,7 +81,7 @@ import Testing
       ["matchExpressions": [["key": "a", "operator": .string(text)]]]
     }
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
-    let addressProblems = try problems { spec in
+    let reportedFields = try invalidFields { spec in
       spec.controllerConfig = .init()
       spec.controllerConfig?.affinity = .object([
         "nodeAffinity": .object([
@@ -98,7 +98,7 @@ import Testing
     let field = "spec.controllerConfig.affinity"
     let second = "\(field).podAntiAffinity.\(required)[1]"
     #expect(
-      addressProblems == [
+      reportedFields == [
         "\(field).nodeAffinity.\(required).nodeSelectorTerms[1].matchExpressions[0].operator",
         "\(second).topologyKey",
         "\(second).namespaceSelector.matchExpressions[0].operator",
@@ -106,16 +106,16 @@ import Testing
   }
 
   @Test func `Only known backend names are accepted`() throws {
-    #expect(try problems { $0.bgpBackend = "bird" } == ["spec.bgpBackend"])
+    #expect(try invalidFields { $0.bgpBackend = "bird" } == ["spec.bgpBackend"])
     for name in ["", "native", "frr", "frr-k8s"] {
-      #expect(try problems { $0.bgpBackend = name }.isEmpty)
+      #expect(try invalidFields { $0.bgpBackend = name }.isEmpty)
     }
   }
 
   @Test func `An external frr-k8s needs a namespace`() throws {
-    #expect(try problems { $0.bgpBackend = "frr-k8s-external" }.count == 1)
+    #expect(try invalidFields { $0.bgpBackend = "frr-k8s-external" }.count == 1)
     #expect(
-      try problems { spec in
+      try invalidFields { spec in
         spec.bgpBackend = "frr-k8s-external"
         spec.frrk8sConfig = .init()
         spec.frrk8sConfig?.namespace = "frr-k8s-system"
@@ -128,24 +128,24 @@ import Testing
   }
 
   @Test func `A BMP collector requires an IP address and a port`() throws {
-    func addressProblems(_ address: String, _ port: UInt16) throws -> [String] {
-      try problems {
+    func reportedFields(_ address: String, _ port: UInt16) throws -> [String] {
+      try invalidFields {
         $0.extensions = .init(bmpCollector: .init(address: address, port: port))
       }
     }
-    #expect(try addressProblems("2001:db8::1", 11_019).isEmpty)
+    #expect(try reportedFields("2001:db8::1", 11_019).isEmpty)
     #expect(
-      try addressProblems("bmp.example.org", 0) == [
+      try reportedFields("bmp.example.org", 0) == [
         "spec.extensions.bmpCollector.address", "spec.extensions.bmpCollector.port",
       ])
   }
 
   @Test func `alwaysBlock entries must be CIDRs`() throws {
-    let addressProblems = try problems { spec in
+    let reportedFields = try invalidFields { spec in
       spec.frrk8sConfig = .init()
       spec.frrk8sConfig?.alwaysBlock = [" 192.0.2.0/24 ", "2001:db8::/32", "192.0.2.1", "x"]
     }
     #expect(
-      addressProblems == ["spec.frrk8sConfig.alwaysBlock[2]", "spec.frrk8sConfig.alwaysBlock[3]"])
+      reportedFields == ["spec.frrk8sConfig.alwaysBlock[2]", "spec.frrk8sConfig.alwaysBlock[3]"])
   }
 }

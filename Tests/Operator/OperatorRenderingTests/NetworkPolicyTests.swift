@@ -9,30 +9,31 @@ import Testing
 @Suite struct NetworkPolicyTests {
   /// A connection that a Pod opens or accepts.
   struct Connection: Sendable, CustomTestStringConvertible {
-    var pod: [String: String]
+    var podLabels: [String: String]
     var transport = PortProtocol.tcp
     var port: Int
     var testDescription: String
 
     init(
-      _ pod: [String: String], _ port: Int, over transport: PortProtocol = .tcp, _ purpose: String
+      _ podLabels: [String: String], _ port: Int, over transport: PortProtocol = .tcp,
+      _ purpose: String
     ) {
-      self.pod = pod
+      self.podLabels = podLabels
       self.transport = transport
       self.port = port
       testDescription = purpose
     }
   }
 
-  private static let controller = ["app": "metallb", "component": "controller"]
-  private static let webhookServer = ["app": "metallb", "component": "webhook-server"]
-  private static let manager = [
+  private static let controllerLabels = ["app": "metallb", "component": "controller"]
+  private static let webhookServerLabels = ["app": "metallb", "component": "webhook-server"]
+  private static let operatorLabels = [
     "app": "metallb", "component": "operator", "control-plane": "controller-manager",
   ]
-  private static let tools = ["run": "metallb-tools"]
+  private static let toolsLabels = ["run": "metallb-tools"]
 
-  static let outgoing =
-    [controller, webhookServer, manager].flatMap { pod in
+  static let outgoingConnections =
+    [controllerLabels, webhookServerLabels, operatorLabels].flatMap { pod in
       [
         Connection(pod, 443, "the API server by its Service"),
         Connection(pod, 6443, "the API server by its endpoints"),
@@ -40,18 +41,18 @@ import Testing
         Connection(pod, 53, "names with long answers"),
       ]
     } + [
-      Connection(controller, 443, "a floatingIPHook"),
-      Connection(controller, 8443, "a floatingIPHook on a port of its own"),
-      Connection(tools, 6443, "metallb status in a Pod"),
-      Connection(tools, 5000, over: "UDP", "metallb explain of a Service"),
+      Connection(controllerLabels, 443, "a floatingIPHook"),
+      Connection(controllerLabels, 8443, "a floatingIPHook on a port of its own"),
+      Connection(toolsLabels, 6443, "metallb status in a Pod"),
+      Connection(toolsLabels, 5000, over: "UDP", "metallb explain of a Service"),
     ]
 
-  static let incoming = [
-    Connection(controller, 9120, "metrics of the controller"),
-    Connection(webhookServer, 9120, "metrics of the webhook server"),
-    Connection(webhookServer, 9443, "webhooks of pools and peers"),
-    Connection(manager, 9120, "metrics of the operator"),
-    Connection(manager, 9443, "webhooks of MetalLB objects"),
+  static let incomingConnections = [
+    Connection(controllerLabels, 9120, "metrics of the controller"),
+    Connection(webhookServerLabels, 9120, "metrics of the webhook server"),
+    Connection(webhookServerLabels, 9443, "webhooks of pools and peers"),
+    Connection(operatorLabels, 9120, "metrics of the operator"),
+    Connection(operatorLabels, 9443, "webhooks of MetalLB objects"),
   ]
 
   /// Returns all policies and Pods in the namespace, with several `floatingIPHook` endpoints configured.
@@ -87,11 +88,11 @@ import Testing
     _ connection: Connection, _ policies: [NetworkPolicy], _ pods: [PodTemplateSpec],
     _ rules: (NetworkPolicy.Spec) -> [NetworkPolicy.Rule]?
   ) -> Bool {
-    let names = pods.filter { $0.metadata.labels == connection.pod }
+    let names = pods.filter { $0.metadata.labels == connection.podLabels }
       .flatMap { $0.spec.containers ?? [] }.flatMap { $0.ports ?? [] }
       .filter { $0.containerPort == connection.port }.compactMap(\.name)
     return policies.compactMap(\.spec).filter { spec in
-      (spec.podSelector.matchLabels ?? [:]).allSatisfy { connection.pod[$0] == $1 }
+      (spec.podSelector.matchLabels ?? [:]).allSatisfy { connection.podLabels[$0] == $1 }
     }.flatMap { rules($0) ?? [] }.contains { rule in
       guard let ports = rule.ports else { return true }
       return ports.contains { port in
@@ -105,7 +106,8 @@ import Testing
     }
   }
 
-  @Test(arguments: outgoing) func `The outgoing connections of every feature are allowed`(
+  @Test(arguments: outgoingConnections)
+  func `The outgoing connections of every feature are allowed`(
     connection: Connection
   ) throws {
     for platform in Platform.allCases {
@@ -116,12 +118,14 @@ import Testing
 
   @Test func `The port of OpenShift's DNS servers is allowed`() throws {
     let (policies, pods) = try Self.policies(.openshift)
-    for pod in [Self.controller, Self.webhookServer, Self.manager] {
+    for pod in [Self.controllerLabels, Self.webhookServerLabels, Self.operatorLabels] {
       #expect(Self.allows(Connection(pod, 5353, over: "UDP", ""), policies, pods) { $0.egress })
     }
   }
 
-  @Test(arguments: incoming) func `Ingress to servers is allowed`(connection: Connection) throws {
+  @Test(arguments: incomingConnections) func `Ingress to servers is allowed`(connection: Connection)
+    throws
+  {
     let (policies, pods) = try Self.policies(.kubernetes)
     #expect(Self.allows(connection, policies, pods) { $0.ingress })
   }
@@ -129,17 +133,18 @@ import Testing
   @Test func `All other traffic is denied`() throws {
     let (policies, pods) = try Self.policies(.kubernetes)
     for connection in [
-      Connection(Self.controller, 25, "mail"),
-      Connection(Self.controller, 123, over: "UDP", "time"),
+      Connection(Self.controllerLabels, 25, "mail"),
+      Connection(Self.controllerLabels, 123, over: "UDP", "time"),
     ] {
       #expect(!Self.allows(connection, policies, pods) { $0.egress }, "\(connection)")
     }
-    #expect(!Self.allows(Connection(Self.controller, 8080, ""), policies, pods) { $0.ingress })
+    #expect(
+      !Self.allows(Connection(Self.controllerLabels, 8080, ""), policies, pods) { $0.ingress })
   }
 
   /// The source files that open connections in processes covered by network policies, each with its purpose. Add new
   /// ones here and to `EgressDestination`.
-  private static let clients = [
+  private static let clientSourceFiles = [
     "Controller/MetalLBController/FloatingIPs/HTTPFloatingIPClient.swift": "a floatingIPHook",
     "Kubernetes/KubernetesClient/Transport.swift": "the API server by its Service",
   ]
@@ -158,10 +163,10 @@ import Testing
         if opens.contains(where: text.contains) { found.insert("\(moduleGroup)/\(name)") }
       }
     }
-    #expect(found == Set(Self.clients.keys))
+    #expect(found == Set(Self.clientSourceFiles.keys))
     #expect(
-      Self.clients.values.allSatisfy { use in
-        Self.outgoing.contains { $0.testDescription == use }
+      Self.clientSourceFiles.values.allSatisfy { use in
+        Self.outgoingConnections.contains { $0.testDescription == use }
       })
   }
 }

@@ -4,13 +4,13 @@ import Testing
 
 /// Tests the settings that are read from an OpenShift cluster.
 @Suite struct OpenShiftTests {
-  private static func profile(_ value: JSONValue) -> OperatorEnvironment.TLSOptions {
+  private static func tlsOptions(forProfile value: JSONValue) -> OperatorEnvironment.TLSOptions {
     TLSProfile.options(["spec": ["tlsSecurityProfile": value]])
   }
 
   @Test(arguments: [nil, JSONValue.null, [:], ["type": ""], ["type": "Intermediate"]])
   func `The profile is Intermediate by default`(value: JSONValue?) {
-    let options = value.map(Self.profile) ?? TLSProfile.options([:])
+    let options = value.map(Self.tlsOptions) ?? TLSProfile.options([:])
     #expect(options.minVersion == "VersionTLS12")
     #expect(options.curvePreferences == "")
     let names = options.cipherSuites.split(separator: ",")
@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test func `The Modern profile requires TLS 1.3 and uses its cipher suites`() {
-    let options = Self.profile(["type": "Modern"])
+    let options = Self.tlsOptions(forProfile: ["type": "Modern"])
     #expect(options.minVersion == "VersionTLS13")
     #expect(
       options.cipherSuites
@@ -28,13 +28,13 @@ import Testing
   }
 
   @Test func `The Old profile allows TLS 1.0`() {
-    let options = Self.profile(["type": "Old"])
+    let options = Self.tlsOptions(forProfile: ["type": "Old"])
     #expect(options.minVersion == "VersionTLS10")
     #expect(options.cipherSuites.hasSuffix("TLS_RSA_WITH_3DES_EDE_CBC_SHA"))
   }
 
   @Test func `A custom profile is translated, omitting unsupported cipher suites`() {
-    let options = Self.profile([
+    let options = Self.tlsOptions(forProfile: [
       "type": "Custom",
       "custom": [
         "ciphers": ["ECDHE-RSA-AES128-GCM-SHA256", "DHE-RSA-AES128-GCM-SHA256", "nonsense"],
@@ -50,14 +50,15 @@ import Testing
     #expect(
       empty.value["data"]
         == ["TLS_CIPHER_SUITES": "", "TLS_CURVE_PREFERENCES": "", "TLS_MIN_VERSION": ""])
-    let map = try TLSSettings.configMap(Self.profile(["type": "Modern"]), namespace: "a")
+    let map = try TLSSettings.configMap(
+      Self.tlsOptions(forProfile: ["type": "Modern"]), namespace: "a")
     #expect(map.description == "ConfigMap a/metallb-tls-config")
     #expect(map.value[path: ["data", "TLS_MIN_VERSION"]] == "VersionTLS13")
     #expect(map.value[path: ["data", "TLS_CURVE_PREFERENCES"]] == "")
     #expect(map.value[path: ["metadata", "ownerReferences"]] == nil)
   }
 
-  private static let suite = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
+  private static let cipherSuite = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
 
   private static func settings(_ options: OperatorEnvironment.TLSOptions) throws -> [String?] {
     let data = try TLSSettings.configMap(options, namespace: "a").value["data"]
@@ -70,7 +71,7 @@ import Testing
   @Test func `Cipher suites are not passed to the webhook server with TLS 1.3`() throws {
     let variables = [
       "OPERATOR_NAMESPACE": "a", "CONTROLLER_IMAGE": "b", "SPEAKER_IMAGE": "b",
-      "TLS_CIPHER_SUITES": Self.suite, "TLS_CURVE_PREFERENCES": "29",
+      "TLS_CIPHER_SUITES": Self.cipherSuite, "TLS_CURVE_PREFERENCES": "29",
     ]
     for version in ["", "VersionTLS13"] {
       let environment = try OperatorEnvironment(
@@ -80,14 +81,14 @@ import Testing
     for version in ["VersionTLS10", "VersionTLS11", "VersionTLS12"] {
       let environment = try OperatorEnvironment(
         variables: variables.merging(["TLS_MIN_VERSION": version]) { $1 })
-      #expect(try Self.settings(environment.tls) == [Self.suite, "29", "VersionTLS12"])
+      #expect(try Self.settings(environment.tls) == [Self.cipherSuite, "29", "VersionTLS12"])
     }
   }
 
   @Test func `Cipher suites of a custom profile are dropped for TLS 1.3 and later versions`() throws
   {
     for version in ["VersionTLS13", "VersionTLS14"] {
-      let options = Self.profile([
+      let options = Self.tlsOptions(forProfile: [
         "type": "Custom",
         "custom": [
           "ciphers": ["ECDHE-RSA-AES128-GCM-SHA256"], "minTLSVersion": .string(version),
@@ -121,7 +122,8 @@ import Testing
     ] as [(String, Bool?)])
   func `The network operator is asked from a version on`(version: String, isCapable: Bool?) throws {
     let minimum = try #require(SemanticVersion("4.17.0-0"))
-    switch NetworkOperator.capability(Self.clusterOperator(version), minimum: minimum) {
+    switch NetworkOperator.frrK8sSupport(of: Self.clusterOperator(version), minimumVersion: minimum)
+    {
     case .supported: #expect(isCapable == true)
     case .tooOld(let text):
       #expect(isCapable == false)
@@ -133,13 +135,16 @@ import Testing
   @Test func `A network operator that reports no version has unknown capability`() throws {
     let minimum = SemanticVersion("4.17.0-0")
     for object in [nil, JSONValue.object([:])] {
-      guard case .unknown(let message) = NetworkOperator.capability(object, minimum: minimum) else {
+      guard
+        case .unknown(let message) = NetworkOperator.frrK8sSupport(
+          of: object, minimumVersion: minimum)
+      else {
         Issue.record("Expected an unknown capability.")
         continue
       }
       #expect(message.contains("ClusterOperator network"))
     }
-    #expect(NetworkOperator.capability(nil, minimum: nil) == .supported)
+    #expect(NetworkOperator.frrK8sSupport(of: nil, minimumVersion: nil) == .supported)
   }
 
   @Test func `FRR is added to the network operator's existing providers`() {

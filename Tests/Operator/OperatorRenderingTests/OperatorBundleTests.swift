@@ -8,44 +8,49 @@ import Testing
 /// Checks the bundle and its ClusterServiceVersion against the `registry+v1` rules that OLM's validators enforce.
 @Suite struct OperatorBundleTests {
   private let bundle: BundleFixture
-  private var version: JSONValue { bundle.version }
+  private var clusterServiceVersion: JSONValue { bundle.clusterServiceVersion }
 
   init() throws { bundle = try BundleFixture() }
 
   // MARK: The package
 
   @Test func `The version is semantic and the same everywhere`() throws {
-    let text = try #require(version[path: ["spec", "version"]]?.stringValue)
+    let text = try #require(clusterServiceVersion[path: ["spec", "version"]]?.stringValue)
     let pattern = try Regex(#"(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Za-z.-]+)?"#)
     #expect(text.wholeMatch(of: pattern) != nil)
     #expect(text == ProductVersion.current)
-    #expect(version[path: ["metadata", "name"]]?.stringValue == "metallb-operator.v\(text)")
+    #expect(
+      clusterServiceVersion[path: ["metadata", "name"]]?.stringValue == "metallb-operator.v\(text)")
     // The second range covers the OpenShift builds of upstream's operator. It must not include this version.
-    let skipped = version[path: ["metadata", "annotations", "olm.skipRange"]]?.stringValue
+    let skipped = clusterServiceVersion[path: ["metadata", "annotations", "olm.skipRange"]]?
+      .stringValue
     #expect(skipped == "<\(text) || >=4.8.0 <6.0.0")
     #expect(try #require(Int(text.prefix { $0 != "." })) < 4)
-    #expect(version[path: ["spec", "minKubeVersion"]] == "1.26.0")
+    #expect(clusterServiceVersion[path: ["spec", "minKubeVersion"]] == "1.26.0")
   }
 
   @Test func `The ClusterServiceVersion has the descriptive metadata`() throws {
     for field in ["displayName", "description", "maturity"] {
-      #expect(version[path: ["spec", field]]?.stringValue?.isEmpty == false, "\(field)")
+      #expect(
+        clusterServiceVersion[path: ["spec", field]]?.stringValue?.isEmpty == false, "\(field)")
     }
     for field in ["keywords", "links", "icon"] {
-      #expect(version[path: ["spec", field]]?.arrayValue?.isEmpty == false, "\(field)")
+      #expect(
+        clusterServiceVersion[path: ["spec", field]]?.arrayValue?.isEmpty == false, "\(field)")
     }
-    let icon = try #require(version[path: ["spec", "icon"]]?[0])
+    let icon = try #require(clusterServiceVersion[path: ["spec", "icon"]]?[0])
     let data = try #require(Data(base64Encoded: icon["base64data"]?.stringValue ?? ""))
     #expect(try XMLDocumentCheck.isWellFormed(String(decoding: data, as: UTF8.self)))
     #expect(icon["mediatype"] == "image/svg+xml")
-    let capability = version[path: ["metadata", "annotations", "capabilities"]]?.stringValue ?? ""
+    let capability =
+      clusterServiceVersion[path: ["metadata", "annotations", "capabilities"]]?.stringValue ?? ""
     #expect(
       ["Basic Install", "Seamless Upgrades", "Full Lifecycle", "Deep Insights", "Auto Pilot"]
         .contains(capability))
   }
 
   @Test func `Only AllNamespaces is supported, because of the conversion webhook`() throws {
-    let modes = try #require(version[path: ["spec", "installModes"]]?.arrayValue)
+    let modes = try #require(clusterServiceVersion[path: ["spec", "installModes"]]?.arrayValue)
     let supported = modes.filter { $0["supported"] == true }.compactMap { $0["type"]?.stringValue }
     #expect(
       Set(modes.compactMap { $0["type"]?.stringValue })
@@ -102,7 +107,7 @@ import Testing
   // MARK: Kinds
 
   @Test func `Every served CRD version is listed as owned exactly once`() throws {
-    let served = try bundle.definitions.flatMap { definition in
+    let served = try bundle.crds.flatMap { definition in
       let names = definition[path: ["spec", "names"]]
       let group = definition[path: ["spec", "group"]]?.stringValue ?? ""
       let name = definition[path: ["metadata", "name"]]?.stringValue ?? ""
@@ -111,24 +116,24 @@ import Testing
         .filter { $0["served"] == true }
         .map { "\(name) \($0["version"] ?? $0["name"] ?? "") \(names?["kind"] ?? "")" }
     }
-    let owned = bundle.owned.map {
+    let owned = bundle.ownedCRDEntries.map {
       "\($0["name"]?.stringValue ?? "") \($0["version"] ?? "") \($0["kind"] ?? "")"
     }
     #expect(owned.sorted() == served.sorted())
     #expect(Set(owned).count == owned.count)
     #expect(
-      Set(try bundle.definitions.compactMap { $0[path: ["metadata", "name"]]?.stringValue })
+      Set(try bundle.crds.compactMap { $0[path: ["metadata", "name"]]?.stringValue })
         .count == CustomResourceDefinitions.packaged(namespace: "a").count)
   }
 
   @Test func `Every field of every owned CRD is described`() throws {
-    for entry in bundle.owned {
+    for entry in bundle.ownedCRDEntries {
       let name = entry["name"]?.stringValue ?? ""
       for field in ["displayName", "description"] {
         #expect(entry[field]?.stringValue?.isEmpty == false, "\(name) \(field)")
       }
       let definition = try #require(
-        try bundle.definitions.first { $0[path: ["metadata", "name"]]?.stringValue == name })
+        try bundle.crds.first { $0[path: ["metadata", "name"]]?.stringValue == name })
       let schema = try #require(
         definition[path: ["spec", "versions"]]?.arrayValue?.first {
           $0["name"] == entry["version"]
@@ -168,13 +173,13 @@ import Testing
     ("ebgpMultiHop", "EBGP Multi Hop"), ("nodeSelectors", "Node Selectors"),
   ])
   func `Fields have human-readable display names`(field: String, name: String) throws {
-    let descriptors = bundle.owned.flatMap { $0["specDescriptors"]?.arrayValue ?? [] }
+    let descriptors = bundle.ownedCRDEntries.flatMap { $0["specDescriptors"]?.arrayValue ?? [] }
     let descriptor = descriptors.first { $0["path"]?.stringValue == field }
     #expect(descriptor?["displayName"]?.stringValue == name)
   }
 
   @Test func `The form for MetalLB starts with the common fields`() throws {
-    let entry = try #require(bundle.owned.first { $0["kind"] == "MetalLB" })
+    let entry = try #require(bundle.ownedCRDEntries.first { $0["kind"] == "MetalLB" })
     let fields = (entry["specDescriptors"]?.arrayValue ?? []).map { descriptor in
       let controls = (descriptor["x-descriptors"]?.arrayValue ?? []).compactMap(\.stringValue)
       return (
@@ -199,11 +204,13 @@ import Testing
     try #require(
       catalog.map { $0["schema"]?.stringValue } == ["olm.package", "olm.channel", "olm.bundle"])
     let entry = catalog[1]["entries"]?[0]
-    #expect(entry?["name"] == version[path: ["metadata", "name"]])
+    #expect(entry?["name"] == clusterServiceVersion[path: ["metadata", "name"]])
     #expect(entry?["name"] == catalog[2]["name"])
-    #expect(entry?["skipRange"] == version[path: ["metadata", "annotations", "olm.skipRange"]])
+    #expect(
+      entry?["skipRange"]
+        == clusterServiceVersion[path: ["metadata", "annotations", "olm.skipRange"]])
     let kinds = (catalog[2]["properties"]?.arrayValue ?? []).filter { $0["type"] == "olm.gvk" }
-    #expect(kinds.count == bundle.owned.count)
+    #expect(kinds.count == bundle.ownedCRDEntries.count)
     #expect(kinds.allSatisfy { $0[path: ["value", "group"]] == "metallb.io" })
 
     func sample(_ name: String) throws -> JSONValue {
@@ -222,13 +229,13 @@ import Testing
   }
 
   @Test func `Every kind that users create has an example`() throws {
-    let annotations = version[path: ["metadata", "annotations"]]
+    let annotations = clusterServiceVersion[path: ["metadata", "annotations"]]
     let examples = try #require(
       try JSONValue(parsing: annotations?["alm-examples"]?.stringValue ?? "").arrayValue)
     let hidden = try JSONValue(
       parsing: annotations?["operators.operatorframework.io/internal-objects"]?.stringValue ?? ""
     ).arrayValue?.compactMap(\.stringValue)
-    let owned = bundle.owned.map { entry -> String in
+    let owned = bundle.ownedCRDEntries.map { entry -> String in
       let group = (entry["name"]?.stringValue ?? "").split(separator: ".", maxSplits: 1).last ?? ""
       return "\(group)/\(entry["version"]?.stringValue ?? "") \(entry["kind"]?.stringValue ?? "")"
     }
@@ -238,14 +245,14 @@ import Testing
     #expect(Set(shown).subtracting(owned).isEmpty)
     #expect(Set(shown).count == shown.count)
     let kinds = Set(shown.compactMap { $0.split(separator: " ").last })
-    for entry in bundle.owned {
+    for entry in bundle.ownedCRDEntries {
       let isHidden = hidden?.contains(entry["name"]?.stringValue ?? "") ?? false
       #expect(kinds.contains(Substring(entry["kind"]?.stringValue ?? "")) != isHidden, "\(entry)")
     }
   }
 
   @Test func `The suggested namespace admits speakers`() throws {
-    let annotations = version[path: ["metadata", "annotations"]]
+    let annotations = clusterServiceVersion[path: ["metadata", "annotations"]]
     let template = try JSONValue(
       parsing: annotations?["operatorframework.io/suggested-namespace-template"]?.stringValue ?? ""
     ).decode(Namespace.self)
@@ -260,7 +267,7 @@ import Testing
   // MARK: Workloads
 
   @Test func `Every image is related, so that it can be mirrored`() throws {
-    let related = version[path: ["spec", "relatedImages"]]?.arrayValue ?? []
+    let related = clusterServiceVersion[path: ["spec", "relatedImages"]]?.arrayValue ?? []
     let images = Set(related.compactMap { $0["image"]?.stringValue })
     #expect(Set(related.compactMap { $0["name"]?.stringValue }).count == related.count)
     for image in images { #expect(throws: Never.self) { try ImageReference(image) } }
@@ -279,7 +286,7 @@ import Testing
   }
 
   @Test func `Every webhook targets a port of a Deployment in the bundle`() throws {
-    let definitions = version[path: ["spec", "webhookdefinitions"]]?.arrayValue ?? []
+    let definitions = clusterServiceVersion[path: ["spec", "webhookdefinitions"]]?.arrayValue ?? []
     let names = definitions.compactMap { $0["generateName"]?.stringValue }
     #expect(Set(names).count == names.count)
     let webhooks = [WebhookServerNames.operator, .controller].flatMap(\.webhooks)
@@ -292,7 +299,7 @@ import Testing
       #expect(definition["webhookPath"]?.stringValue?.hasPrefix("/") == true)
       #expect(definition["sideEffects"] == "None")
       for converted in definition["conversionCRDs"]?.arrayValue ?? [] {
-        let crd = try bundle.definitions.first { $0[path: ["metadata", "name"]] == converted }
+        let crd = try bundle.crds.first { $0[path: ["metadata", "name"]] == converted }
         #expect(crd != nil)
         #expect(crd?[path: ["spec", "preserveUnknownFields"]] != true)
       }
@@ -389,7 +396,7 @@ import Testing
     var created: Set<String> = []
     // In the AllNamespaces install mode, OLM grants both lists in the whole cluster.
     for scope in ["clusterPermissions", "permissions"] {
-      for entry in bundle.strategy[scope]?.arrayValue ?? [] {
+      for entry in bundle.installStrategy[scope]?.arrayValue ?? [] {
         let account = entry["serviceAccountName"]?.stringValue ?? ""
         created.insert(account)
         for rule in entry["rules"]?.arrayValue ?? [] {

@@ -3,13 +3,13 @@ import OperatorRendering
 import Testing
 
 @Suite struct OperatorEnvironmentTests {
-  static let minimal = [
+  static let minimalVariables = [
     "OPERATOR_NAMESPACE": "metallb-system", "CONTROLLER_IMAGE": "example.org/metallb:1",
     "SPEAKER_IMAGE": "example.org/metallb:1",
   ]
 
   @Test func `Fills in what is not set`() throws {
-    let environment = try OperatorEnvironment(variables: Self.minimal)
+    let environment = try OperatorEnvironment(variables: Self.minimalVariables)
     #expect(environment.namespace == "metallb-system")
     #expect(environment.images.speaker.description == "example.org/metallb:1")
     #expect(environment.images.frr == nil)
@@ -18,8 +18,8 @@ import Testing
     #expect(environment.ports.metrics == 9120)
     #expect(environment.ports.liveness == 17472)
     #expect(environment.monitors == .none)
-    #expect(environment.hasNetworkPolicies)
-    #expect(environment.apiServerPort == nil)
+    #expect(environment.createsNetworkPolicies)
+    #expect(environment.additionalAPIServerPort == nil)
     #expect(!environment.ignoresExclusionLabel)
     #expect(environment.tls == .init())
     #expect(!environment.usesNetworkOperatorFRRK8s)
@@ -27,7 +27,7 @@ import Testing
 
   @Test func `Reads every setting`() throws {
     let environment = try OperatorEnvironment(
-      variables: Self.minimal.merging([
+      variables: Self.minimalVariables.merging([
         "FRR_IMAGE": "quay.io/frrouting/frr:10.5.3", "FRRK8S_IMAGE": "quay.io/metallb/frr-k8s:v1",
         "MEMBER_LIST_BIND_PORT": "9122", "METRICS_PORT": "29150", "FRR_METRICS_PORT": "29151",
         "OPERAND_LIVENESS_PORT": "7472", "FRRK8S_HTTPS_METRICS_PORT": "1",
@@ -48,8 +48,8 @@ import Testing
     #expect(environment.ports.frrK8sMetrics == 1)
     #expect(environment.ports.frrK8sFRRMetrics == 65535)
     #expect(environment.monitors == .services)
-    #expect(!environment.hasNetworkPolicies)
-    #expect(environment.apiServerPort == 16443)
+    #expect(!environment.createsNetworkPolicies)
+    #expect(environment.additionalAPIServerPort == 16443)
     #expect(environment.ignoresExclusionLabel)
     #expect(environment.tls.minVersion == "VersionTLS12")
     #expect(environment.tls.curvePreferences == "29,23")
@@ -59,16 +59,16 @@ import Testing
   }
 
   @Test func `A configured API server port is added to the discovered ports`() throws {
-    var environment = try OperatorEnvironment(variables: Self.minimal)
+    var environment = try OperatorEnvironment(variables: Self.minimalVariables)
     #expect(environment.apiServerPorts(discovered: []) == [443, 6443])
     #expect(environment.apiServerPorts(discovered: [8443]) == [443, 8443])
-    environment.apiServerPort = 16443
+    environment.additionalAPIServerPort = 16443
     #expect(environment.apiServerPorts(discovered: []) == [443, 6443, 16443])
     #expect(environment.apiServerPorts(discovered: [8443]) == [443, 8443, 16443])
   }
 
   @Test func `Falls back to WATCH_NAMESPACE, which older manifests set`() throws {
-    var variables = Self.minimal
+    var variables = Self.minimalVariables
     variables["OPERATOR_NAMESPACE"] = nil
     variables["WATCH_NAMESPACE"] = "metallb"
     #expect(try OperatorEnvironment(variables: variables).namespace == "metallb")
@@ -78,8 +78,8 @@ import Testing
   func `Every variable that the installation sets is read`(platform: Platform) throws {
     var installation = Installation(
       platform: platform, image: try ImageReference(Installation.defaultImage))
-    installation.overrides.frr = try ImageReference("example.org/frr:1")
-    installation.overrides.frrK8s = try ImageReference("example.org/frr-k8s:1")
+    installation.imageOverrides.frr = try ImageReference("example.org/frr:1")
+    installation.imageOverrides.frrK8s = try ImageReference("example.org/frr-k8s:1")
     let variables = installation.operatorVariables
     let environment = try OperatorEnvironment(variables: variables)
     #expect(variables.count >= 5)
@@ -141,7 +141,7 @@ import Testing
   ])
   func `Names the variable and the fix`(fixture: InvalidCase) {
     #expect(throws: OperatorEnvironmentError(problems: [fixture.problem])) {
-      try OperatorEnvironment(variables: Self.minimal.merging(fixture.variables) { $1 })
+      try OperatorEnvironment(variables: Self.minimalVariables.merging(fixture.variables) { $1 })
     }
   }
 
@@ -162,7 +162,7 @@ import Testing
   private static func problems(
     _ backend: BGPBackend, _ change: (inout OperatorEnvironment) -> Void
   ) throws -> [String] {
-    var environment = try OperatorEnvironment(variables: minimal)
+    var environment = try OperatorEnvironment(variables: minimalVariables)
     change(&environment)
     return environment.problems(of: .init(), backend: backend)
   }

@@ -6,7 +6,7 @@ import Testing
 /// Tests the priority classes and CPU requests that protect MetalLB's Pods on a busy node.
 @Suite struct PriorityClassTests {
   /// The priority class of a workload's Pods, and the CPU requests of its containers.
-  struct Precedence: Sendable, Hashable {
+  struct PrioritySettings: Sendable, Hashable {
     var priorityClass: String?
     var requests: [String: String]
 
@@ -16,36 +16,36 @@ import Testing
     }
   }
 
-  private static func precedence(
+  private static func prioritySettings(
     _ input: RenderingInput, _ kind: String, _ name: String
-  ) throws -> Precedence {
+  ) throws -> PrioritySettings {
     let spec = try WorkloadsTests.object(input, kind, name)[path: ["spec", "template", "spec"]]
     let requests = (spec?["containers"]?.arrayValue ?? []).compactMap { container in
       container[path: ["resources", "requests", "cpu"]]?.stringValue.map {
         (container["name"]?.stringValue ?? "", $0)
       }
     }
-    return Precedence(
+    return PrioritySettings(
       spec?["priorityClassName"]?.stringValue, Dictionary(uniqueKeysWithValues: requests))
   }
 
   @Test func `Speakers and the controller get a critical class and a CPU request`() throws {
     let input = try WorkloadsTests.input()
-    let speaker = try Self.precedence(input, "DaemonSet", "speaker")
+    let speaker = try Self.prioritySettings(input, "DaemonSet", "speaker")
     #expect(speaker == .init("system-node-critical", ["speaker": "100m"]))
-    let controller = try Self.precedence(input, "Deployment", "controller")
+    let controller = try Self.prioritySettings(input, "Deployment", "controller")
     #expect(controller == .init("system-cluster-critical", ["controller": "100m"]))
   }
 
   @Test func `FRR gets a critical class and a CPU request with either FRR backend`() throws {
     var input = try WorkloadsTests.input()
     input.backend = .frr
-    let speaker = try Self.precedence(input, "DaemonSet", "speaker")
+    let speaker = try Self.prioritySettings(input, "DaemonSet", "speaker")
     #expect(speaker == .init("system-node-critical", ["speaker": "100m", "frr": "100m"]))
     input.backend = .frrK8s
-    let frrK8s = try Self.precedence(input, "DaemonSet", "frr-k8s")
+    let frrK8s = try Self.prioritySettings(input, "DaemonSet", "frr-k8s")
     #expect(frrK8s == .init("system-node-critical", ["controller": "100m", "frr": "100m"]))
-    let cleaner = try Self.precedence(input, "Deployment", "statuscleaner")
+    let cleaner = try Self.prioritySettings(input, "Deployment", "statuscleaner")
     #expect(cleaner == .init("system-cluster-critical", ["frr-k8s-statuscleaner": "100m"]))
   }
 
@@ -53,7 +53,7 @@ import Testing
     var testDescription: String
     var priorityClass: String?
     var resources: JSONValue?
-    var expected: Precedence
+    var expected: PrioritySettings
   }
 
   /// A CPU request without a built-in priority class could leave a speaker pending on a full node.
@@ -77,19 +77,19 @@ import Testing
       configuration.resources = testCase.resources
       spec.speakerConfig = configuration
     }
-    #expect(try Self.precedence(input, "DaemonSet", "speaker") == testCase.expected)
+    #expect(try Self.prioritySettings(input, "DaemonSet", "speaker") == testCase.expected)
   }
 
   @Test func `A rejected class is omitted with its request, and the reason is recorded`() throws {
     var input = try WorkloadsTests.input()
     for admission in [PriorityAdmission.classRejected("insufficient quota"), .unknown] {
-      input.priorities = ["speaker": admission, "controller": admission]
+      input.priorityAdmissions = ["speaker": admission, "controller": admission]
       for (kind, name) in [("DaemonSet", "speaker"), ("Deployment", "controller")] {
-        #expect(try Self.precedence(input, kind, name) == .init(nil, [:]))
+        #expect(try Self.prioritySettings(input, kind, name) == .init(nil, [:]))
         let annotations = try WorkloadsTests.object(input, kind, name)[
           path: ["metadata", "annotations"]]
         #expect(
-          annotations?[PriorityAdmission.classAnnotation]
+          annotations?[PriorityAdmission.classRejectionAnnotation]
             == (admission == .unknown ? nil : "insufficient quota"))
       }
     }
@@ -106,7 +106,7 @@ import Testing
       "speaker": "DaemonSet", "frr-k8s": "DaemonSet", "controller": "Deployment",
       "statuscleaner": "Deployment",
     ]
-    input.priorities = workloads.mapValues { _ in admission }
+    input.priorityAdmissions = workloads.mapValues { _ in admission }
     for (name, kind) in workloads {
       let object = try WorkloadsTests.object(input, kind, name)
       let stored = PriorityAdmission(

@@ -7,7 +7,7 @@ import Testing
 /// needed when upstream's image replaces ours.
 @Suite struct RBACTests {
   /// The reason why a permission is granted.
-  enum User {
+  enum Justification {
     /// A file under `Sources/` uses the permission. The values are the file's path and a string that it must contain.
     case source(String, String)
     /// Upstream's controller or speaker needs the permission, according to the roles in upstream's manifests.
@@ -18,7 +18,7 @@ import Testing
 
   /// The justification for each permission, keyed by service account and resource. Resources of the core group have no
   /// group suffix.
-  static let users: [String: User] = [
+  static let justifications: [String: Justification] = [
     "manager-account metallbs.metallb.io": .source(
       "Operator/MetalLBOperator/Operator+Reconcilers.swift", "informer: Informer("),
     "manager-account addresspools.metallb.io": .source(
@@ -160,11 +160,11 @@ import Testing
       "Speaker/MetalLBSpeaker/Layer2/Layer2Reconciler.swift", "NodeStatusWriter<ServiceL2Status>"),
     "speaker servicel2statuses/status.metallb.io": .source(
       "Speaker/MetalLBSpeaker/NodeStatusWriter.swift", "updateStatus"),
-  ].merging(metricsReviewUsers) { $1 }.merging(configuration) { $1 }
+  ].merging(metricsAuthJustifications) { $1 }.merging(configurationJustifications) { $1 }
 
   /// The permissions for authenticating and authorizing metrics requests.
-  private static var metricsReviewUsers: [String: User] {
-    var users: [String: User] = [:]
+  private static var metricsAuthJustifications: [String: Justification] {
+    var users: [String: Justification] = [:]
     for account in ["manager-account", "controller", "speaker", "webhook-server"] {
       for (resource, text) in [
         ("tokenreviews.authentication.k8s.io", "TokenReview("),
@@ -178,8 +178,8 @@ import Testing
   }
 
   /// The permissions for reading MetalLB's configuration.
-  private static var configuration: [String: User] {
-    var users: [String: User] = [:]
+  private static var configurationJustifications: [String: Justification] {
+    var users: [String: Justification] = [:]
     let reading = "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift"
     for (plural, scope) in [
       ("bfdprofiles", "bfdProfiles"), ("bgpadvertisements", "bgpAdvertisements"),
@@ -233,7 +233,7 @@ import Testing
     return permissions
   }
 
-  private static func names(_ platform: Platform) throws -> Set<String> {
+  private static func permissionKeys(_ platform: Platform) throws -> Set<String> {
     var names: Set<String> = []
     for (account, rule) in try permissions(platform) {
       for group in rule.apiGroups ?? [] {
@@ -248,16 +248,16 @@ import Testing
   }
 
   @Test(arguments: Platform.allCases) func `Every permission is used`(platform: Platform) throws {
-    for name in try Self.names(platform).sorted() {
-      #expect(Self.users[name] != nil, "\(name)")
+    for name in try Self.permissionKeys(platform).sorted() {
+      #expect(Self.justifications[name] != nil, "\(name)")
     }
   }
 
   @Test func `Every listed use has its permission and exists in the named source file`() throws {
-    let granted = try Self.names(.kubernetes).union(Self.names(.openshift))
+    let granted = try Self.permissionKeys(.kubernetes).union(Self.permissionKeys(.openshift))
     let sources = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../Sources").standardized
-    for (name, user) in Self.users {
+    for (name, user) in Self.justifications {
       #expect(granted.contains(name), "\(name)")
       guard case .source(let file, let text) = user else { continue }
       let source = try String(contentsOf: sources.appending(path: file), encoding: .utf8)

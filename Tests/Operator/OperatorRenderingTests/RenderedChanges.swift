@@ -7,8 +7,8 @@ import OperatorRendering
 func renderedChanges(
   from before: RenderingInput, to after: RenderingInput
 ) throws -> Set<String> {
-  let old = try values(Workloads.render(before))
-  let new = try values(Workloads.render(after))
+  let old = try valuesByKindAndName(Workloads.render(before))
+  let new = try valuesByKindAndName(Workloads.render(after))
   var changes: Set<String> = []
   for key in Set(old.keys).union(new.keys) {
     switch (old[key], new[key]) {
@@ -22,7 +22,7 @@ func renderedChanges(
   return changes
 }
 
-private func values(_ objects: [RenderedObject]) -> [String: JSONValue] {
+private func valuesByKindAndName(_ objects: [RenderedObject]) -> [String: JSONValue] {
   Dictionary(
     objects.map { ("\($0.resource.kind) \($0.name.name)", $0.value) }, uniquingKeysWith: { $1 })
 }
@@ -35,21 +35,21 @@ private func differences(_ path: String, _ old: JSONValue, _ new: JSONValue) -> 
       let below = "\(path).\(key)"
       switch (old[key], new[key]) {
       case (let old?, let new?): result.formUnion(differences(below, old, new))
-      case (nil, let new?): result.insert("+\(below)\(text(new))")
-      case (let old?, nil): result.insert("-\(below)\(text(old))")
+      case (nil, let new?): result.insert("+\(below)\(scalarSuffix(for: new))")
+      case (let old?, nil): result.insert("-\(below)\(scalarSuffix(for: old))")
       case (nil, nil): continue
       }
     }
     return result
   }
-  if let old = texts(old), let new = texts(new) {
+  if let old = stringSet(from: old), let new = stringSet(from: new) {
     return Set(new.subtracting(old).map { "\(path): +\($0)" })
       .union(old.subtracting(new).map { "\(path): -\($0)" })
   }
   return ["\(path): \(old.jsonText) > \(new.jsonText)"]
 }
 
-private func text(_ value: JSONValue) -> String {
+private func scalarSuffix(for value: JSONValue) -> String {
   switch value {
   case .object, .array: ""
   case .null, .bool, .integer, .double, .string: "=\(value.stringValue ?? value.jsonText)"
@@ -68,7 +68,7 @@ private func members(_ value: JSONValue) -> [String: JSONValue]? {
   return named.count == items.count ? Dictionary(named, uniquingKeysWith: { $1 }) : nil
 }
 
-private func texts(_ value: JSONValue) -> Set<String>? {
+private func stringSet(from value: JSONValue) -> Set<String>? {
   guard let items = value.arrayValue else { return nil }
   let texts = items.compactMap(\.stringValue)
   return texts.count == items.count ? Set(texts) : nil

@@ -28,7 +28,7 @@ struct SCCAdmission {
   /// The names of the SCCs that each service account may use in addition to `restricted-v2`.
   var grants: [String: [String]]
   /// The namespace's range of UIDs and GIDs.
-  var range: Range<Int64>
+  var idRange: Range<Int64>
   var seLinuxLevel: String
 
   /// Returns the first SCC that admits a Pod, and the Pod with the defaults of that SCC.
@@ -38,7 +38,7 @@ struct SCCAdmission {
     var violations: [String: Set<Violation>] = [:]
     for name in usable where required == nil || name == required {
       guard let scc = constraints[name] else { continue }
-      let pod = defaulted(template.spec, scc)
+      let pod = applyingDefaults(to: template.spec, from: scc)
       let found = self.violations(of: pod, scc)
       if found.isEmpty { return (name, pod) }
       violations[name] = found
@@ -55,9 +55,11 @@ struct SCCAdmission {
     }
   }
 
-  private func defaulted(_ original: PodSpec, _ scc: Constraints) -> PodSpec {
+  private func applyingDefaults(to original: PodSpec, from scc: Constraints) -> PodSpec {
     var shared = original.securityContext ?? PodSecurityContext()
-    if scc.fsGroup.type == "MustRunAs", shared.fsGroup == nil { shared.fsGroup = range.lowerBound }
+    if scc.fsGroup.type == "MustRunAs", shared.fsGroup == nil {
+      shared.fsGroup = idRange.lowerBound
+    }
     if scc.seLinuxContext.type == "MustRunAs", shared.seLinuxOptions == nil {
       shared.seLinuxOptions = ["level": .string(seLinuxLevel)]
     }
@@ -67,7 +69,7 @@ struct SCCAdmission {
     func withDefaults(_ container: Container) -> Container {
       var context = container.securityContext ?? SecurityContext()
       if scc.runAsUser.type == "MustRunAsRange", (context.runAsUser ?? shared.runAsUser) == nil {
-        context.runAsUser = range.lowerBound
+        context.runAsUser = idRange.lowerBound
       }
       if (context.runAsNonRoot ?? shared.runAsNonRoot) == nil,
         (context.runAsUser ?? shared.runAsUser ?? 0) != 0
@@ -106,7 +108,7 @@ struct SCCAdmission {
     require(scc.allowHostNetwork || !hasHostNetwork, .hostNetwork)
     require(scc.allowHostPID || pod.hostPID != true, .hostNamespaces)
     require(scc.allowHostIPC || pod.hostIPC != true, .hostNamespaces)
-    require(scc.fsGroup.type == "RunAsAny" || shared?.fsGroup == range.lowerBound, .fsGroup)
+    require(scc.fsGroup.type == "RunAsAny" || shared?.fsGroup == idRange.lowerBound, .fsGroup)
     let level = shared?.seLinuxOptions?["level"]?.stringValue
     require(scc.seLinuxContext.type == "RunAsAny" || level == seLinuxLevel, .seLinux)
     for volume in pod.volumes ?? [] {
@@ -123,7 +125,7 @@ struct SCCAdmission {
         scc.allowPrivilegeEscalation || context?.allowPrivilegeEscalation == false,
         .privilegeEscalation)
       let user = context?.runAsUser ?? shared?.runAsUser ?? 0
-      require(scc.runAsUser.type == "RunAsAny" || range.contains(user), .user)
+      require(scc.runAsUser.type == "RunAsAny" || idRange.contains(user), .user)
       for capability in context?.capabilities?.add ?? [] {
         require(allows(scc.allowedCapabilities, capability), .capability(capability))
       }

@@ -26,12 +26,12 @@ import Testing
     for scc in try Self.records("stored-sccs.jsonl") {
       constraints[scc["name"]?.stringValue ?? ""] = try scc.decode(SCCAdmission.Constraints.self)
     }
-    let annotations = try JSONValue(parsing: Self.text("namespace.json"))["annotations"]
+    let annotations = try JSONValue(parsing: Self.recording(named: "namespace.json"))["annotations"]
     let range = (annotations?["openshift.io/sa.scc.uid-range"]?.stringValue ?? "")
       .split(separator: "/").compactMap { Int64($0) }
     installation = objects
     cluster = SCCAdmission(
-      constraints: constraints, grants: grants, range: range[0]..<range[0] + range[1],
+      constraints: constraints, grants: grants, idRange: range[0]..<range[0] + range[1],
       seLinuxLevel: annotations?["openshift.io/sa.scc.mcs"]?.stringValue ?? "")
   }
 
@@ -50,8 +50,8 @@ import Testing
         case "frr": try self.cluster(with: Self.input(.frr, []))
         default: self.cluster
         }
-      let recorded = try Self.pod(record)
-      let (scc, admitted) = try cluster.admit(Self.submitted(recorded, record))
+      let recorded = try Self.admittedPod(record)
+      let (scc, admitted) = try cluster.admit(Self.submittedTemplate(recorded, record))
       #expect(scc == record["scc"]?.stringValue, comment)
       #expect(admitted == recorded, comment)
       let failed =
@@ -189,7 +189,7 @@ import Testing
       spec.controllerConfig = configuration
     }
     input.backend = backend
-    input.pullsSpeakerImage = true
+    input.prepullsSpeakerImage = true
     if options.contains(.upstreamImages) {
       input.environment.images.controller = try ImageReference("example.org/controller:v0.16.1")
       input.environment.images.speaker = try ImageReference("example.org/speaker:v0.16.1")
@@ -225,23 +225,23 @@ import Testing
 
   // MARK: Recordings
 
-  private static func text(_ file: String) throws -> String {
+  private static func recording(named file: String) throws -> String {
     let directory = URL(filePath: #filePath).deletingLastPathComponent()
     return try String(contentsOf: directory.appending(path: "Recordings/\(file)"), encoding: .utf8)
   }
 
   private static func records(_ file: String) throws -> [JSONValue] {
-    try text(file).split(separator: "\n").map { try JSONValue(parsing: String($0)) }
+    try recording(named: file).split(separator: "\n").map { try JSONValue(parsing: String($0)) }
   }
 
   /// Returns a recorded Pod after admission.
-  private static func pod(_ record: JSONValue) throws -> PodSpec {
+  private static func admittedPod(_ record: JSONValue) throws -> PodSpec {
     var pod = PodSpec()
     pod.serviceAccountName = record["account"]?.stringValue
     pod.hostNetwork = record["hostNetwork"]?.boolValue
     pod.securityContext = try record["pod"]?.decode(PodSecurityContext.self)
     // The containers of the `speaker-image` Pod were not recorded.
-    let contexts = record["containers"]?.objectValue ?? ["speaker-image": Self.unprivileged]
+    let contexts = record["containers"]?.objectValue ?? ["speaker-image": Self.unprivilegedContext]
     pod.containers = try contexts.map { name, context in
       var container = Container(name: name)
       container.securityContext = context.isNull ? nil : try context.decode(SecurityContext.self)
@@ -250,12 +250,13 @@ import Testing
     return pod
   }
 
-  private static let unprivileged: JSONValue = [
+  private static let unprivilegedContext: JSONValue = [
     "allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]],
   ]
 
   /// Returns a recorded Pod as it was submitted, without the fields that admission added.
-  private static func submitted(_ recorded: PodSpec, _ record: JSONValue) -> PodTemplateSpec {
+  private static func submittedTemplate(_ recorded: PodSpec, _ record: JSONValue) -> PodTemplateSpec
+  {
     var pod = recorded
     pod.securityContext = PodSecurityContext(runAsNonRoot: recorded.securityContext?.runAsNonRoot)
     pod.containers = recorded.containers?.map { container in

@@ -10,18 +10,18 @@ import Testing
     var backend = BGPBackend.native
     var platform = Platform.kubernetes
     var apply: @Sendable (inout RenderingInput) throws -> Void
-    var changes: Set<String>
+    var expectedChanges: Set<String>
     var testDescription: String { "\(name), \(backend.rawValue)" }
 
     init(
       _ name: String, _ backend: BGPBackend = .native, _ platform: Platform = .kubernetes,
-      changes: Set<String>, apply: @escaping @Sendable (inout RenderingInput) throws -> Void
+      expectedChanges: Set<String>, apply: @escaping @Sendable (inout RenderingInput) throws -> Void
     ) {
       self.name = name
       self.backend = backend
       self.platform = platform
       self.apply = apply
-      self.changes = changes
+      self.expectedChanges = expectedChanges
     }
 
     /// Returns a test case that changes a field of the MetalLB spec.
@@ -29,7 +29,7 @@ import Testing
       _ name: String, _ backend: BGPBackend = .native, changes: Set<String>,
       apply: @escaping @Sendable (inout MetalLB.Spec) -> Void
     ) -> Setting {
-      Setting(name, backend, changes: changes) { input in
+      Setting(name, backend, expectedChanges: changes) { input in
         var spec = input.metalLB.spec ?? .init()
         apply(&spec)
         input.metalLB.spec = spec
@@ -42,14 +42,14 @@ import Testing
     var before = try BackendRenderingTests.input(setting.backend, setting.platform)
     // The default priority classes are tested elsewhere.
     for name in ["speaker", "controller", "frr-k8s", "statuscleaner"] {
-      before.priorities[name] = .unknown
+      before.priorityAdmissions[name] = .unknown
     }
     var after = before
     try setting.apply(&after)
     let changes = try renderedChanges(from: before, to: after)
     #expect(
-      changes == setting.changes,
-      "too much: \(changes.subtracting(setting.changes)); missing: \(setting.changes.subtracting(changes))"
+      changes == setting.expectedChanges,
+      "too much: \(changes.subtracting(setting.expectedChanges)); missing: \(setting.expectedChanges.subtracting(changes))"
     )
   }
 
@@ -62,48 +62,50 @@ import Testing
     #expect(try renderedChanges(from: before, to: off).isEmpty)
   }
 
-  private static let controller = "Deployment controller.spec.template"
-  private static let speaker = "DaemonSet speaker.spec.template"
-  private static let frrK8s = "DaemonSet frr-k8s.spec.template"
-  private static let cleaner = "Deployment statuscleaner.spec.template"
-  private static let cleanerContainer = "\(cleaner).spec.containers.frr-k8s-statuscleaner"
-  private static let controllerContainer = "\(controller).spec.containers.controller"
-  private static let speakerContainer = "\(speaker).spec.containers.speaker"
+  private static let controllerTemplate = "Deployment controller.spec.template"
+  private static let speakerTemplate = "DaemonSet speaker.spec.template"
+  private static let frrK8sTemplate = "DaemonSet frr-k8s.spec.template"
+  private static let cleanerTemplate = "Deployment statuscleaner.spec.template"
+  private static let cleanerContainer = "\(cleanerTemplate).spec.containers.frr-k8s-statuscleaner"
+  private static let controllerContainer = "\(controllerTemplate).spec.containers.controller"
+  private static let speakerContainer = "\(speakerTemplate).spec.containers.speaker"
 
   private static let specSettings: [Setting] = [
     .spec("image", changes: []) { $0.image = "without/effect" },
     .spec(
       "nodeSelector", .frrK8s,
-      changes: ["+\(speaker).spec.nodeSelector.a=b", "+\(frrK8s).spec.nodeSelector.a=b"]
+      changes: [
+        "+\(speakerTemplate).spec.nodeSelector.a=b", "+\(frrK8sTemplate).spec.nodeSelector.a=b",
+      ]
     ) { $0.nodeSelector = ["a": "b"] },
     .spec(
       "nodeSelector of the same key",
-      changes: ["\(speaker).spec.nodeSelector.kubernetes.io/os: \"linux\" > \"plan9\""]
+      changes: ["\(speakerTemplate).spec.nodeSelector.kubernetes.io/os: \"linux\" > \"plan9\""]
     ) { $0.nodeSelector = ["kubernetes.io/os": "plan9"] },
     .spec(
       "speakerTolerations", .frrK8s,
       changes: [
-        "+\(speaker).spec.tolerations.edge", "+\(frrK8s).spec.tolerations.edge",
-        "+\(cleaner).spec.tolerations.edge",
+        "+\(speakerTemplate).spec.tolerations.edge", "+\(frrK8sTemplate).spec.tolerations.edge",
+        "+\(cleanerTemplate).spec.tolerations.edge",
       ]
     ) { $0.speakerTolerations = [Toleration(key: "edge", operator: "Exists")] },
     .spec(
       "logLevel", .frrK8s,
       changes: Set(
         [
-          controllerContainer, speakerContainer, "\(frrK8s).spec.containers.controller",
-          "\(frrK8s).spec.containers.frr-status", cleanerContainer,
-        ].flatMap { argument($0, "--log-level=info", "--log-level=debug") })
+          controllerContainer, speakerContainer, "\(frrK8sTemplate).spec.containers.controller",
+          "\(frrK8sTemplate).spec.containers.frr-status", cleanerContainer,
+        ].flatMap { argumentChanges($0, "--log-level=info", "--log-level=debug") })
     ) { $0.logLevel = "debug" },
     .spec("empty logLevel", changes: []) { $0.logLevel = "" },
     // Upstream's speaker, which these inputs run, has no such flag.
     .spec("speakerGratuitousARPInterval", changes: []) {
       $0.speakerGratuitousARPInterval = "1m30s"
     },
-    .spec("controllerNodeSelector", changes: ["+\(controller).spec.nodeSelector.a=b"]) {
+    .spec("controllerNodeSelector", changes: ["+\(controllerTemplate).spec.nodeSelector.a=b"]) {
       $0.controllerNodeSelector = ["a": "b"]
     },
-    .spec("controllerTolerations", changes: ["+\(controller).spec.tolerations"]) {
+    .spec("controllerTolerations", changes: ["+\(controllerTemplate).spec.tolerations"]) {
       $0.controllerTolerations = [Toleration(key: "edge", operator: "Exists")]
     },
     .spec(
@@ -116,7 +118,7 @@ import Testing
     .spec(
       "alwaysBlock", .frrK8s,
       changes: [
-        "\(frrK8s).spec.containers.controller.args: +--always-block=10.0.0.0/8,fd00::/8"
+        "\(frrK8sTemplate).spec.containers.controller.args: +--always-block=10.0.0.0/8,fd00::/8"
       ]
     ) {
       $0.frrk8sConfig = .init()
@@ -129,7 +131,7 @@ import Testing
     .spec(
       "frrk8sConfig.namespace", .frrK8sExternal,
       changes: Set(
-        argument(
+        argumentChanges(
           speakerContainer, "--frrk8s-namespace=frr-k8s-system", "--frrk8s-namespace=there"))
     ) {
       $0.frrk8sConfig = .init()
@@ -164,28 +166,30 @@ import Testing
     .spec(
       "speakerConfig.priorityClassName", .frrK8s,
       changes: [
-        "+\(speaker).spec.priorityClassName=high", "+\(frrK8s).spec.priorityClassName=high",
-        "+\(cleaner).spec.priorityClassName=high",
+        "+\(speakerTemplate).spec.priorityClassName=high",
+        "+\(frrK8sTemplate).spec.priorityClassName=high",
+        "+\(cleanerTemplate).spec.priorityClassName=high",
       ]
     ) { $0.speakerConfig = config { $0.priorityClassName = "high" } },
     .spec(
       "speakerConfig.runtimeClassName", .frrK8s,
       changes: [
-        "+\(speaker).spec.runtimeClassName=kata", "+\(frrK8s).spec.runtimeClassName=kata",
-        "+\(cleaner).spec.runtimeClassName=kata",
+        "+\(speakerTemplate).spec.runtimeClassName=kata",
+        "+\(frrK8sTemplate).spec.runtimeClassName=kata",
+        "+\(cleanerTemplate).spec.runtimeClassName=kata",
       ]
     ) { $0.speakerConfig = config { $0.runtimeClassName = "kata" } },
     .spec(
       "speakerConfig.affinity", .frrK8s,
-      changes: ["+\(speaker).spec.affinity", "+\(frrK8s).spec.affinity"]
+      changes: ["+\(speakerTemplate).spec.affinity", "+\(frrK8sTemplate).spec.affinity"]
     ) { $0.speakerConfig = config { $0.affinity = ["nodeAffinity": [:]] } },
     .spec(
-      "speakerConfig.annotations", .frrK8s, changes: ["+\(speaker).metadata.annotations"]
+      "speakerConfig.annotations", .frrK8s, changes: ["+\(speakerTemplate).metadata.annotations"]
     ) { $0.speakerConfig = config { $0.annotations = ["a": "b"] } },
     .spec(
       "speakerConfig.resources", .frrK8s,
       changes: [
-        "+\(speakerContainer).resources", "+\(frrK8s).spec.containers.controller.resources",
+        "+\(speakerContainer).resources", "+\(frrK8sTemplate).spec.containers.controller.resources",
       ]
     ) { $0.speakerConfig = config { $0.resources = ["limits": ["cpu": "1"]] } },
     .spec("speakerConfig.resources", .frr, changes: ["+\(speakerContainer).resources"]) {
@@ -194,8 +198,9 @@ import Testing
     .spec(
       "controllerConfig", .frrK8s,
       changes: [
-        "+\(controller).spec.priorityClassName=high", "+\(controller).spec.runtimeClassName=kata",
-        "+\(controller).spec.affinity", "+\(controller).metadata.annotations",
+        "+\(controllerTemplate).spec.priorityClassName=high",
+        "+\(controllerTemplate).spec.runtimeClassName=kata",
+        "+\(controllerTemplate).spec.affinity", "+\(controllerTemplate).metadata.annotations",
         "+\(controllerContainer).resources",
       ]
     ) {
@@ -213,10 +218,12 @@ import Testing
     _ name: String, _ backend: BGPBackend = .native, _ platform: Platform = .kubernetes,
     changes: Set<String>, apply: @escaping @Sendable (inout OperatorEnvironment) throws -> Void
   ) -> Setting {
-    Setting(name, backend, platform, changes: changes) { try apply(&$0.environment) }
+    Setting(name, backend, platform, expectedChanges: changes) { try apply(&$0.environment) }
   }
 
-  private static func argument(_ container: String, _ old: String?, _ new: String?) -> [String] {
+  private static func argumentChanges(_ container: String, _ old: String?, _ new: String?)
+    -> [String]
+  {
     [old.map { "\(container).args: -\($0)" }, new.map { "\(container).args: +\($0)" }]
       .compactMap(\.self)
   }
@@ -227,7 +234,7 @@ import Testing
       changes: Set(
         ["containers.speaker", "initContainers.cp-reloader", "initContainers.cp-metrics"].map {
           """
-          \(speaker).spec.\($0).image: "quay.io/metallb/speaker:v0.16.1" > "a.io:5000/speaker:v1@sha256:\
+          \(speakerTemplate).spec.\($0).image: "quay.io/metallb/speaker:v0.16.1" > "a.io:5000/speaker:v1@sha256:\
           \(String(repeating: "0", count: 64))"
           """
         })
@@ -241,7 +248,9 @@ import Testing
         [
           "initContainers.cp-frr-files", "containers.frr", "containers.reloader",
           "containers.frr-metrics",
-        ].map { "\(speaker).spec.\($0).image: \"quay.io/frrouting/frr:10.5.3\" > \"frr:1\"" })
+        ].map {
+          "\(speakerTemplate).spec.\($0).image: \"quay.io/frrouting/frr:10.5.3\" > \"frr:1\""
+        })
     ) { $0.images.frr = try ImageReference("frr:1") },
     environment("FRR_IMAGE", changes: []) { $0.images.frr = try ImageReference("frr:1") },
     environment("FRR_IMAGE of its default", .frr, changes: []) { $0.images.frr = nil },
@@ -250,19 +259,20 @@ import Testing
       "METRICS_PORT", .frrK8s,
       changes: Set(
         [controllerContainer, speakerContainer].flatMap {
-          argument($0, "--port=9120", "--port=29150")
+          argumentChanges($0, "--port=9120", "--port=29150")
             + ["\($0).ports.metricshttps.containerPort: 9120 > 29150"]
         })
     ) { $0.ports.metrics = 29150 },
     environment(
       "FRR_METRICS_PORT", .frr,
       changes: Set(
-        argument(
-          "\(speaker).spec.containers.frr-metrics", "--metrics-port=9121", "--metrics-port=29151")
+        argumentChanges(
+          "\(speakerTemplate).spec.containers.frr-metrics", "--metrics-port=9121",
+          "--metrics-port=29151")
           + [
-            "\(speaker).spec.containers.frr-metrics.ports.frrmetricshttps.containerPort: 9121 > 29151",
-            "\(speaker).spec.containers.frr.livenessProbe.httpGet.port: 9121 > 29151",
-            "\(speaker).spec.containers.frr.startupProbe.httpGet.port: 9121 > 29151",
+            "\(speakerTemplate).spec.containers.frr-metrics.ports.frrmetricshttps.containerPort: 9121 > 29151",
+            "\(speakerTemplate).spec.containers.frr.livenessProbe.httpGet.port: 9121 > 29151",
+            "\(speakerTemplate).spec.containers.frr.startupProbe.httpGet.port: 9121 > 29151",
           ])
     ) { $0.ports.frrMetrics = 29151 },
     environment("FRR_METRICS_PORT", changes: []) { $0.ports.frrMetrics = 29151 },
@@ -278,7 +288,7 @@ import Testing
       "OPERAND_LIVENESS_PORT",
       changes: Set(
         [controllerContainer, speakerContainer].flatMap {
-          argument($0, "--health-probe-port=17472", "--health-probe-port=7472") + [
+          argumentChanges($0, "--health-probe-port=17472", "--health-probe-port=7472") + [
             "\($0).livenessProbe.httpGet.port: 17472 > 7472",
             "\($0).readinessProbe.httpGet.port: 17472 > 7472",
           ]
@@ -287,30 +297,30 @@ import Testing
     environment(
       "FRRK8S_HTTPS_METRICS_PORT", .frrK8s,
       changes: Set(
-        argument(
-          "\(frrK8s).spec.containers.controller", "--metrics-bind-address=0.0.0.0:9140",
+        argumentChanges(
+          "\(frrK8sTemplate).spec.containers.controller", "--metrics-bind-address=0.0.0.0:9140",
           "--metrics-bind-address=0.0.0.0:9240")
           + [
-            "\(frrK8s).spec.containers.controller.ports.metricshttps.containerPort: 9140 > 9240"
+            "\(frrK8sTemplate).spec.containers.controller.ports.metricshttps.containerPort: 9140 > 9240"
           ])
     ) { $0.ports.frrK8sMetrics = 9240 },
     environment(
       "TLS_MIN_VERSION", .frrK8s,
       changes: Set(
         [
-          controllerContainer, speakerContainer, "\(frrK8s).spec.containers.controller",
-          "\(frrK8s).spec.containers.frr-metrics", cleanerContainer,
-        ].flatMap { argument($0, nil, "--tls-min-version=VersionTLS12") })
+          controllerContainer, speakerContainer, "\(frrK8sTemplate).spec.containers.controller",
+          "\(frrK8sTemplate).spec.containers.frr-metrics", cleanerContainer,
+        ].flatMap { argumentChanges($0, nil, "--tls-min-version=VersionTLS12") })
     ) { $0.tls.minVersion = "VersionTLS12" },
     environment(
       "TLS_CIPHER_SUITES and TLS_CURVE_PREFERENCES", .frr,
       changes: Set(
         [
-          controllerContainer, speakerContainer, "\(speaker).spec.containers.frr-metrics",
+          controllerContainer, speakerContainer, "\(speakerTemplate).spec.containers.frr-metrics",
         ].flatMap {
-          argument($0, nil, "--tls-cipher-suites=A,B")
-            + argument($0, nil, "--tls-curve-preferences=29")
-            + argument($0, nil, "--tls-min-version=VersionTLS12")
+          argumentChanges($0, nil, "--tls-cipher-suites=A,B")
+            + argumentChanges($0, nil, "--tls-curve-preferences=29")
+            + argumentChanges($0, nil, "--tls-min-version=VersionTLS12")
         })
     ) {
       // No server accepts a version below TLS 1.2.
@@ -322,10 +332,11 @@ import Testing
       $0.tls.cipherSuites = "A,B"
     },
     environment(
-      "IGNORE_EXCLUDE_LB", changes: Set(argument(speakerContainer, nil, "--ignore-exclude-lb"))
+      "IGNORE_EXCLUDE_LB",
+      changes: Set(argumentChanges(speakerContainer, nil, "--ignore-exclude-lb"))
     ) { $0.ignoresExclusionLabel = true },
     environment("DISABLE_NETWORK_POLICIES", changes: ["-NetworkPolicy controller"]) {
-      $0.hasNetworkPolicies = false
+      $0.createsNetworkPolicies = false
     },
     environment(
       "DEPLOY_SERVICEMONITORS", .frrK8s,
@@ -347,11 +358,11 @@ import Testing
       changes: ["+Secret metrics-token", "+PodMonitor controller", "+PodMonitor speaker"]
     ) { $0.monitors = .pods },
     environment("DEPLOY_PROMETHEUSRULES", changes: ["+PrometheusRule metallb"]) {
-      $0.hasPrometheusRules = true
+      $0.createsPrometheusRules = true
     },
     Setting(
       "the port of the API server",
-      changes: [
+      expectedChanges: [
         "NetworkPolicy controller.spec.egress: [{\"ports\":[{\"protocol\":\"TCP\",\"port\":6443}]},{\"ports\":[{\"protocol\":\"UDP\",\"port\":53},{\"protocol\":\"TCP\",\"port\":53}]}] > [{\"ports\":[{\"protocol\":\"TCP\",\"port\":443},{\"protocol\":\"TCP\",\"port\":16443}]},{\"ports\":[{\"protocol\":\"UDP\",\"port\":53},{\"protocol\":\"TCP\",\"port\":53}]}]"
       ]
     ) { $0.apiServerPorts = [443, 16443] },

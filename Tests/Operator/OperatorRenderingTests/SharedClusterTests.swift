@@ -9,7 +9,7 @@ import Testing
   private static let genericSelector = ["control-plane": "controller-manager"]
 
   /// The labels of other applications' Pods.
-  private static let otherPods: [[String: String]] = [
+  private static let otherPodLabels: [[String: String]] = [
     genericSelector, ["k8s-app": "kube-dns"], ["component": "controller"],
     ["component": "operator"], ["component": "webhook-server"], ["app": "other"],
   ]
@@ -20,7 +20,7 @@ import Testing
 
   private static func selectsOtherPods(_ selector: JSONValue?) throws -> Bool {
     let labels = try selector?.decode([String: String].self) ?? [:]
-    return otherPods.contains { LabelSelector(matchLabels: labels).matches($0) }
+    return otherPodLabels.contains { LabelSelector(matchLabels: labels).matches($0) }
   }
 
   @Test(arguments: Platform.allCases, BGPBackend.allCases)

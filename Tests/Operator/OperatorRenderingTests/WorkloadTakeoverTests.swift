@@ -20,7 +20,7 @@ import Testing
     var testDescription: String { "\(component) \(args) \(env) \(container) \(pod) \(metadata)" }
   }
 
-  private static let speaker = """
+  private static let speakerPodYAML = """
     hostNetwork: true
     dnsPolicy: ClusterFirst
     schedulerName: default-scheduler
@@ -44,7 +44,7 @@ import Testing
       - {name: interfaces, mountPath: /etc/metallb}
     """
 
-  private static let controller = """
+  private static let controllerPodYAML = """
     containers:
     - name: controller
       args: [--port=7472, --log-level=info, --tls-min-version=VersionTLS12]
@@ -67,7 +67,8 @@ import Testing
       for (key, member) in try JSONValue(yaml: yaml).objectValue ?? [:] { value[key] = member }
     }
     var pod = try JSONValue(
-      yaml: change.component == ComponentName.speaker ? Self.speaker : Self.controller)
+      yaml: change.component == ComponentName.speaker ? Self.speakerPodYAML : Self.controllerPodYAML
+    )
     var container = try #require(pod["containers"]?[0])
     for (key, items) in [
       ("args", JSONValue.strings(change.args)), ("env", try JSONValue(yaml: change.env)),
@@ -100,7 +101,7 @@ import Testing
   func `Default settings do not block a takeover`(change: Customization) throws {
     let takeover = try self.takeover(change)
     #expect(takeover.lostSettings == [])
-    #expect(takeover.preservingSpec == MetalLB.Spec())
+    #expect(takeover.suggestedSpec == MetalLB.Spec())
   }
 
   @Test(arguments: [
@@ -149,8 +150,8 @@ import Testing
   {
     let blocked = try takeover(change)
     #expect(!blocked.lostSettings.isEmpty)
-    #expect(try blocked.preservingSpec == JSONValue(yaml: spec).decode(MetalLB.Spec.self))
-    #expect(try takeover(change, by: blocked.preservingSpec).lostSettings == [])
+    #expect(try blocked.suggestedSpec == JSONValue(yaml: spec).decode(MetalLB.Spec.self))
+    #expect(try takeover(change, by: blocked.suggestedSpec).lostSettings == [])
   }
 
   @Test func `A field that the MetalLB resource sets takes precedence`() throws {
@@ -179,7 +180,7 @@ import Testing
     for change in changes {
       let takeover = try self.takeover(change)
       #expect(!takeover.lostSettings.isEmpty, "\(change.testDescription)")
-      #expect(takeover.preservingSpec == MetalLB.Spec())
+      #expect(takeover.suggestedSpec == MetalLB.Spec())
       text += takeover.lostSettings.map { "\($0)\n" }.joined()
     }
     #expect(!text.contains("password"))

@@ -30,7 +30,7 @@ import Testing
     RenderingInput(
       metalLB: metalLB(change), environment: try environment(), platform: platform,
       apiServerPorts: [6443],
-      clusterOwner: OwnerReference(
+      clusterScopedOwner: OwnerReference(
         apiVersion: "v1", kind: "Namespace", name: "metallb-system", uid: "namespace-uid"))
   }
 
@@ -40,16 +40,16 @@ import Testing
     ).value
   }
 
-  private func text(_ input: RenderingInput) throws -> String {
+  private func renderedYAML(_ input: RenderingInput) throws -> String {
     try Workloads.render(input).map(\.value).yamlDocuments()
   }
 
   @Test func `Renders the default configuration on Kubernetes`() throws {
-    try expectGolden(try text(Self.input()), "kubernetes.yaml")
+    try expectGolden(try renderedYAML(Self.input()), "kubernetes.yaml")
   }
 
   @Test func `Renders the default configuration on OpenShift`() throws {
-    try expectGolden(try text(Self.input(.openshift)), "openshift.yaml")
+    try expectGolden(try renderedYAML(Self.input(.openshift)), "openshift.yaml")
   }
 
   @Test func `Renders a MetalLB resource that sets every field`() throws {
@@ -77,14 +77,14 @@ import Testing
         gossipProfile: "Fast", bmpCollector: .init(address: "2001:db8::1", port: 11_019),
         bfdScheduling: "Realtime", nodeFailure: "Fast", hostRules: "Enabled")
     }
-    try expectGolden(try text(input), "every-field.yaml")
+    try expectGolden(try renderedYAML(input), "every-field.yaml")
   }
 
   @Test(arguments: [FeatureState.enabled, .disabled])
   func `connectionHandover adds its variable and NET_ADMIN without hostRules`(state: FeatureState)
     throws
   {
-    let text = try text(
+    let text = try renderedYAML(
       try Self.input(.openshift) { $0.extensions = .init(connectionHandover: state) })
     #expect(text.contains("METALLB_CONNECTION_HANDOVER") == (state == .enabled))
     // Both the SCC and the container list the capability.
@@ -103,8 +103,8 @@ import Testing
         gossipProfile: .init(rawValue: profile.lowercased()), bfdScheduling: "realtime",
         nodeFailure: "fast")
     }
-    let rendered = try text(camelCase)
-    #expect(try rendered == text(lowercase))
+    let rendered = try renderedYAML(camelCase)
+    #expect(try rendered == renderedYAML(lowercase))
     // Older speakers understand only the lowercase spelling.
     for value in [profile.lowercased(), "realtime", "fast"] {
       #expect(rendered.contains("value: \(value)\n"))
@@ -122,10 +122,10 @@ import Testing
         "NetworkPolicy", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
         "ClusterRoleBinding",
       ])
-    input.hasAdmissionPolicies = false
+    input.supportsAdmissionPolicies = false
     #expect(NodeFailure.unsupportedReason(input)?.contains("Kubernetes 1.30") == true)
     #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
-    input.hasAdmissionPolicies = true
+    input.supportsAdmissionPolicies = true
     input.environment.images.upstreamOverride = true
     #expect(NodeFailure.unsupportedReason(input)?.contains("upstream") == true)
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
@@ -139,8 +139,8 @@ import Testing
     input.environment.tls.minVersion = "VersionTLS12"
     input.environment.tls.cipherSuites = "TLS_AES_128_GCM_SHA256"
     input.environment.tls.curvePreferences = "29"
-    input.environment.hasNetworkPolicies = false
-    try expectGolden(try text(input), "environment.yaml")
+    input.environment.createsNetworkPolicies = false
+    try expectGolden(try renderedYAML(input), "environment.yaml")
   }
 
   @Test(arguments: Platform.allCases) func `Never changes a selector`(platform: Platform) throws {

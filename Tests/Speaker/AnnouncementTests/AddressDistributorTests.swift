@@ -11,13 +11,13 @@ import Testing
   private func distribute(
     _ addresses: [IPAddress], to nodes: Set<String>, loads: [String: Int]
   ) -> [IPAddress: String] {
-    var share = AddressDistributor(addresses.count, to: nodes, loads: loads)
+    var distributor = AddressDistributor(addresses.count, to: nodes, loads: loads)
     var owners: [IPAddress: String] = [:]
-    for address in addresses { owners[address] = share.assign(address) }
+    for address in addresses { owners[address] = distributor.assign(address) }
     return owners
   }
 
-  private func sum(_ loads: [String: Int], _ owners: [IPAddress: String]) -> [String: Int] {
+  private func totalLoads(_ loads: [String: Int], _ owners: [IPAddress: String]) -> [String: Int] {
     owners.values.reduce(into: loads) { $0[$1, default: 0] += 1 }
   }
 
@@ -30,7 +30,7 @@ import Testing
     loads: [String: Int], count: Int, fewest: Int, most: Int
   ) {
     let nodes: Set = ["a", "b", "c"]
-    let after = sum(loads, distribute(Self.addresses(count), to: nodes, loads: loads))
+    let after = totalLoads(loads, distribute(Self.addresses(count), to: nodes, loads: loads))
     #expect(nodes.map { after[$0, default: 0] }.min() == fewest)
     #expect(nodes.map { after[$0, default: 0] }.max() == most)
   }
@@ -53,10 +53,10 @@ import Testing
   }
 
   @Test func `An avoided node gets an address only if there is no other node`() {
-    var share = AddressDistributor(3, to: ["a", "b"], loads: ["b": 9])
+    var distributor = AddressDistributor(3, to: ["a", "b"], loads: ["b": 9])
     let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0001))
-    #expect(share.assign(address, avoiding: ["a"]) == "b")
-    #expect(share.assign(address, avoiding: ["a", "b"]) == "a")
+    #expect(distributor.assign(address, avoiding: ["a"]) == "b")
+    #expect(distributor.assign(address, avoiding: ["a", "b"]) == "a")
     var empty = AddressDistributor(1, to: [], loads: [:])
     #expect(empty.assign(address) == nil)
   }

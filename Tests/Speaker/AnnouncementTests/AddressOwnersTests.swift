@@ -21,11 +21,11 @@ import Testing
       advertisement.isBalanced = true
       return advertisement
     }()
-    var others: [ConfiguredL2Advertisement] = []
+    var otherAdvertisements: [ConfiguredL2Advertisement] = []
     var view = ClusterView(
       nodes: ["node1": NodeInfo(), "node2": NodeInfo(), "node3": NodeInfo()],
       members: ["node1", "node2", "node3"], extensions: .supported)
-    var endpoints = UsableEndpoints(exist: true, nodes: [])
+    var endpoints = UsableEndpoints(hasAny: true, nodes: [])
 
     init() {
       view.interfaces = ["node1": .eth0, "node2": .eth0, "node3": .eth0]
@@ -34,18 +34,18 @@ import Testing
     }
 
     mutating func reconcile(
-      at key: NamespacedName, _ addresses: [IPAddress], several: Bool = false,
+      service key: NamespacedName, _ addresses: [IPAddress], hasMultipleAddresses: Bool = false,
       records: [AddressOwners.Record] = [], now: ContinuousClock.Instant
     ) throws -> Layer2Ownership.Change {
       var info = ServiceInfo(key: key, addresses: addresses)
-      info.hasMultipleAddresses = several
+      info.hasMultipleAddresses = hasMultipleAddresses
       let snapshot = ServiceSnapshot(
         key, info, endpoints: endpoints,
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
-            name: "gold", source: .object,
+            name: "gold", source: .testObject,
             ranges: ["192.168.1.0/24", "fd98::/64"].compactMap { AddressRange($0) },
-            l2Advertisements: [advertisement] + others)
+            l2Advertisements: [advertisement] + otherAdvertisements)
         ]))
       let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
       _ = ownership.setRecords(records, for: key)
@@ -66,11 +66,11 @@ import Testing
     var cluster = Cluster()
     let one = [addresses[0]]
     let records = [record("node1", [3]), record("node2", [2])]
-    let own = try cluster.reconcile(at: key, one, records: records, now: now)
+    let own = try cluster.reconcile(service: key, one, records: records, now: now)
     #expect(own.outcome.announcement?.addresses == one)
     #expect(cluster.ownership.owners.terms(of: key) == [addresses[0]: 3])
     let superseded = [record("node1", [3]), record("node2", [4])]
-    let other = try cluster.reconcile(at: key, one, records: superseded, now: now)
+    let other = try cluster.reconcile(service: key, one, records: superseded, now: now)
     #expect(other.outcome == .withheld(.ownedByOtherNode("node2")))
     #expect(other.commands == [.handOver(addresses[0], within: Layer2Ownership.handoverTimeout)])
     // This node's record is outdated, so the node removes it.
@@ -82,16 +82,16 @@ import Testing
     cluster.view.extensions.remove(.balancedOwnership)
     _ = cluster.ownership.assignOwners(cluster.view)
     let records = [record("node1", [3])]
-    let change = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
+    let change = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
     #expect(change.outcome == .withheld(.ownedByOtherNode("node3")))
     #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
   }
 
   @Test func `Upstream's order applies when two advertisements disagree on ownership`() throws {
     var cluster = Cluster()
-    cluster.others = [.everywhere]
+    cluster.otherAdvertisements = [.everywhere]
     let change = try cluster.reconcile(
-      at: key, [addresses[0]], records: [record("node1", [3])], now: now)
+      service: key, [addresses[0]], records: [record("node1", [3])], now: now)
     #expect(change.outcome == .withheld(.ownedByOtherNode("node3")))
   }
 
@@ -103,19 +103,19 @@ import Testing
     cluster.advertisement.needsCamelCaseSupport = isCamelCase
     let (one, records) = ([addresses[0]], [record("node1", [3])])
     cluster.view.extensions.remove(.camelCaseValues)
-    let mixed = try cluster.reconcile(at: key, one, records: records, now: now)
+    let mixed = try cluster.reconcile(service: key, one, records: records, now: now)
     #expect((mixed.outcome == .withheld(.ownedByOtherNode("node3"))) == isCamelCase)
     cluster.view.extensions.insert(.camelCaseValues)
-    let upgraded = try cluster.reconcile(at: key, one, records: records, now: now)
+    let upgraded = try cluster.reconcile(service: key, one, records: records, now: now)
     #expect(upgraded.outcome.announcement?.addresses == one)
   }
 
   @Test func `An address stays with its owner while no endpoint is ready`() throws {
     var cluster = Cluster()
     let records = [record("node1", [3])]
-    _ = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
+    _ = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
     cluster.endpoints = .none
-    let change = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
+    let change = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
     #expect(change.outcome == .withheld(.noUsableEndpoint))
     #expect(
       cluster.ownership.desiredStatus(of: key, exists: true, now: now)
@@ -124,7 +124,8 @@ import Testing
 
   @Test func `Ownership records are kept when the speaker shuts down`() throws {
     var cluster = Cluster()
-    _ = try cluster.reconcile(at: key, [addresses[0]], records: [record("node1", [3])], now: now)
+    _ = try cluster.reconcile(
+      service: key, [addresses[0]], records: [record("node1", [3])], now: now)
     _ = cluster.ownership.beginShutdown(within: .zero)
     _ = cluster.ownership.stop()
     #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .unchanged)
@@ -134,7 +135,8 @@ import Testing
   @Test func `The addresses of one Service are placed on different nodes`() throws {
     var cluster = Cluster()
     cluster.advertisement.isBalanced = false
-    let change = try cluster.reconcile(at: key, addresses, several: true, now: now)
+    let change = try cluster.reconcile(
+      service: key, addresses, hasMultipleAddresses: true, now: now)
     let announcement = try #require(change.outcome.announcement)
     #expect(announcement.addresses.count == 1)
     #expect(Set(announcement.otherOwners.values) == ["node2", "node3"])
@@ -149,7 +151,8 @@ import Testing
     ]
     cluster.view.members = ["node1", "node2"]
     _ = cluster.ownership.assignOwners(cluster.view)
-    let after = try cluster.reconcile(at: key, addresses, several: true, records: records, now: now)
+    let after = try cluster.reconcile(
+      service: key, addresses, hasMultipleAddresses: true, records: records, now: now)
     let own = try #require(after.outcome.announcement)
     #expect(own.addresses.contains(announcement.addresses[0]))
     for (address, node) in announcement.otherOwners where node == "node2" {
@@ -161,7 +164,8 @@ import Testing
   @Test func `The IPv4 and IPv6 addresses of a group have the same owner`() throws {
     var cluster = Cluster()
     let sixes = ["fd98::1", "fd98::2", "fd98::3"].compactMap { IPAddress($0) }
-    let change = try cluster.reconcile(at: key, addresses + sixes, several: true, now: now)
+    let change = try cluster.reconcile(
+      service: key, addresses + sixes, hasMultipleAddresses: true, now: now)
     let announcement = try #require(change.outcome.announcement)
     #expect(announcement.addresses.count == 2)
     let index = try #require(addresses.firstIndex(of: announcement.addresses[0]))
@@ -176,7 +180,7 @@ import Testing
       AddressOwners.Record(
         node: "node2", terms: [addresses[0]: 5], successors: [addresses[0]: "node1"])
     ]
-    let change = try cluster.reconcile(at: key, [addresses[0]], records: records, now: now)
+    let change = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
     #expect(change.outcome.announcement?.addresses == [addresses[0]])
     #expect(cluster.ownership.owners.terms(of: key) == [addresses[0]: 6])
   }
@@ -186,7 +190,7 @@ import Testing
     for (index, address) in addresses.enumerated() {
       let records = [AddressOwners.Record(node: "node1", terms: [address: 1])]
       _ = try cluster.reconcile(
-        at: NamespacedName(namespace: "ns", name: "web\(index)"), [address], records: records,
+        service: NamespacedName(namespace: "ns", name: "web\(index)"), [address], records: records,
         now: now)
     }
     let moves = cluster.ownership.owners.rebalancingMoves(

@@ -17,7 +17,8 @@ import Testing
       var advertisement = ConfiguredL2Advertisement.everywhere
       advertisement.interfaces = pool.interfaces
       return ConfiguredPool(
-        name: pool.range, source: .object, ranges: [AddressRange(pool.range)].compactMap(\.self),
+        name: pool.range, source: .testObject,
+        ranges: [AddressRange(pool.range)].compactMap(\.self),
         l2Advertisements: [advertisement])
     }
     return AnnouncedLinks(

@@ -12,7 +12,7 @@ struct BGPScenario: CustomTestStringConvertible {
   /// A decision without the route attributes, which are tested separately.
   enum Outcome: Hashable {
     case announce([String])
-    case leave(BGPWithholdReason)
+    case drain(BGPWithholdReason)
     case withhold(BGPWithholdReason)
   }
 
@@ -20,8 +20,8 @@ struct BGPScenario: CustomTestStringConvertible {
   var expected: Outcome
   var policy = BGPAnnouncementPolicy(node: "node1")
   var service: ServiceInfo? = .web
-  var endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
-  var advertisements = [ConfiguredBGPAdvertisement(source: .object)]
+  var endpoints = UsableEndpoints(hasAny: true, nodes: ["node1", "node2"])
+  var advertisements = [ConfiguredBGPAdvertisement(source: .testObject)]
   var cluster = ClusterView(
     nodes: [
       "node1": NodeInfo(labels: ["zone": "a"]), "node2": NodeInfo(labels: ["zone": "a"]),
@@ -39,7 +39,7 @@ struct BGPScenario: CustomTestStringConvertible {
 
   private var snapshot: ServiceSnapshot {
     let pool = ConfiguredPool(
-      name: "gold", source: .object,
+      name: "gold", source: .testObject,
       ranges: ["192.168.1.0/24", "fc00:f853:ccd:e799::/64"].compactMap { AddressRange($0) },
       bgpAdvertisements: advertisements)
     return ServiceSnapshot(
@@ -54,7 +54,7 @@ struct BGPScenario: CustomTestStringConvertible {
   var outcome: Outcome {
     switch decision {
     case .announce(let announcement): .announce(announcement.routes.map(\.prefix.description))
-    case .drain(_, let reason): .leave(reason)
+    case .drain(_, let reason): .drain(reason)
     case .withhold(let reason): .withhold(reason)
     }
   }
@@ -66,16 +66,18 @@ extension BGPScenario {
     cluster.members = ["node1", "node3"]
     cluster.nodes["node2"]?.addresses = [address].compactMap { IPAddress($0) }
     guard let block = network.flatMap({ CIDRBlock($0) }) else { return }
-    policy.networks = [block]
+    policy.localNetworks = [block]
     cluster.nodes["node1"]?.addresses = [block.first]
   }
 }
 
 extension ConfiguredBGPAdvertisement {
-  fileprivate static func length(_ length: Int) -> Self { with { $0.aggregationLength = length } }
+  fileprivate static func aggregationLength(_ length: Int) -> Self {
+    with { $0.aggregationLength = length }
+  }
 
   fileprivate static func with(_ change: (inout Self) -> Void) -> Self {
-    var advertisement = Self(source: .object)
+    var advertisement = Self(source: .testObject)
     change(&advertisement)
     return advertisement
   }
@@ -92,11 +94,13 @@ extension ConfiguredBGPAdvertisement {
 }
 
 @Suite struct BGPAnnouncementPolicyTests {
-  private static let web = ["192.168.1.240/32"]
+  private static let hostRoutes = ["192.168.1.240/32"]
 
   static let scenarios = [
-    BGPScenario("announces", .announce(web)),
-    BGPScenario("every selected node announces", .announce(web)) { $0.policy.node = "node3" },
+    BGPScenario("announces", .announce(hostRoutes)),
+    BGPScenario("every selected node announces", .announce(hostRoutes)) {
+      $0.policy.node = "node3"
+    },
     BGPScenario("service is gone", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
     BGPScenario("pool is not advertised", .withhold(.notOwner)) { $0.advertisements = [] },
     BGPScenario("no advertisement selects this node", .withhold(.notOwner)) {
@@ -111,7 +115,7 @@ extension ConfiguredBGPAdvertisement {
     BGPScenario("two values of localPref", .withhold(.conflictingAdvertisements)) {
       $0.advertisements = [.localPref(1), .localPref(2)]
     },
-    BGPScenario("two values, for different prefixes", .announce(web + ["192.168.1.0/24"])) {
+    BGPScenario("two values, for different prefixes", .announce(hostRoutes + ["192.168.1.0/24"])) {
       $0.advertisements = [
         .localPref(1),
         .with {
@@ -121,57 +125,58 @@ extension ConfiguredBGPAdvertisement {
       ]
     },
     BGPScenario("an aggregate", .announce(["192.168.1.192/26"])) {
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("an aggregate, with policy Local", .announce(web)) {
+    BGPScenario("an aggregate, with policy Local", .announce(hostRoutes)) {
       $0.service?.hasLocalTrafficPolicy = true
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("the same beside single addresses", .announce(web + ["192.168.1.192/26"])) {
+    BGPScenario("the same beside single addresses", .announce(hostRoutes + ["192.168.1.192/26"])) {
       $0.service?.hasLocalTrafficPolicy = true
-      $0.advertisements = [ConfiguredBGPAdvertisement(source: .object), .length(26)]
+      $0.advertisements = [ConfiguredBGPAdvertisement(source: .testObject), .aggregationLength(26)]
     },
-    BGPScenario("the same, with single addresses for one peer", .announce(web + web)) {
+    BGPScenario("the same, with single addresses for one peer", .announce(hostRoutes + hostRoutes))
+    {
       $0.service?.hasLocalTrafficPolicy = true
-      $0.advertisements = [.with { $0.peers = ["a"] }, .length(26)]
+      $0.advertisements = [.with { $0.peers = ["a"] }, .aggregationLength(26)]
     },
-    BGPScenario("an aggregate that holds a node of the link", .announce(web)) {
+    BGPScenario("an aggregate that holds a node of the link", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("the same beside single addresses", .announce(web)) {
+    BGPScenario("the same beside single addresses", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
-      $0.advertisements = [ConfiguredBGPAdvertisement(source: .object), .length(26)]
+      $0.advertisements = [ConfiguredBGPAdvertisement(source: .testObject), .aggregationLength(26)]
     },
     BGPScenario("an aggregate beside the nodes", .announce(["192.168.1.192/26"])) {
       $0.placeNodes("192.168.1.100", on: "192.168.1.0/24")
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     },
     BGPScenario("an aggregate as long as the link's prefix", .announce(["192.168.1.0/24"])) {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
-      $0.advertisements = [.length(24)]
+      $0.advertisements = [.aggregationLength(24)]
     },
     BGPScenario("an aggregate that holds many links", .announce(["192.168.0.0/16"])) {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
-      $0.advertisements = [.length(16)]
+      $0.advertisements = [.aggregationLength(16)]
     },
-    BGPScenario("nodes of another link, which is like ours", .announce(web)) {
+    BGPScenario("nodes of another link, which is like ours", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     },
     BGPScenario("the same, and the aggregate is shorter", .announce(["192.168.0.0/20"])) {
       $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
-      $0.advertisements = [.length(20)]
+      $0.advertisements = [.aggregationLength(20)]
     },
     BGPScenario("a cloud where each node is a network", .announce(["192.168.1.192/26"])) {
       $0.placeNodes("192.168.1.200", on: "192.168.9.1/32")
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("unknown links", .announce(web)) {
+    BGPScenario("unknown links", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: nil)
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("two values, for different peers", .announce(web + web)) {
+    BGPScenario("two values, for different peers", .announce(hostRoutes + hostRoutes)) {
       $0.advertisements = [
         .with {
           $0.attributes.localPref = 1
@@ -196,75 +201,78 @@ extension ConfiguredBGPAdvertisement {
     BGPScenario("the address is that of another node", .withhold(.node(.addressOfOtherNode))) {
       $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
     },
-    BGPScenario("the address is that of this node", .announce(web)) {
+    BGPScenario("the address is that of this node", .announce(hostRoutes)) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
     BGPScenario("the address is configured on another node", .withhold(.node(.addressOfOtherNode)))
     {
       $0.service?.configure(on: ["node2"])
     },
-    BGPScenario("the address is configured on this node and another", .announce(web)) {
+    BGPScenario("the address is configured on this node and another", .announce(hostRoutes)) {
       $0.service?.configure(on: ["node1", "node2"])
     },
-    BGPScenario("the exclusion is ignored", .announce(web)) {
+    BGPScenario("the exclusion is ignored", .announce(hostRoutes)) {
       $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
       $0.policy.ignoresExclusionLabel = true
     },
     BGPScenario("local, and the endpoints are elsewhere", .withhold(.node(.noLocalEndpoint))) {
       $0.service?.hasLocalTrafficPolicy = true
-      $0.endpoints = UsableEndpoints(exist: true, nodes: ["node2"])
+      $0.endpoints = UsableEndpoints(hasAny: true, nodes: ["node2"])
     },
     BGPScenario("local, without any endpoint", .withhold(.node(.noLocalEndpoint))) {
       $0.service?.hasLocalTrafficPolicy = true
       $0.endpoints = .none
     },
-    BGPScenario("local, with an endpoint here", .announce(web)) {
+    BGPScenario("local, with an endpoint here", .announce(hostRoutes)) {
       $0.service?.hasLocalTrafficPolicy = true
     },
-    BGPScenario("endpoints are elsewhere", .announce(web)) {
-      $0.endpoints = UsableEndpoints(exist: true, nodes: ["node2"])
+    BGPScenario("endpoints are elsewhere", .announce(hostRoutes)) {
+      $0.endpoints = UsableEndpoints(hasAny: true, nodes: ["node2"])
     },
     BGPScenario("no endpoint", .withhold(.noEndpoints)) { $0.endpoints = .none },
-    BGPScenario("no speaker is known to be alive", .announce(web)) { $0.cluster.members = [] },
-    BGPScenario("kube-proxy has failed", .leave(.node(.kubeProxyFailed))) {
-      $0.cluster.kubeProxyFailed = ["node1"]
+    BGPScenario("no speaker is known to be alive", .announce(hostRoutes)) {
+      $0.cluster.members = []
     },
-    BGPScenario("kube-proxy has failed on all nodes with an endpoint", .announce(web)) {
+    BGPScenario("kube-proxy has failed", .drain(.node(.kubeProxyFailed))) {
+      $0.cluster.kubeProxyFailedMembers = ["node1"]
+    },
+    BGPScenario("kube-proxy has failed on all nodes with an endpoint", .announce(hostRoutes)) {
       $0.service?.hasLocalTrafficPolicy = true
-      $0.cluster.kubeProxyFailed = ["node1", "node2"]
+      $0.cluster.kubeProxyFailedMembers = ["node1", "node2"]
     },
-    BGPScenario("node is drained, and kube-proxy has failed on the others", .announce(web)) {
+    BGPScenario("node is drained, and kube-proxy has failed on the others", .announce(hostRoutes)) {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
-      $0.cluster.kubeProxyFailed = ["node2", "node3"]
+      $0.cluster.kubeProxyFailedMembers = ["node2", "node3"]
     },
-    BGPScenario("node is drained", .leave(.node(.draining))) {
+    BGPScenario("node is drained", .drain(.node(.draining))) {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
     },
-    BGPScenario("node is drained, and no advertisement asks for it", .announce(web)) {
+    BGPScenario("node is drained, and no advertisement asks for it", .announce(hostRoutes)) {
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
     },
-    BGPScenario("node is drained, and one of two advertisements asks for it", .announce(web)) {
-      $0.advertisements = [.draining, ConfiguredBGPAdvertisement(source: .object)]
+    BGPScenario("node is drained, and one of two advertisements asks for it", .announce(hostRoutes))
+    {
+      $0.advertisements = [.draining, ConfiguredBGPAdvertisement(source: .testObject)]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
     },
-    BGPScenario("all nodes are drained", .announce(web)) {
+    BGPScenario("all nodes are drained", .announce(hostRoutes)) {
       $0.advertisements = [.draining]
       for name in ["node1", "node2", "node3"] {
         $0.cluster.nodes[name]?.drainTriggers = [.cordoned]
       }
     },
-    BGPScenario("node is drained, and no other speaker is alive", .announce(web)) {
+    BGPScenario("node is drained, and no other speaker is alive", .announce(hostRoutes)) {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
       $0.cluster.members = ["node1"]
     },
-    BGPScenario("node is drained, and has the only local endpoint", .announce(web)) {
+    BGPScenario("node is drained, and has the only local endpoint", .announce(hostRoutes)) {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
       $0.service?.hasLocalTrafficPolicy = true
-      $0.endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
+      $0.endpoints = UsableEndpoints(hasAny: true, nodes: ["node1"])
     },
   ]
 
@@ -288,7 +296,7 @@ extension ConfiguredBGPAdvertisement {
       }
       #expect(
         scenario.outcome
-          == (announcing.contains(node) ? .announce(Self.web) : .leave(.maxNextHopsReached)))
+          == (announcing.contains(node) ? .announce(Self.hostRoutes) : .drain(.maxNextHopsReached)))
     }
   }
 
@@ -304,7 +312,7 @@ extension ConfiguredBGPAdvertisement {
           }
         ]
       }
-      return scenario.outcome == .announce(Self.web)
+      return scenario.outcome == .announce(Self.hostRoutes)
     }
     #expect(announcing == ["node1"])
   }
@@ -347,7 +355,7 @@ extension ConfiguredBGPAdvertisement {
   @Test func `A suppressed aggregate is reported with its reason`() throws {
     let scenario = BGPScenario("", .announce([])) {
       $0.service?.hasLocalTrafficPolicy = true
-      $0.advertisements = [.length(26)]
+      $0.advertisements = [.aggregationLength(26)]
     }
     guard case .announce(let announcement) = scenario.decision else {
       Issue.record("\(scenario.decision)")
@@ -356,7 +364,9 @@ extension ConfiguredBGPAdvertisement {
     let aggregate = try #require(CIDRBlock("192.168.1.192/26"))
     #expect(
       announcement.suppressedAggregates
-        == [SuppressedAggregate(prefix: aggregate, advertisement: .object, reason: .localPolicy)])
+        == [
+          SuppressedAggregate(prefix: aggregate, advertisement: .testObject, reason: .localPolicy)
+        ])
     let text = announcement.suppressedAggregates[0].explanation
     #expect(text.contains("192.168.1.192/26"))
     #expect(text.contains("spec.aggregationLength"))
@@ -367,9 +377,9 @@ extension ConfiguredBGPAdvertisement {
     var scenario = BGPScenario("", .announce([]))
     #expect(scenario.isAnnouncedElsewhere)
     scenario.service?.hasLocalTrafficPolicy = true
-    scenario.endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
+    scenario.endpoints = UsableEndpoints(hasAny: true, nodes: ["node1"])
     #expect(!scenario.isAnnouncedElsewhere)
-    scenario.endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
+    scenario.endpoints = UsableEndpoints(hasAny: true, nodes: ["node1", "node2"])
     #expect(scenario.isAnnouncedElsewhere)
     scenario.cluster.members = ["node1", "node3"]
     #expect(!scenario.isAnnouncedElsewhere)

@@ -10,51 +10,52 @@ import Testing
 
   private func reconcile(
     _ announcements: inout BGPAnnouncementTracker, after time: Duration, isDrained: Bool = false,
-    isGone: Bool = false, others: Bool = true
+    isDeleted: Bool = false, hasOtherMembers: Bool = true
   ) -> BGPAnnouncementTracker.Change {
-    var advertisement = ConfiguredBGPAdvertisement(source: .object)
+    var advertisement = ConfiguredBGPAdvertisement(source: .testObject)
     advertisement.drainTriggers = [.cordoned]
     let pool = ConfiguredPool(
-      name: "gold", source: .object, ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
+      name: "gold", source: .testObject, ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
       bgpAdvertisements: [advertisement])
     return announcements.reconcile(
       ServiceSnapshot(
-        ServiceInfo.web.key, isGone ? nil : .web,
-        endpoints: UsableEndpoints(exist: true, nodes: []),
+        ServiceInfo.web.key, isDeleted ? nil : .web,
+        endpoints: UsableEndpoints(hasAny: true, nodes: []),
         configuration: ValidatedConfiguration(pools: [pool])),
       cluster: ClusterView(
         nodes: [
           "node1": NodeInfo(drainTriggers: isDrained ? [.cordoned] : []), "node2": NodeInfo(),
-        ], members: others ? ["node1", "node2"] : ["node1"]), now: start + time)
+        ], members: hasOtherMembers ? ["node1", "node2"] : ["node1"]), now: start + time)
   }
 
-  private func draining(_ change: BGPAnnouncementTracker.Change) -> [Bool] {
+  private func drainingFlags(of change: BGPAnnouncementTracker.Change) -> [Bool] {
     change.routes.map(\.attributes.isDraining)
   }
 
   @Test func `A drained node asks routers to prefer other nodes and withdraws its routes later`() {
     var announcements = BGPAnnouncementTracker(policy: BGPAnnouncementPolicy(node: "node1"))
-    #expect(draining(reconcile(&announcements, after: .zero)) == [false])
+    #expect(drainingFlags(of: reconcile(&announcements, after: .zero)) == [false])
     let begin = reconcile(&announcements, after: .seconds(1), isDrained: true)
-    #expect(draining(begin) == [true])
+    #expect(drainingFlags(of: begin) == [true])
     #expect(begin.isRouteChange)
     // Reconciling again does not restart the drain timer.
     let middle = reconcile(&announcements, after: .seconds(5), isDrained: true)
-    #expect(draining(middle) == [true])
+    #expect(drainingFlags(of: middle) == [true])
     #expect(!middle.isRouteChange)
     let end = reconcile(&announcements, after: .seconds(6), isDrained: true)
     #expect(end.outcome == .withheld(.node(.draining)))
     #expect(end.routes.isEmpty)
     #expect(end.isRouteChange)
-    #expect(draining(reconcile(&announcements, after: .seconds(7))) == [false])
+    #expect(drainingFlags(of: reconcile(&announcements, after: .seconds(7))) == [false])
   }
 
   @Test func `A drained node announces again when it is the only member`() {
     var announcements = BGPAnnouncementTracker(policy: BGPAnnouncementPolicy(node: "node1"))
     _ = reconcile(&announcements, after: .zero)
     _ = reconcile(&announcements, after: .seconds(1), isDrained: true)
-    let alone = reconcile(&announcements, after: .seconds(2), isDrained: true, others: false)
-    #expect(draining(alone) == [false])
+    let alone = reconcile(
+      &announcements, after: .seconds(2), isDrained: true, hasOtherMembers: false)
+    #expect(drainingFlags(of: alone) == [false])
   }
 
   @Test func `A speaker that starts on a drained node announces nothing`() {
@@ -68,7 +69,7 @@ import Testing
     var announcements = BGPAnnouncementTracker(policy: BGPAnnouncementPolicy(node: "node1"))
     _ = reconcile(&announcements, after: .zero)
     #expect(announcements.announcedServices == [ServiceInfo.web.key])
-    let gone = reconcile(&announcements, after: .seconds(1), isGone: true)
+    let gone = reconcile(&announcements, after: .seconds(1), isDeleted: true)
     #expect(gone.outcome == .withheld(.ineligible(.serviceDeleted)))
     #expect(gone.isRouteChange)
     #expect(announcements[ServiceInfo.web.key] == nil)

@@ -17,19 +17,20 @@ import Testing
   }
 
   private func snapshot(
-    _ index: Int, _ configuration: ValidatedConfiguration, local: Set<String>? = nil
+    _ index: Int, _ configuration: ValidatedConfiguration, localEndpointNodes: Set<String>? = nil
   ) -> ServiceSnapshot {
     ServiceSnapshot(
       Self.service(index),
       ServiceInfo(
         key: Self.service(index), addresses: [Self.address(index)],
-        hasLocalTrafficPolicy: local != nil),
-      endpoints: UsableEndpoints(exist: true, nodes: local ?? []), configuration: configuration)
+        hasLocalTrafficPolicy: localEndpointNodes != nil),
+      endpoints: UsableEndpoints(hasAny: true, nodes: localEndpointNodes ?? []),
+      configuration: configuration)
   }
 
   private static let plainConfiguration = ValidatedConfiguration(pools: [
     ConfiguredPool(
-      name: "gold", source: .object, ranges: ["192.168.0.0/16"].compactMap { AddressRange($0) },
+      name: "gold", source: .testObject, ranges: ["192.168.0.0/16"].compactMap { AddressRange($0) },
       l2Advertisements: [.everywhere])
   ])
 
@@ -44,7 +45,7 @@ import Testing
     ]
     let configuration = ValidatedConfiguration(pools: [
       ConfiguredPool(
-        name: "gold", source: .object,
+        name: "gold", source: .testObject,
         ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) }, l2Advertisements: advertisements
       )
     ])
@@ -56,7 +57,7 @@ import Testing
             NodeInfo(labels: ["zone": ["a", "b", "c"].randomElement(using: &generator) ?? ""])
           )
         }), members: Set(names.prefix(6)))
-    let rules = Layer2Policy(node: "node0")
+    let policy = Layer2Policy(node: "node0")
     var cache = ElectionCache()
     let local = (0..<20).map { _ in
       Int.random(in: 0..<4, using: &generator) == 0
@@ -72,20 +73,20 @@ import Testing
       }
       // Only some Services are reconciled before the next change.
       for index in 0..<20 where Bool.random(using: &generator) {
-        let snapshot = snapshot(index, configuration, local: local[index])
+        let snapshot = snapshot(index, configuration, localEndpointNodes: local[index])
         guard let service = try? snapshot.eligibility.get() else { continue }
         let known = cache.result(
-          for: service, snapshot.endpoints, cluster, rules, electsLeader: true)
+          for: service, snapshot.endpoints, cluster, policy, electsLeader: true)
         #expect(
-          rules.decide(snapshot, cluster: cluster, owners: nil, cachedElection: known)
-            == rules.decide(snapshot, cluster: cluster))
-        let order = try rules.eligibility(of: snapshot, cluster: cluster).order
+          policy.decide(snapshot, cluster: cluster, owners: nil, cachedElection: known)
+            == policy.decide(snapshot, cluster: cluster))
+        let order = try policy.eligibility(of: snapshot, cluster: cluster).order
         #expect(
-          cache.hasCandidate(for: service, snapshot.endpoints, cluster, rules) == !order.isEmpty)
+          cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy) == !order.isEmpty)
         for owner in order.prefix(2) {
           let isNext = cache.isNext(
-            after: owner, for: service, snapshot.endpoints, cluster, rules)
-          #expect(isNext == (order.first { $0 != owner } == rules.node) || owner == rules.node)
+            after: owner, for: service, snapshot.endpoints, cluster, policy)
+          #expect(isNext == (order.first { $0 != owner } == policy.node) || owner == policy.node)
         }
       }
     }
@@ -98,13 +99,13 @@ import Testing
     var cluster = ClusterView(
       nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
       members: Set(names))
-    let rules = Layer2Policy(node: "worker-7")
+    let policy = Layer2Policy(node: "worker-7")
     var cache = ElectionCache()
     func reconcile() throws {
       for index in 0..<100 {
         let snapshot = snapshot(index, configuration)
         _ = cache.result(
-          for: try snapshot.eligibility.get(), snapshot.endpoints, cluster, rules,
+          for: try snapshot.eligibility.get(), snapshot.endpoints, cluster, policy,
           electsLeader: true)
       }
     }
@@ -126,8 +127,8 @@ import Testing
     var cluster = ClusterView(
       nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
       members: Set(names))
-    let rules = Layer2Policy(node: "worker-7")
-    var ownership = Layer2Ownership(policy: rules)
+    let policy = Layer2Policy(node: "worker-7")
+    var ownership = Layer2Ownership(policy: policy)
     let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
     let now = ContinuousClock.now
     for round in 0..<6 {
@@ -135,15 +136,15 @@ import Testing
         let snapshot = snapshot(index, configuration)
         let change = ownership.reconcile(
           snapshot, cluster: cluster, interfaces: interfaces, now: now)
-        let expected = rules.decide(snapshot, cluster: cluster)
+        let expected = policy.decide(snapshot, cluster: cluster)
         if case .announce = expected {
           #expect(change?.outcome.announcement != nil)
         } else {
           #expect(change?.outcome.announcement == nil)
         }
         guard round > 2, case .withhold(let reason) = expected else { continue }
-        let order = try rules.eligibility(of: snapshot, cluster: cluster).order
-        let isNext = order.dropFirst().first == rules.node
+        let order = try policy.eligibility(of: snapshot, cluster: cluster).order
+        let isNext = order.dropFirst().first == policy.node
         #expect(
           ownership.ownerToMonitor(of: snapshot, cluster: cluster, now: now)
             == (isNext ? order.first : nil))

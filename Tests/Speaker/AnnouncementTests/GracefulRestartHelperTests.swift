@@ -13,7 +13,7 @@ import Testing
   private let macAddresses = NodeMACAddresses(["eth0": MACAddress("02:00:00:00:00:03") ?? .zero])
 
   private func reconcile(
-    _ ownership: inout Layer2Ownership, away: [String: NodeMACAddresses] = [:],
+    _ ownership: inout Layer2Ownership, restarting: [String: NodeMACAddresses] = [:],
     members: Set<String> = ["node1", "node2", "node3"],
     advertisement: ConfiguredL2Advertisement = .everywhere,
     interfaces: [String] = ["eth0"], after time: Duration = .zero
@@ -21,14 +21,14 @@ import Testing
     let names = ["node1", "node2", "node3"]
     var cluster = ClusterView(
       nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }), members: members)
-    cluster.restartingMembers = away
+    cluster.restartingMembers = restarting
     let change = ownership.reconcile(
       ServiceSnapshot(
         key, ServiceInfo(key: key, addresses: [address]),
-        endpoints: UsableEndpoints(exist: true, nodes: []),
+        endpoints: UsableEndpoints(hasAny: true, nodes: []),
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
-            name: "gold", source: .object,
+            name: "gold", source: .testObject,
             ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
             l2Advertisements: [advertisement])
         ])), cluster: cluster,
@@ -46,10 +46,10 @@ import Testing
     var (first, second) = (ownership("node1"), ownership("node2"))
     _ = try reconcile(&first)
     _ = try reconcile(&second)
-    let begin = try reconcile(&first, away: ["node3": macAddresses])
+    let begin = try reconcile(&first, restarting: ["node3": macAddresses])
     #expect(begin.commands == [.assist(address, .all, as: macAddresses)])
     #expect(begin.outcome == .withheld(.ownedByOtherNode("node3")))
-    #expect(try reconcile(&first, away: ["node3": macAddresses]).commands == [])
+    #expect(try reconcile(&first, restarting: ["node3": macAddresses]).commands == [])
     #expect(
       try reconcile(&first).commands
         == [.endAssistance(address, within: GracefulRestartHelper.maximumOverlap)])
@@ -61,7 +61,7 @@ import Testing
       let hasReply = peer != nil
       var ownership = ownership("node2")
       _ = try reconcile(&ownership)
-      let begin = try reconcile(&ownership, away: ["node3": macAddresses])
+      let begin = try reconcile(&ownership, restarting: ["node3": macAddresses])
       #expect(begin.commands == [.watch(address, .all)])
       #expect(begin.isVerifyingReplies)
       if hasReply {
@@ -72,11 +72,11 @@ import Testing
         #expect(reaction.commands == [.withdraw(address)])
       }
       let end = try reconcile(
-        &ownership, away: ["node3": macAddresses], after: GracefulRestartHelper.replyTimeout)
+        &ownership, restarting: ["node3": macAddresses], after: GracefulRestartHelper.replyTimeout)
       #expect(end.repliesWereLost == !hasReply)
       #expect(end.commands == (hasReply ? [] : [.withdraw(address)]))
       #expect(
-        try !reconcile(&ownership, away: ["node3": macAddresses], after: .seconds(9))
+        try !reconcile(&ownership, restarting: ["node3": macAddresses], after: .seconds(9))
           .repliesWereLost)
       #expect(try reconcile(&ownership).commands == [])
     }
@@ -90,25 +90,30 @@ import Testing
     _ = try reconcile(&ownership)
     _ = ownership.handle(.claimed(claim), now: start)
     #expect(
-      try reconcile(&ownership, away: ["node3": macAddresses]).commands == [.watch(address, .all)])
+      try reconcile(&ownership, restarting: ["node3": macAddresses]).commands == [
+        .watch(address, .all)
+      ])
     let reaction = ownership.handle(.claimed(claim), now: start + .seconds(2))
     #expect(reaction.commands.contains(.withdraw(address)))
   }
 
   @Test func `A third node that starts assisting stops probing and keeps answering`() throws {
     var ownership = ownership("node2")
-    _ = try reconcile(&ownership, away: ["node3": macAddresses])
-    let away = ["node3": macAddresses, "node1": macAddresses]
+    _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
+    let restarting = ["node3": macAddresses, "node1": macAddresses]
     #expect(
-      try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: macAddresses)])
-    let end = try reconcile(&ownership, away: away, after: GracefulRestartHelper.replyTimeout)
+      try reconcile(&ownership, restarting: restarting).commands == [
+        .assist(address, .all, as: macAddresses)
+      ])
+    let end = try reconcile(
+      &ownership, restarting: restarting, after: GracefulRestartHelper.replyTimeout)
     #expect(end.commands == [])
     #expect(!end.repliesWereLost)
   }
 
   @Test func `The assisting node takes over when the owner fails`() throws {
     var ownership = ownership()
-    _ = try reconcile(&ownership, away: ["node3": macAddresses])
+    _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
     #expect(
       try reconcile(&ownership, members: ["node1", "node2"]).commands == [
         .announce(address, .all, .init())
@@ -117,9 +122,11 @@ import Testing
 
   @Test func `The third node answers when two speakers are down at the same time`() throws {
     var ownership = ownership("node2")
-    let away = ["node3": macAddresses, "node1": NodeMACAddresses(["eth0": .broadcast])]
+    let restarting = ["node3": macAddresses, "node1": NodeMACAddresses(["eth0": .broadcast])]
     #expect(
-      try reconcile(&ownership, away: away).commands == [.assist(address, .all, as: macAddresses)])
+      try reconcile(&ownership, restarting: restarting).commands == [
+        .assist(address, .all, as: macAddresses)
+      ])
   }
 
   @Test func `The address moves on restart if the advertisement requests it`() throws {
@@ -127,14 +134,14 @@ import Testing
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.staysOnRestart = false
     let change = try reconcile(
-      &ownership, away: ["node3": macAddresses], advertisement: advertisement)
+      &ownership, restarting: ["node3": macAddresses], advertisement: advertisement)
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
   @Test func `The node takes over if the owner's MAC address on its link is unknown`() throws {
     var ownership = ownership()
     let unknown = NodeMACAddresses(["eth1": .broadcast, "eth2": .zero])
-    let change = try reconcile(&ownership, away: ["node3": unknown])
+    let change = try reconcile(&ownership, restarting: ["node3": unknown])
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
@@ -142,7 +149,7 @@ import Testing
   @Test func `A node keeps an address that would move to an absent node`() throws {
     var ownership = ownership()
     _ = try reconcile(&ownership, members: ["node1", "node2"])
-    let change = try reconcile(&ownership, away: ["node3": macAddresses])
+    let change = try reconcile(&ownership, restarting: ["node3": macAddresses])
     #expect(change.commands == [])
     #expect(change.outcome.announcement != nil)
     #expect(
@@ -168,7 +175,7 @@ import Testing
 
   @Test func `Assistance is withdrawn when the process stops`() throws {
     var ownership = ownership()
-    _ = try reconcile(&ownership, away: ["node3": macAddresses])
+    _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
     #expect(ownership.stop().commands == [.withdraw(address)])
   }
 

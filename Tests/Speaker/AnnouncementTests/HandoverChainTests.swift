@@ -6,7 +6,7 @@ import Testing
   /// The path of a packet that no node has a connection for.
   private struct Trip: Equatable {
     var nodes: [Int]
-    var end: HandoverPolicy.Action
+    var finalAction: HandoverPolicy.Action
   }
 
   private func member(_ host: Int, isSilent: Bool = false) -> HandoverChain.Member {
@@ -25,12 +25,15 @@ import Testing
   private func trip(from origin: Int, tag: UInt8? = nil, policy: (Int) -> HandoverPolicy?) -> Trip {
     var (nodes, tag) = ([origin], tag)
     while nodes.count < 100, let policy = policy(nodes[nodes.count - 1]) {
-      let action = tag.map { policy.exceptions[$0] ?? policy.fromNode } ?? policy.fromClient
-      guard case .forward(let address) = action else { return Trip(nodes: nodes, end: action) }
+      let action =
+        tag.map { policy.actionsByTag[$0] ?? policy.taggedAction } ?? policy.untaggedAction
+      guard case .forward(let address) = action else {
+        return Trip(nodes: nodes, finalAction: action)
+      }
       nodes.append(Int(address.number & 0xffff))
       tag = tag ?? policy.tag
     }
-    return Trip(nodes: nodes, end: .accept)
+    return Trip(nodes: nodes, finalAction: .accept)
   }
 
   private func trip(from origin: Int, tag: UInt8? = nil, in chain: HandoverChain) -> Trip {
@@ -47,7 +50,7 @@ import Testing
     let members = [1, 2, 4, 5]
     #expect(
       trip(from: origin, in: chain(members.reversed()))
-        == Trip(nodes: [origin] + members.filter { $0 != origin }, end: .accept))
+        == Trip(nodes: [origin] + members.filter { $0 != origin }, finalAction: .accept))
   }
 
   @Test func `Nodes whose addresses yield the same tag are all visited`() {
@@ -68,7 +71,8 @@ import Testing
   @Test func `A silent node comes last, and skipping it never resets the connection`() {
     #expect(trip(from: 2, in: chain([2], silent: [1])).nodes == [2, 1])
     #expect(trip(from: 2, in: chain([1, 2, 3], silent: [4])).nodes == [2, 1, 3, 4])
-    #expect(trip(from: 1, in: chain([1, 4], silent: [2, 3])) == Trip(nodes: [1, 4], end: .drop))
+    #expect(
+      trip(from: 1, in: chain([1, 4], silent: [2, 3])) == Trip(nodes: [1, 4], finalAction: .drop))
     #expect(chain([1, 4], silent: [2]).nodes == ["node1001", "node1004", "node1002"])
   }
 
@@ -101,12 +105,12 @@ import Testing
           continue
         }
         let onward = policies[next - 1].flatMap { policy in
-          tags.map { policy.exceptions[$0] ?? policy.fromNode }
+          tags.map { policy.actionsByTag[$0] ?? policy.taggedAction }
         }
         follow(path + [next], Set(onward))
       }
     }
     #expect(tags.count == 1)
-    follow([origin], Set(policies[origin - 1].map(\.fromClient)))
+    follow([origin], Set(policies[origin - 1].map(\.untaggedAction)))
   }
 }

@@ -44,18 +44,21 @@ import Testing
   }
 
   /// - Parameters:
-  ///   - only: The only node that the advertisement selects.
+  ///   - selectedNode: The only node that the advertisement selects.
   ///   - ready: The nodes with a ready endpoint.
   ///   - terminating: The nodes with an endpoint that is terminating and still serving.
   private func snapshot(
-    only: String? = nil, bgp: [ConfiguredBGPAdvertisement] = [], ready: [String] = [],
+    selectedNode: String? = nil, bgp: [ConfiguredBGPAdvertisement] = [], ready: [String] = [],
     terminating: [String] = [],
     _ change: (inout ServiceInfo) -> Void = { _ in }
   ) throws -> ServiceSnapshot {
-    var advertisement = ConfiguredL2Advertisement(source: .object)
-    if let only { advertisement.nodeSelectors = [LabelSelector(matchLabels: ["name": only])] }
+    var advertisement = ConfiguredL2Advertisement(source: .testObject)
+    if let selectedNode {
+      advertisement.nodeSelectors = [LabelSelector(matchLabels: ["name": selectedNode])]
+    }
     let pool = ConfiguredPool(
-      name: only ?? "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
+      name: selectedNode ?? "gold", source: .testObject,
+      ranges: [try #require(AddressRange("192.168.1.0/24"))],
       l2Advertisements: [advertisement], bgpAdvertisements: bgp)
     var info = ServiceInfo.web
     change(&info)
@@ -110,7 +113,7 @@ import Testing
     #expect(peers.all.mapValues(\.isSilent) == ["b": true])
     peers.update(members: ["b": second], now: start + HandoverPeers.silenceTimeout)
     #expect(peers.all.mapValues(\.isSilent) == ["b": false])
-    #expect(peers.returnCount == 1)
+    #expect(peers.rejoinCount == 1)
   }
 
   @Test func `A node keeps its place while its speaker restarts, but not forever`() {
@@ -131,11 +134,11 @@ import Testing
   @Test func `A new speaker waits for the status of the other nodes, but not forever`() {
     var peers = HandoverPeers(awaiting: ["a", "b"])
     peers.update(members: ["a": HandoverStatus()], nonparticipants: ["b"], now: start)
-    #expect(peers.isIncomplete)
+    #expect(peers.isAwaitingPeers)
     var abandoned = peers
     peers.update(members: ["a": status("10.0.0.2")], now: start)
     abandoned.update(members: [:], now: start + HandoverPeers.restartTimeout)
-    #expect(!peers.isIncomplete && !abandoned.isIncomplete)
+    #expect(!peers.isAwaitingPeers && !abandoned.isAwaitingPeers)
   }
 
   @Test func `An address is held until its last connection has ended`() {
@@ -159,7 +162,7 @@ import Testing
   ) {
     func action(_ peer: HandoverStatus) -> HandoverPolicy.Action? {
       planner(holdsAddress: holdsAddress, peers: ["node2": peer]).policies(for: [address])[address]?
-        .fromClient
+        .untaggedAction
     }
     #expect(action(status("10.0.0.2")) == IPAddress("10.0.0.2").map { .forward(to: $0) })
     #expect(action(status("10.0.0.2", holdsAddress: false)) == nil)
@@ -195,7 +198,7 @@ import Testing
     let planner = planner(holdsAddress: true, peers: ["node2": other])
     let web = try snapshot().eligibility.get()
     let dns = try snapshot { $0.hasOnlyTCPPorts = false }.eligibility.get()
-    let pinned = try snapshot(only: "node1").eligibility.get()
+    let pinned = try snapshot(selectedNode: "node1").eligibility.get()
     let (flat, routed) = (cluster(own, other), cluster(own, status("10.0.1.2")))
     #expect(planner.coverage(of: web, cluster: flat) == .covered(chain: ["node1", "node2"]))
     #expect(planner.coverage(of: dns, cluster: flat) == .notCovered(reason: .unsupportedProtocol))
@@ -219,11 +222,11 @@ import Testing
   {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     func remaining(
-      _ cluster: ClusterView, only: String? = nil, ready: [String] = ["node2"],
+      _ cluster: ClusterView, selectedNode: String? = nil, ready: [String] = ["node2"],
       isLocal: Bool = true,
       sharing: [ServiceInfo] = []
     ) throws -> Set<String> {
-      var service = try snapshot(only: only, ready: ready, terminating: ["node1"]) {
+      var service = try snapshot(selectedNode: selectedNode, ready: ready, terminating: ["node1"]) {
         $0.hasLocalTrafficPolicy = isLocal
       }
       service.drainTerminatingEndpoints(cluster: cluster) { _ in sharing }
@@ -236,7 +239,7 @@ import Testing
     #expect(try remaining(flat, ready: []) == ["node1"])
     #expect(try remaining(flat, ready: ["node1", "node2"]) == both)
     #expect(try remaining(flat, isLocal: false) == both)
-    #expect(try remaining(flat, only: "node1") == both)
+    #expect(try remaining(flat, selectedNode: "node1") == both)
     #expect(try remaining(excluded) == both)
     #expect(try remaining(cluster(nil, nil)) == both)
     #expect(try remaining(cluster(own, status("10.0.1.2"))) == both)
@@ -256,7 +259,7 @@ import Testing
     let large = ClusterView(
       nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
       metadata: Dictionary(uniqueKeysWithValues: names.map { ($0, metadata.encoded) }))
-    var advertisement = ConfiguredBGPAdvertisement(source: .object)
+    var advertisement = ConfiguredBGPAdvertisement(source: .testObject)
     advertisement.maxNextHops = maxNextHops
     var service = try snapshot(
       bgp: [advertisement], ready: Array(names.dropFirst()), terminating: ["node1"]

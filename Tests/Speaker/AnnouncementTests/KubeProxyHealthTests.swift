@@ -19,8 +19,8 @@ import Testing
     ) -> KubeProxyFailure? {
       let end = now + .seconds(seconds)
       while now < end {
-        health.recordClusterIP(clusterIP, direct: direct, now: now)
-        health.recordLiveness(liveness, now: now)
+        health.recordClusterIPProbe(clusterIP, directResults: direct, now: now)
+        health.recordLivenessProbe(liveness, now: now)
         if let name = health.servicesToProbe.first { health.recordProbe(service, of: name) }
         now += health.interval
       }

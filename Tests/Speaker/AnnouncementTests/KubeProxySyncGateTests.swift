@@ -29,7 +29,7 @@ private struct FakeKubeProxy {
   }
 
   /// Returns the metrics page in kube-proxy's format. The test starts one year after the Unix epoch.
-  func page(now: Duration) -> [UInt8] {
+  func metricsPage(now: Duration) -> [UInt8] {
     let done = syncs.filter { $0.end <= now }
     let seconds = { (time: Duration) in "\((time + FakeKubeProxy.epoch) / .seconds(1))" }
     let busy = done.reduce(Duration.zero) { $0 + $1.end - $1.start } / .seconds(1)
@@ -61,29 +61,30 @@ private struct FakeKubeProxy {
   ) -> ServiceSnapshot {
     let key = NamespacedName(namespace: "shop", name: "web")
     let pool = ConfiguredPool(
-      name: "gold", source: .object,
+      name: "gold", source: .testObject,
       ranges: ["192.0.2.0/24", "2001:db8::/64"].compactMap { AddressRange($0) })
     return ServiceSnapshot(
       key,
       ServiceInfo(
         key: key, addresses: addresses.compactMap { IPAddress($0) }, hasLocalTrafficPolicy: isLocal),
-      endpoints: UsableEndpoints(exist: !nodes.isEmpty, nodes: nodes),
+      endpoints: UsableEndpoints(hasAny: !nodes.isEmpty, nodes: nodes),
       configuration: ValidatedConfiguration(pools: [pool]))
   }
 
   /// Returns the delayed addresses of a Service at a time relative to the start.
   private static func delayedAddresses(
-    _ waits: inout KubeProxySyncGate, _ snapshot: ServiceSnapshot, isOld: Bool = false,
+    _ gate: inout KubeProxySyncGate, _ snapshot: ServiceSnapshot, isPreexisting: Bool = false,
     at time: Duration = .zero
   ) -> Set<IPAddress> {
-    waits.pendingAddresses(
-      of: snapshot, isPreexisting: isOld, now: start + time, time: FakeKubeProxy.epoch + time)
+    gate.pendingAddresses(
+      of: snapshot, isPreexisting: isPreexisting, now: start + time,
+      time: FakeKubeProxy.epoch + time)
   }
 
   private static func handleReport(
-    _ waits: inout KubeProxySyncGate, _ report: KubeProxySyncStatus?, at time: Duration
+    _ gate: inout KubeProxySyncGate, _ report: KubeProxySyncStatus?, at time: Duration
   ) -> [NamespacedName] {
-    waits.handle(report, now: start + time, time: FakeKubeProxy.epoch + time)
+    gate.handle(report, now: start + time, time: FakeKubeProxy.epoch + time)
   }
 
   @Test(arguments: 0..<400 as Range<UInt64>)
@@ -102,18 +103,18 @@ private struct FakeKubeProxy {
       proxy.recordChange(at: time, syncDuration: milliseconds(5...300))
     }
 
-    var waits = KubeProxySyncGate(node: "node1")
+    var gate = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
-    #expect(Self.delayedAddresses(&waits, web, at: .seconds(3)) == Set(web.info?.addresses ?? []))
+    #expect(Self.delayedAddresses(&gate, web, at: .seconds(3)) == Set(web.info?.addresses ?? []))
     var now = Duration.seconds(3) + milliseconds(0...5)
-    while !waits.isEmpty {
+    while !gate.isEmpty {
       let served = Self.handleReport(
-        &waits, KubeProxySyncStatus(metrics: proxy.page(now: now)), at: now)
+        &gate, KubeProxySyncStatus(metrics: proxy.metricsPage(now: now)), at: now)
       if !served.isEmpty {
         #expect(
           proxy.hasRules(forChangeAt: change, now: now)
             || now >= .seconds(3) + KubeProxySyncGate.timeout)
-        #expect(Self.delayedAddresses(&waits, web, at: now).isEmpty)
+        #expect(Self.delayedAddresses(&gate, web, at: now).isEmpty)
       }
       now += milliseconds(50...60)
     }
@@ -123,59 +124,63 @@ private struct FakeKubeProxy {
   @Test func `A sync immediately after the change ends the wait`() {
     var proxy = FakeKubeProxy()
     proxy.recordChange(at: .seconds(3), syncDuration: .milliseconds(40))
-    var waits = KubeProxySyncGate(node: "node1")
+    var gate = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
-    _ = Self.delayedAddresses(&waits, web, at: .seconds(3))
+    _ = Self.delayedAddresses(&gate, web, at: .seconds(3))
     #expect(
       Self.handleReport(
-        &waits, KubeProxySyncStatus(metrics: proxy.page(now: .seconds(3))), at: .seconds(3)) == [])
+        &gate, KubeProxySyncStatus(metrics: proxy.metricsPage(now: .seconds(3))), at: .seconds(3))
+        == [])
     let now = Duration.milliseconds(3060)
     #expect(
-      Self.handleReport(&waits, KubeProxySyncStatus(metrics: proxy.page(now: now)), at: now) == [
-        web.key
-      ])
+      Self.handleReport(&gate, KubeProxySyncStatus(metrics: proxy.metricsPage(now: now)), at: now)
+        == [
+          web.key
+        ])
   }
 
   @Test func `No address is delayed if kube-proxy has never responded`() {
-    var waits = KubeProxySyncGate(node: "node1")
+    var gate = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
-    _ = Self.delayedAddresses(&waits, web)
-    #expect(Self.handleReport(&waits, nil, at: .milliseconds(1)) == [web.key])
+    _ = Self.delayedAddresses(&gate, web)
+    #expect(Self.handleReport(&gate, nil, at: .milliseconds(1)) == [web.key])
     // If kube-proxy has responded before, it is expected to return.
-    let page = FakeKubeProxy().page(now: .zero)
-    _ = Self.handleReport(&waits, KubeProxySyncStatus(metrics: page), at: .seconds(1))
-    _ = Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.2"]), at: .seconds(2))
-    #expect(Self.handleReport(&waits, nil, at: .seconds(3)) == [])
-    #expect(Self.handleReport(&waits, nil, at: .seconds(4)) == [web.key])
+    let page = FakeKubeProxy().metricsPage(now: .zero)
+    _ = Self.handleReport(&gate, KubeProxySyncStatus(metrics: page), at: .seconds(1))
+    _ = Self.delayedAddresses(&gate, Self.snapshot(["192.0.2.2"]), at: .seconds(2))
+    #expect(Self.handleReport(&gate, nil, at: .seconds(3)) == [])
+    #expect(Self.handleReport(&gate, nil, at: .seconds(4)) == [web.key])
   }
 
   @Test func `Only new addresses are delayed`() {
-    var waits = KubeProxySyncGate(node: "node1")
+    var gate = KubeProxySyncGate(node: "node1")
     // Addresses that predate this process already have rules, as do addresses that another node announced until now.
-    #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"]), isOld: true).isEmpty)
-    #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"])).isEmpty)
+    #expect(Self.delayedAddresses(&gate, Self.snapshot(["192.0.2.1"]), isPreexisting: true).isEmpty)
+    #expect(Self.delayedAddresses(&gate, Self.snapshot(["192.0.2.1"])).isEmpty)
     #expect(
-      Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1", "2001:db8::1"]))
+      Self.delayedAddresses(&gate, Self.snapshot(["192.0.2.1", "2001:db8::1"]))
         == Set(["2001:db8::1"].compactMap { IPAddress($0) }))
     // The wait ends if the address is removed from the Service.
-    #expect(Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"])).isEmpty)
-    #expect(waits.isEmpty)
+    #expect(Self.delayedAddresses(&gate, Self.snapshot(["192.0.2.1"])).isEmpty)
+    #expect(gate.isEmpty)
   }
 
   @Test func `The first usable endpoint also starts a wait`() {
-    var waits = KubeProxySyncGate(node: "node1")
+    var gate = KubeProxySyncGate(node: "node1")
     let address = Set(["192.0.2.1"].compactMap { IPAddress($0) })
     func delayedAddresses(_ isLocal: Bool, _ nodes: Set<String>) -> Set<IPAddress> {
       Self.delayedAddresses(
-        &waits, Self.snapshot(["192.0.2.1"], isLocal: isLocal, endpointsOn: nodes),
+        &gate, Self.snapshot(["192.0.2.1"], isLocal: isLocal, endpointsOn: nodes),
         at: .seconds(1))
     }
     #expect(
-      Self.delayedAddresses(&waits, Self.snapshot(["192.0.2.1"], endpointsOn: []), isOld: true)
-        .isEmpty)
+      Self.delayedAddresses(
+        &gate, Self.snapshot(["192.0.2.1"], endpointsOn: []), isPreexisting: true
+      )
+      .isEmpty)
     #expect(delayedAddresses(true, ["node2"]).isEmpty)
     #expect(delayedAddresses(true, ["node2", "node1"]) == address)
-    #expect(Self.handleReport(&waits, nil, at: .seconds(1)).count == 1)
+    #expect(Self.handleReport(&gate, nil, at: .seconds(1)).count == 1)
     #expect(delayedAddresses(true, ["node1"]).isEmpty)
     #expect(delayedAddresses(false, ["node2"]).isEmpty)
     #expect(delayedAddresses(false, []).isEmpty)
@@ -191,12 +196,12 @@ private struct FakeKubeProxy {
     let report = try #require(KubeProxySyncStatus(health: response))
     let time = try #require(Timestamp("2026-12-24T07:54:19.452987Z"))
     #expect(report.statusByFamily[.ipv4]?.lastSynced == .microseconds(time.microseconds))
-    var waits = KubeProxySyncGate(node: "node1")
+    var gate = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)
-    _ = waits.pendingAddresses(of: web, isPreexisting: false, now: Self.start, time: event)
+    _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start, time: event)
     let now = Self.start + .milliseconds(60)
-    #expect(waits.handle(report, now: now, time: event + .milliseconds(60)) == [web.key])
+    #expect(gate.handle(report, now: now, time: event + .milliseconds(60)) == [web.key])
   }
 
   @Test(arguments: [

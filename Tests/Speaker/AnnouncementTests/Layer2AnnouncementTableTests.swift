@@ -9,8 +9,8 @@ import Testing
   var table = Layer2AnnouncementTable()
   let web = NamespacedName(namespace: "ns", name: "web")
   let dns = NamespacedName(namespace: "ns", name: "dns")
-  let five = IPAddress.v4(IPv4Address(rawValue: 0x0a00_0005))
-  let six = IPAddress.v4(IPv4Address(rawValue: 0x0a00_0006))
+  let firstAddress = IPAddress.v4(IPv4Address(rawValue: 0x0a00_0005))
+  let secondAddress = IPAddress.v4(IPv4Address(rawValue: 0x0a00_0006))
 
   func announcement(
     _ addresses: IPAddress..., on interfaces: NameSelection = .all,
@@ -34,58 +34,61 @@ import Testing
 
   @Test mutating func `Announces and withdraws a Service's addresses`() {
     #expect(
-      table.set(announcement(five, six), for: web)
-        == [announce(five), announce(six)])
-    #expect(table.announcements[web] == announcement(five, six))
-    #expect(table.set(announcement(five, six), for: web) == [])
-    #expect(table.set(nil, for: web) == [.withdraw(five), .withdraw(six)])
+      table.set(announcement(firstAddress, secondAddress), for: web)
+        == [announce(firstAddress), announce(secondAddress)])
+    #expect(table.announcements[web] == announcement(firstAddress, secondAddress))
+    #expect(table.set(announcement(firstAddress, secondAddress), for: web) == [])
+    #expect(table.set(nil, for: web) == [.withdraw(firstAddress), .withdraw(secondAddress)])
     #expect(table.set(nil, for: web) == [])
     #expect(table.announcements[web] == nil)
   }
 
   @Test mutating func `Changes only the addresses that differ, withdrawals first`() {
-    _ = table.set(announcement(five), for: web)
+    _ = table.set(announcement(firstAddress), for: web)
     #expect(
-      table.set(announcement(six), for: web) == [.withdraw(five), announce(six)])
-    #expect(table.set(announcement(five, six), for: web) == [announce(five)])
+      table.set(announcement(secondAddress), for: web) == [
+        .withdraw(firstAddress), announce(secondAddress),
+      ])
+    #expect(
+      table.set(announcement(firstAddress, secondAddress), for: web) == [announce(firstAddress)])
   }
 
   @Test mutating func `A shared address is announced until its last Service is withdrawn`() {
-    _ = table.set(announcement(five, on: .named(["eth0"])), for: web)
+    _ = table.set(announcement(firstAddress, on: .named(["eth0"])), for: web)
     #expect(
-      table.set(announcement(five, on: .named(["eth1"])), for: dns)
-        == [announce(five, .named(["eth0", "eth1"]))])
+      table.set(announcement(firstAddress, on: .named(["eth1"])), for: dns)
+        == [announce(firstAddress, .named(["eth0", "eth1"]))])
     #expect(
-      table.set(announcement(five, on: .named(["eth0"])), for: dns)
-        == [announce(five, .named(["eth0"]))])
+      table.set(announcement(firstAddress, on: .named(["eth0"])), for: dns)
+        == [announce(firstAddress, .named(["eth0"]))])
     #expect(table.set(nil, for: web) == [])
-    #expect(table.set(announcement(five), for: dns) == [announce(five)])
-    #expect(table.set(nil, for: dns) == [.withdraw(five)])
+    #expect(table.set(announcement(firstAddress), for: dns) == [announce(firstAddress)])
+    #expect(table.set(nil, for: dns) == [.withdraw(firstAddress)])
   }
 
   @Test mutating func `A shared address uses the shortest refresh interval of its Services`() {
-    _ = table.set(announcement(five, every: .seconds(60)), for: web)
+    _ = table.set(announcement(firstAddress, every: .seconds(60)), for: web)
     #expect(
-      table.set(announcement(five, every: .seconds(30)), for: dns)
-        == [announce(five, every: .seconds(30))])
-    #expect(table.set(announcement(five, every: .seconds(45)), for: web) == [])
-    #expect(table.set(nil, for: dns) == [announce(five, every: .seconds(45))])
-    #expect(table.set(announcement(five), for: web) == [announce(five)])
+      table.set(announcement(firstAddress, every: .seconds(30)), for: dns)
+        == [announce(firstAddress, every: .seconds(30))])
+    #expect(table.set(announcement(firstAddress, every: .seconds(45)), for: web) == [])
+    #expect(table.set(nil, for: dns) == [announce(firstAddress, every: .seconds(45))])
+    #expect(table.set(announcement(firstAddress), for: web) == [announce(firstAddress)])
   }
 
   @Test mutating func `A shared address is probed only if all its Services enable probing`() {
-    _ = table.set(announcement(five), for: web)
+    _ = table.set(announcement(firstAddress), for: web)
     #expect(
-      table.set(announcement(five, detectsDuplicates: false), for: dns)
-        == [announce(five, detectsDuplicates: false)])
-    #expect(table.set(announcement(five), for: dns) == [announce(five)])
+      table.set(announcement(firstAddress, detectsDuplicates: false), for: dns)
+        == [announce(firstAddress, detectsDuplicates: false)])
+    #expect(table.set(announcement(firstAddress), for: dns) == [announce(firstAddress)])
   }
 
   @Test mutating func `Removing all announcements withdraws every address`() {
-    _ = table.set(announcement(six), for: web)
-    _ = table.set(announcement(five, six), for: dns)
+    _ = table.set(announcement(secondAddress), for: web)
+    _ = table.set(announcement(firstAddress, secondAddress), for: dns)
     #expect(Set(table.announcements.keys) == [web, dns])
-    #expect(table.removeAll() == [five, six])
+    #expect(table.removeAll() == [firstAddress, secondAddress])
     #expect(table.announcements.isEmpty)
     #expect(table.removeAll() == [])
   }

@@ -10,7 +10,7 @@ import Testing
   private let start = ContinuousClock.now
   private let key = NamespacedName(namespace: "default", name: "web")
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
-  private let other = IPAddress("192.168.1.241") ?? .v4(.unspecified)
+  private let otherAddress = IPAddress("192.168.1.241") ?? .v4(.unspecified)
   private let ipv6Address = IPAddress("fd98::1") ?? .v4(.unspecified)
   private let macAddress = MACAddress("02:00:00:00:00:03") ?? .zero
 
@@ -23,20 +23,20 @@ import Testing
     _ ownership: inout Layer2Ownership, members: Set<String>, after time: Duration,
     service: ServiceInfo? = nil, advertisement: ConfiguredL2Advertisement = .everywhere,
     interfaces: LocalInterfaces = LocalInterfaces(["eth0": .usable([.ipv4])]),
-    cutOff: Set<String> = ["node3"]
+    partitionedNodes: Set<String> = ["node3"]
   ) -> Layer2Ownership.Change? {
     let nodes = ["node1", "node2", "node3"].map {
       ($0, NodeInfo(labels: ["zone": $0 == "node1" ? "a" : "b"]))
     }
     var cluster = ClusterView(nodes: Dictionary(uniqueKeysWithValues: nodes), members: members)
-    cluster.aliveNonMembers = cutOff.subtracting(members)
+    cluster.aliveNonMembers = partitionedNodes.subtracting(members)
     return ownership.reconcile(
       ServiceSnapshot(
         service?.key ?? key, service ?? ServiceInfo(key: key, addresses: [address]),
-        endpoints: UsableEndpoints(exist: true, nodes: []),
+        endpoints: UsableEndpoints(hasAny: true, nodes: []),
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
-            name: "gold", source: .object,
+            name: "gold", source: .testObject,
             ranges: ["192.168.1.0/24", "fd98::/64"].compactMap { AddressRange($0) },
             l2Advertisements: [advertisement])
         ])), cluster: cluster, interfaces: interfaces, now: start + time)
@@ -72,7 +72,7 @@ import Testing
       // The split brain is reported only once.
       #expect((reaction.event != nil) == (second == 3))
       let change = try #require(
-        reconcile(&ownership, members: ["node1"], after: .seconds(second), cutOff: []))
+        reconcile(&ownership, members: ["node1"], after: .seconds(second), partitionedNodes: []))
       #expect(change.outcome.announcement != nil && change.commands.isEmpty)
     }
   }
@@ -114,7 +114,7 @@ import Testing
     var ownership = ownership()
     _ = reconcile(&ownership, members: ["node1"], after: .zero)
     // The handover of an address that this node owned earlier completes.
-    _ = ownership.handle(.handedOver(other, to: macAddress), now: start)
+    _ = ownership.handle(.handedOver(otherAddress, to: macAddress), now: start)
     #expect(!ownership.isHandoverComplete)
     let commands = ownership.beginShutdown(within: .seconds(2))
     #expect(commands == [.handOver(address, within: .seconds(2))])
@@ -227,12 +227,12 @@ import Testing
       (["tun0": .usable([.ipv6])], [.lacksFamily("tun0", .ipv4)]),
     ] as [([String: LocalInterfaces.FamilySupport], [InterfaceProblem])])
   func `Does not report an announcement when no interface is usable`(
-    abilities: [String: LocalInterfaces.FamilySupport], problems: [InterfaceProblem]
+    supportByName: [String: LocalInterfaces.FamilySupport], problems: [InterfaceProblem]
   ) throws {
     var ownership = ownership()
     let change = try #require(
       reconcile(
-        &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(abilities)))
+        &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(supportByName)))
     guard case .interfacesMissing(let missingInterfaces) = change.outcome else {
       Issue.record("\(change.outcome)")
       return
@@ -244,7 +244,7 @@ import Testing
     #expect(eligible.commands == [.announce(address, .all, .init())])
     let lost = try #require(
       reconcile(
-        &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(abilities)))
+        &ownership, members: ["node1"], after: .zero, interfaces: LocalInterfaces(supportByName)))
     #expect(lost.commands == [.withdraw(address)])
   }
 

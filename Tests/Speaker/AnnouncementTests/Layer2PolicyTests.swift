@@ -14,7 +14,7 @@ struct Scenario: CustomTestStringConvertible {
   var policy = Layer2Policy(node: "node3")
   var loadBalancerClass: String?
   var service: ServiceInfo? = .web
-  var endpoints = UsableEndpoints(exist: true, nodes: ["node1"])
+  var endpoints = UsableEndpoints(hasAny: true, nodes: ["node1"])
   var advertisements = [ConfiguredL2Advertisement.everywhere]
   var observedOwners: Set<String> = []
   var cluster = ClusterView(
@@ -51,11 +51,11 @@ struct Scenario: CustomTestStringConvertible {
   private var configuration: ValidatedConfiguration {
     ValidatedConfiguration(pools: [
       ConfiguredPool(
-        name: "gold", source: .object,
+        name: "gold", source: .testObject,
         ranges: ["192.168.1.0/24", "fc00:f853:ccd:e799::/64"]
           .compactMap { AddressRange($0) }, l2Advertisements: advertisements),
       ConfiguredPool(
-        name: "other", source: .object, ranges: ["10.0.0.0/24"].compactMap { AddressRange($0) },
+        name: "other", source: .testObject, ranges: ["10.0.0.0/24"].compactMap { AddressRange($0) },
         l2Advertisements: advertisements),
     ])
   }
@@ -85,7 +85,7 @@ extension Node {
 extension ServiceInfo {
   /// Marks the Service's addresses as configured on nodes.
   mutating func configure(on nodes: Set<String>) {
-    for address in addresses { configuredOnNodes[address] = nodes }
+    for address in addresses { nodesByConfiguredAddress[address] = nodes }
   }
 }
 
@@ -96,12 +96,12 @@ extension NodeAddresses {
 }
 
 extension ConfigurationObject {
-  static let object = ConfigurationObject(
+  static let testObject = ConfigurationObject(
     reference: ObjectReference(apiVersion: "v1", kind: "Test", name: "test"))
 }
 
 extension ConfiguredL2Advertisement {
-  static let everywhere = ConfiguredL2Advertisement(source: .object)
+  static let everywhere = ConfiguredL2Advertisement(source: .testObject)
 
   static func on(
     zone: String? = nil, interfaces: [String] = [], services: LabelSelector? = nil,
@@ -109,7 +109,7 @@ extension ConfiguredL2Advertisement {
   ) -> ConfiguredL2Advertisement {
     let selector = { (zone: String) in LabelSelector(matchLabels: ["zone": zone]) }
     return ConfiguredL2Advertisement(
-      source: .object, nodeSelectors: zone.map { [selector($0)] } ?? [], interfaces: interfaces,
+      source: .testObject, nodeSelectors: zone.map { [selector($0)] } ?? [], interfaces: interfaces,
       serviceSelectors: services.map { [$0] } ?? [],
       preferredNodes: preferred.map { PreferredNodes(weight: $0.0, selector: selector($0.zone)) })
   }
@@ -320,15 +320,15 @@ extension ServiceInfo {
         ["node1", "node2"].map { .node($0, "192.168.1.240") })
     },
     Scenario("kube-proxy has failed on this node", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.kubeProxyFailed = ["node3"]
+      $0.cluster.kubeProxyFailedMembers = ["node3"]
     },
     Scenario("kube-proxy has failed on all nodes", Scenario.announced()) {
-      $0.cluster.kubeProxyFailed = ["node1", "node2", "node3"]
+      $0.cluster.kubeProxyFailedMembers = ["node1", "node2", "node3"]
     },
     Scenario("kube-proxy has failed on the only node with an interface", Scenario.announced()) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node3": .eth0]
-      $0.cluster.kubeProxyFailed = ["node3"]
+      $0.cluster.kubeProxyFailedMembers = ["node3"]
     },
     Scenario("the address is configured on another node", .withhold(.ownedByOtherNode("node1"))) {
       $0.service?.configure(on: ["node1"])
@@ -565,7 +565,7 @@ extension ServiceInfo {
 
   /// Two nodes are partitioned from each other's gossip but share a link. One of them supports only one address family.
   @Test(arguments: [true, false])
-  func `Partitioned nodes with different interfaces agree on one owner`(remember: Bool) {
+  func `Partitioned nodes with different interfaces agree on one owner`(remembersLostPeers: Bool) {
     for number in 1..<100 as Range<UInt128> {
       let addresses = [
         IPAddress(family: .ipv4, number: 0xc0a8_0100 + number), IPAddress("fc00:f853:ccd:e799::1"),
@@ -580,12 +580,12 @@ extension ServiceInfo {
         scenario.cluster.members = [node]
         scenario.cluster.extensions = .families
         scenario.cluster.interfaces =
-          remember ? interfaces : interfaces.filter { $0.key == node }
+          remembersLostPeers ? interfaces : interfaces.filter { $0.key == node }
         scenario.observedOwners = Set(["node1", "node2"]).subtracting([node])
         if case .announce = scenario.decision { return true }
         return false
       }
-      #expect(remember ? announcing == ["node2"] : announcing.count == 1)
+      #expect(remembersLostPeers ? announcing == ["node2"] : announcing.count == 1)
     }
   }
 }

@@ -25,7 +25,7 @@ struct MissingInterfacesTests {
 
   @Test func `A VRRP interface is used only if it is selected by name`() {
     var interfaces = LocalInterfaces(["vrrp.51": .usable([.ipv4])])
-    interfaces.requiringExplicitSelection = ["vrrp.51"]
+    interfaces.explicitOnlyNames = ["vrrp.51"]
     #expect(!interfaces.supports(.ipv4, on: .all))
     #expect(interfaces.supports(.ipv4, on: .named(["vrrp.51"])))
   }

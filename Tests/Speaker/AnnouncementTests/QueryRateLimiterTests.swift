@@ -11,28 +11,28 @@ import Testing
   }
 
   @Test func `A query is answered once and removed after a minute`() {
-    var gate = QueryRateLimiter()
-    #expect(gate.decide(nil, now: start) == .ignore(requeueAfter: nil))
-    #expect(gate.decide(query("a"), now: start) == .respond(query("a")))
+    var limiter = QueryRateLimiter()
+    #expect(limiter.decide(nil, now: start) == .ignore(requeueAfter: nil))
+    #expect(limiter.decide(query("a"), now: start) == .respond(query("a")))
     #expect(
-      gate.decide(query("a"), now: start + .seconds(20))
+      limiter.decide(query("a"), now: start + .seconds(20))
         == .ignore(requeueAfter: .seconds(40)))
-    #expect(gate.decide(query("a"), now: start + .seconds(60)) == .cleanUp)
-    #expect(gate.decide(nil, now: start + .seconds(60)) == .ignore(requeueAfter: nil))
+    #expect(limiter.decide(query("a"), now: start + .seconds(60)) == .cleanUp)
+    #expect(limiter.decide(nil, now: start + .seconds(60)) == .ignore(requeueAfter: nil))
   }
 
   @Test func `Only the first thirty queries in a minute are answered`() {
-    var gate = QueryRateLimiter()
+    var limiter = QueryRateLimiter()
     for number in 0..<90 {
       let query = query("\(number)")
-      let decision = gate.decide(query, now: start + .milliseconds(number))
+      let decision = limiter.decide(query, now: start + .milliseconds(number))
       switch number {
       case ..<30: #expect(decision == .respond(query))
       case ..<60: #expect(decision == .reject(query))
       default: #expect(decision == .ignore(requeueAfter: QueryRateLimiter.window))
       }
     }
-    #expect(gate.decide(query("late"), now: start + .seconds(61)) == .respond(query("late")))
+    #expect(limiter.decide(query("late"), now: start + .seconds(61)) == .respond(query("late")))
   }
 
   @Test(arguments: ["", "{}", #"{"id":""}"#, #"{"id":"a","about":3}"#, "[", "\u{0}"])

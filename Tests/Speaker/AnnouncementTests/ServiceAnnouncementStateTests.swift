@@ -7,9 +7,9 @@ import Testing
 @Suite struct ServiceAnnouncementStateTests {
   private static let web = NamespacedName(namespace: "shop", name: "web")
 
-  private func presence(
+  private func announcementState(
     _ addresses: [String] = ["192.168.1.240"],
-    endpoints: UsableEndpoints = UsableEndpoints(exist: true, nodes: ["node1"]),
+    endpoints: UsableEndpoints = UsableEndpoints(hasAny: true, nodes: ["node1"]),
     advertisements: [ConfiguredL2Advertisement] = [.everywhere],
     node: NodeInfo = NodeInfo(), isLoadBalancer: Bool = true
   ) -> ServiceAnnouncementState? {
@@ -17,7 +17,7 @@ import Testing
       key: Self.web, isLoadBalancer: isLoadBalancer,
       addresses: addresses.compactMap { IPAddress($0) })
     let pool = ConfiguredPool(
-      name: "gold", source: .object, ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
+      name: "gold", source: .testObject, ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
       l2Advertisements: advertisements)
     let snapshot = ServiceSnapshot(
       Self.web, info, endpoints: endpoints, configuration: ValidatedConfiguration(pools: [pool]))
@@ -28,12 +28,13 @@ import Testing
   }
 
   @Test func `Only Services that the speaker handles have an announcement state`() {
-    #expect(presence() == .announced)
-    #expect(presence([]) == .waiting)
-    #expect(presence(endpoints: .none) == .idle)
-    #expect(presence(advertisements: []) == .unannounced)
-    #expect(presence(node: NodeInfo(labels: [NodeInfo.exclusionLabel: ""])) == .unannounced)
-    #expect(presence(["10.9.9.9"]) == .unannounced)
-    #expect(presence(isLoadBalancer: false) == nil)
+    #expect(announcementState() == .announced)
+    #expect(announcementState([]) == .waiting)
+    #expect(announcementState(endpoints: .none) == .idle)
+    #expect(announcementState(advertisements: []) == .unannounced)
+    #expect(
+      announcementState(node: NodeInfo(labels: [NodeInfo.exclusionLabel: ""])) == .unannounced)
+    #expect(announcementState(["10.9.9.9"]) == .unannounced)
+    #expect(announcementState(isLoadBalancer: false) == nil)
   }
 }

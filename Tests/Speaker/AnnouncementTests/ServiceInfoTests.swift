@@ -5,7 +5,7 @@ import NetworkAddresses
 import Testing
 
 @Suite struct ServiceInfoTests {
-  func service(_ change: (inout Service) -> Void) -> ServiceInfo {
+  func serviceInfo(_ change: (inout Service) -> Void) -> ServiceInfo {
     var service = Service(
       metadata: ObjectMeta(name: "web", namespace: "ns", labels: ["app": "web"]),
       spec: Service.Spec(type: "LoadBalancer"))
@@ -19,20 +19,20 @@ import Testing
 
   @Test func `Reads a plain Service`() {
     #expect(
-      service { _ in }
+      serviceInfo { _ in }
         == ServiceInfo(
           key: NamespacedName(namespace: "ns", name: "web"), labels: ["app": "web"]))
   }
 
   @Test func `Preserves the order of the addresses`() {
-    let info = service {
+    let info = serviceInfo {
       $0.status = status([.init(ip: "fc00::1"), .init(ip: "::ffff:10.0.0.5")])
     }
     #expect(info.addresses.map(\.description) == ["fc00::1", "10.0.0.5"])
   }
 
   @Test func `Lists ingress entries without a valid address separately`() {
-    let info = service {
+    let info = serviceInfo {
       $0.status = status([
         .init(hostname: "lb.example"), .init(ip: "10.0.0.5", hostname: "web.example"),
         .init(ip: "10.0.0.05"), .init(),
@@ -44,22 +44,22 @@ import Testing
 
   @Test(arguments: ["metallb.io/allow-shared-ip", "metallb.universe.tf/allow-shared-ip"])
   func `Detects a sharing annotation regardless of its value`(key: String) {
-    let info = service { $0.metadata.annotations[key] = "" }
+    let info = serviceInfo { $0.metadata.annotations[key] = "" }
     #expect(info.hasSharingAnnotation)
   }
 
   @Test func `Reads type, class and traffic policy`() {
-    let clusterIP = service { $0.spec?.type = "ClusterIP" }
+    let clusterIP = serviceInfo { $0.spec?.type = "ClusterIP" }
     #expect(!clusterIP.isLoadBalancer)
-    let empty = service { $0.spec = nil }
+    let empty = serviceInfo { $0.spec = nil }
     #expect(!empty.isLoadBalancer)
-    let local = service {
+    let local = serviceInfo {
       $0.spec?.loadBalancerClass = "a/b"
       $0.spec?.externalTrafficPolicy = "Local"
     }
     #expect(local.loadBalancerClass == "a/b")
     #expect(local.hasLocalTrafficPolicy)
-    let cluster = service { $0.spec?.externalTrafficPolicy = "Cluster" }
+    let cluster = serviceInfo { $0.spec?.externalTrafficPolicy = "Cluster" }
     #expect(!cluster.hasLocalTrafficPolicy)
   }
 
@@ -121,7 +121,7 @@ import Testing
       ]),
       slice([.init(addresses: ["10.1.0.3"]), .init(addresses: ["10.1.0.4"], nodeName: "node3")]),
     ])
-    #expect(found == UsableEndpoints(exist: true, nodes: ["node1", "node3"]))
+    #expect(found == UsableEndpoints(hasAny: true, nodes: ["node1", "node3"]))
     let none = slice([.init(addresses: ["10.1.0.2"], conditions: notReady, nodeName: "node2")])
     #expect(UsableEndpoints([none]) == .none)
     #expect(UsableEndpoints([EndpointSlice]()) == .none)

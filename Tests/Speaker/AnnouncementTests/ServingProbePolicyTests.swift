@@ -14,22 +14,22 @@ import Testing
     info.ports = .init(tcp: tcp, healthCheck: isLocal ? 30_000 : nil)
     info.ports.sourceRanges = sourceRanges
     let pool = ConfiguredPool(
-      name: "gold", source: .object, ranges: [try #require(AddressRange("192.168.1.0/24"))],
+      name: "gold", source: .testObject, ranges: [try #require(AddressRange("192.168.1.0/24"))],
       l2Advertisements: [.everywhere])
     let snapshot = ServiceSnapshot(
-      info.key, info, endpoints: UsableEndpoints(exist: true, nodes: ["node1", "node2"]),
+      info.key, info, endpoints: UsableEndpoints(hasAny: true, nodes: ["node1", "node2"]),
       configuration: ValidatedConfiguration(pools: [pool]))
     return try #require(ServingProbePolicy.Target(snapshot, owner: "node1"))
   }
 
   /// A node that probes one Service of `node1` on a virtual clock.
   private struct Prober {
-    var probes = ServingProbePolicy()
+    var policy = ServingProbePolicy()
     var now = ContinuousClock.now
-    var active: [ServingProbePolicy.Probe] = []
+    var activeProbes: [ServingProbePolicy.Probe] = []
 
     mutating func setTarget(_ target: ServingProbePolicy.Target) {
-      active = probes.setTarget(target, of: target.service)
+      activeProbes = policy.setTarget(target, of: target.service)
     }
 
     /// Runs rounds of probes. Returns the first round after which the owner is considered failed, or nil if there is
@@ -37,10 +37,10 @@ import Testing
     @discardableResult
     mutating func run(_ rounds: Int, syn: ProbeResult, health: ProbeResult) -> Int? {
       for round in 1...rounds {
-        for probe in active {
-          _ = probes.record(probe.kind == .syn ? syn : health, of: probe, now: now)
+        for probe in activeProbes {
+          _ = policy.record(probe.kind == .syn ? syn : health, of: probe, now: now)
         }
-        if probes.failedOwners == ["node1"] { return round }
+        if policy.failedOwners == ["node1"] { return round }
         now += .milliseconds(500)
       }
       return nil
@@ -55,19 +55,22 @@ import Testing
     var syn = ProbeResult.success
     var health = ProbeResult.success
     /// The round after which the owner is considered failed, or nil if that never happens.
-    var round: Int?
+    var failureRound: Int?
   }
 
   private static let rows = [
     Row(testDescription: "only the speaker is down"),
-    Row(testDescription: "the Pods have stopped", syn: .refused, round: 2),
-    Row(testDescription: "the Cluster policy", isLocal: false, syn: .refused, round: 5),
+    Row(testDescription: "the Pods have stopped", syn: .refused, failureRound: 2),
+    Row(testDescription: "the Cluster policy", isLocal: false, syn: .refused, failureRound: 5),
     Row(testDescription: "kube-proxy restarts at the same time", health: .refused),
-    Row(testDescription: "kube-proxy has stopped, UDP only", tcp: nil, health: .refused, round: 2),
-    Row(testDescription: "everything has stopped", syn: .timedOut, health: .refused, round: 1),
-    Row(testDescription: "packets are lost", syn: .timedOut, health: .timedOut, round: 9),
+    Row(
+      testDescription: "kube-proxy has stopped, UDP only", tcp: nil, health: .refused,
+      failureRound: 2),
+    Row(
+      testDescription: "everything has stopped", syn: .timedOut, health: .refused, failureRound: 1),
+    Row(testDescription: "packets are lost", syn: .timedOut, health: .timedOut, failureRound: 9),
     Row(testDescription: "this node has no link", syn: .notSent, health: .notSent),
-    Row(testDescription: "the node hangs", absence: .suspected, health: .stalled, round: 1),
+    Row(testDescription: "the node hangs", absence: .suspected, health: .stalled, failureRound: 1),
     Row(testDescription: "a partition", absence: .suspected, syn: .timedOut, health: .timedOut),
     Row(testDescription: "a Pod crashes during a suspicion", absence: .suspected, syn: .refused),
     Row(testDescription: "the speaker is healthy", absence: nil, syn: .refused, health: .stalled),
@@ -78,10 +81,10 @@ import Testing
     var prober = Prober()
     prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
     prober.run(1, syn: .success, health: .success)
-    _ = prober.probes.setAbsences(row.absence.map { ["node1": $0] } ?? [:])
-    #expect(prober.run(60, syn: row.syn, health: row.health) == row.round)
-    _ = prober.probes.setAbsences([:])
-    #expect(prober.probes.failedOwners == [])
+    _ = prober.policy.setAbsences(row.absence.map { ["node1": $0] } ?? [:])
+    #expect(prober.run(60, syn: row.syn, health: row.health) == row.failureRound)
+    _ = prober.policy.setAbsences([:])
+    #expect(prober.policy.failedOwners == [])
   }
 
   @Test(arguments: rows)
@@ -90,7 +93,7 @@ import Testing
     prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
     prober.run(1, syn: .success, health: .success)
     prober.run(2, syn: row.syn, health: row.health)
-    _ = prober.probes.setAbsences(["node1": .down])
+    _ = prober.policy.setAbsences(["node1": .down])
     #expect(prober.run(60, syn: row.syn, health: row.health) == nil)
   }
 
@@ -99,7 +102,7 @@ import Testing
     prober.setTarget(try Self.target())
     prober.run(1, syn: .success, health: .success)
     prober.setTarget(try Self.target(sourceRanges: ["198.51.100.0/24"]))
-    _ = prober.probes.setAbsences(["node1": .down])
+    _ = prober.policy.setAbsences(["node1": .down])
     #expect(prober.run(60, syn: .timedOut, health: .success) == nil)
   }
 

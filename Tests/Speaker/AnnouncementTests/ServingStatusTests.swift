@@ -43,9 +43,9 @@ import Testing
         $0.serving.setFailedOwners(["a"])
       },
     ]
-    #expect(ClusterView(nodes: nodes, metadata: all).kubeProxyFailed == ["a"])
+    #expect(ClusterView(nodes: nodes, metadata: all).kubeProxyFailedMembers == ["a"])
     all["c"] = metadata { $0.capabilities.remove(.servingChecks) }
     let view = ClusterView(nodes: nodes, metadata: all, suspects: ["a"])
-    #expect(view.kubeProxyFailed == [] && view.members == ["a", "b", "c"])
+    #expect(view.kubeProxyFailedMembers == [] && view.members == ["a", "b", "c"])
   }
 }

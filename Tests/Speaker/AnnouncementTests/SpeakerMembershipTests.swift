@@ -11,9 +11,10 @@ import Testing
     return node
   }
 
-  func speaker(on node: String, ready: ConditionStatus = "True", ending: Bool = false) -> Pod {
+  func speaker(on node: String, ready: ConditionStatus = "True", isTerminating: Bool = false) -> Pod
+  {
     var pod = Pod(metadata: ObjectMeta(name: "speaker-\(node)"))
-    pod.metadata.deletionTimestamp = ending ? Timestamp(seconds: 0) : nil
+    pod.metadata.deletionTimestamp = isTerminating ? Timestamp(seconds: 0) : nil
     var spec = PodSpec()
     spec.nodeName = node
     pod.spec = spec
@@ -31,7 +32,7 @@ import Testing
       ],
       speakers: [
         speaker(on: "good"), speaker(on: "down"), speaker(on: "new"),
-        speaker(on: "starting", ready: "False"), speaker(on: "ending", ending: true),
+        speaker(on: "starting", ready: "False"), speaker(on: "ending", isTerminating: true),
         speaker(on: "unknown"),
       ])
     #expect(members == ["good"])
@@ -39,7 +40,7 @@ import Testing
 
   @Test func `A node with both a terminating and a new speaker is a member`() {
     let members = SpeakerMembership.members(
-      nodes: [node("n")], speakers: [speaker(on: "n", ending: true), speaker(on: "n")])
+      nodes: [node("n")], speakers: [speaker(on: "n", isTerminating: true), speaker(on: "n")])
     #expect(members == ["n"])
   }
 

@@ -4,18 +4,18 @@ import NetworkAddresses
 import Testing
 
 struct SpeakerMetadataTests {
-  private static let first = MACAddress("02:00:00:00:00:01") ?? .zero
-  private static let second = MACAddress("02:00:00:00:00:02") ?? .zero
+  private static let firstMAC = MACAddress("02:00:00:00:00:01") ?? .zero
+  private static let secondMAC = MACAddress("02:00:00:00:00:02") ?? .zero
 
   @Test func `Encodes to the documented format`() {
     let metadata = SpeakerMetadata(
       version: "1.0", capabilities: .supported.subtracting(NodeRejection.capabilities),
       interfaces: ["eth1": [.ipv4], "br0": .both],
-      macAddresses: [Self.second, Self.first])
+      macAddresses: [Self.secondMAC, Self.firstMAC])
     #expect(
       metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 0x13, 0xef, 3] + Array("1.0".utf8) + [2, 3]
-        + Array("br0".utf8) + [4] + Array("eth1".utf8) + [3, 1] + [2] + Self.first.bytes
-        + Self.second.bytes + [0, 0, 0, 0])
+        + Array("br0".utf8) + [4] + Array("eth1".utf8) + [3, 1] + [2] + Self.firstMAC.bytes
+        + Self.secondMAC.bytes + [0, 0, 0, 0])
   }
 
   @Test func `Interfaces in an older speaker's metadata are assumed to have both families`() {
@@ -31,7 +31,7 @@ struct SpeakerMetadataTests {
     // New fields are only appended, so the prefix that version 0.1 reads is unchanged.
     let metadata = SpeakerMetadata(
       version: "0.1", capabilities: .supported, interfaces: ["br0": [.ipv6], "eth1": [.ipv4]],
-      macAddresses: [Self.first])
+      macAddresses: [Self.firstMAC])
     #expect(Array(metadata.encoded.prefix(bytes.count).dropFirst(8)) == Array(bytes.dropFirst(8)))
   }
 
@@ -40,16 +40,18 @@ struct SpeakerMetadataTests {
     let metadata = SpeakerMetadata(
       version: "v0.1.2-ü", capabilities: .supported,
       interfaces: Dictionary(uniqueKeysWithValues: interfaces.map { ($0, [.ipv6]) }),
-      macAddresses: [Self.first, Self.second])
+      macAddresses: [Self.firstMAC, Self.secondMAC])
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
   }
 
   @Test func `Encodes the MAC address of each interface`() throws {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .supported, interfaces: ["eth1": [.ipv4], "br0": .both])
-    metadata.interfaceMACAddresses = NodeMACAddresses(["eth1": Self.first, "br0": Self.second])
+    metadata.interfaceMACAddresses = NodeMACAddresses([
+      "eth1": Self.firstMAC, "br0": Self.secondMAC,
+    ])
     #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
-    let end: [UInt8] = [2] + Self.second.bytes + Self.first.bytes + [0, 0]
+    let end: [UInt8] = [2] + Self.secondMAC.bytes + Self.firstMAC.bytes + [0, 0]
     #expect(Array(metadata.encoded.suffix(end.count)) == end)
   }
 
@@ -63,7 +65,7 @@ struct SpeakerMetadataTests {
   @Test func `Ignores fields appended by later versions`() {
     let metadata = SpeakerMetadata(
       version: "", capabilities: .supported, interfaces: ["eth0": [.ipv4]],
-      macAddresses: [Self.first])
+      macAddresses: [Self.firstMAC])
     #expect(SpeakerMetadata(decoding: metadata.encoded + [1, 2, 3]) == metadata)
   }
 
@@ -72,7 +74,7 @@ struct SpeakerMetadataTests {
     let metadata = SpeakerMetadata(
       version: String(repeating: "v", count: 300),
       capabilities: .supported.subtracting(NodeRejection.capabilities),
-      interfaces: Dictionary(uniqueKeysWithValues: names), macAddresses: [Self.first])
+      interfaces: Dictionary(uniqueKeysWithValues: names), macAddresses: [Self.firstMAC])
     #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
     let read = try #require(SpeakerMetadata(decoding: metadata.encoded))
     #expect(
@@ -83,7 +85,7 @@ struct SpeakerMetadataTests {
         ])
     #expect(read.interfaces == [:])
     #expect(read.version.count == 64)
-    #expect(read.macAddresses == [Self.first])
+    #expect(read.macAddresses == [Self.firstMAC])
   }
 
   /// The interface names have the kernel's maximum length of 15 bytes. For some value of `count`, the names just fit
@@ -112,7 +114,7 @@ struct SpeakerMetadataTests {
   @Test func `Rejects truncated data and other formats`() {
     let metadata = SpeakerMetadata(
       version: "1", capabilities: .supported, interfaces: ["eth0": .both, "eth1": [.ipv4]],
-      macAddresses: [Self.first])
+      macAddresses: [Self.firstMAC])
     for length in 0..<metadata.encoded.count {
       #expect(SpeakerMetadata(decoding: Array(metadata.encoded.prefix(length))) == nil)
     }

@@ -36,10 +36,10 @@ import Testing
     var testDescription: String
     /// The version and the hash of the Pod's template.
     var pod: (template: String, hash: String) = ("3", "c")
-    var others: [(template: String, hash: String)] = []
-    var isDone = false
-    var isReadable = true
-    var isDeleted = true
+    var otherPods: [(template: String, hash: String)] = []
+    var isRolloutComplete = false
+    var isDaemonSetReadable = true
+    var isPodDeleted = true
     var expected: Bool
   }
 
@@ -47,19 +47,21 @@ import Testing
     Update(testDescription: "the newest", expected: false),
     Update(testDescription: "the first of an update", pod: ("2", "b"), expected: true),
     Update(
-      testDescription: "one of the last of an update", pod: ("2", "b"), others: [("3", "c")],
+      testDescription: "one of the last of an update", pod: ("2", "b"), otherPods: [("3", "c")],
       expected: true),
     Update(
-      testDescription: "kept by a rollback", pod: ("1", "a"), others: [("3", "a"), ("2", "b")],
+      testDescription: "kept by a rollback", pod: ("1", "a"), otherPods: [("3", "a"), ("2", "b")],
       expected: false),
     Update(
-      testDescription: "kept by a rollback that had nothing to do", pod: ("1", "a"), isDone: true,
+      testDescription: "kept by a rollback that had nothing to do", pod: ("1", "a"),
+      isRolloutComplete: true,
       expected: false),
     Update(
-      testDescription: "of a DaemonSet that may not be read", isReadable: false, expected: true),
+      testDescription: "of a DaemonSet that may not be read", isDaemonSetReadable: false,
+      expected: true),
     Update(
-      testDescription: "the same, and nobody has deleted the Pod", isReadable: false,
-      isDeleted: false, expected: false),
+      testDescription: "the same, and nobody has deleted the Pod", isDaemonSetReadable: false,
+      isPodDeleted: false, expected: false),
   ])
   func `An update replaces Pods of older revisions`(update: Update) {
     func pod(_ version: (template: String, hash: String)) -> Pod {
@@ -71,7 +73,7 @@ import Testing
           ]))
     }
     var own = pod(update.pod)
-    if update.isDeleted { own.metadata.deletionTimestamp = Timestamp(microseconds: 1) }
+    if update.isPodDeleted { own.metadata.deletionTimestamp = Timestamp(microseconds: 1) }
     var daemonSet = DaemonSet(
       metadata: ObjectMeta(
         name: "speaker", annotations: ["deprecated.daemonset.template.generation": "3"]))
@@ -79,10 +81,11 @@ import Testing
     var status = DaemonSet.Status(
       currentNumberScheduled: 3, numberMisscheduled: 0, desiredNumberScheduled: 3, numberReady: 3)
     status.observedGeneration = 7
-    status.updatedNumberScheduled = update.isDone ? 3 : 2
+    status.updatedNumberScheduled = update.isRolloutComplete ? 3 : 2
     daemonSet.status = status
     #expect(
-      own.isReplaced(by: update.isReadable ? daemonSet : nil, among: update.others.map(pod))
+      own.isReplaced(
+        by: update.isDaemonSetReadable ? daemonSet : nil, among: update.otherPods.map(pod))
         == update.expected)
   }
 }

@@ -21,7 +21,7 @@ import Testing
         settings: AnnouncementSettings(
           interfaces: .all, refreshInterval: nil, detectsDuplicates: false)))
     return Layer2Ownership.Change(
-      outcome: outcome ?? announced, previous: before, previousAddresses: [],
+      outcome: outcome ?? announced, previousOutcome: before, previousAddresses: [],
       addresses: outcome == nil ? [address] : [])
   }
 
@@ -36,19 +36,21 @@ import Testing
   }
 
   @Test func `The cause of a move is derived from the previous owner's state`() throws {
-    let led = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
+    let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
     var history = TakeoverHistory(startTime: wallClockTime)
     let death = try #require(
-      record(&history, change(led), departure: .init(lastSeen: start + .milliseconds(9_260))))
+      record(
+        &history, change(ownedByOther), departure: .init(lastSeen: start + .milliseconds(9_260))))
     #expect(death.cause == .death)
     #expect(death.previousOwner == "worker-1")
     #expect(death.outage == .milliseconds(740))
     let gracefulLeave = record(
-      &history, change(led), departure: .init(isGraceful: true, lastSeen: start + .seconds(10)))
+      &history, change(ownedByOther),
+      departure: .init(isGraceful: true, lastSeen: start + .seconds(10)))
     #expect(gracefulLeave?.cause == .handover)
-    #expect(record(&history, change(led), departure: .init())?.outage == nil)
-    #expect(record(&history, change(led), isDrained: true)?.cause == .drain)
-    let change = record(&history, change(led))
+    #expect(record(&history, change(ownedByOther), departure: .init())?.outage == nil)
+    #expect(record(&history, change(ownedByOther), isDrained: true)?.cause == .drain)
+    let change = record(&history, change(ownedByOther))
     #expect(change?.cause == .configuration)
     #expect(change?.outage == .zero)
     #expect(history.moves.count == 5)
@@ -59,9 +61,9 @@ import Testing
     var history = TakeoverHistory(startTime: wallClockTime)
     #expect(record(&history, change(.withheld(.noUsableEndpoint))) == nil)
     #expect(history.moves.isEmpty)
-    let led = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
-    _ = record(&history, change(led))
-    #expect(record(&history, change(nil, led)) == nil)
+    let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
+    _ = record(&history, change(ownedByOther))
+    #expect(record(&history, change(nil, ownedByOther)) == nil)
     #expect(history[Self.web] == nil)
     #expect(history.moves.count == 1)
   }
@@ -78,12 +80,12 @@ import Testing
   }
 
   @Test func `The history drops the oldest moves but keeps each Service's current move`() {
-    let led = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
+    let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
     var history = TakeoverHistory(startTime: wallClockTime)
     for number in 0..<200 {
       let service = NamespacedName(namespace: "shop", name: "web-\(number)")
       _ = history.record(
-        change(led), of: service, now: (start, wallClockTime), departure: { _ in nil },
+        change(ownedByOther), of: service, now: (start, wallClockTime), departure: { _ in nil },
         isDrained: { _ in false })
     }
     #expect(history.moves.count == TakeoverHistory.capacity)

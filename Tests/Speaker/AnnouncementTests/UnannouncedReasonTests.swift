@@ -10,21 +10,23 @@ import Testing
 struct ReasonCase: CustomTestStringConvertible {
   var testDescription: String
   /// The text that the description must contain, or nil if no reason is expected.
-  var expected: String?
+  var expectedMessage: String?
   var service = ServiceInfo.web
-  var endpoints = UsableEndpoints(exist: true, nodes: ["node1", "node2"])
-  var layer2 = [ConfiguredL2Advertisement(source: .object)]
+  var endpoints = UsableEndpoints(hasAny: true, nodes: ["node1", "node2"])
+  var layer2 = [ConfiguredL2Advertisement(source: .testObject)]
   var bgp: [ConfiguredBGPAdvertisement] = []
   var cluster = ClusterView(
     nodes: ["node1": NodeInfo(), "node2": NodeInfo()], members: ["node1", "node2"])
 
-  init(_ description: String, _ expected: String?, change: (inout ReasonCase) -> Void = { _ in }) {
+  init(
+    _ description: String, _ expectedMessage: String?, change: (inout ReasonCase) -> Void = { _ in }
+  ) {
     testDescription = description
-    self.expected = expected
+    self.expectedMessage = expectedMessage
     change(&self)
   }
 
-  static let excluded = NodeInfo(labels: [NodeInfo.exclusionLabel: ""])
+  static let excludedNode = NodeInfo(labels: [NodeInfo.exclusionLabel: ""])
 
   static let rows = [
     ReasonCase("announced on layer 2", nil),
@@ -45,26 +47,26 @@ struct ReasonCase: CustomTestStringConvertible {
     },
     ReasonCase(
       "a label on all nodes", NodeRejection.excluded.descriptor.message
-    ) { $0.cluster.nodes = ["node1": Self.excluded, "node2": Self.excluded] },
+    ) { $0.cluster.nodes = ["node1": Self.excludedNode, "node2": Self.excludedNode] },
     ReasonCase(
       "a label here, no speaker there",
       NodeRejection.noSpeaker.descriptor.message
     ) {
-      $0.cluster.nodes["node1"] = Self.excluded
+      $0.cluster.nodes["node1"] = Self.excludedNode
       $0.cluster.members = ["node1"]
     },
     ReasonCase("announced over BGP alone", nil) {
       $0.layer2 = []
-      $0.bgp = [ConfiguredBGPAdvertisement(source: .object)]
-      $0.cluster.nodes["node1"] = Self.excluded
+      $0.bgp = [ConfiguredBGPAdvertisement(source: .testObject)]
+      $0.cluster.nodes["node1"] = Self.excludedNode
     },
     ReasonCase(
       "BGP on excluded nodes",
       NodeRejection.excluded.descriptor.message
     ) {
       $0.layer2 = []
-      $0.bgp = [ConfiguredBGPAdvertisement(source: .object)]
-      $0.cluster.nodes = ["node1": Self.excluded, "node2": Self.excluded]
+      $0.bgp = [ConfiguredBGPAdvertisement(source: .testObject)]
+      $0.cluster.nodes = ["node1": Self.excludedNode, "node2": Self.excludedNode]
     },
   ]
 }
@@ -73,7 +75,7 @@ struct ReasonCase: CustomTestStringConvertible {
   @Test(arguments: ReasonCase.rows) func `Explains why the Service has no announcement`(
     row: ReasonCase
   ) {
-    if let expected = row.expected {
+    if let expected = row.expectedMessage {
       #expect(unannouncedReason(row)?.description.contains(expected) == true)
     } else {
       #expect(unannouncedReason(row) == nil)
@@ -87,7 +89,7 @@ struct ReasonCase: CustomTestStringConvertible {
 
   private func unannouncedReason(_ row: ReasonCase) -> UnannouncedReason? {
     let pool = ConfiguredPool(
-      name: "gold", source: .object,
+      name: "gold", source: .testObject,
       ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) }, l2Advertisements: row.layer2,
       bgpAdvertisements: row.bgp)
     let snapshot = ServiceSnapshot(

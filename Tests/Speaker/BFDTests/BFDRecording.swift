@@ -13,7 +13,7 @@ struct BFDRecording {
     var payload: [UInt8]
   }
 
-  static let all = ["frr-single-hop", "frr-multihop", "bird-multihop"]
+  static let allNames = ["frr-single-hop", "frr-multihop", "bird-multihop"]
 
   let datagrams: [Datagram]
 

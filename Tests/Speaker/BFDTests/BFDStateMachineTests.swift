@@ -7,15 +7,15 @@ import Testing
 /// A state machine with a manual clock.
 private struct Harness {
   var now = ContinuousClock.now
-  var table = BFDStateMachine()
+  var stateMachine = BFDStateMachine()
   var generator = SeededGenerator(seed: 1)
 
   static let peer = IPAddress.v4(IPv4Address(rawValue: 0xc000_0202))
   static let localAddress = IPAddress.v4(IPv4Address(rawValue: 0xc000_0201))
 
-  mutating func set(_ sessions: SessionSettings...) -> [Action] {
+  mutating func setSessions(_ sessions: SessionSettings...) -> [Action] {
     var actions: [Action] = []
-    table.setSessions(sessions, now: now, using: &generator, into: &actions)
+    stateMachine.setSessions(sessions, now: now, using: &generator, into: &actions)
     return actions
   }
 
@@ -23,9 +23,9 @@ private struct Harness {
   mutating func advance(by duration: Duration = .zero) -> [Action] {
     var actions: [Action] = []
     let end = now + duration
-    while let deadline = table.deadline, deadline <= end {
+    while let deadline = stateMachine.deadline, deadline <= end {
       now = max(now, deadline)
-      table.advance(now: now, using: &generator, into: &actions)
+      stateMachine.advance(now: now, using: &generator, into: &actions)
     }
     now = end
     return actions
@@ -40,7 +40,7 @@ private struct Harness {
     var bytes: [UInt8] = []
     ControlPacket(state: state, myDiscr: 77, yourDiscr: yourDiscr).encode(into: &bytes)
     var actions: [Action] = []
-    table.receive(
+    stateMachine.receive(
       bytes.span.bytes,
       .init(
         source: source, destination: destination, kind: kind, interface: interface,
@@ -51,7 +51,7 @@ private struct Harness {
 }
 
 extension [Action] {
-  fileprivate var sent: [ControlPacket] {
+  fileprivate var sentPackets: [ControlPacket] {
     compactMap { if case .send(let packet, _, _) = $0 { packet } else { nil } }
   }
 
@@ -67,27 +67,27 @@ struct BFDStateMachineTests {
 
   @Test func `The first packet is matched by address and later ones by discriminator`() throws {
     var harness = Harness()
-    _ = harness.set(Self.settings)
-    let localAddress = try #require(harness.advance().sent.first?.myDiscr)
-    #expect(harness.receive(.down).sent.map(\.yourDiscr) == [77])
-    #expect(harness.receive(.initialize, yourDiscr: localAddress).sent.map(\.state) == [.up])
+    _ = harness.setSessions(Self.settings)
+    let localAddress = try #require(harness.advance().sentPackets.first?.myDiscr)
+    #expect(harness.receive(.down).sentPackets.map(\.yourDiscr) == [77])
+    #expect(harness.receive(.initialize, yourDiscr: localAddress).sentPackets.map(\.state) == [.up])
     #expect(harness.receive(.up, yourDiscr: localAddress &+ 1) == [])
     #expect(harness.receive(.up, from: Harness.localAddress, yourDiscr: localAddress) == [])
     #expect(harness.receive(.down, from: Harness.localAddress) == [])
-    #expect(harness.table.dropCounts == [.noSession: 3])
+    #expect(harness.stateMachine.dropCounts == [.noSession: 3])
   }
 
   @Test func `Sessions to one peer are distinguished by local address, interface and VRF`() {
     let other = IPAddress.v4(IPv4Address(rawValue: 0xc000_0203))
     var harness = Harness()
-    harness.table.interfaces = ["eth1": 3]
+    harness.stateMachine.interfaceIndices = ["eth1": 3]
     let keys = [
       SessionKey(peer: Harness.peer, local: Harness.localAddress),
       SessionKey(peer: Harness.peer, vrf: "red"),
       SessionKey(peer: Harness.peer, interface: "eth1"),
       SessionKey(peer: Harness.peer, interface: "eth9"),
     ]
-    _ = harness.set(
+    _ = harness.setSessions(
       SessionSettings(keys[0]), SessionSettings(keys[1]), SessionSettings(keys[2]),
       SessionSettings(keys[3]))
     _ = harness.advance()
@@ -95,7 +95,7 @@ struct BFDStateMachineTests {
     _ = harness.receive(.down, to: other, vrf: "red")
     _ = harness.receive(.down, to: other, interface: 3)
     _ = harness.receive(.down, to: Harness.localAddress, interface: 2)
-    let initializing = harness.table.statuses.filter { $0.state == .initialize }.map(\.key)
+    let initializing = harness.stateMachine.statuses.filter { $0.state == .initialize }.map(\.key)
     #expect(Set(initializing) == Set(keys.dropLast()))
   }
 
@@ -103,12 +103,12 @@ struct BFDStateMachineTests {
 
   @Test func `A single-hop session accepts only packets with TTL 255`() throws {
     var harness = Harness()
-    _ = harness.set(Self.settings)
+    _ = harness.setSessions(Self.settings)
     #expect(harness.receive(.down, timeToLive: 254) == [])
-    #expect(harness.table.dropCounts == [.timeToLive: 1])
-    let status = try #require(harness.table.statuses.first)
+    #expect(harness.stateMachine.dropCounts == [.timeToLive: 1])
+    let status = try #require(harness.stateMachine.statuses.first)
     #expect(status.lastDrop == .init(reason: .timeToLive, timeToLive: 254))
-    #expect(status.counters.dropped == 1)
+    #expect(status.counters.packetsDropped == 1)
     #expect(harness.receive(.down) != [])
   }
 
@@ -116,11 +116,11 @@ struct BFDStateMachineTests {
     var settings = Self.settings
     settings.kind = .multihop
     var harness = Harness()
-    _ = harness.set(settings)
+    _ = harness.setSessions(settings)
     #expect(harness.receive(.down, kind: .multihop, timeToLive: 64) != [])
     settings.minimumTimeToLive = 254
     harness = Harness()
-    _ = harness.set(settings)
+    _ = harness.setSessions(settings)
     #expect(harness.receive(.down, kind: .multihop, timeToLive: 253) == [])
     #expect(harness.receive(.down, kind: .multihop, timeToLive: 254) != [])
   }
@@ -129,93 +129,93 @@ struct BFDStateMachineTests {
 
   @Test func `A session that is down adopts the kind of its peer`() throws {
     var harness = Harness()
-    _ = harness.set(Self.settings)
+    _ = harness.setSessions(Self.settings)
     #expect(harness.advance().kinds == [.singleHop])
     #expect(harness.receive(.down, kind: .multihop, timeToLive: 64).kinds == [.multihop])
-    let localAddress = try #require(harness.advance(by: .seconds(1)).sent.first?.myDiscr)
+    let localAddress = try #require(harness.advance(by: .seconds(1)).sentPackets.first?.myDiscr)
     _ = harness.receive(.up, kind: .multihop, timeToLive: 64, yourDiscr: localAddress)
-    #expect(harness.table.statuses.map(\.state) == [.up])
-    #expect(harness.table.statuses.map(\.kind) == [.multihop])
+    #expect(harness.stateMachine.statuses.map(\.state) == [.up])
+    #expect(harness.stateMachine.statuses.map(\.kind) == [.multihop])
     // A session that is up ignores packets of the other kind.
     #expect(harness.receive(.down, kind: .singleHop) == [])
-    #expect(harness.table.dropCounts == [.otherKind: 1])
+    #expect(harness.stateMachine.dropCounts == [.otherKind: 1])
     // Applying the same settings again does not restore the configured kind.
-    #expect(harness.set(Self.settings) == [])
-    #expect(harness.table.statuses.map(\.kind) == [.multihop])
+    #expect(harness.setSessions(Self.settings) == [])
+    #expect(harness.stateMachine.statuses.map(\.kind) == [.multihop])
   }
 
   @Test func `Changing the configured kind replaces the session`() {
     var harness = Harness()
-    _ = harness.set(Self.settings)
+    _ = harness.setSessions(Self.settings)
     _ = harness.advance()
     _ = harness.receive(.down)
     var settings = Self.settings
     settings.kind = .multihop
-    let actions = harness.set(settings)
-    #expect(actions.sent.map(\.state) == [.adminDown])
-    #expect(harness.advance(by: .milliseconds(200)).sent.map(\.state) == [.down])
-    #expect(harness.table.statuses.map(\.kind) == [.multihop])
+    let actions = harness.setSessions(settings)
+    #expect(actions.sentPackets.map(\.state) == [.adminDown])
+    #expect(harness.advance(by: .milliseconds(200)).sentPackets.map(\.state) == [.down])
+    #expect(harness.stateMachine.statuses.map(\.kind) == [.multihop])
   }
 
   // MARK: Adding and removing sessions
 
   @Test func `Changing the intervals keeps a session up`() throws {
     var harness = Harness()
-    _ = harness.set(Self.settings)
+    _ = harness.setSessions(Self.settings)
     _ = harness.advance()
     _ = harness.receive(.down)
-    let localAddress = try #require(harness.advance(by: .seconds(1)).sent.first?.myDiscr)
+    let localAddress = try #require(harness.advance(by: .seconds(1)).sentPackets.first?.myDiscr)
     _ = harness.receive(.up, yourDiscr: localAddress)
     var settings = Self.settings
     settings.transmitInterval = .milliseconds(100)
-    #expect(harness.set(settings).sent.map(\.isPoll) == [true])
-    #expect(harness.table.statuses.map(\.state) == [.up])
+    #expect(harness.setSessions(settings).sentPackets.map(\.isPoll) == [true])
+    #expect(harness.stateMachine.statuses.map(\.state) == [.up])
   }
 
   @Test func `A removed session sends AdminDown and is then deleted`() {
     var harness = Harness()
-    _ = harness.set(Self.settings)
+    _ = harness.setSessions(Self.settings)
     _ = harness.advance()
     _ = harness.receive(.down)
-    var actions = harness.set()
-    #expect(!harness.table.isEmpty)
+    var actions = harness.setSessions()
+    #expect(!harness.stateMachine.isEmpty)
     #expect(harness.receive(.down) == [])
-    #expect(harness.table.dropCounts == [.administrativelyDown: 1])
+    #expect(harness.stateMachine.dropCounts == [.administrativelyDown: 1])
     actions += harness.advance(by: .milliseconds(100))
-    #expect(actions.sent.map(\.state) == [.adminDown, .adminDown, .adminDown])
+    #expect(actions.sentPackets.map(\.state) == [.adminDown, .adminDown, .adminDown])
     guard case .close = actions.last else {
       Issue.record("\(actions)")
       return
     }
-    #expect(harness.table.isEmpty)
-    #expect(harness.table.deadline == nil)
+    #expect(harness.stateMachine.isEmpty)
+    #expect(harness.stateMachine.deadline == nil)
   }
 
   @Test func `Adding a session cancels the remaining AdminDown packets to its peer`() {
     var harness = Harness()
-    _ = harness.set(Self.settings)
+    _ = harness.setSessions(Self.settings)
     _ = harness.advance()
     _ = harness.receive(.down)
-    #expect(harness.set().sent.map(\.state) == [.adminDown])
+    #expect(harness.setSessions().sentPackets.map(\.state) == [.adminDown])
     // The new session has a different key but the same peer.
     let again = SessionSettings(SessionKey(peer: Harness.peer, local: Harness.localAddress))
-    #expect(harness.set(again).sent == [])
-    #expect(harness.advance(by: .milliseconds(500)).sent.map(\.state) == [.down])
-    #expect(harness.table.statuses.map(\.key) == [again.key])
+    #expect(harness.setSessions(again).sentPackets == [])
+    #expect(harness.advance(by: .milliseconds(500)).sentPackets.map(\.state) == [.down])
+    #expect(harness.stateMachine.statuses.map(\.key) == [again.key])
   }
 
   @Test func `The first of two sessions with the same key is used`() {
     var harness = Harness()
     var second = Self.settings
     second.detectMultiplier = 9
-    _ = harness.set(Self.settings, second)
-    #expect(harness.advance().sent.map(\.detectMult) == [3])
+    _ = harness.setSessions(Self.settings, second)
+    #expect(harness.advance().sentPackets.map(\.detectMult) == [3])
   }
 
   @Test func `Random packets cause no crash and at most two packets in response`() {
     var harness = Harness()
-    _ = harness.set(Self.settings)
-    let localAddress = harness.advance().sent.first?.myDiscr ?? 0
+    _ = harness.setSessions(Self.settings)
+    let localAddress = harness.advance().sentPackets.first?.myDiscr ?? 0
     var generator = SeededGenerator(seed: 2)
     for _ in 0..<50_000 {
       var bytes = (0..<Int.random(in: 0...30, using: &generator)).map { _ in
@@ -228,17 +228,17 @@ struct BFDStateMachineTests {
         }
       }
       var actions: [Action] = []
-      harness.table.receive(
+      harness.stateMachine.receive(
         bytes.span.bytes,
         .init(
           source: Harness.peer, destination: Harness.localAddress, kind: .singleHop, interface: 2,
           timeToLive: Bool.random(using: &generator) ? 255 : 1),
         now: harness.now, using: &harness.generator, into: &actions)
       // No packet triggers more than one response and one state change.
-      #expect(actions.sent.count <= 2)
+      #expect(actions.sentPackets.count <= 2)
       _ = harness.advance(by: .microseconds(100))
     }
-    #expect(harness.table.dropCounts.count > 3)
+    #expect(harness.stateMachine.dropCounts.count > 3)
   }
 }
 

@@ -4,7 +4,7 @@ import Testing
 @testable import BFD
 
 struct ControlPacketTests {
-  @Test(arguments: BFDRecording.all)
+  @Test(arguments: BFDRecording.allNames)
   func `Packets captured from real routers round-trip unchanged`(recording: String) throws {
     for datagram in try BFDRecording(recording).datagrams {
       let packet = try ControlPacket(decoding: datagram.payload.span.bytes)
@@ -56,8 +56,8 @@ struct ControlPacketTests {
     for state in BFDSessionState.allCases {
       var bytes: [UInt8] = []
       ControlPacket(state: state, myDiscr: 1, yourDiscr: 0).encode(into: &bytes)
-      let isTaken = (try? ControlPacket(decoding: bytes.span.bytes)) != nil
-      #expect(isTaken == (state == .down || state == .adminDown))
+      let isAccepted = (try? ControlPacket(decoding: bytes.span.bytes)) != nil
+      #expect(isAccepted == (state == .down || state == .adminDown))
     }
   }
 

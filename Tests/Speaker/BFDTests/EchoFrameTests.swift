@@ -11,7 +11,7 @@ struct EchoFrameTests {
 
   /// A Control packet from 02:00:00:00:00:02 to 02:00:00:00:00:01.
   private static func controlFrame(_ source: String, _ destination: String) throws -> EchoFrame {
-    var frame = try #require(decode(bytes(returned)))
+    var frame = try #require(decode(bytes(returnedEchoHex)))
     frame.destinationMAC = try #require(MACAddress("02:00:00:00:00:01"))
     frame.sourceMAC = try #require(MACAddress("02:00:00:00:00:02"))
     frame.source = try #require(IPAddress(source))
@@ -21,7 +21,7 @@ struct EchoFrameTests {
   }
 
   /// An echo packet sent by FRR 8.4.4 and looped back by the peer's kernel.
-  private static let returned =
+  private static let returnedEchoHex =
     "12d79b6ea9b00a53ca08630c080045c00034e0810000fe11aeb50a600c010a600c010ec90ec9"
     + "0020608701180000585a78520000000000000eaf000000000002745d"
 
@@ -33,7 +33,7 @@ struct EchoFrameTests {
   }
 
   @Test func `A returned echo packet is decoded`() throws {
-    let frame = try #require(Self.decode(Self.bytes(Self.returned)))
+    let frame = try #require(Self.decode(Self.bytes(Self.returnedEchoHex)))
     #expect(frame.source == IPAddress("10.96.12.1"))
     #expect(frame.destination == frame.source)
     #expect(frame.timeToLive == 254)
@@ -66,7 +66,7 @@ struct EchoFrameTests {
   }
 
   @Test func `Truncated and random frames do not crash the decoder`() {
-    let complete = Self.bytes(Self.returned)
+    let complete = Self.bytes(Self.returnedEchoHex)
     for length in 0..<complete.count {
       _ = Self.decode(Array(complete.prefix(length)))
     }

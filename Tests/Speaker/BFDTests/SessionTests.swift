@@ -362,7 +362,7 @@ struct SessionTests {
 
   // MARK: Echoes
 
-  private func echoing() -> Harness {
+  private func makeEchoHarness() -> Harness {
     var harness = Harness.up { $0.isEchoEnabled = true }
     harness.receive(.up, echo: 20_000)
     return harness
@@ -371,7 +371,7 @@ struct SessionTests {
   private func hasEcho(_ actions: [Action]) -> Bool { actions.contains(.sendEcho(session: 1)) }
 
   @Test func `Echo packets are sent only if both ends enable them`() {
-    var harness = echoing()
+    var harness = makeEchoHarness()
     #expect(hasEcho(harness.advance()))
     var last = harness.now
     repeat {} while !hasEcho(harness.advance())
@@ -402,7 +402,7 @@ struct SessionTests {
   }
 
   @Test func `The session goes down when echo packets stop returning`() {
-    var harness = echoing()
+    var harness = makeEchoHarness()
     harness.advance()
     harness.session.receivedEcho(now: harness.now)
     let returned = harness.now
@@ -417,7 +417,7 @@ struct SessionTests {
   }
 
   @Test func `Echo packets that never returned or were not sent do not take the session down`() {
-    var harness = echoing()
+    var harness = makeEchoHarness()
     for round in 0..<100 {
       harness.receive(.up, echo: 20_000)
       if round == 50 { harness.session.receivedEcho(now: harness.now) }

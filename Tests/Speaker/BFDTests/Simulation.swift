@@ -11,7 +11,7 @@ struct Simulation {
   struct Endpoint {
     var address: IPAddress
     var settings: SessionSettings
-    var table = BFDStateMachine()
+    var stateMachine = BFDStateMachine()
     var isAlive = true
     /// When the last packet arrived.
     var lastReceived: Instant?
@@ -22,7 +22,7 @@ struct Simulation {
 
   struct Event {
     var time: Instant
-    var end: Int
+    var endpointIndex: Int
     var event: SessionTransition.Event
     /// The time since the last packet from the other end.
     var timeSinceLastPacket: Duration
@@ -37,7 +37,7 @@ struct Simulation {
 
   let start = ContinuousClock.now
   private(set) var now: Instant
-  private(set) var ends: [Endpoint]
+  private(set) var endpoints: [Endpoint]
   private(set) var events: [Event] = []
   /// The number of packets lost per thousand.
   var lossPerMille = 0
@@ -49,43 +49,43 @@ struct Simulation {
 
   /// Creates both ends.
   ///
-  /// - Parameter change: Called once per end to adjust its settings.
+  /// - Parameter updateSettings: Called once per end to adjust its settings.
   init(seed: UInt64, _ change: (inout SessionSettings, inout SeededGenerator) -> Void) {
     generator = SeededGenerator(seed: seed)
     now = start
     let addresses = [1, 2].map { IPAddress.v4(IPv4Address(rawValue: 0xc000_0200 + $0)) }
-    ends = []
+    endpoints = []
     for index in 0...1 {
       var settings = SessionSettings(SessionKey(peer: addresses[1 - index]))
       change(&settings, &generator)
-      ends.append(Endpoint(address: addresses[index], settings: settings))
+      endpoints.append(Endpoint(address: addresses[index], settings: settings))
     }
-    for index in 0...1 { apply(index) }
+    for index in 0...1 { applySettings(of: index) }
   }
 
   /// Applies an endpoint's current settings to its state machine.
-  private mutating func apply(_ index: Int) {
+  private mutating func applySettings(of index: Int) {
     var actions: [Action] = []
-    ends[index].table.setSessions(
-      [ends[index].settings], now: now, using: &generator, into: &actions)
+    endpoints[index].stateMachine.setSessions(
+      [endpoints[index].settings], now: now, using: &generator, into: &actions)
     perform(actions, of: index)
   }
 
-  mutating func change(_ index: Int, _ body: (inout SessionSettings) -> Void) {
-    body(&ends[index].settings)
-    apply(index)
+  mutating func updateSettings(of index: Int, _ body: (inout SessionSettings) -> Void) {
+    body(&endpoints[index].settings)
+    applySettings(of: index)
   }
 
   /// Kills the process without sending AdminDown.
   mutating func kill(_ index: Int) {
-    ends[index].isAlive = false
-    ends[index].table = BFDStateMachine()
-    ends[index].state = .down
+    endpoints[index].isAlive = false
+    endpoints[index].stateMachine = BFDStateMachine()
+    endpoints[index].state = .down
   }
 
   mutating func restart(_ index: Int) {
-    ends[index].isAlive = true
-    apply(index)
+    endpoints[index].isAlive = true
+    applySettings(of: index)
   }
 
   mutating func run(for duration: Duration, until isReached: (Simulation) -> Bool = { _ in false })
@@ -96,8 +96,8 @@ struct Simulation {
         inFlightPackets[$0].arrival < inFlightPackets[$1].arrival
       }
       let arrival = flight.map { inFlightPackets[$0].arrival }
-      let due = ends.indices.compactMap { index in
-        ends[index].table.deadline.map { (time: $0, end: index) }
+      let due = endpoints.indices.compactMap { index in
+        endpoints[index].stateMachine.deadline.map { (time: $0, end: index) }
       }.min { $0.time < $1.time }
       guard let next = [arrival, due?.time].compactMap({ $0 }).min(), next <= end else { break }
       now = max(now, next)
@@ -105,7 +105,7 @@ struct Simulation {
         deliver(inFlightPackets.remove(at: flight))
       } else if let due {
         var actions: [Action] = []
-        ends[due.end].table.advance(now: now, using: &generator, into: &actions)
+        endpoints[due.end].stateMachine.advance(now: now, using: &generator, into: &actions)
         perform(actions, of: due.end)
       }
     }
@@ -113,15 +113,15 @@ struct Simulation {
   }
 
   private mutating func deliver(_ flight: InFlightPacket) {
-    guard ends[flight.destination].isAlive else { return }
+    guard endpoints[flight.destination].isAlive else { return }
     var actions: [Action] = []
-    ends[flight.destination].table.receive(
+    endpoints[flight.destination].stateMachine.receive(
       flight.bytes.span.bytes,
       .init(
-        source: ends[1 - flight.destination].address,
-        destination: ends[flight.destination].address, kind: flight.kind, interface: 1,
+        source: endpoints[1 - flight.destination].address,
+        destination: endpoints[flight.destination].address, kind: flight.kind, interface: 1,
         timeToLive: 255), now: now, using: &generator, into: &actions)
-    ends[flight.destination].lastReceived = now
+    endpoints[flight.destination].lastReceived = now
     perform(actions, of: flight.destination)
   }
 
@@ -136,31 +136,31 @@ struct Simulation {
         packet.encode(into: &bytes)
         let delay = Duration.microseconds(Int.random(in: delay, using: &generator))
         // Packets in one direction are not reordered.
-        let arrival = max(now + delay, ends[1 - index].nextArrival ?? now)
-        ends[1 - index].nextArrival = arrival + .microseconds(1)
+        let arrival = max(now + delay, endpoints[1 - index].nextArrival ?? now)
+        endpoints[1 - index].nextArrival = arrival + .microseconds(1)
         inFlightPackets.append(
           InFlightPacket(arrival: arrival, destination: 1 - index, bytes: bytes, kind: kind))
       case .report(let report):
-        ends[index].state = report.event == .up ? .up : .down
+        endpoints[index].state = report.event == .up ? .up : .down
         events.append(
           Event(
-            time: now, end: index, event: report.event,
-            timeSinceLastPacket: ends[index].lastReceived.map { now - $0 } ?? .zero))
+            time: now, endpointIndex: index, event: report.event,
+            timeSinceLastPacket: endpoints[index].lastReceived.map { now - $0 } ?? .zero))
       case .sendEcho(let session):
-        ends[index].table.echoSendFailed(session: session)
+        endpoints[index].stateMachine.echoSendFailed(session: session)
       case .close:
         break
       }
     }
   }
 
-  var isUp: Bool { ends.allSatisfy { $0.state == .up } }
+  var isUp: Bool { endpoints.allSatisfy { $0.state == .up } }
 
   var downEvents: [Event] { events.filter { $0.event != .up } }
 
   /// Returns the detection time of an end, as negotiated with the other end.
   func detectionTime(_ index: Int) -> Duration {
-    max(ends[index].settings.receiveInterval, ends[1 - index].settings.transmitInterval)
-      * Int(ends[1 - index].settings.detectMultiplier)
+    max(endpoints[index].settings.receiveInterval, endpoints[1 - index].settings.transmitInterval)
+      * Int(endpoints[1 - index].settings.detectMultiplier)
   }
 }

@@ -31,7 +31,7 @@ struct SimulationTests {
         simulation.run(for: pause)
         let end = Int.random(in: 0...1, using: &simulation.generator)
         var generator = simulation.generator
-        simulation.change(end) { Self.randomize(&$0, &generator) }
+        simulation.updateSettings(of: end) { Self.randomize(&$0, &generator) }
         simulation.generator = generator
       }
       #expect(simulation.downEvents.isEmpty, "seed \(seed)")
@@ -46,7 +46,8 @@ struct SimulationTests {
       simulation.run(for: .seconds(120))
       for down in simulation.downEvents where down.event == .down(.detectionTimeExpired) {
         downs += 1
-        #expect(down.timeSinceLastPacket >= simulation.detectionTime(down.end), "seed \(seed)")
+        #expect(
+          down.timeSinceLastPacket >= simulation.detectionTime(down.endpointIndex), "seed \(seed)")
       }
     }
     // Make sure that sessions did go down, or the test would prove nothing.
@@ -61,7 +62,7 @@ struct SimulationTests {
       let linkDownTime = simulation.now
       simulation.run(for: .seconds(20))
       for end in 0...1 {
-        let down = simulation.downEvents.first { $0.end == end }
+        let down = simulation.downEvents.first { $0.endpointIndex == end }
         #expect(down?.event == .down(.detectionTimeExpired), "seed \(seed)")
         let latency = Duration.milliseconds(1)
         #expect(
@@ -83,7 +84,7 @@ struct SimulationTests {
       simulation.restart(0)
       let back = simulation.now
       simulation.run(for: .milliseconds(10)) { !$0.downEvents.isEmpty }
-      #expect(simulation.downEvents.map(\.end) == [1], "seed \(seed)")
+      #expect(simulation.downEvents.map(\.endpointIndex) == [1], "seed \(seed)")
       #expect(simulation.now - back <= .milliseconds(2), "seed \(seed)")
       simulation.run(for: .seconds(2)) { $0.isUp }
       #expect(simulation.isUp, "seed \(seed)")

@@ -12,10 +12,10 @@ import Testing
 struct BFDDaemonNamespaceTests {
   private func withBothEnds(
     _ link: BFDLink, _ near: SessionSettings, _ far: SessionSettings,
-    _ body: (RunningSpeaker, RunningSpeaker) async throws -> Void
+    _ body: (RunningBFDDaemon, RunningBFDDaemon) async throws -> Void
   ) async throws {
-    try await RunningSpeaker.with(in: link.node, [near]) { node in
-      try await RunningSpeaker.with(in: link.router, [far]) { router in
+    try await RunningBFDDaemon.with(in: link.node, [near]) { node in
+      try await RunningBFDDaemon.with(in: link.router, [far]) { router in
         try await body(node, router)
       }
     }
@@ -27,16 +27,16 @@ struct BFDDaemonNamespaceTests {
   ) async throws {
     try await BFDLink.with { link in
       try await withBothEnds(link, try session(far), try session(near)) { node, router in
-        #expect(await node.next() == .up)
-        #expect(await router.next() == .up)
-        #expect(node.speaker.statuses.map(\.state) == [.up])
+        #expect(await node.nextEvent() == .up)
+        #expect(await router.nextEvent() == .up)
+        #expect(node.daemon.statuses.map(\.state) == [.up])
         try await link.router.ip("link", "set", "b0", "down")
-        #expect(await node.next() == .down(.detectionTimeExpired))
-        #expect(node.speaker.statuses.map(\.diagnostic) == [.detectionTimeExpired])
+        #expect(await node.nextEvent() == .down(.detectionTimeExpired))
+        #expect(node.daemon.statuses.map(\.diagnostic) == [.detectionTimeExpired])
         try await link.router.ip("link", "set", "b0", "up")
         // The kernel removed the IPv6 address when the link went down.
         try await link.router.ip("addr", "replace", "fd00::2/64", "dev", "b0", "nodad")
-        #expect(await node.next() == .up)
+        #expect(await node.nextEvent() == .up)
         try await TestProcess.waitUntil("metrics") {
           try node.counter("session_up_events", peer: far) == 2
         }
@@ -56,7 +56,7 @@ struct BFDDaemonNamespaceTests {
         link, try session("fe80::ff:fe00:2", interface: "a0"),
         try session("fe80::ff:fe00:1", interface: "b0")
       ) { node, _ in
-        #expect(await node.next() == .up)
+        #expect(await node.nextEvent() == .up)
       }
     }
   }
@@ -70,15 +70,15 @@ struct BFDDaemonNamespaceTests {
           $0.first?.socketError?.contains("Cannot assign requested address") == true
         }
         try await link.node.ip("addr", "add", "192.0.2.77/24", "dev", "a0")
-        #expect(await node.next() == .up)
-        #expect(node.speaker.statuses.map(\.socketError) == [nil])
+        #expect(await node.nextEvent() == .up)
+        #expect(node.daemon.statuses.map(\.socketError) == [nil])
       }
     }
   }
 
   /// Occupies the BFD port on a node while `body` runs.
-  private func withPort<Result>(
-    of node: TestNamespace, _ body: () async throws -> Result
+  private func withPortInUse<Result>(
+    on node: TestNamespace, _ body: () async throws -> Result
   ) async throws -> Result {
     let signal = try ThreadSignal()
     let (taken, isTaken) = AsyncStream.makeStream(of: Void.self)
@@ -102,14 +102,14 @@ struct BFDDaemonNamespaceTests {
     return result
   }
 
-  private static let conflictingPort = "UDP port 3784"
+  private static let portConflictMessage = "UDP port 3784"
 
   @Test func `A port in use is reported and bound once it is free`() async throws {
     try await BFDLink.with { link in
-      try await RunningSpeaker.with(in: link.router, [try session("192.0.2.1")]) { _ in
-        try await withSpeakerWithoutPort(link, portReuseDelay: .zero) { node in
-          #expect(await node.next() == .up)
-          #expect(node.speaker.statuses.map(\.socketError) == [nil])
+      try await RunningBFDDaemon.with(in: link.router, [try session("192.0.2.1")]) { _ in
+        try await withDaemonAfterPortConflict(link, portReuseDelay: .zero) { node in
+          #expect(await node.nextEvent() == .up)
+          #expect(node.daemon.statuses.map(\.socketError) == [nil])
         }
       }
     }
@@ -117,25 +117,25 @@ struct BFDDaemonNamespaceTests {
 
   @Test func `Another process can reclaim the BFD port after it restarts`() async throws {
     try await BFDLink.with { link in
-      try await withSpeakerWithoutPort(link, portReuseDelay: .seconds(60)) { _ in
+      try await withDaemonAfterPortConflict(link, portReuseDelay: .seconds(60)) { _ in
         // The daemon checks the port once per second.
         try await Task.sleep(for: .milliseconds(1500))
-        try await withPort(of: link.node) {}
+        try await withPortInUse(on: link.node) {}
       }
     }
   }
 
   /// Starts a daemon while its port is in use, frees the port, and then runs `body`.
-  private func withSpeakerWithoutPort(
-    _ link: BFDLink, portReuseDelay: Duration, _ body: (RunningSpeaker) async throws -> Void
+  private func withDaemonAfterPortConflict(
+    _ link: BFDLink, portReuseDelay: Duration, _ body: (RunningBFDDaemon) async throws -> Void
   ) async throws {
-    try await RunningSpeaker.with(in: link.node, [], portReuseDelay: portReuseDelay) { node in
-      try await withPort(of: link.node) {
-        node.speaker.setSessions([try session()])
+    try await RunningBFDDaemon.with(in: link.node, [], portReuseDelay: portReuseDelay) { node in
+      try await withPortInUse(on: link.node) {
+        node.daemon.setSessions([try session()])
         try await node.waitUntil("the reason") {
-          $0.first?.socketError?.contains(Self.conflictingPort) == true
+          $0.first?.socketError?.contains(Self.portConflictMessage) == true
         }
-        #expect(node.speaker.statuses.map(\.conflictingPort) == [3784])
+        #expect(node.daemon.statuses.map(\.conflictingPort) == [3784])
       }
       try await body(node)
     }
@@ -144,10 +144,10 @@ struct BFDDaemonNamespaceTests {
   @Test func `No port is bound without sessions`() async throws {
     try await BFDLink.with { link in
       let sockets = { try await link.node.run("ss", "-Hlun") }
-      try await RunningSpeaker.with(in: link.node, []) { node in
-        node.speaker.setSessions([try session()])
+      try await RunningBFDDaemon.with(in: link.node, []) { node in
+        node.daemon.setSessions([try session()])
         try await TestProcess.waitUntil("listeners") { try await sockets().contains(":3784 ") }
-        node.speaker.setSessions([])
+        node.daemon.setSessions([])
         try await TestProcess.waitUntil("no listeners") { try await sockets().isEmpty }
       }
     }
@@ -156,13 +156,13 @@ struct BFDDaemonNamespaceTests {
   @Test func `Interval changes and session removal reach the peer`() async throws {
     try await BFDLink.with { link in
       try await withBothEnds(link, try session(), try session("192.0.2.1")) { node, router in
-        #expect(await router.next() == .up)
-        node.speaker.setSessions([try session { $0.transmitInterval = .milliseconds(200) }])
+        #expect(await router.nextEvent() == .up)
+        node.daemon.setSessions([try session { $0.transmitInterval = .milliseconds(200) }])
         try await router.waitUntil("the detection time") {
           $0.first?.detectionTime == .milliseconds(600)
         }
-        node.speaker.setSessions([])
-        #expect(await router.next() == .down(.neighborAdministrativelyDown))
+        node.daemon.setSessions([])
+        #expect(await router.nextEvent() == .down(.neighborAdministrativelyDown))
         try await node.waitUntil("no session") { $0.isEmpty }
       }
     }
@@ -181,7 +181,7 @@ struct BFDDaemonNamespaceTests {
           $0.first?.lastDrop?.reason == .timeToLive && $0.first?.lastDrop?.timeToLive == 250
         }
         try await TestProcess.waitUntil("metrics") {
-          try node.dropped("timeToLive") > 0
+          try node.dropCount(reason: "timeToLive") > 0
         }
       }
     }

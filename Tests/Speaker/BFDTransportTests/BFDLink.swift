@@ -35,13 +35,13 @@ struct BFDLink {
 }
 
 /// A running BFD daemon under test.
-struct RunningSpeaker {
-  let speaker: BFDDaemon
+struct RunningBFDDaemon {
+  let daemon: BFDDaemon
   let metrics: TestMetrics
 
   static func with(
     in namespace: TestNamespace, _ sessions: [SessionSettings],
-    portReuseDelay: Duration = .zero, _ body: (RunningSpeaker) async throws -> Void
+    portReuseDelay: Duration = .zero, _ body: (RunningBFDDaemon) async throws -> Void
   ) async throws {
     var configuration = BFDDaemon.Configuration()
     configuration.portReuseDelay = portReuseDelay
@@ -53,21 +53,21 @@ struct RunningSpeaker {
     speaker.setSessions(sessions)
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await speaker.run() }
-      try await body(RunningSpeaker(speaker: speaker, metrics: metrics))
+      try await body(RunningBFDDaemon(daemon: speaker, metrics: metrics))
       await speaker.shutDown(.silent)
       try await group.waitForAll()
     }
   }
 
   /// Waits for the next session transition.
-  func next() async -> SessionTransition.Event? {
-    for await report in speaker.transitions { return report.event }
+  func nextEvent() async -> SessionTransition.Event? {
+    for await report in daemon.transitions { return report.event }
     return nil
   }
 
   /// Polls the session statuses until a condition holds.
   func waitUntil(_ description: String, _ condition: ([SessionStatus]) -> Bool) async throws {
-    try await TestProcess.waitUntil(description) { condition(speaker.statuses) }
+    try await TestProcess.waitUntil(description) { condition(daemon.statuses) }
   }
 
   func counter(_ name: String, peer: String = "192.0.2.2") throws -> Int64 {
@@ -77,9 +77,9 @@ struct RunningSpeaker {
   }
 }
 
-extension RunningSpeaker {
+extension RunningBFDDaemon {
   /// Returns the number of packets that were dropped for the given reason.
-  func dropped(_ reason: String) throws -> Int64 {
+  func dropCount(reason: String) throws -> Int64 {
     try metrics.expectCounter(
       "metallb_bfd_packets_dropped_total", [("reason", reason)]
     ).totalValue

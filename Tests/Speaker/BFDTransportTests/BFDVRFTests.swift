@@ -17,8 +17,8 @@ struct BFDVRFTests {
       var inside = try session("198.51.100.2")
       inside.key.vrf = "red"
       let far = [try session("192.0.2.1"), try session("198.51.100.1")]
-      try await RunningSpeaker.with(in: link.node, [try session(), inside]) { node in
-        try await RunningSpeaker.with(in: link.router, far) { _ in
+      try await RunningBFDDaemon.with(in: link.node, [try session(), inside]) { node in
+        try await RunningBFDDaemon.with(in: link.router, far) { _ in
           try await node.waitUntil("both") { $0.map(\.state) == [.up, .up] }
         }
       }

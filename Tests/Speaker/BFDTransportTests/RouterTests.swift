@@ -7,17 +7,17 @@ import Testing
 /// Tests interoperability with real routers.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterNamespaceTests {
-  private static let fast = "receive-interval 50\n transmit-interval 50\n detect-multiplier 3"
+  private static let fastTimers = "receive-interval 50\n transmit-interval 50\n detect-multiplier 3"
 
   @Test func `FRR: the session survives new intervals and recovers after a restart`() async throws {
     try await BFDLink.with { link in
-      try await RunningSpeaker.with(in: link.node, [try session()]) { node in
-        try await Router.frr(in: link.router, " peer 192.0.2.1\n  \(Self.fast)") { router in
-          #expect(await node.next() == .up)
+      try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
+        try await Router.frr(in: link.router, " peer 192.0.2.1\n  \(Self.fastTimers)") { router in
+          #expect(await node.nextEvent() == .up)
           try await TestProcess.waitUntil("FRR is up") {
             try await router.cliCommand("show bfd peers json").contains("\"status\":\"up\"")
           }
-          node.speaker.setSessions([
+          node.daemon.setSessions([
             try session {
               $0.transmitInterval = .milliseconds(400)
               $0.detectMultiplier = 7
@@ -29,9 +29,9 @@ struct RouterNamespaceTests {
               && output.contains("\"remote-detect-multiplier\":7")
           }
         }
-        #expect(await node.next() == .down(.detectionTimeExpired))
+        #expect(await node.nextEvent() == .down(.detectionTimeExpired))
         try await Router.frr(in: link.router, " peer 192.0.2.1") { _ in
-          #expect(await node.next() == .up)
+          #expect(await node.nextEvent() == .up)
         }
       }
     }
@@ -41,10 +41,10 @@ struct RouterNamespaceTests {
   func `FRR: the session comes up when one end is passive`(isSpeaker: Bool) async throws {
     try await BFDLink.with { link in
       let settings = try session { $0.isPassive = isSpeaker }
-      try await RunningSpeaker.with(in: link.node, [settings]) { node in
+      try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
         let mode = isSpeaker ? "" : "\n  passive-mode"
         try await Router.frr(in: link.router, " peer 192.0.2.1\(mode)") { _ in
-          #expect(await node.next() == .up)
+          #expect(await node.nextEvent() == .up)
         }
       }
     }
@@ -55,9 +55,9 @@ struct RouterNamespaceTests {
       // Three echoes take 150 ms, and a busy machine can stall either end for that long.
       let settings = try session { ($0.isEchoEnabled, $0.detectMultiplier) = (true, 30) }
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
-      try await RunningSpeaker.with(in: link.node, [settings]) { node in
+      try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
         try await Router.frr(in: link.router, peer) { router in
-          #expect(await node.next() == .up)
+          #expect(await node.nextEvent() == .up)
           try await node.waitUntil("echoes return") {
             ($0.first?.counters.echoPacketsReceived ?? 0) > 20
           }
@@ -66,10 +66,10 @@ struct RouterNamespaceTests {
             let rest = output.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
             return (Int(rest.prefix { $0.isNumber }) ?? 0) > 20
           }
-          #expect(node.speaker.statuses.first?.counters.downEvents == 0)
+          #expect(node.daemon.statuses.first?.counters.downEvents == 0)
           // The router's kernel stops looping back echo packets, while Control packets still arrive.
           try await link.router.run("sh", "-c", "echo 0 > /proc/sys/net/ipv4/ip_forward")
-          #expect(await node.next() == .down(.echoFailed))
+          #expect(await node.nextEvent() == .down(.echoFailed))
         }
       }
     }
@@ -78,15 +78,15 @@ struct RouterNamespaceTests {
   @Test func `FRR: only the router sends echo packets`() async throws {
     try await BFDLink.with { link in
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
-      try await RunningSpeaker.with(in: link.node, [try session()]) { node in
+      try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
         try await Router.frr(in: link.router, peer) { router in
-          #expect(await node.next() == .up)
+          #expect(await node.nextEvent() == .up)
           try await TestProcess.waitUntil("FRR's echo packets return") {
             let output = try await router.cliCommand("show bfd peers counters json")
             let rest = output.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
             return (Int(rest.prefix { $0.isNumber }) ?? 0) > 0
           }
-          #expect(node.speaker.statuses.first?.counters.echoPacketsSent == 0)
+          #expect(node.daemon.statuses.first?.counters.echoPacketsSent == 0)
         }
       }
     }
@@ -102,13 +102,13 @@ struct RouterNamespaceTests {
         try await far[0].ip("route", "add", "default", "via", "198.51.100.2")
         try await link.node.ip("route", "add", "default", "via", "192.0.2.2")
         let settings = try session("198.51.100.1", kind: .multihop)
-        try await RunningSpeaker.with(in: link.node, [settings]) { node in
+        try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
           try await Router.frr(
-            in: far[0], " peer 192.0.2.1 multihop local-address 198.51.100.1\n  \(Self.fast)"
+            in: far[0], " peer 192.0.2.1 multihop local-address 198.51.100.1\n  \(Self.fastTimers)"
           ) { _ in
-            #expect(await node.next() == .up)
+            #expect(await node.nextEvent() == .up)
             try await link.router.run("sh", "-c", "echo 0 > /proc/sys/net/ipv4/ip_forward")
-            #expect(await node.next() == .down(.detectionTimeExpired))
+            #expect(await node.nextEvent() == .down(.detectionTimeExpired))
           }
         }
       }
@@ -118,9 +118,9 @@ struct RouterNamespaceTests {
   @Test func `FRR: AdminDown is sent on shutdown`() async throws {
     try await BFDLink.with { link in
       try await Router.frr(in: link.router, " peer 192.0.2.1") { router in
-        try await RunningSpeaker.with(in: link.node, [try session()]) { node in
-          #expect(await node.next() == .up)
-          await node.speaker.shutDown(.adminDown)
+        try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
+          #expect(await node.nextEvent() == .up)
+          await node.daemon.shutDown(.adminDown)
         }
         try await TestProcess.waitUntil("FRR knows") {
           let output = try await router.cliCommand("show bfd peers json")
@@ -145,15 +145,15 @@ struct RouterNamespaceTests {
               $0.receiveInterval = .milliseconds(300)
             }
           }
-          try await RunningSpeaker.with(in: link.node, sessions) { node in
+          try await RunningBFDDaemon.with(in: link.node, sessions) { node in
             // A late packet would take a session down 0.9 s (three intervals) after it came up.
             try await node.waitUntil("all sessions are up for a while") { states in
               states.allSatisfy {
                 $0.counters.upEvents > 0 && $0.counters.controlPacketsReceived > 12
               }
             }
-            #expect(node.speaker.statuses.map(\.counters.downEvents).reduce(0, +) == 0)
-            await node.speaker.shutDown(.adminDown)
+            #expect(node.daemon.statuses.map(\.counters.downEvents).reduce(0, +) == 0)
+            await node.daemon.shutDown(.adminDown)
           }
         }
       }
@@ -164,16 +164,16 @@ struct RouterNamespaceTests {
   func `BIRD: the session comes up and detects a crash`(address: String) async throws {
     try await BFDLink.with { link in
       let peer = address.contains(":") ? "fd00::2" : "192.0.2.2"
-      try await RunningSpeaker.with(in: link.node, [try session(peer)]) { node in
+      try await RunningBFDDaemon.with(in: link.node, [try session(peer)]) { node in
         try await Router.bird(
           in: link.router, "interface \"b0\" { interval 50 ms; };\nneighbor \(address) dev \"b0\";"
         ) { router in
-          #expect(await node.next() == .up)
+          #expect(await node.nextEvent() == .up)
           try await TestProcess.waitUntil("BIRD is up") {
             try await router.cliCommand("show bfd sessions").contains("Up")
           }
         }
-        #expect(await node.next() == .down(.detectionTimeExpired))
+        #expect(await node.nextEvent() == .down(.detectionTimeExpired))
       }
     }
   }
@@ -181,12 +181,12 @@ struct RouterNamespaceTests {
   /// BIRD behaves like this for iBGP on a shared link.
   @Test func `BIRD: a single-hop session adopts multihop with TTL 64`() async throws {
     try await BFDLink.with { link in
-      try await RunningSpeaker.with(in: link.node, [try session()]) { node in
+      try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
         try await Router.bird(
           in: link.router, "neighbor 192.0.2.1 local 192.0.2.2 multihop yes;"
         ) { _ in
-          #expect(await node.next() == .up)
-          #expect(node.speaker.statuses.map(\.kind) == [.multihop])
+          #expect(await node.nextEvent() == .up)
+          #expect(node.daemon.statuses.map(\.kind) == [.multihop])
         }
       }
     }

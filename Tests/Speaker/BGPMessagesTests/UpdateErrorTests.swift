@@ -28,13 +28,13 @@ struct UpdateErrorTests {
     var testDescription: String
     var attribute: String
     var handling: ErrorHandling
-    var external = true
+    var isExternal = true
 
-    init(_ name: String, _ attribute: String, _ handling: ErrorHandling, external: Bool = true) {
+    init(_ name: String, _ attribute: String, _ handling: ErrorHandling, isExternal: Bool = true) {
       testDescription = "\(name): \(attribute)"
       self.attribute = attribute
       self.handling = handling
-      self.external = external
+      self.isExternal = isExternal
     }
   }
 
@@ -52,16 +52,16 @@ struct UpdateErrorTests {
     Row("NEXT_HOP 224.0.0.1", "400304 e0000001", .treatAsWithdraw),
     Row("NEXT_HOP 0.0.0.0", "400304 00000000", .treatAsWithdraw),
     Row("MULTI_EXIT_DISC length", "800403 000001", .treatAsWithdraw),
-    Row("LOCAL_PREF length", "400503 000064", .treatAsWithdraw, external: false),
+    Row("LOCAL_PREF length", "400503 000064", .treatAsWithdraw, isExternal: false),
     Row("LOCAL_PREF from another AS", "400504 00000064", .attributeDiscard),
     Row("ATOMIC_AGGREGATE length", "400601 00", .attributeDiscard),
     Row("AGGREGATOR length", "c00706 fc00 0a62000e", .attributeDiscard),
     Row("AGGREGATOR with AS 0", "c00708 00000000 0a62000e", .attributeDiscard),
     Row("COMMUNITIES length", "c00803 fde900", .treatAsWithdraw),
     Row("COMMUNITIES without one", "c00800", .treatAsWithdraw),
-    Row("ORIGINATOR_ID length", "800903 0a6200", .treatAsWithdraw, external: false),
+    Row("ORIGINATOR_ID length", "800903 0a6200", .treatAsWithdraw, isExternal: false),
     Row("ORIGINATOR_ID from another AS", "800904 0a62000e", .attributeDiscard),
-    Row("CLUSTER_LIST length", "800a05 0a62000e00", .treatAsWithdraw, external: false),
+    Row("CLUSTER_LIST length", "800a05 0a62000e00", .treatAsWithdraw, isExternal: false),
     Row("CLUSTER_LIST from another AS", "800a04 0a62000e", .attributeDiscard),
     Row("extended communities length", "c01007 0004fc00487424", .treatAsWithdraw),
     Row("extended communities without one", "c01000", .treatAsWithdraw),
@@ -74,8 +74,8 @@ struct UpdateErrorTests {
     Row("ATOMIC_AGGREGATE flags", "c00600", .treatAsWithdraw),
   ])
   func `A malformed attribute is handled as RFC 7606 specifies`(row: Row) throws {
-    let format = MessageFormat(isInternal: !row.external)
-    let bytes = Self.update([row.attribute], external: row.external)
+    let format = MessageFormat(isInternal: !row.isExternal)
+    let bytes = Self.update([row.attribute], external: row.isExternal)
     guard case .update(let update)? = try decode(bytes, format) else {
       Issue.record("no UPDATE")
       return

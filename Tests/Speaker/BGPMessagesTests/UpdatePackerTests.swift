@@ -5,10 +5,10 @@ import Testing
 @testable import BGPMessages
 
 struct UpdatePackerTests {
-  private let nextHop = NextHop.ipv4(IPv4Address(rawValue: 0x0a62_000e))
-  private let global = NextHop.ipv6(IPv6Address(rawValue: 0x2001_0db8 << 96 | 1))
+  private let ipv4NextHop = NextHop.ipv4(IPv4Address(rawValue: 0x0a62_000e))
+  private let ipv6NextHop = NextHop.ipv6(IPv6Address(rawValue: 0x2001_0db8 << 96 | 1))
 
-  private func hosts(_ count: Int, _ family: AddressFamily) -> [CIDRBlock] {
+  private func hostRoutes(_ count: Int, _ family: AddressFamily) -> [CIDRBlock] {
     let first = family == .ipv4 ? 0x0a00_0000 : 0x2001_0db8 << 96 as UInt128
     return (0..<count).compactMap { index in
       IPAddress(family: family, number: first + UInt128(index)).map { CIDRBlock($0) }
@@ -43,32 +43,32 @@ struct UpdatePackerTests {
     var family: AddressFamily
     var usesNLRIField: Bool
     var isExtended: Bool
-    var messages: Int
+    var expectedMessageCount: Int
     var testDescription: String {
       "\(family), \(usesNLRIField ? "own field" : "attribute"), \(isExtended ? 65535 : 4096) bytes"
     }
   }
 
   @Test(arguments: [
-    Case(family: .ipv4, usesNLRIField: true, isExtended: false, messages: 25),
-    Case(family: .ipv4, usesNLRIField: false, isExtended: false, messages: 25),
-    Case(family: .ipv6, usesNLRIField: false, isExtended: false, messages: 85),
-    Case(family: .ipv4, usesNLRIField: true, isExtended: true, messages: 2),
-    Case(family: .ipv6, usesNLRIField: false, isExtended: true, messages: 6),
+    Case(family: .ipv4, usesNLRIField: true, isExtended: false, expectedMessageCount: 25),
+    Case(family: .ipv4, usesNLRIField: false, isExtended: false, expectedMessageCount: 25),
+    Case(family: .ipv6, usesNLRIField: false, isExtended: false, expectedMessageCount: 85),
+    Case(family: .ipv4, usesNLRIField: true, isExtended: true, expectedMessageCount: 2),
+    Case(family: .ipv6, usesNLRIField: false, isExtended: true, expectedMessageCount: 6),
   ])
   func `Messages are filled up to the maximum length`(row: Case) throws {
     let format = MessageFormat(hasExtendedMessages: row.isExtended)
-    let prefixes = hosts(20_000, row.family)
+    let prefixes = hostRoutes(20_000, row.family)
     let longest = 1 + row.family.bitWidth / 8
     let attributes = PathAttributes(asPath: ASPath(sequence: [64512]))
     var packer = UpdatePacker(format)
     let isWritten = packer.announce(
       prefixes, of: row.family, attributes: attributes,
-      nextHop: row.usesNLRIField ? nextHop : global)
+      nextHop: row.usesNLRIField ? ipv4NextHop : ipv6NextHop)
     #expect(isWritten)
     let announced = try updates(packer, format)
     #expect(self.prefixes(announced) { [$0.announced, $0.reachable?.prefixes] } == prefixes)
-    #expect(announced.count == row.messages)
+    #expect(announced.count == row.expectedMessageCount)
 
     packer = UpdatePacker(format)
     packer.withdraw(prefixes, of: row.family, usesNLRIField: row.usesNLRIField)
@@ -84,9 +84,9 @@ struct UpdatePackerTests {
     var packer = UpdatePacker(MessageFormat())
     func announce(_ communities: Int) -> Bool {
       packer.announce(
-        hosts(1, .ipv4), of: .ipv4,
+        hostRoutes(1, .ipv4), of: .ipv4,
         attributes: PathAttributes(communities: (0..<communities).map { .standard(1, UInt16($0)) }),
-        nextHop: nextHop)
+        nextHop: ipv4NextHop)
     }
     #expect(!announce(1015))
     #expect(packer.bytes.isEmpty && packer.messageCount == 0)
@@ -98,7 +98,7 @@ struct UpdatePackerTests {
   @Test func `No message is written for an empty list of prefixes`() {
     var packer = UpdatePacker(MessageFormat())
     let isWritten = packer.announce(
-      [], of: .ipv4, attributes: PathAttributes(), nextHop: nextHop)
+      [], of: .ipv4, attributes: PathAttributes(), nextHop: ipv4NextHop)
     #expect(isWritten)
     packer.withdraw([], of: .ipv6, usesNLRIField: false)
     #expect(packer.bytes.isEmpty && packer.messageCount == 0)

@@ -6,8 +6,8 @@ import Testing
 
 /// Tests how a dual-stack session over IPv4 handles changes to the node's addresses.
 struct NextHopChangeTests {
-  private static let first = IPv6Address("2001:db8::1") ?? .unspecified
-  private static let second = IPv6Address("2001:db8::2") ?? .unspecified
+  private static let firstNextHop = IPv6Address("2001:db8::1") ?? .unspecified
+  private static let secondNextHop = IPv6Address("2001:db8::2") ?? .unspecified
 
   private func session(_ prefixes: String...) -> TestSession {
     var settings = TestSession.settings
@@ -25,7 +25,7 @@ struct NextHopChangeTests {
     return session
   }
 
-  private func change(_ session: inout TestSession, to ipv6: IPv6Address?) {
+  private func setIPv6Address(on session: inout TestSession, to ipv6: IPv6Address?) {
     var addresses = TestSession.addresses
     addresses.ipv6 = ipv6
     let id = session.connection
@@ -51,21 +51,22 @@ struct NextHopChangeTests {
   @Test func `Next hops follow the node's addresses without resetting the session`() {
     var session = session("203.0.113.1/32", "2001:db8:1::1/128")
     _ = session.takeUpdates()
-    change(&session, to: Self.first)
+    setIPv6Address(on: &session, to: Self.firstNextHop)
     let appeared = session.takeUpdates()
-    #expect(appeared.map(\.reachable?.nextHop) == [.ipv6(Self.first, linkLocal: nil)])
+    #expect(appeared.map(\.reachable?.nextHop) == [.ipv6(Self.firstNextHop, linkLocal: nil)])
     #expect(appeared.map(\.announced.count) == [0])
     #expect(session.status.withheldFamilies.isEmpty)
     #expect(session.status.announcedPrefixes == 2)
 
-    change(&session, to: Self.first)
+    setIPv6Address(on: &session, to: Self.firstNextHop)
     #expect(session.takeUpdates().isEmpty)
 
-    change(&session, to: Self.second)
+    setIPv6Address(on: &session, to: Self.secondNextHop)
     #expect(
-      session.takeUpdates().map(\.reachable?.nextHop) == [.ipv6(Self.second, linkLocal: nil)])
+      session.takeUpdates().map(\.reachable?.nextHop) == [.ipv6(Self.secondNextHop, linkLocal: nil)]
+    )
 
-    change(&session, to: nil)
+    setIPv6Address(on: &session, to: nil)
     #expect(session.takeUpdates().map(\.unreachable?.count) == [1])
     #expect(session.takeReports().last == .synchronized)
     #expect(session.status.withheldFamilies == [.ipv6])

@@ -11,15 +11,15 @@ struct NextHopSelectorTests {
     /// The node's addresses in CIDR notation. The prefix `lo ` puts an address on the loopback interface, and an
     /// optional suffix (`unusable`, `secondary` or `leased`) sets its state.
     var addresses: [String]
-    var localAddresses: [String] = []
+    var nodeAddresses: [String] = []
     var isSourceAddressConfigured = false
-    var current: String?
+    var currentNextHop: String?
     var ipv4: String?
     var ipv6: String?
     var linkLocal: String?
   }
 
-  private static let loopback = ["lo 127.0.0.1/8", "lo ::1/128"]
+  private static let loopbackAddresses = ["lo 127.0.0.1/8", "lo ::1/128"]
 
   private static func address(_ text: String) -> LocalAddress? {
     var words = text.split(separator: " ")
@@ -49,7 +49,7 @@ struct NextHopSelectorTests {
     Row(
       testDescription: "the node's address, on a loopback interface", local: "10.255.0.5",
       distance: .remote, addresses: ["lo 10.255.0.5/32", "lo fd00:255::5/128", "fd00::5/64"],
-      localAddresses: ["fd00:255::5"], ipv4: "10.255.0.5", ipv6: "fd00:255::5"),
+      nodeAddresses: ["fd00:255::5"], ipv4: "10.255.0.5", ipv6: "fd00:255::5"),
     Row(
       testDescription: "nothing but ::1", local: "10.255.0.5", distance: .remote,
       addresses: ["lo 10.255.0.5/32", "10.0.0.5/24"], ipv4: "10.255.0.5"),
@@ -66,7 +66,7 @@ struct NextHopSelectorTests {
       ipv4: "10.0.0.5"),
     Row(
       testDescription: "a single address of the node", addresses: ["10.0.0.5/32", "fd00::1/128"],
-      localAddresses: ["10.0.0.5", "fd00::1"], ipv4: "10.0.0.5", ipv6: "fd00::1"),
+      nodeAddresses: ["10.0.0.5", "fd00::1"], ipv4: "10.0.0.5", ipv6: "fd00::1"),
     Row(
       testDescription: "a single address from a server",
       addresses: ["10.0.0.5/24", "fd00::1/128 leased"],
@@ -96,10 +96,10 @@ struct NextHopSelectorTests {
     Row(
       testDescription: "the last choice stays",
       addresses: ["10.0.0.5/24", "fd00::3/64", "fd00::5/64"],
-      current: "fd00::5", ipv4: "10.0.0.5", ipv6: "fd00::5"),
+      currentNextHop: "fd00::5", ipv4: "10.0.0.5", ipv6: "fd00::5"),
     Row(
       testDescription: "a router on this node", local: "127.0.0.1", distance: .sameNode,
-      addresses: ["10.0.0.5/24", "fd00::5/64", "172.17.0.1/16"], localAddresses: ["10.0.0.5"],
+      addresses: ["10.0.0.5/24", "fd00::5/64", "172.17.0.1/16"], nodeAddresses: ["10.0.0.5"],
       ipv4: "10.0.0.5"),
     Row(
       testDescription: "unnumbered", local: "fe80::5", addresses: ["fe80::5/64", "fd00::5/64"],
@@ -117,16 +117,16 @@ struct NextHopSelectorTests {
     let remote = try #require(IPAddress(local.family == .ipv4 ? "10.0.0.1" : "fd00::1:1"))
     let link = PeerLink(
       interface: row.distance == .sameNode ? "lo" : "eth0", distance: row.distance)
-    let mobility = AddressOwnership(
-      nodeAddresses: Set(row.localAddresses.compactMap { IPAddress($0) }),
+    let knownAddresses = NodeAndPoolAddresses(
+      nodeAddresses: Set(row.nodeAddresses.compactMap { IPAddress($0) }),
       poolRanges: [AddressRange("fd99::/64")].compactMap(\.self))
-    let choice = NextHopSelector(
+    let selector = NextHopSelector(
       from: local, to: remote, over: link,
-      among: (Self.loopback + row.addresses).compactMap(Self.address), mobility,
+      among: (Self.loopbackAddresses + row.addresses).compactMap(Self.address), knownAddresses,
       isSourceAddressConfigured: row.isSourceAddressConfigured)
-    let current = parse(row.current)
-    #expect(choice.address(for: .ipv4, current: current) == parse(row.ipv4))
-    #expect(choice.address(for: .ipv6, current: current) == parse(row.ipv6))
-    #expect(choice.linkLocal.map { "\($0)" } == row.linkLocal)
+    let current = parse(row.currentNextHop)
+    #expect(selector.address(for: .ipv4, current: current) == parse(row.ipv4))
+    #expect(selector.address(for: .ipv6, current: current) == parse(row.ipv6))
+    #expect(selector.linkLocal.map { "\($0)" } == row.linkLocal)
   }
 }

@@ -6,11 +6,11 @@ import Testing
 /// Tests speakers against a simulated router on a virtual clock.
 struct PeeringSimulationTests {
   /// Returns a single-node simulation in which the router has already learned the node's only route.
-  private func simulation(
+  private func makeSimulation(
     _ behavior: BGPSimulation.Behavior,
-    watch: @escaping (inout BGPSimulation) throws -> Void = { _ in }
+    onTick: @escaping (inout BGPSimulation) throws -> Void = { _ in }
   ) throws -> BGPSimulation {
-    var simulation = BGPSimulation(nodes: 1, router: behavior, seed: 1, onTick: watch)
+    var simulation = BGPSimulation(nodes: 1, router: behavior, seed: 1, onTick: onTick)
     simulation.setRoute(AnnouncementAttributes(), for: 1, on: 0)
     simulation.boot(0)
     try simulation.run(for: .seconds(2))
@@ -19,8 +19,8 @@ struct PeeringSimulationTests {
   }
 
   /// Measures how long the route was missing and how long the session took to come back.
-  private func outage(
-    _ simulation: inout BGPSimulation, _ event: (inout BGPSimulation) throws -> Void
+  private func measureOutage(
+    in simulation: inout BGPSimulation, during event: (inout BGPSimulation) throws -> Void
   ) throws -> (route: Duration, session: Duration) {
     try event(&simulation)
     let start = simulation.now
@@ -41,8 +41,8 @@ struct PeeringSimulationTests {
   )
     throws
   {
-    var simulation = try simulation(behavior)
-    let outage = try outage(&simulation) {
+    var simulation = try makeSimulation(behavior)
+    let outage = try measureOutage(in: &simulation) {
       $0.shutDown(.restart, on: 0)
       try $0.run(for: .milliseconds(50))
       $0.kill(0)
@@ -63,7 +63,7 @@ struct PeeringSimulationTests {
   func `The routes of a failed node are removed after the hold time`(
     behavior: BGPSimulation.Behavior
   ) throws {
-    var simulation = try simulation(behavior)
+    var simulation = try makeSimulation(behavior)
     simulation.cutPower(0)
     try simulation.run(for: .milliseconds(9100))
     #expect(simulation.routes(of: 0).isEmpty)
@@ -73,7 +73,7 @@ struct PeeringSimulationTests {
   func `The routes of a killed speaker are removed after the restart time`(
     behavior: BGPSimulation.Behavior
   ) throws {
-    var simulation = try simulation(behavior)
+    var simulation = try makeSimulation(behavior)
     simulation.kill(0)
     try simulation.run(for: .milliseconds(15_200))
     #expect(simulation.routes(of: 0).isEmpty)
@@ -85,7 +85,7 @@ struct PeeringSimulationTests {
   )
     throws
   {
-    var simulation = try simulation(behavior)
+    var simulation = try makeSimulation(behavior)
     simulation.shutDown(.withdraw, on: 0)
     try simulation.run(for: .milliseconds(10))
     #expect(simulation.routes(of: 0).isEmpty)
@@ -95,8 +95,8 @@ struct PeeringSimulationTests {
   func `A node reconnects after a power loss as soon as the router allows it`(
     behavior: BGPSimulation.Behavior
   ) throws {
-    var simulation = try simulation(behavior)
-    let outage = try outage(&simulation) {
+    var simulation = try makeSimulation(behavior)
+    let outage = try measureOutage(in: &simulation) {
       $0.cutPower(0)
       try $0.run(for: .seconds(3))
       $0.boot(0)

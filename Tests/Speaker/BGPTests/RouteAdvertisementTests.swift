@@ -271,19 +271,19 @@ struct RouteAdvertisementTests {
     var generator = SeededGenerator(seed: seed)
     var session = TestSession()
     session.establish()
-    var wanted: [RouteSource: [RouteAnnouncement]] = [:]
-    var known: [CIDRBlock: [BGPCommunity]] = [:]
+    var desiredRoutes: [RouteSource: [RouteAnnouncement]] = [:]
+    var learnedRoutes: [CIDRBlock: [BGPCommunity]] = [:]
     func learn() {
       for update in session.takeUpdates() {
-        for prefix in update.withdrawn { known[prefix] = nil }
-        for prefix in update.announced { known[prefix] = update.attributes.communities }
+        for prefix in update.withdrawn { learnedRoutes[prefix] = nil }
+        for prefix in update.announced { learnedRoutes[prefix] = update.attributes.communities }
       }
     }
     for _ in 0..<2000 {
       switch Int.random(in: 0..<100, using: &generator) {
       case 0:
         session.closed()
-        known = [:]
+        learnedRoutes = [:]
         session.fire(.connectRetry(session.connection.peer))
         session.completeHandshake()
       case 1..<40:
@@ -300,16 +300,16 @@ struct RouteAdvertisementTests {
               peers: Int.random(in: 0...4, using: &generator) == 0 ? .named(["x"]) : .all)
           }
         }
-        wanted[source] = routes
+        desiredRoutes[source] = routes
         session.perform { $0.setRoutes([(source, routes)], now: $1) }
       }
       learn()
     }
     var expected: [CIDRBlock: Set<BGPCommunity>] = [:]
-    for route in wanted.values.joined() where route.peers == .all {
+    for route in desiredRoutes.values.joined() where route.peers == .all {
       expected[route.prefix, default: []].formUnion(route.attributes.communities)
     }
-    #expect(known == expected.mapValues { $0.sorted() })
+    #expect(learnedRoutes == expected.mapValues { $0.sorted() })
     #expect(session.status.announcedPrefixes == expected.count)
   }
 }

@@ -6,7 +6,7 @@ import Testing
 
 struct RouteExportTests {
   private static let global = IPv6Address("2001:db8::1") ?? .unspecified
-  private static let other = IPv6Address("2001:db8::5") ?? .unspecified
+  private static let otherGlobal = IPv6Address("2001:db8::5") ?? .unspecified
   private static let linkLocal = IPv6Address("fe80::1") ?? .unspecified
   private static let router = IPAddress("2001:db8::2") ?? .v4(.unspecified)
 
@@ -49,12 +49,12 @@ struct RouteExportTests {
       ipv6: .ipv6(global, linkLocal: linkLocal)),
     Row(
       testDescription: "over IPv6, several hops away",
-      addresses: ConnectionAddresses(local: .v6(global), remote: router, ipv6: other),
+      addresses: ConnectionAddresses(local: .v6(global), remote: router, ipv6: otherGlobal),
       ipv6: .ipv6(global)),
     Row(
       testDescription: "over IPv6, on the link",
       addresses: ConnectionAddresses(
-        local: .v6(global), remote: router, ipv4: TestSession.localAddress, ipv6: other,
+        local: .v6(global), remote: router, ipv4: TestSession.localAddress, ipv6: otherGlobal,
         linkLocal: linkLocal),
       ipv4: .ipv4(TestSession.localAddress), ipv6: .ipv6(global, linkLocal: linkLocal)),
     Row(

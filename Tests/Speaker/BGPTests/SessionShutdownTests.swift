@@ -12,12 +12,12 @@ struct SessionShutdownTests {
   {
     var session = TestSession()
     session.announce("203.0.113.1/32")
-    session.establish(settings, open(retainsRoutes))
+    session.establish(settings, openMessage(retainsRoutes: retainsRoutes))
     _ = session.takeActions()
     return session
   }
 
-  private func open(_ retainsRoutes: Bool) -> OpenMessage {
+  private func openMessage(retainsRoutes: Bool) -> OpenMessage {
     TestSession.open(
       capabilities: TestSession.capabilities + (retainsRoutes ? [TestSession.gracefulRestart] : []))
   }
@@ -95,7 +95,7 @@ struct SessionShutdownTests {
       session.now += .seconds(1)
       session.fire(.connectRetry(session.connection.peer))
     }
-    session.completeHandshake(open(true))
+    session.completeHandshake(openMessage(retainsRoutes: true))
     _ = session.takeActions()
     session.perform { $0.shutDown(.restart, now: $1) }
     #expect(session.takeActions() == ["close"])
@@ -106,15 +106,15 @@ struct SessionShutdownTests {
   struct Change: Sendable, CustomTestStringConvertible {
     var testDescription: String
     var closesSession: Bool
-    var change: @Sendable (inout PeerSettings) -> Void
+    var apply: @Sendable (inout PeerSettings) -> Void
 
     init(
       _ name: String, closesSession: Bool,
-      _ change: @escaping @Sendable (inout PeerSettings) -> Void
+      _ apply: @escaping @Sendable (inout PeerSettings) -> Void
     ) {
       testDescription = name
       self.closesSession = closesSession
-      self.change = change
+      self.apply = apply
     }
   }
 
@@ -148,7 +148,7 @@ struct SessionShutdownTests {
     var settings = TestSession.settings
     settings.connection.password = BGPPassword("old")
     var session = session(settings)
-    change.change(&settings)
+    change.apply(&settings)
     session.perform { $0.setPeers([settings], now: $1) }
     // No NOTIFICATION is sent, so the peer retains the routes while the session is reestablished.
     #expect(session.takeActions() == (change.closesSession ? ["close", "connect"] : []))

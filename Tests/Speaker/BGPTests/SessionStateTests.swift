@@ -28,7 +28,7 @@ struct SessionStateTests {
   }
 
   /// The next state and the actions (messages, `connect`, `close`) for each event. "-" means no action.
-  private static let table = """
+  private static let transitionTable = """
                       | Idle            | Connect                    | Active             | OpenSent                   | OpenConfirm                | Established
     start             | Connect connect | Connect -                  | Active -           | OpenSent -                 | OpenConfirm -              | Established -
     stop              | Idle -          | Idle close                 | Idle -             | Idle 6/2 close             | Idle 6/2 close             | Idle 6/2 close
@@ -101,7 +101,7 @@ struct SessionStateTests {
   }
 
   @Test func `Every event in every state matches the transition table`() throws {
-    let rows = Self.table.split(separator: "\n").map { line in
+    let rows = Self.transitionTable.split(separator: "\n").map { line in
       line.split(separator: "|").map { cell in
         cell.split(separator: " ").joined(separator: " ")
       }

@@ -9,7 +9,7 @@ import Testing
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct BMPStationTests {
   /// A station that writes everything it receives to a file.
-  private static let station = """
+  private static let stationScript = """
     import socket, sys
     server = socket.create_server(("10.99.0.2", 5000))
     with open(sys.argv[1], "wb", 0) as file:
@@ -58,7 +58,8 @@ struct BMPStationTests {
           try await router.waitForRoute("203.0.113.1/32", in: link.router)
           try await TestProcess.run(
             [
-              "ip", "netns", "exec", link.router.name, "python3", "-c", Self.station, file.path,
+              "ip", "netns", "exec", link.router.name, "python3", "-c", Self.stationScript,
+              file.path,
             ]
           ) {
             try await TestProcess.waitUntil("the routes before") { has([32, 203, 0, 113, 1]) }

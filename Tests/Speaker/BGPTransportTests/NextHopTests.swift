@@ -9,7 +9,7 @@ import Testing
 struct NextHopTests {
   private static let prefix = "2001:db8:1::1/128"
 
-  private func session(
+  private func withSession(
     _ router: Router, from source: String? = nil,
     prepare: @Sendable @escaping (RouterLink) async throws -> Void = { _ in },
     _ body: @Sendable @escaping (RouterLink, BGPDaemon) async throws -> Void
@@ -32,7 +32,7 @@ struct NextHopTests {
     implementation: Router.Implementation
   ) async throws {
     let router = Router(implementation: implementation)
-    try await session(
+    try await withSession(
       router, prepare: { _ = try await $0.node.ip("addr", "del", "fd99::1/64", "dev", "eth0") }
     ) { link, speaker in
       try await router.waitForRoute("203.0.113.1/32", in: link.router)
@@ -53,7 +53,7 @@ struct NextHopTests {
     async throws
   {
     let router = Router(implementation: .frr, peer: "10.99.1.1", isMultihop: true)
-    try await session(router, from: "10.99.1.1") { link, _ in
+    try await withSession(router, from: "10.99.1.1") { link, _ in
       try await router.waitForRoute(Self.prefix, ["fd99::1"], in: link.router)
       try await router.waitForRoute("203.0.113.1/32", ["10.99.1.1"], in: link.router)
     }

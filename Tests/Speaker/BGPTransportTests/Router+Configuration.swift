@@ -4,11 +4,11 @@ extension Router {
   /// A minimal configuration with both families, and a policy that accepts all routes.
   var configuration: String {
     switch implementation {
-    case .bird: bird
-    case .frr: frr
-    case .gobgp: gobgp
-    case .openbgpd: openbgpd
-    case .exabgp: exabgp
+    case .bird: birdConfiguration
+    case .frr: frrConfiguration
+    case .gobgp: gobgpConfiguration
+    case .openbgpd: openbgpdConfiguration
+    case .exabgp: exabgpConfiguration
     }
   }
 
@@ -17,7 +17,7 @@ extension Router {
 
   private func line(_ text: String, if condition: Bool) -> String { condition ? text : "" }
 
-  private var bird: String {
+  private var birdConfiguration: String {
     """
     router id 10.99.0.2;
     protocol device { scan time 1; }
@@ -37,7 +37,7 @@ extension Router {
     """
   }
 
-  private var frr: String {
+  private var frrConfiguration: String {
     let neighbor = peer ?? "r0 interface"
     let name = peer ?? "r0"
     return """
@@ -61,7 +61,7 @@ extension Router {
       """
   }
 
-  private var gobgp: String {
+  private var gobgpConfiguration: String {
     """
     [global.config]
       as = \(asNumber)
@@ -87,7 +87,7 @@ extension Router {
     """
   }
 
-  private var openbgpd: String {
+  private var openbgpdConfiguration: String {
     """
     AS \(asNumber)
     router-id 10.99.0.2
@@ -107,7 +107,7 @@ extension Router {
     """
   }
 
-  private var exabgp: String {
+  private var exabgpConfiguration: String {
     """
     process watch {
       run /usr/bin/python3 \(directory.path)/watch.py \(directory.path)/updates;

@@ -10,7 +10,7 @@ import Testing
 struct RouterOptionTests {
   private static let prefix = "203.0.113.1/32"
 
-  private func with(
+  private func withSession(
     _ router: Router, _ change: @Sendable @escaping (inout PeerSettings) -> Void = { _ in },
     attributes: AnnouncementAttributes = AnnouncementAttributes(),
     _ body: @Sendable @escaping (RouterLink, BGPDaemon) async throws -> Void
@@ -31,7 +31,7 @@ struct RouterOptionTests {
     router.password = "right"
     // OpenBGPD 7 on Linux does not accept signed connections, so it has to initiate the connection.
     let isInitiator = router.implementation == .openbgpd
-    try await with(router) {
+    try await withSession(router) {
       $0.connection.password = BGPPassword("wrong")
       $0.acceptsConnections = isInitiator
     } _: {
@@ -51,7 +51,7 @@ struct RouterOptionTests {
     async throws
   {
     let router = Router(implementation: implementation, hasTTLSecurity: true)
-    try await with(router) { link, _ in
+    try await withSession(router) { link, _ in
       try await router.waitForRoute(Self.prefix, in: link.router)
     }
   }
@@ -59,7 +59,7 @@ struct RouterOptionTests {
   @Test(arguments: [Router.Implementation.bird, .frr, .gobgp, .openbgpd])
   func `A router may be several hops away`(implementation: Router.Implementation) async throws {
     let router = Router(implementation: implementation, address: "10.99.1.2", isMultihop: true)
-    try await with(router) { link, _ in
+    try await withSession(router) { link, _ in
       try await router.waitForRoute(Self.prefix, in: link.router)
     }
   }
@@ -70,7 +70,7 @@ struct RouterOptionTests {
     async throws
   {
     let router = Router(implementation: implementation, asNumber: 64512)
-    try await with(router, attributes: AnnouncementAttributes(localPref: 150)) { link, _ in
+    try await withSession(router, attributes: AnnouncementAttributes(localPref: 150)) { link, _ in
       let text =
         switch implementation {
         case .bird: "local_pref: 150"
@@ -87,14 +87,14 @@ struct RouterOptionTests {
   func `AS numbers may have four octets`(implementation: Router.Implementation) async throws {
     let router = Router(
       implementation: implementation, asNumber: 4_200_000_002, peerAS: 4_200_000_001)
-    try await with(router) { link, _ in
+    try await withSession(router) { link, _ in
       try await router.waitForRoute(Self.prefix, ["4200000001"], in: link.router)
     }
   }
 
   @Test func `An unnumbered link needs no address`() async throws {
     let router = Router(implementation: .frr, peer: nil)
-    try await with(router) { link, _ in
+    try await withSession(router) { link, _ in
       try await router.waitForRoute(Self.prefix, in: link.router)
       try await TestProcess.waitUntil("a route of the kernel over the link", within: .seconds(20)) {
         try await link.router.ip("route", "show", Self.prefix).contains("fe80::")
@@ -106,14 +106,14 @@ struct RouterOptionTests {
 
   @Test func `An AS mismatch is reported whichever side detects it`() async throws {
     let router = Router(implementation: .frr)
-    try await with(router) {
+    try await withSession(router) {
       $0.localAS = 64999
     } _: { _, speaker in
       try await speaker.waitForPeer("its refusal") { $0.lastNotification?.code == 2 }
       let text = speaker.peers.first?.lastFailure?.description ?? ""
       #expect(text.contains("Bad Peer AS (2/2)") && text.contains("spec.myASN"))
     }
-    try await with(router) {
+    try await withSession(router) {
       $0.remoteAS = .number(64999)
     } _: { _, speaker in
       try await speaker.waitForPeer("our refusal") { $0.lastFailure == .unexpectedAS(64513) }
@@ -126,7 +126,7 @@ struct RouterOptionTests {
   )
     async throws
   {
-    try await with(Router(implementation: implementation, hasTTLSecurity: true)) {
+    try await withSession(Router(implementation: implementation, hasTTLSecurity: true)) {
       $0.connection.ttlSecurityHops = nil
     } _: { _, speaker in
       try await speaker.waitForPeer("the cause") {
@@ -141,7 +141,7 @@ struct RouterOptionTests {
   )
     async throws
   {
-    try await with(Router(implementation: implementation, password: "secret")) {
+    try await withSession(Router(implementation: implementation, password: "secret")) {
       $0.connection.password = nil
     } _: { _, speaker in
       try await speaker.waitForPeer("the cause") {
@@ -175,7 +175,7 @@ struct RouterOptionTests {
 
   @Test func `A missing source address or device is reported`() async throws {
     let missing = try #require(IPAddress("10.99.0.77"))
-    try await with(Router(implementation: .bird)) {
+    try await withSession(Router(implementation: .bird)) {
       $0.connection.sourceAddress = missing
     } _: {
       _, speaker in
@@ -183,7 +183,7 @@ struct RouterOptionTests {
         $0.lastFailure == .notConnected(.noSourceAddress(missing))
       }
     }
-    try await with(Router(implementation: .bird)) {
+    try await withSession(Router(implementation: .bird)) {
       $0.connection.device = "red"
     } _: { _, speaker in
       try await speaker.waitForPeer("the device") {

@@ -7,15 +7,15 @@ import Testing
 /// Tests interoperability with the BGP daemons that Debian packages.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterTests {
-  private static let ipv4 = "203.0.113.1/32"
-  private static let ipv6 = "2001:db8:1::1/128"
+  private static let ipv4Prefix = "203.0.113.1/32"
+  private static let ipv6Prefix = "2001:db8:1::1/128"
 
   private static let attributes = AnnouncementAttributes(
     multiExitDiscriminator: 7, asPathPrepend: 1,
     communities: [.standard(65001, 100), .large(64512, 1, 2)], linkBandwidth: 2)
 
   /// Returns the strings that a router prints for `attributes`.
-  private static func texts(_ implementation: Router.Implementation) -> [String] {
+  private static func expectedOutput(of implementation: Router.Implementation) -> [String] {
     switch implementation {
     case .bird:
       [
@@ -75,31 +75,32 @@ struct RouterTests {
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
         let routes = [
-          try RouterLink.route(Self.ipv4, Self.attributes), try RouterLink.route(Self.ipv6),
+          try RouterLink.route(Self.ipv4Prefix, Self.attributes),
+          try RouterLink.route(Self.ipv6Prefix),
         ]
         try await link.runSpeaker([RouterLink.settings(router)], routes: routes) { speaker in
           try await router.waitForRoute(
-            Self.ipv4, Self.texts(router.implementation), in: link.router)
-          try await router.waitForRoute(Self.ipv6, in: link.router)
+            Self.ipv4Prefix, Self.expectedOutput(of: router.implementation), in: link.router)
+          try await router.waitForRoute(Self.ipv6Prefix, in: link.router)
           #expect(
             await speaker.peers(announcing: [RouterLink.service])
               == [RouterLink.service: ["router"]])
           let changed = AnnouncementAttributes(communities: [.standard(65001, 200)])
           speaker.setRoutes(
-            [try RouterLink.route(Self.ipv4, changed)], of: RouterLink.service)
+            [try RouterLink.route(Self.ipv4Prefix, changed)], of: RouterLink.service)
           try await router.waitForRoute(
-            Self.ipv4,
+            Self.ipv4Prefix,
             [
               router.implementation == .exabgp
                 ? "[ 65001, 200 ]" : router.implementation == .bird ? "(65001,200)" : "65001:200"
             ],
             in: link.router)
-          try await router.waitForWithdrawal(Self.ipv6, in: link.router)
+          try await router.waitForWithdrawal(Self.ipv6Prefix, in: link.router)
           var settings = try RouterLink.settings(router)
           settings.holdTime = .seconds(30)
           speaker.setPeers([settings])
           speaker.setRoutes([], of: RouterLink.service)
-          try await router.waitForWithdrawal(Self.ipv4, in: link.router)
+          try await router.waitForWithdrawal(Self.ipv4Prefix, in: link.router)
           #expect(speaker.peers.map(\.sessionCount) == [1])
           #expect(speaker.peers.map(\.state) == [.established])
         }
@@ -119,10 +120,10 @@ struct RouterTests {
     let router = router
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        let routes = [try RouterLink.route(Self.ipv4), try RouterLink.route(Self.ipv6)]
+        let routes = [try RouterLink.route(Self.ipv4Prefix), try RouterLink.route(Self.ipv6Prefix)]
         try await link.runSpeaker([RouterLink.settings(router)], routes: routes) { speaker in
-          try await router.waitForRoute(Self.ipv4, in: link.router)
-          try await router.waitForRoute(Self.ipv6, in: link.router)
+          try await router.waitForRoute(Self.ipv4Prefix, in: link.router)
+          try await router.waitForRoute(Self.ipv6Prefix, in: link.router)
         }
       }
     }

@@ -12,7 +12,7 @@ struct SpeakerShutdownTests {
   private static let prefix = "203.0.113.1/32"
 
   /// Monitors the kernel routes in a namespace while `body` runs, and returns the changes.
-  private func changes(
+  private func recordRouteChanges(
     in namespace: TestNamespace, _ body: @Sendable @escaping () async throws -> Void
   ) async throws -> String {
     let file = FileManager.default.temporaryDirectory.appending(
@@ -47,7 +47,7 @@ struct SpeakerShutdownTests {
       try await router.run(in: link.router) {
         let settings = try RouterLink.settings(router)
         let routes = [try RouterLink.route(Self.prefix)]
-        let changes = try await changes(in: link.router) {
+        let changes = try await recordRouteChanges(in: link.router) {
           try await link.runSpeaker([settings], routes: routes) { speaker in
             try await router.waitForRoute(Self.prefix, in: link.router)
             try await TestProcess.waitUntil("a kernel route") {

@@ -29,14 +29,15 @@ import Testing
       while (try? String(contentsOf: pidFile, encoding: .utf8))?.hasSuffix("\n") != true {
         try await Task.sleep(for: .milliseconds(5))
       }
-      try await body(directory, handover(directory))
+      try await body(directory, makeClient(in: directory))
       group.cancelAll()
     }
   }
 
-  private func handover(_ directory: URL, timeout: Duration = .seconds(20)) -> FRRReloaderClient {
+  private func makeClient(in directory: URL, timeout: Duration = .seconds(20)) -> FRRReloaderClient
+  {
     FRRReloaderClient(
-      configuration: directory.appending(path: "frr.conf").path,
+      configurationFile: directory.appending(path: "frr.conf").path,
       pidFile: directory.appending(path: "reloader.pid").path, timeout: timeout)
   }
 
@@ -94,12 +95,12 @@ import Testing
     defer { try? FileManager.default.removeItem(at: directory) }
     let pidFile = directory.appending(path: "reloader.pid")
     let notRunning = FRRReloaderClient.Outcome.unavailable("the FRR reloader is not running")
-    let outcome = try await handover(directory).apply("a")
+    let outcome = try await makeClient(in: directory).apply("a")
     #expect(outcome == notRunning)
     // SIGHUP would terminate this process.
     for text in ["\(getpid())", "1", "", "nonsense", "2147483647"] {
       try text.write(to: pidFile, atomically: true, encoding: .utf8)
-      let outcome = try await handover(directory).apply("a")
+      let outcome = try await makeClient(in: directory).apply("a")
       #expect(outcome == notRunning)
     }
   }

@@ -10,7 +10,7 @@ import Testing
   /// Fake binaries that record their arguments and fail if a file named `refuse COMMAND` exists.
   private struct Fixture {
     let directory: URL
-    var reload: FRRReloader
+    var reloader: FRRReloader
 
     init() throws {
       directory = FileManager.default.temporaryDirectory.appending(path: "frr-reload-\(UUID())")
@@ -26,7 +26,7 @@ import Testing
         """
       try Data(text.utf8).write(to: URL(filePath: script))
       try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: script)
-      reload = FRRReloader(
+      reloader = FRRReloader(
         directory: directory.path, startupFile: directory.appending(path: "startup").path,
         sockets: directory.path, shell: VTYShell(baseCommand: script, options: ["vtysh"]),
         reloadCommand: [script, "tool"])
@@ -48,13 +48,15 @@ import Testing
       _ addresses: String..., extras: String = "", now: Int64 = 5
     ) async throws -> FRRReloader.Outcome {
       let configuration = IntegratedConfiguration(
-        hostname: "node", peers: try configured([peer("a")]),
+        hostname: "node", peers: try configuredPeers([peer("a")]),
         announcements: addresses.map { route($0) }, extras: extras)
-      try PrivateFile.write(configuration.text, to: reload.configurationFile)
-      return try await reload.run(now: now)
+      try PrivateFile.write(configuration.text, to: reloader.configurationFile)
+      return try await reloader.run(now: now)
     }
 
-    func text(_ path: String) -> String? { try? String(contentsOfFile: path, encoding: .utf8) }
+    func contents(ofFile path: String) -> String? {
+      try? String(contentsOfFile: path, encoding: .utf8)
+    }
   }
 
   private func withFixture(_ body: (inout Fixture) async throws -> Void) async throws {
@@ -71,10 +73,12 @@ import Testing
         fixture.takeCommands() == [
           "vtysh -C -f frr.conf", "vtysh -c show running-config", "tool --reload --stdout .wanted",
         ])
-      #expect(fixture.text(fixture.reload.statusFile) == "1700000000 success")
+      #expect(fixture.contents(ofFile: fixture.reloader.statusFile) == "1700000000 success")
       #expect(
-        fixture.text(fixture.reload.startupFile) == fixture.text(fixture.reload.configurationFile))
-      let attributes = try FileManager.default.attributesOfItem(atPath: fixture.reload.startupFile)
+        fixture.contents(ofFile: fixture.reloader.startupFile)
+          == fixture.contents(ofFile: fixture.reloader.configurationFile))
+      let attributes = try FileManager.default.attributesOfItem(
+        atPath: fixture.reloader.startupFile)
       #expect(attributes[.posixPermissions] as? Int == 0o600)
     }
   }
@@ -87,15 +91,16 @@ import Testing
       _ = fixture.takeCommands()
       #expect(try await fixture.apply("198.51.100.2") == .applied)
       #expect(fixture.takeCommands() == ["vtysh -f .changes"])
-      let changes = fixture.text(fixture.directory.appending(path: ".changes").path)
+      let changes = fixture.contents(ofFile: fixture.directory.appending(path: ".changes").path)
       #expect(changes?.contains("no network 198.51.100.1/32") == true)
       #expect(
-        fixture.text(fixture.reload.startupFile) == fixture.text(fixture.reload.configurationFile))
+        fixture.contents(ofFile: fixture.reloader.startupFile)
+          == fixture.contents(ofFile: fixture.reloader.configurationFile))
       #expect(try await fixture.apply("198.51.100.2") == .applied)
       #expect(fixture.takeCommands().isEmpty)
 
-      let old = fixture.reload
-      fixture.reload = FRRReloader(
+      let old = fixture.reloader
+      fixture.reloader = FRRReloader(
         directory: old.directory, startupFile: old.startupFile, sockets: fixture.directory.path,
         shell: VTYShell(
           baseCommand: fixture.directory.appending(path: "program").path, options: ["vtysh"]),
@@ -124,7 +129,7 @@ import Testing
   {
     try await withFixture { fixture in
       _ = try await fixture.apply("198.51.100.1")
-      let good = fixture.text(fixture.reload.startupFile)
+      let good = fixture.contents(ofFile: fixture.reloader.startupFile)
       _ = fixture.takeCommands()
       try fixture.fail("vtysh -C -f frr.conf")
       guard case .rejected(let problem) = try await fixture.apply("198.51.100.1", extras: "x")
@@ -135,16 +140,16 @@ import Testing
       #expect(fixture.takeCommands() == ["vtysh -C -f frr.conf"])
       #expect(problem.contains("line 3"))
       #expect(!problem.contains("secret"))
-      #expect(fixture.text(fixture.reload.errorFile) == problem)
-      #expect(fixture.text(fixture.reload.statusFile) == "5 failure")
-      #expect(fixture.text(fixture.reload.startupFile) == good)
+      #expect(fixture.contents(ofFile: fixture.reloader.errorFile) == problem)
+      #expect(fixture.contents(ofFile: fixture.reloader.statusFile) == "5 failure")
+      #expect(fixture.contents(ofFile: fixture.reloader.startupFile) == good)
     }
   }
 
   @Test func `The last good configuration is restored after a rejection`() async throws {
     try await withFixture { fixture in
       _ = try await fixture.apply("198.51.100.1")
-      let good = fixture.text(fixture.reload.startupFile)
+      let good = fixture.contents(ofFile: fixture.reloader.startupFile)
       _ = fixture.takeCommands()
       try fixture.fail("tool --reload --stdout .wanted")
       #expect(try await fixture.apply("198.51.100.1", extras: "x") != .applied)
@@ -153,15 +158,15 @@ import Testing
           "vtysh -C -f frr.conf", "vtysh -c show running-config", "tool --reload --stdout .wanted",
           "vtysh -c show running-config", "tool --reload --stdout .wanted",
         ])
-      #expect(fixture.text(fixture.directory.appending(path: ".wanted").path) == good)
+      #expect(fixture.contents(ofFile: fixture.directory.appending(path: ".wanted").path) == good)
     }
   }
 
   @Test func `A missing configuration file is reported as a rejection`() async throws {
     try await withFixture { fixture in
-      let outcome = try await fixture.reload.run(now: 6)
+      let outcome = try await fixture.reloader.run(now: 6)
       #expect(outcome == .rejected("no such file or directory"))
-      #expect(fixture.text(fixture.reload.statusFile) == "6 failure")
+      #expect(fixture.contents(ofFile: fixture.reloader.statusFile) == "6 failure")
     }
   }
 }

@@ -16,21 +16,21 @@ import Testing
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),
   .enabled(if: FRRTestInstance.isInstalled, "needs the Debian packages frr and frr-pythontools"))
 struct LiveFRRTests {
-  private static let marked = AnnouncementAttributes(
+  private static let communityAttributes = AnnouncementAttributes(
     communities: [.standard(64_512, 7), .large(64_512, 1, 2)])
 
-  private func text(
+  private func configurationText(
     _ peers: [BGPPeer], _ routes: [RouteAnnouncement], _ profiles: [BFDProfile] = [],
     extras: String = ""
   ) throws -> String {
     let configuration = IntegratedConfiguration(
-      hostname: "node", peers: try configured(peers, profiles), announcements: routes,
+      hostname: "node", peers: try configuredPeers(peers, profiles), announcements: routes,
       extras: extras)
     #expect(configuration.problems.isEmpty)
     return configuration.text
   }
 
-  private static let passive = """
+  private static let passiveNeighborLines = """
      neighbor 192.0.2.1 remote-as 64512
      neighbor 192.0.2.1 passive
      address-family ipv4 unicast
@@ -48,34 +48,38 @@ struct LiveFRRTests {
   @Test func `A route is added, changed and withdrawn without the reload tool`()
     async throws
   {
-    try await FRRTestInstance.withLink(router: Self.passive) { node, router in
-      var reload = node.reload
+    try await FRRTestInstance.withLink(router: Self.passiveNeighborLines) { node, router in
+      var reloader = node.reloader
       let show = "show bgp ipv4 unicast 198.51.100.9/32"
       let many = (0..<200).map { route("198.51.101.\($0)") }
-      try await apply(text([peer()], many), &reload)
+      try await apply(configurationText([peer()], many), &reloader)
       try await router.waitForOutput("show bgp summary json") { $0.contains("\"pfxRcd\":200") }
       // Make vtysh and the reload tool fail, to prove that a route-only change needs neither.
-      reload = FRRReloader(
-        directory: reload.directory, startupFile: reload.startupFile, sockets: node.directory.path,
+      reloader = FRRReloader(
+        directory: reloader.directory, startupFile: reloader.startupFile,
+        sockets: node.directory.path,
         shell: VTYShell(baseCommand: "false"), reloadCommand: ["false"])
-      try await apply(text([peer()], many + [route("198.51.100.9")]), &reload)
+      try await apply(configurationText([peer()], many + [route("198.51.100.9")]), &reloader)
       try await router.waitForOutput(show) { $0.contains("64512") && !$0.contains("ommunity") }
-      reload = FRRReloader(
-        directory: reload.directory, startupFile: reload.startupFile, sockets: node.directory.path,
+      reloader = FRRReloader(
+        directory: reloader.directory, startupFile: reloader.startupFile,
+        sockets: node.directory.path,
         shell: node.shell, reloadCommand: ["false"])
-      try await apply(text([peer()], many + [route("198.51.100.9", Self.marked)]), &reload)
+      try await apply(
+        configurationText([peer()], many + [route("198.51.100.9", Self.communityAttributes)]),
+        &reloader)
       try await router.waitForOutput(show) {
         $0.contains("Community: 64512:7") && $0.contains("Large Community: 64512:1:2")
       }
-      try await apply(text([peer()], many), &reload)
+      try await apply(configurationText([peer()], many), &reloader)
       try await router.waitForOutput(show) { !$0.contains("64512") }
       try await router.waitForOutput("show bgp summary json") { $0.contains("\"pfxRcd\":200") }
     }
   }
 
-  private func apply(_ text: String, _ reload: inout FRRReloader) async throws {
-    try PrivateFile.write(text, to: reload.configurationFile)
-    let outcome = try await reload.run(now: 1)
+  private func apply(_ text: String, _ reloader: inout FRRReloader) async throws {
+    try PrivateFile.write(text, to: reloader.configurationFile)
+    let outcome = try await reloader.run(now: 1)
     #expect(outcome == .applied)
   }
 
@@ -99,7 +103,7 @@ struct LiveFRRTests {
 
       """
     try await FRRTestInstance.withLink(router: lines) { node, router in
-      var reload = node.reload
+      var reloader = node.reloader
       let unnumbered = FRRTesting.peer("unnumbered") {
         $0.peerAddress = nil
         $0.interface = "up0"
@@ -112,8 +116,9 @@ struct LiveFRRTests {
       }
       let routes = [route("198.51.100.1"), route("2001:db8:1::1")]
       try await apply(
-        text([numbered, unnumbered], routes, [profile("fast") { $0.receiveInterval = 100 }]),
-        &reload)
+        configurationText(
+          [numbered, unnumbered], routes, [profile("fast") { $0.receiveInterval = 100 }]),
+        &reloader)
       for prefix in ["ipv4 unicast 198.51.100.1/32", "ipv6 unicast 2001:db8:1::1/128"] {
         try await router.waitForOutput("show bgp \(prefix)") { $0.contains("2 available") }
       }
@@ -129,10 +134,11 @@ struct LiveFRRTests {
 
   @Test func `A password with special characters reaches FRR unchanged`() async throws {
     let password = #"a"b'c!#$\|?;é<>"#
-    let lines = Self.passive + " neighbor 192.0.2.1 password \(password)\n"
+    let lines = Self.passiveNeighborLines + " neighbor 192.0.2.1 password \(password)\n"
     try await FRRTestInstance.withLink(router: lines) { node, router in
-      var reload = node.reload
-      try await apply(text([peer { $0.password = password }], [route("198.51.100.1")]), &reload)
+      var reloader = node.reloader
+      try await apply(
+        configurationText([peer { $0.password = password }], [route("198.51.100.1")]), &reloader)
       try await router.waitForOutput("show bgp ipv4 unicast 198.51.100.1/32") {
         $0.contains("64512")
       }
@@ -148,28 +154,28 @@ struct LiveFRRTests {
   func `A configuration that FRR rejects is reported and the last good configuration is kept`(
     extras: String
   ) async throws {
-    try await FRRTestInstance.withLink(router: Self.passive) { node, router in
-      var reload = node.reload
+    try await FRRTestInstance.withLink(router: Self.passiveNeighborLines) { node, router in
+      var reloader = node.reloader
       let routes = [route("198.51.100.1")]
-      let good = try text([peer()], routes)
-      try await apply(good, &reload)
+      let good = try configurationText([peer()], routes)
+      try await apply(good, &reloader)
       let show = "show bgp ipv4 unicast 198.51.100.1/32"
       try await router.waitForOutput(show) { $0.contains("64512") }
       let before = try await node.shell.run("show running-config")
 
       try PrivateFile.write(
-        text([peer()], routes, extras: extras), to: reload.configurationFile)
-      guard case .rejected(let problem) = try await reload.run(now: 2) else {
+        configurationText([peer()], routes, extras: extras), to: reloader.configurationFile)
+      guard case .rejected(let problem) = try await reloader.run(now: 2) else {
         Issue.record("FRR takes \(extras)")
         return
       }
       #expect(problem.contains(extras.split(separator: "\n").last ?? "?"), "\(problem)")
-      #expect(try String(contentsOfFile: reload.statusFile, encoding: .utf8) == "2 failure")
-      #expect(try String(contentsOfFile: reload.errorFile, encoding: .utf8) == problem)
+      #expect(try String(contentsOfFile: reloader.statusFile, encoding: .utf8) == "2 failure")
+      #expect(try String(contentsOfFile: reloader.errorFile, encoding: .utf8) == problem)
       #expect(try await node.shell.run("show running-config") == before)
-      #expect(try String(contentsOfFile: reload.startupFile, encoding: .utf8) == good)
+      #expect(try String(contentsOfFile: reloader.startupFile, encoding: .utf8) == good)
 
-      try await apply(text([peer()], routes + [route("198.51.100.2")]), &reload)
+      try await apply(configurationText([peer()], routes + [route("198.51.100.2")]), &reloader)
       try await router.waitForOutput("show bgp ipv4 unicast 198.51.100.2/32") {
         $0.contains("64512")
       }

@@ -4,7 +4,7 @@ import Testing
 @testable import FRR
 
 @Suite struct BFDDeadlockWorkaroundTests {
-  private static let text = """
+  private static let configurationText = """
     router bgp 64512
      neighbor 192.0.2.1 remote-as 64513
      neighbor 192.0.2.1 bfd
@@ -31,7 +31,7 @@ import Testing
     var workaround = BFDDeadlockWorkaround()
     func step(_ state: BGPSessionState.BGPStatus, path: Bool? = false, at now: Int64) -> [[String]]
     {
-      workaround.commands(for: Self.text, [session(state, path: path)], now: now)
+      workaround.commands(for: Self.configurationText, [session(state, path: path)], now: now)
     }
     #expect(step(.idle, at: 0) == [])
     #expect(step(.idle, at: 4) == [])
@@ -60,9 +60,9 @@ import Testing
       session(.idle, path: true), session(.idle, path: nil, of: "192.0.2.2"),
       session(.idle, of: "eth1", vrf: "red"),
     ]
-    #expect(workaround.commands(for: Self.text, sessions, now: 0) == [])
+    #expect(workaround.commands(for: Self.configurationText, sessions, now: 0) == [])
     #expect(
-      workaround.commands(for: Self.text, sessions, now: 9) == [
+      workaround.commands(for: Self.configurationText, sessions, now: 9) == [
         ["router bgp 64512 vrf red", "no neighbor eth1 bfd", "end", "clear bgp vrf red eth1"]
       ])
   }
@@ -72,7 +72,7 @@ import Testing
     ("FRRouting 10.4.3 (vm)", false), ("FRRouting 8.4.4 (vm)", false), ("", false),
     ("FRRouting 10.30 (vm)", false),
   ])
-  func `Only FRR 10.2 and 10.3 are affected`(version: String, isPossible: Bool) {
-    #expect(BFDDeadlockWorkaround.isNeeded(forVersion: version) == isPossible)
+  func `Only FRR 10.2 and 10.3 are affected`(version: String, isAffected: Bool) {
+    #expect(BFDDeadlockWorkaround.isNeeded(forVersion: version) == isAffected)
   }
 }

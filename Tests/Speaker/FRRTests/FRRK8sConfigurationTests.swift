@@ -19,11 +19,11 @@ import Testing
     let bgp = try #require(spec.bgp)
     #expect(bgp.routers?.count == Set(configuration.routers.map(\.vrf)).count)
     for router in bgp.routers ?? [] {
-      for neighbor in router.neighbors ?? [] { check(neighbor, of: router, in: bgp) }
+      for neighbor in router.neighbors ?? [] { expectValid(neighbor, of: router, in: bgp) }
     }
   }
 
-  private func check(
+  private func expectValid(
     _ neighbor: FRRConfiguration.Neighbor, of router: FRRConfiguration.Router,
     in bgp: FRRConfiguration.BGP
   ) {
@@ -57,7 +57,7 @@ import Testing
       $0.bfdProfile = "fast"
       $0.enableGracefulRestart = true
     }
-    var peers = try configured([peer], [profile("fast") { $0.receiveInterval = 50 }])
+    var peers = try configuredPeers([peer], [profile("fast") { $0.receiveInterval = 50 }])
     let spec = { (passwords: FRRK8sPasswordSource) in
       IntegratedConfiguration(
         hostname: "worker-1", peers: peers,
@@ -97,7 +97,7 @@ import Testing
     },
   ])
   func `A peer that only frr-k8s rejects is excluded only for frr-k8s`(bad: BGPPeer) throws {
-    let peers = try configured([bad, peer("good", "192.0.2.77")])
+    let peers = try configuredPeers([bad, peer("good", "192.0.2.77")])
     for (consumer, count) in [(IntegratedConfiguration.Consumer.frr, 2), (.frrK8s, 1)] {
       let configuration = IntegratedConfiguration(
         hostname: "worker-1", peers: peers, announcements: [], consumer: consumer)

@@ -7,7 +7,7 @@ import Testing
   /// Simulates frr-k8s and a node's object over time.
   private struct Node {
     var policy = FRRK8sRollbackPolicy()
-    var applied: FRRConfiguration.Spec?
+    var appliedSpec: FRRConfiguration.Spec?
     var now = ContinuousClock.now
 
     /// Returns the AS number in the resulting spec, followed by the reported error, if any.
@@ -16,8 +16,9 @@ import Testing
     ) -> [String] {
       now += .seconds(seconds)
       let result = policy.choose(
-        FRRK8sRollbackPolicyTests.spec(asn), current: applied, errorMessage: errorMessage, now: now)
-      applied = result.spec
+        FRRK8sRollbackPolicyTests.spec(asn), current: appliedSpec, errorMessage: errorMessage,
+        now: now)
+      appliedSpec = result.spec
       let number = result.spec.bgp?.routers?.first?.asn ?? 0
       return ["\(number)"] + (result.errorMessage.map { [$0] } ?? [])
     }

@@ -25,10 +25,11 @@ import Testing
 
   @Test func `Each session change is reported once`() throws {
     var tracker = FRRSessionTracker()
-    let peers = try configured([peer("a"), peer("other", "192.0.2.2")])
+    let peers = try configuredPeers([peer("a"), peer("other", "192.0.2.2")])
     func update(_ session: FRRSessionState, after seconds: Int64) -> [PeerReport.Event] {
       tracker.update(
-        [session], of: peers, now: start + .seconds(seconds), sinceEpoch: epoch + .seconds(seconds)
+        [session], of: peers, now: start + .seconds(seconds),
+        timeSinceEpoch: epoch + .seconds(seconds)
       ).map(\.event)
     }
     #expect(update(session(.active, "Waiting for NHT"), after: 0) == [])
@@ -57,8 +58,9 @@ import Testing
   {
     var tracker = FRRSessionTracker()
     let reports = tracker.update(
-      [session(.established, since: 1_699_999_000)], of: try configured([peer("a")]), now: start,
-      sinceEpoch: epoch)
+      [session(.established, since: 1_699_999_000)], of: try configuredPeers([peer("a")]),
+      now: start,
+      timeSinceEpoch: epoch)
     #expect(reports.map(\.event) == [.synchronized])
     #expect(tracker.peers.first?.stateChangedAt == start - .seconds(1000))
   }
@@ -66,11 +68,11 @@ import Testing
   /// bfdd starts only once the session is up. Without an event, the status written at that time would never be updated.
   @Test func `A BFD state change is reported while the session stays up`() throws {
     var tracker = FRRSessionTracker()
-    let peers = try configured([peer("a")])
+    let peers = try configuredPeers([peer("a")])
     func update(_ state: BGPSessionState.BGPStatus, isPathUp: Bool) -> [PeerReport.Event] {
       var session = session(state, since: state == .established ? 1_700_000_000 : nil)
       session.isPathUp = isPathUp
-      return tracker.update([session], of: peers, now: start, sinceEpoch: epoch).map(\.event)
+      return tracker.update([session], of: peers, now: start, timeSinceEpoch: epoch).map(\.event)
     }
     _ = update(.established, isPathUp: false)
     #expect(update(.established, isPathUp: true) == [.synchronized])

@@ -22,7 +22,7 @@ struct Feature: Sendable, CustomTestStringConvertible {
     for consumer: IntegratedConfiguration.Consumer = .frr
   ) throws -> IntegratedConfiguration {
     IntegratedConfiguration(
-      hostname: "worker-1", logLevel: logLevel, peers: try configured(peers, profiles),
+      hostname: "worker-1", logLevel: logLevel, peers: try configuredPeers(peers, profiles),
       identifier: identifier.flatMap { IPv4Address($0) }, announcements: routes, extras: extras,
       consumer: consumer)
   }

@@ -18,11 +18,11 @@ import Testing
     try expectGolden(configuration.text, "\(feature.name).conf")
   }
 
-  static let hasShell = ["/usr/bin/vtysh", "/usr/local/bin/vtysh"].contains {
+  static let isVTYShellInstalled = ["/usr/bin/vtysh", "/usr/local/bin/vtysh"].contains {
     FileManager.default.isExecutableFile(atPath: $0)
   }
 
-  @Test(.enabled(if: hasShell, "needs the Debian package frr"), arguments: Feature.all)
+  @Test(.enabled(if: isVTYShellInstalled, "needs the Debian package frr"), arguments: Feature.all)
   func `vtysh accepts the configuration`(feature: Feature) async throws {
     let file = FileManager.default.temporaryDirectory.appending(path: "\(UUID().uuidString).conf")
     try Data(feature.configuration().text.utf8).write(to: file)
@@ -46,24 +46,24 @@ import Testing
 
   struct Rejection: Sendable, CustomTestStringConvertible {
     var field: String
-    var fragment: String
+    var expectedMessage: String
     var peer: BGPPeer
     var profiles: [BFDProfile] = []
-    var testDescription: String { "\(field) \(fragment)" }
+    var testDescription: String { "\(field) \(expectedMessage)" }
   }
 
   static let rejections = [
     Rejection(
-      field: "spec.localASN", fragment: "eBGP",
+      field: "spec.localASN", expectedMessage: "eBGP",
       peer: peer("bad") {
         $0.peerASN = $0.myASN
         $0.localASN = 5
       }),
     Rejection(
-      field: "spec.localASN", fragment: "peer's ASN",
+      field: "spec.localASN", expectedMessage: "peer's ASN",
       peer: peer("bad") { $0.localASN = $0.peerASN }),
     Rejection(
-      field: "spec.bfdProfile", fragment: "63",
+      field: "spec.bfdProfile", expectedMessage: "63",
       peer: peer("bad") { $0.bfdProfile = String(repeating: "a", count: 64) },
       profiles: [profile(String(repeating: "a", count: 64))]),
   ]
@@ -74,15 +74,15 @@ import Testing
   ) throws {
     let good = peer("good", "192.0.2.77")
     let configuration = IntegratedConfiguration(
-      hostname: "worker-1", peers: try configured([rejection.peer, good], rejection.profiles),
+      hostname: "worker-1", peers: try configuredPeers([rejection.peer, good], rejection.profiles),
       announcements: [route("198.51.100.1")])
     let problem = try #require(configuration.problems.first)
     #expect(configuration.problems.count == 1)
     #expect(problem.object.reference.name == "bad")
     #expect(problem.error.field == rejection.field)
-    #expect(problem.error.message.contains(rejection.fragment), "\(problem)")
+    #expect(problem.error.message.contains(rejection.expectedMessage), "\(problem)")
     let alone = IntegratedConfiguration(
-      hostname: "worker-1", peers: try configured([good]),
+      hostname: "worker-1", peers: try configuredPeers([good]),
       announcements: [route("198.51.100.1")])
     #expect(configuration.text == alone.text)
   }
@@ -95,7 +95,7 @@ import Testing
     ]
     let first = peer("a", "192.0.2.1") { $0.routerID = "192.0.2.251" }
     let configuration = IntegratedConfiguration(
-      hostname: "worker-1", peers: try ([first] + others).flatMap { try configured([$0]) },
+      hostname: "worker-1", peers: try ([first] + others).flatMap { try configuredPeers([$0]) },
       announcements: [])
     #expect(configuration.problems.map(\.object.reference.name) == ["b", "c", "d"])
     #expect(configuration.problems.allSatisfy { $0.error.reason == .conflictingPeers })
@@ -108,7 +108,7 @@ import Testing
   @Test func `A trailing newline in a password is ignored`() throws {
     let text = { (password: String) in
       IntegratedConfiguration(
-        hostname: "worker-1", peers: try configured([peer("a") { $0.password = password }]),
+        hostname: "worker-1", peers: try configuredPeers([peer("a") { $0.password = password }]),
         announcements: []
       ).text
     }

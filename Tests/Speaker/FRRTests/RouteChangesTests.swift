@@ -14,11 +14,13 @@ import Testing
     extras: String = ""
   ) throws -> String {
     IntegratedConfiguration(
-      hostname: "worker-1", peers: try configured(peers), announcements: routes, extras: extras
+      hostname: "worker-1", peers: try configuredPeers(peers), announcements: routes, extras: extras
     ).text
   }
 
-  private static let marked = AnnouncementAttributes(communities: [.standard(64_512, 7)])
+  private static let communityAttributes = AnnouncementAttributes(communities: [
+    .standard(64_512, 7)
+  ])
 
   @Test func `A new address adds one network line`() throws {
     let before = [route("198.51.100.1")]
@@ -31,7 +33,9 @@ import Testing
   }
 
   @Test func `Route maps are added before their routes and removed after them`() throws {
-    let (plain, marked) = ([route("198.51.100.1")], [route("198.51.100.1", Self.marked)])
+    let (plain, marked) = (
+      [route("198.51.100.1")], [route("198.51.100.1", Self.communityAttributes)]
+    )
     let changes = try #require(RouteChanges(from: Self.text(plain), to: Self.text(marked)))
     let commands = changes.commands
     let network = try #require(commands.firstIndex { $0.hasPrefix("  network") })
@@ -91,7 +95,7 @@ import Testing
   {
     var random = SeededGenerator(seed: seed)
     let attributes = [
-      AnnouncementAttributes(), Self.marked, AnnouncementAttributes(localPref: 5),
+      AnnouncementAttributes(), Self.communityAttributes, AnnouncementAttributes(localPref: 5),
       AnnouncementAttributes(isDraining: true),
     ]
     var frr = FakeFRR()

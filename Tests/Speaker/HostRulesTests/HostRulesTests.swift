@@ -7,17 +7,17 @@ import Testing
   private let start = ContinuousClock.now
   private let key = NamespacedName(namespace: "shop", name: "web")
   private let address: IPAddress
-  private let other: IPAddress
+  private let otherAddress: IPAddress
 
   init() throws {
     address = try #require(IPAddress("192.0.2.1"))
-    other = try #require(IPAddress("192.0.2.2"))
+    otherAddress = try #require(IPAddress("192.0.2.2"))
   }
 
   private func service(
     on addresses: IPAddress..., ports: Set<HostPort> = [HostPort(.tcp, 80)]
   ) -> HostedService {
-    HostedService(addresses: Set(addresses), announced: Set(addresses), ports: ports)
+    HostedService(addresses: Set(addresses), announcedAddresses: Set(addresses), ports: ports)
   }
 
   private func elements(_ address: IPAddress, ports: UInt16...) -> Set<HostRuleElement> {
@@ -53,7 +53,7 @@ import Testing
   @Test func `An address that moves to another node is removed`() {
     var rules = rules(with: service(on: address))
     var moved = service(on: address)
-    moved.announced = []
+    moved.announcedAddresses = []
     rules.update(moved, of: key, now: start)
     #expect(
       rules.nextChange(now: start) == HostRuleChange(removed: elements(address, ports: 80)))
@@ -173,7 +173,7 @@ import Testing
   @Test func `Enabling a port or ping triggers conntrack scans for older connections`() {
     var rules = rules(with: service(on: address))
     #expect(rules.contains(.echo(address)))
-    #expect(!rules.contains(.echo(other)))
+    #expect(!rules.contains(.echo(otherAddress)))
     func searches(until end: Duration) -> [Duration] {
       stride(from: 0, through: end / HostRules.updateInterval, by: 1).map {
         HostRules.updateInterval * $0
@@ -191,12 +191,12 @@ import Testing
   }
 
   @Test func `A lost table is rewritten completely`() {
-    var rules = rules(with: service(on: address, other))
+    var rules = rules(with: service(on: address, otherAddress))
     rules.invalidate()
     #expect(
       rules.nextChange(now: start)
         == HostRuleChange(
           replacesTable: true,
-          added: elements(address, ports: 80).union(elements(other, ports: 80))))
+          added: elements(address, ports: 80).union(elements(otherAddress, ports: 80))))
   }
 }

@@ -6,7 +6,7 @@ import Testing
 @Suite struct AddressConflictTests {
   private let start = ContinuousClock.now
   private static let conflictingMAC = mac(0x99)
-  private static let peer = mac(0x0c)
+  private static let knownPeerMAC = mac(0x0c)
 
   private func responder(_ timing: GratuitousSchedule<IPAddress>.Timing = .init())
     throws -> Layer2Responder
@@ -17,12 +17,12 @@ import Testing
         index: 1, name: "eth0", macAddress: mac(0x0d),
         linkLocalAddress: try ipv6("fe80::ff:fe00:d")), now: start)
     responder.setPeers(Layer2Peers(addresses: [try address("10.98.0.12"): "node2"]))
-    responder.learn(Self.peer, for: try address("10.98.0.12"))
+    responder.learn(Self.knownPeerMAC, for: try address("10.98.0.12"))
     return responder
   }
 
   /// Returns a frame in which a host claims an address.
-  private func claim(_ text: String, by owner: MACAddress) throws -> [UInt8] {
+  private func claimFrame(for text: String, by owner: MACAddress) throws -> [UInt8] {
     var frame: [UInt8] = []
     switch try address(text) {
     case .v4(let address):
@@ -47,7 +47,7 @@ import Testing
   }
 
   private func respondsTo(_ text: String, _ responder: Layer2Responder) throws -> Bool {
-    responder.addresses.contains(try address(text))
+    responder.ownedAddresses.contains(try address(text))
   }
 
   /// Advances through each deadline and returns the times of requests for our addresses, in milliseconds.
@@ -123,7 +123,7 @@ import Testing
     let target = try address(text)
     responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
-    let frame = try claim(text, by: Self.conflictingMAC)
+    let frame = try claimFrame(for: text, by: Self.conflictingMAC)
     // The host may be a peer that is not known yet, so the address is probed again.
     #expect(receive(frame, &responder, at: .milliseconds(150)) == [])
     #expect(run(&responder, from: .milliseconds(151), until: .milliseconds(1151)) == [1150])
@@ -146,7 +146,7 @@ import Testing
   @Test(arguments: ["10.98.0.150", "fd98::1000"])
   func `A host identified as a peer within a second is not a conflict`(text: String) throws {
     var responder = try responder()
-    let (target, frame) = (try address(text), try claim(text, by: Self.conflictingMAC))
+    let (target, frame) = (try address(text), try claimFrame(for: text, by: Self.conflictingMAC))
     responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
     #expect(receive(frame, &responder, at: .milliseconds(150)) == [])
@@ -169,7 +169,7 @@ import Testing
         index: 1, name: "eth0", macAddress: mac(0x0d), ipv4Address: ownAddress), now: start)
     responder.setPeers(Layer2Peers(addresses: [node: "node3"]))
     responder.announce(target, on: .all, now: start)
-    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
+    let frame = try claimFrame(for: "10.98.0.150", by: Self.conflictingMAC)
     #expect(receive(frame, &responder) == [])
     let requests = responder.takeDueProbes(now: start)
     #expect(requests == [Layer2Responder.Target(address: node, interface: 1)])
@@ -182,7 +182,8 @@ import Testing
     _ = receive(frame, &responder, at: .milliseconds(10))
     #expect(responder.takeDueProbes(now: start + .milliseconds(10)).isEmpty)
     // The host's kernel replies for the peer's node address, and then the host claims our address again.
-    _ = receive(try claim("10.98.0.13", by: Self.conflictingMAC), &responder, at: .milliseconds(20))
+    _ = receive(
+      try claimFrame(for: "10.98.0.13", by: Self.conflictingMAC), &responder, at: .milliseconds(20))
     guard case .claimed(let claim)? = receive(frame, &responder, at: .milliseconds(30)).first else {
       Issue.record("no claim")
       return
@@ -198,11 +199,11 @@ import Testing
     let (target, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
     responder.setPeers(Layer2Peers(addresses: [node: "node3"]))
     responder.announce(target, on: .all, now: start)
-    _ = receive(try claim("10.98.0.150", by: mac(0x98)), &responder)
+    _ = receive(try claimFrame(for: "10.98.0.150", by: mac(0x98)), &responder)
     // The query is sent twice, because frames can be lost.
     #expect(responder.takeDueProbes(now: start).map(\.address) == [node])
     #expect(responder.takeDueProbes(now: start + .milliseconds(500)).map(\.address) == [node])
-    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
+    let frame = try claimFrame(for: "10.98.0.150", by: Self.conflictingMAC)
     #expect(receive(frame, &responder, at: .milliseconds(510)) == [])
     #expect(responder.takeDueProbes(now: start + .milliseconds(510)).map(\.address) == [node])
     // More than a second has passed since the first host's claim, but less since this host's.
@@ -216,10 +217,10 @@ import Testing
     let (target, node) = (try address("10.98.0.150"), try address("10.98.0.13"))
     responder.setPeers(Layer2Peers(addresses: [node: "node3"]))
     responder.announce(target, on: .all, now: start)
-    _ = receive(try claim("10.98.0.150", by: mac(0x98)), &responder)
+    _ = receive(try claimFrame(for: "10.98.0.150", by: mac(0x98)), &responder)
     #expect(responder.takeDueProbes(now: start).map(\.address) == [node])
     // The next query is due after half a second, but the process stalls before then.
-    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
+    let frame = try claimFrame(for: "10.98.0.150", by: Self.conflictingMAC)
     #expect(receive(frame, &responder, at: .milliseconds(100)) == [])
     #expect(receive(frame, &responder, at: .seconds(5)) == [])
     #expect(responder.takeDueProbes(now: start + .seconds(5)).contains { $0.address == node })
@@ -228,7 +229,8 @@ import Testing
     #expect(receive(frame, &responder, at: .seconds(6)).count == 1)
     #expect(responder.peerName(for: Self.conflictingMAC) == nil)
     // If the host had been the peer, its kernel would have replied.
-    _ = receive(try claim("10.98.0.13", by: Self.conflictingMAC), &peer, at: .milliseconds(5001))
+    _ = receive(
+      try claimFrame(for: "10.98.0.13", by: Self.conflictingMAC), &peer, at: .milliseconds(5001))
     #expect(peer.peerName(for: Self.conflictingMAC) == "node3")
   }
 
@@ -238,7 +240,7 @@ import Testing
     let target = try address("10.98.0.150")
     responder.setPeers(Layer2Peers(isComplete: false))
     responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
-    let frame = try claim("10.98.0.150", by: Self.conflictingMAC)
+    let frame = try claimFrame(for: "10.98.0.150", by: Self.conflictingMAC)
     for second in 0..<30 {
       let time = Duration.seconds(second) + .milliseconds(50)
       _ = run(&responder, from: max(.zero, time - .seconds(1)), until: time)
@@ -256,9 +258,9 @@ import Testing
       Layer2Peers(addresses: [
         try address("10.98.0.13"): "node3", try address("10.98.0.14"): "node4",
       ]))
-    _ = receive(try claim("10.98.0.13", by: Self.conflictingMAC), &responder)
+    _ = receive(try claimFrame(for: "10.98.0.13", by: Self.conflictingMAC), &responder)
     #expect(responder.peerName(for: Self.conflictingMAC) == "node3")
-    _ = receive(try claim("10.98.0.14", by: Self.conflictingMAC), &responder)
+    _ = receive(try claimFrame(for: "10.98.0.14", by: Self.conflictingMAC), &responder)
     #expect(responder.peerName(for: Self.conflictingMAC) == nil)
     // One address now belongs to another node, so what was learned about it is discarded.
     responder.setPeers(
@@ -273,7 +275,7 @@ import Testing
     responder.announce(
       try address("10.98.0.150"), on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
-    #expect(receive(try claim("10.98.0.150", by: Self.peer), &responder).isEmpty)
+    #expect(receive(try claimFrame(for: "10.98.0.150", by: Self.knownPeerMAC), &responder).isEmpty)
     _ = run(&responder, from: .milliseconds(150), until: .seconds(1))
     #expect(try respondsTo("10.98.0.150", responder))
   }
@@ -294,7 +296,8 @@ import Testing
     _ = run(&responder, until: .milliseconds(150))
     if let claimed {
       _ = receive(
-        try claim("10.98.0.150", by: Self.conflictingMAC), &responder, at: .milliseconds(claimed))
+        try claimFrame(for: "10.98.0.150", by: Self.conflictingMAC), &responder,
+        at: .milliseconds(claimed))
     }
     // Changing other options does not stop probing.
     responder.announce(
@@ -332,10 +335,10 @@ import Testing
       let time = Duration.milliseconds(tick * 100)
       for target in responder.takeDueProbes(now: start + time) where repliesFor("\(target.address)")
       {
-        _ = receive(try claim("\(target.address)", by: host), &responder, at: time)
+        _ = receive(try claimFrame(for: "\(target.address)", by: host), &responder, at: time)
       }
     }
-    return Set(responder.addresses.map(\.description))
+    return Set(responder.ownedAddresses.map(\.description))
   }
 
   @Test(arguments: ["10.98.0.15", "fd98::100"])
@@ -369,11 +372,12 @@ import Testing
       }
       for target in responder.takeDueProbes(now: start + time)
       where time <= release && held.contains("\(target.address)") {
-        _ = receive(try claim("\(target.address)", by: Self.conflictingMAC), &responder, at: time)
+        _ = receive(
+          try claimFrame(for: "\(target.address)", by: Self.conflictingMAC), &responder, at: time)
       }
-      if time == release { #expect(responder.addresses.isEmpty) }
+      if time == release { #expect(responder.ownedAddresses.isEmpty) }
     }
-    #expect(responder.addresses.count == held.count)
+    #expect(responder.ownedAddresses.count == held.count)
   }
 
   /// This is the default behavior of many routers.
@@ -405,7 +409,7 @@ import Testing
   {
     var responder = try responder()
     responder.announce(try address(text), on: .all, now: start)
-    let frame = try claim(text, by: Self.conflictingMAC)
+    let frame = try claimFrame(for: text, by: Self.conflictingMAC)
     let expected = AddressEvent.claimed(
       AddressClaim(
         address: try address(text), macAddress: Self.conflictingMAC, interface: "eth0",
@@ -418,7 +422,8 @@ import Testing
     #expect(receive(frame, &responder, at: .milliseconds(1999)) == [])
     #expect(receive(frame, &responder, at: .seconds(2)) == [expected])
     // A peer's claim is rate-limited separately and reported immediately.
-    let reports = receive(try claim(text, by: Self.peer), &responder, at: .seconds(2))
+    let reports = receive(
+      try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .seconds(2))
     #expect(reports.count == 1)
     guard case .claimed(let claim) = reports.first else { return }
     #expect(claim.peer == "node2")
@@ -430,9 +435,9 @@ import Testing
   {
     var responder = try responder()
     responder.setPeers(Layer2Peers(addresses: [try address("10.98.0.13"): "node3"]))
-    #expect(responder.peerName(for: Self.peer) == nil)
-    _ = receive(try claim("10.98.0.13", by: mac(0x0e)), &responder)
-    _ = receive(try claim("10.98.0.14", by: mac(0x0f)), &responder)
+    #expect(responder.peerName(for: Self.knownPeerMAC) == nil)
+    _ = receive(try claimFrame(for: "10.98.0.13", by: mac(0x0e)), &responder)
+    _ = receive(try claimFrame(for: "10.98.0.14", by: mac(0x0f)), &responder)
     #expect(responder.peerName(for: mac(0x0e)) == "node3")
     #expect(responder.peerName(for: mac(0x0f)) == nil)
   }
@@ -447,11 +452,12 @@ import Testing
     // A peer that still replies during probing does not block the announcement.
     responder.announce(target, on: .all, options: .init(probesFirst: true), now: start)
     _ = run(&responder, until: .milliseconds(150))
-    #expect(receive(try claim(text, by: peerMAC), &responder, at: .milliseconds(150)).isEmpty)
+    #expect(
+      receive(try claimFrame(for: text, by: peerMAC), &responder, at: .milliseconds(150)).isEmpty)
     _ = run(&responder, from: .milliseconds(150), until: .seconds(1))
     #expect(responder.takeEvents() == [.announcedAfterProbing(target)])
     #expect(
-      receive(try claim(text, by: peerMAC), &responder, at: .seconds(1)) == [
+      receive(try claimFrame(for: text, by: peerMAC), &responder, at: .seconds(1)) == [
         .claimed(
           AddressClaim(
             address: target, macAddress: peerMAC, interface: "eth0", peer: "node2",
@@ -465,7 +471,7 @@ import Testing
     var responder = try responder()
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
     responder.setLocalMACAddresses([mac(0x0d), mac(0x1d)])
-    #expect(receive(try claim("10.98.0.150", by: mac(0x1d)), &responder).isEmpty)
+    #expect(receive(try claimFrame(for: "10.98.0.150", by: mac(0x1d)), &responder).isEmpty)
   }
 
   @Test func `Claims from a former local MAC are ignored unless a peer now has it`() throws {
@@ -473,13 +479,15 @@ import Testing
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
     responder.update(
       ResponderInterface(index: 1, name: "eth0", macAddress: mac(0x2d)), now: start)
-    #expect(receive(try claim("10.98.0.150", by: mac(0x0d)), &responder).isEmpty)
+    #expect(receive(try claimFrame(for: "10.98.0.150", by: mac(0x0d)), &responder).isEmpty)
     _ = run(&responder, until: .seconds(2))
     #expect(
-      receive(try claim("10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(2)).isEmpty)
+      receive(try claimFrame(for: "10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(2))
+        .isEmpty)
     responder.setPeers(Layer2Peers(macAddresses: [mac(0x0d): "node2"]))
     #expect(
-      receive(try claim("10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(5)).count == 1)
+      receive(try claimFrame(for: "10.98.0.150", by: mac(0x0d)), &responder, at: .seconds(5)).count
+        == 1)
   }
 
   @Test func `An address is defended at most every ten seconds`() throws {
@@ -507,8 +515,9 @@ import Testing
     // No more gratuitous frames are sent.
     #expect(responder.takeDueRounds(now: start).isEmpty)
     #expect(try respondsTo(text, responder))
-    let reports = receive(try claim(text, by: Self.peer), &responder, at: .milliseconds(20))
-    #expect(reports == [.handedOver(try address(text), to: Self.peer)])
+    let reports = receive(
+      try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .milliseconds(20))
+    #expect(reports == [.handedOver(try address(text), to: Self.knownPeerMAC)])
     #expect(try !respondsTo(text, responder))
   }
 
@@ -517,13 +526,14 @@ import Testing
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
     // The host was already claiming the address before the handover.
-    _ = receive(try claim(text, by: Self.conflictingMAC), &responder)
+    _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder)
     _ = run(&responder, until: .seconds(5))
-    _ = receive(try claim(text, by: Self.conflictingMAC), &responder, at: .seconds(5))
+    _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder, at: .seconds(5))
     responder.handOver(try address(text), until: start + .seconds(8), now: start + .seconds(5))
     for tick in 0..<10 {
       let time = Duration.seconds(5) + .milliseconds(tick * 100)
-      #expect(receive(try claim(text, by: Self.conflictingMAC), &responder, at: time).isEmpty)
+      #expect(
+        receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder, at: time).isEmpty)
       #expect(try respondsTo(text, responder))
     }
     _ = run(&responder, from: .seconds(5), until: .seconds(6))
@@ -538,7 +548,7 @@ import Testing
     for tick in 0..<6000 as Range<UInt64> {
       let now = start + .milliseconds(Int64(tick) * 100)
       let host = MACAddress(number: 0x0200_0000_0000 + tick) ?? .zero
-      _ = receive(try claim("10.98.0.150", by: host), &responder, at: now - start)
+      _ = receive(try claimFrame(for: "10.98.0.150", by: host), &responder, at: now - start)
       requests += responder.takeDueProbes(now: now).count { "\($0.address)" == "10.98.0.12" }
     }
     #expect(requests < 100)
@@ -549,11 +559,11 @@ import Testing
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
     _ = run(&responder, until: .seconds(5))
-    _ = receive(try claim(text, by: Self.peer), &responder, at: .seconds(5))
+    _ = receive(try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .seconds(5))
     let now = start + .milliseconds(5500)
     responder.handOver(try address(text), until: now + .seconds(1), now: now)
     let reports = responder.takeEvents()
-    #expect(reports == [.handedOver(try address(text), to: Self.peer)])
+    #expect(reports == [.handedOver(try address(text), to: Self.knownPeerMAC)])
     #expect(try !respondsTo(text, responder))
   }
 
@@ -562,15 +572,16 @@ import Testing
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
     _ = run(&responder, until: .seconds(5))
-    _ = receive(try claim(text, by: Self.peer), &responder, at: .seconds(5))
+    _ = receive(try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .seconds(5))
     responder.defend(try address(text), now: start + .seconds(5))
     _ = run(&responder, from: .seconds(5), until: .milliseconds(5100))
     let now = start + .milliseconds(5100)
     responder.handOver(try address(text), until: now + .seconds(2), now: now)
     #expect(responder.takeEvents().isEmpty)
     #expect(try respondsTo(text, responder))
-    let reports = receive(try claim(text, by: Self.peer), &responder, at: .milliseconds(6100))
-    #expect(reports == [.handedOver(try address(text), to: Self.peer)])
+    let reports = receive(
+      try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .milliseconds(6100))
+    #expect(reports == [.handedOver(try address(text), to: Self.knownPeerMAC)])
   }
 
   @Test func `A handover without a next owner times out`() throws {
@@ -613,7 +624,7 @@ import Testing
     #expect(solicitation.source == (try ipv6("fe80::ff:fe00:d")))
     guard
       case .claimed(let claim) = receive(
-        try claim("fd98::1000", by: Self.peer), &responder, at: .seconds(3)
+        try claimFrame(for: "fd98::1000", by: Self.knownPeerMAC), &responder, at: .seconds(3)
       ).first
     else {
       Issue.record("no claim")
@@ -627,7 +638,7 @@ import Testing
 
 extension Layer2Responder {
   /// The addresses that this node replies for as their owner, in no particular order.
-  fileprivate var addresses: some Collection<IPAddress> {
+  fileprivate var ownedAddresses: some Collection<IPAddress> {
     entries.lazy.filter(\.value.isOwned).map(\.key)
   }
 }

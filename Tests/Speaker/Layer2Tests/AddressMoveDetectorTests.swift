@@ -7,8 +7,8 @@ import Testing
   private let start = ContinuousClock.now
   private let target = IPv4Address(rawValue: 0x0a62_0096)
   private let client = mac(0x64)
-  private let first = mac(0x0c)
-  private let second = mac(0x0d)
+  private let firstOwner = mac(0x0c)
+  private let secondOwner = mac(0x0d)
 
   private func announcement(by owner: MACAddress) -> ARPPacket {
     .gratuitous(.reply, for: target, from: owner)
@@ -22,46 +22,49 @@ import Testing
   }
 
   /// Passes packets to a new detector, each at the given time in seconds, and returns the result for the last packet.
-  private func move(_ packets: [(Double, ARPPacket)]) -> AddressMoveDetector.Move? {
+  private func detectMove(in packets: [(Double, ARPPacket)]) -> AddressMoveDetector.Move? {
     var owners = AddressMoveDetector()
     return packets.map { owners.receive($1, now: start + .seconds($0)) }.last ?? nil
   }
 
   @Test func `Only an announcement by a different host is a move`() {
-    let before = (0.0, announcement(by: first))
-    #expect(move([before]) == .init(address: target, from: nil, to: first))
-    #expect(move([before, (1, announcement(by: first))]) == nil)
+    let before = (0.0, announcement(by: firstOwner))
+    #expect(detectMove(in: [before]) == .init(address: target, from: nil, to: firstOwner))
+    #expect(detectMove(in: [before, (1, announcement(by: firstOwner))]) == nil)
     #expect(
-      move([before, (1, announcement(by: second))])
-        == .init(address: target, from: first, to: second))
+      detectMove(in: [before, (1, announcement(by: secondOwner))])
+        == .init(address: target, from: firstOwner, to: secondOwner))
   }
 
   @Test func `Repeated requests show how long an address was unanswered`() {
-    let before = (0.0, announcement(by: first))
+    let before = (0.0, announcement(by: firstOwner))
     #expect(
-      move([
+      detectMove(in: [
         before, (10, request()), (11, request()), (12, request()),
-        (12.5, announcement(by: second)),
-      ]) == .init(address: target, from: first, to: second, outage: .seconds(2.5)))
+        (12.5, announcement(by: secondOwner)),
+      ]) == .init(address: target, from: firstOwner, to: secondOwner, outage: .seconds(2.5)))
     // The same owner returns after an outage.
     #expect(
-      move([before, (10, request()), (11, request()), (11.5, announcement(by: first))])
-        == .init(address: target, from: first, to: first, outage: .seconds(1.5)))
+      detectMove(in: [
+        before, (10, request()), (11, request()), (11.5, announcement(by: firstOwner)),
+      ])
+        == .init(address: target, from: firstOwner, to: firstOwner, outage: .seconds(1.5)))
   }
 
   @Test func `A request that is not repeated counts as answered`() {
-    let before = (0.0, announcement(by: first))
-    let after = (10.5, announcement(by: second))
-    #expect(move([before, (10, request()), after])?.outage == nil)
-    #expect(move([before, (5, request()), (10, request()), after])?.outage == nil)
+    let before = (0.0, announcement(by: firstOwner))
+    let after = (10.5, announcement(by: secondOwner))
+    #expect(detectMove(in: [before, (10, request()), after])?.outage == nil)
+    #expect(detectMove(in: [before, (5, request()), (10, request()), after])?.outage == nil)
     // The client has given up.
     #expect(
-      move([before, (5, request()), (6, request()), (10, announcement(by: second))])?.outage
+      detectMove(in: [before, (5, request()), (6, request()), (10, announcement(by: secondOwner))])?
+        .outage
         == nil)
     // Probes are repeated even though no client is waiting.
     #expect(
-      move([
-        before, (5, request(from: 0)), (6, request(from: 0)), (6.5, announcement(by: second)),
+      detectMove(in: [
+        before, (5, request(from: 0)), (6, request(from: 0)), (6.5, announcement(by: secondOwner)),
       ]
       )?.outage == nil)
   }

@@ -6,7 +6,7 @@ import Testing
 @Suite struct FlightRecorderTests {
   private let start = ContinuousClock.now
   private let address = IPv4Address(rawValue: 0xc000_0208)
-  private let other = IPv4Address(rawValue: 0xc000_0209)
+  private let otherAddress = IPv4Address(rawValue: 0xc000_0209)
   private let host = MACAddress("02:00:00:00:00:01") ?? .zero
 
   private func request(for address: IPv4Address) -> [UInt8] {
@@ -23,18 +23,18 @@ import Testing
     let times = [-3.0, -1, 0.5, 1.5, 2.5].map { start + .seconds($0) }
     for time in times.prefix(2) {
       recorder.record(request(for: address), on: 1, now: time)
-      recorder.record(request(for: other), on: 1, now: time)
+      recorder.record(request(for: otherAddress), on: 1, now: time)
     }
     recorder.startRecording(.v4(address), now: start)
     for time in times.dropFirst(2) {
       recorder.record(request(for: address), on: 2, now: time)
-      recorder.record(request(for: other), on: 2, now: time)
+      recorder.record(request(for: otherAddress), on: 2, now: time)
     }
     let frames = recorder.frames(about: .v4(address))
     #expect(frames.map(\.time) == Array(times[1...3]))
     #expect(frames.map(\.interface) == [1, 2, 2])
     #expect(frames.allSatisfy { $0.bytes == request(for: address) })
-    #expect(recorder.frames(about: .v4(other)).isEmpty)
+    #expect(recorder.frames(about: .v4(otherAddress)).isEmpty)
   }
 
   @Test func `Neighbor discovery frames are recorded for IPv6`() throws {

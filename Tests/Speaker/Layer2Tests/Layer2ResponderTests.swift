@@ -7,7 +7,7 @@ import Testing
 @Suite struct Layer2ResponderTests {
   private let start = ContinuousClock.now
 
-  private func interface(_ index: Int32 = 1, mac: MACAddress = mac(0x0d)) throws
+  private func makeInterface(_ index: Int32 = 1, mac: MACAddress = mac(0x0d)) throws
     -> ResponderInterface
   {
     ResponderInterface(
@@ -15,11 +15,11 @@ import Testing
       linkLocalAddress: try ipv6("fe80::ff:fe00:d"))
   }
 
-  private func responder(
+  private func makeResponder(
     _ addresses: [String], on selection: NameSelection = .all
   ) throws -> Layer2Responder {
     var responder = Layer2Responder()
-    responder.update(try interface(), now: start)
+    responder.update(try makeInterface(), now: start)
     for text in addresses {
       responder.announce(try address(text), on: selection, now: start)
     }
@@ -70,14 +70,14 @@ import Testing
 
   @Test func `Recorded ARP requests get the recorded replies, byte for byte`() throws {
     // Replay node3's role until it is killed.
-    let responder = try responder(["10.98.0.150"])
+    let responder = try makeResponder(["10.98.0.150"])
     let frames = WireRecording.arp.filter { $0.time < .seconds(40) }
     let client = mac(0x64).bytes
     var replies = 0
-    for (frame, next) in zip(frames, frames.dropFirst()) where frame.source != mac(0x0d).bytes {
+    for (frame, next) in zip(frames, frames.dropFirst()) where frame.sourceMAC != mac(0x0d).bytes {
       let (outcome, bytes) = reply(responder, frame.bytes)
       let isRecordedReply =
-        next.source == mac(0x0d).bytes && Array(next.bytes.prefix(6)) == client
+        next.sourceMAC == mac(0x0d).bytes && Array(next.bytes.prefix(6)) == client
         && next.bytes[20...21] == [0, 2] && next.bytes[28..<32] == [10, 98, 0, 150]
       if isRecordedReply {
         #expect(outcome == .replied(try address("10.98.0.150")))
@@ -101,7 +101,7 @@ import Testing
     let frames = WireRecording.ipv6.filter { $0.time < .seconds(40) }
     var recorded: [[UInt8]] = []
     for frame in WireRecording.neighborDiscovery(type: 136) where frame.time < .seconds(40) {
-      guard frame.source == mac(0x0c).bytes, frame.bytes[58] == 0x40,
+      guard frame.sourceMAC == mac(0x0c).bytes, frame.bytes[58] == 0x40,
         Array(frame.bytes[62..<78]) == (try ipv6("fd98::1000")).bytes
       else { continue }
       recorded.append(frame.bytes)
@@ -137,7 +137,7 @@ import Testing
       responder.announce(address, on: .all, now: start)
       let isMulticast = { (frame: WireRecording.Frame) in frame.bytes[0] & 1 == 1 }
       let recorded = WireRecording.frames.filter {
-        $0.time < .seconds(6) && $0.source == mac(0x0b).bytes && $0.etherType == type
+        $0.time < .seconds(6) && $0.sourceMAC == mac(0x0b).bytes && $0.etherType == type
           && isMulticast($0)
       }
       let round = responder.gratuitousFrames(for: .init(address: address, interface: 4))
@@ -151,7 +151,7 @@ import Testing
   func `Router solicitations are omitted if they could overflow neighbor tables`(
     addresses: Int, frames: Int
   ) throws {
-    let responder = try responder(["10.0.0.1"] + (1...addresses).map { "fd98::\($0)" })
+    let responder = try makeResponder(["10.0.0.1"] + (1...addresses).map { "fd98::\($0)" })
     #expect(responder.gratuitousFrames(for: try target("fd98::1", 1)).count == frames)
   }
 
@@ -161,17 +161,17 @@ import Testing
   func `An interface with a VRRP MAC address is used only if it is named`(
     text: String, selection: NameSelection
   ) throws {
-    var responder = try responder(["10.98.0.150", "fd98::1000"], on: selection)
-    responder.update(try interface(2, mac: try #require(MACAddress(text))), now: start)
+    var responder = try makeResponder(["10.98.0.150", "fd98::1000"], on: selection)
+    responder.update(try makeInterface(2, mac: try #require(MACAddress(text))), now: start)
     let isNamed = selection.names.contains("eth2")
-    #expect(rounds(&responder).contains { $0.interface == 2 } == isNamed)
+    #expect(takeDueTargets(&responder).contains { $0.interface == 2 } == isNamed)
     #expect(reply(responder, Self.request(), on: 2).bytes.isEmpty != isNamed)
   }
 
   // MARK: Replies
 
   @Test func `Broadcast requests, unicast requests and ARP probes get replies`() throws {
-    let responder = try responder(["10.98.0.150"])
+    let responder = try makeResponder(["10.98.0.150"])
     var probe = Self.request()
     probe.replaceSubrange(28..<32, with: [0, 0, 0, 0])
     for frame in [Self.request(), Self.request(to: mac(0x0d)), probe] {
@@ -181,44 +181,44 @@ import Testing
 
   @Test func `The reply goes to the sender's MAC address`() throws {
     let frame = Self.request(from: mac(0xaa), sender: mac(0x64))
-    let bytes = reply(try responder(["10.98.0.150"]), frame).bytes
+    let bytes = reply(try makeResponder(["10.98.0.150"]), frame).bytes
     #expect(Array(bytes.prefix(6)) == mac(0x64).bytes)
     #expect(bytes.count == 60)
   }
 
-  struct Ignored: CustomTestStringConvertible {
+  struct IgnoredRequest: CustomTestStringConvertible {
     var testDescription: String
-    var reason: IgnoredFrame
+    var reason: FrameIgnoreReason
     var frame: [UInt8]
   }
 
   static let ignoredRequests = [
-    Ignored(testDescription: "empty", reason: .truncated, frame: []),
-    Ignored(
+    IgnoredRequest(testDescription: "empty", reason: .truncated, frame: []),
+    IgnoredRequest(
       testDescription: "short", reason: .truncated, frame: Array(Self.request().prefix(41))),
-    Ignored(
+    IgnoredRequest(
       testDescription: "reply", reason: .notRequest, frame: Self.request(operation: .reply)),
-    Ignored(
+    IgnoredRequest(
       testDescription: "to another host", reason: .otherDestination,
       frame: Self.request(to: mac(0x99))),
-    Ignored(
+    IgnoredRequest(
       testDescription: "own frame", reason: .ownFrame, frame: Self.request(from: mac(0x0d))),
-    Ignored(
+    IgnoredRequest(
       testDescription: "own sender address", reason: .ownFrame,
       frame: Self.request(sender: mac(0x0d))),
-    Ignored(
+    IgnoredRequest(
       testDescription: "broadcast sender", reason: .invalidSender,
       frame: Self.request(sender: .broadcast)),
-    Ignored(
+    IgnoredRequest(
       testDescription: "zero sender", reason: .invalidSender, frame: Self.request(sender: .zero)),
-    Ignored(
+    IgnoredRequest(
       testDescription: "not Ethernet", reason: .notEthernetIPv4,
       frame: {
         var frame = Self.request()
         frame[15] = 6
         return frame
       }()),
-    Ignored(
+    IgnoredRequest(
       testDescription: "other EtherType", reason: .otherEtherType,
       frame: {
         var frame = Self.request()
@@ -228,18 +228,18 @@ import Testing
   ]
 
   @Test(arguments: ignoredRequests)
-  func `The reason for ignoring an ARP request is reported`(row: Ignored) throws {
-    let (outcome, bytes) = reply(try responder(["10.98.0.150"]), row.frame)
+  func `The reason for ignoring an ARP request is reported`(row: IgnoredRequest) throws {
+    let (outcome, bytes) = reply(try makeResponder(["10.98.0.150"]), row.frame)
     #expect(outcome == .ignored(row.reason))
     #expect(bytes.isEmpty)
   }
 
   @Test func `Only announced addresses get replies, and only on their interfaces`() throws {
     #expect(
-      reply(try responder(["10.98.0.151"]), Self.request()).outcome == .ignored(.notAnnounced))
-    let elsewhere = try responder(["10.98.0.150"], on: .named(["eth7"]))
+      reply(try makeResponder(["10.98.0.151"]), Self.request()).outcome == .ignored(.notAnnounced))
+    let elsewhere = try makeResponder(["10.98.0.150"], on: .named(["eth7"]))
     #expect(reply(elsewhere, Self.request()).outcome == .ignored(.otherInterface))
-    let here = try responder(["10.98.0.150"], on: .named(["eth1"]))
+    let here = try makeResponder(["10.98.0.150"], on: .named(["eth1"]))
     #expect(reply(here, Self.request()).outcome == .replied(try address("10.98.0.150")))
     #expect(reply(here, Self.request(), on: 9).outcome == .ignored(.unusedInterface))
     var withdrawn = here
@@ -262,7 +262,7 @@ import Testing
   }
 
   @Test func `Multicast and unicast solicitations are answered`() throws {
-    let responder = try responder(["fd98::1000"])
+    let responder = try makeResponder(["fd98::1000"])
     let group = try ipv6("fd98::1000").solicitedNodeGroup.multicastMACAddress
     for frame in [
       try Self.solicitation(to: group), try Self.solicitation(unicast: true),
@@ -286,7 +286,7 @@ import Testing
     let frame = try Self.solicitation(
       to: try ipv6("fd98::1000").solicitedNodeGroup.multicastMACAddress, source: "::",
       option: nil)
-    let (outcome, bytes) = reply(try responder(["fd98::1000"]), frame)
+    let (outcome, bytes) = reply(try makeResponder(["fd98::1000"]), frame)
     #expect(outcome == .replied(try address("fd98::1000")))
     #expect(Array(bytes.prefix(6)) == [0x33, 0x33, 0, 0, 0, 1])
     let advertisement = try NeighborAdvertisement(
@@ -297,7 +297,7 @@ import Testing
   }
 
   @Test func `The reason for ignoring a solicitation is reported`() throws {
-    let responder = try responder(["fd98::1000"])
+    let responder = try makeResponder(["fd98::1000"])
     let outcome = { (frame: [UInt8]) in reply(responder, frame).outcome }
     #expect(outcome(try Self.solicitation(option: nil)) == .ignored(.noSourceLinkLayerAddress))
     #expect(outcome(try Self.solicitation(target: "fd98:1::1000")) == .ignored(.notAnnounced))
@@ -322,7 +322,7 @@ import Testing
 
   @Test func `Corrupt and random frames cause no crash and no malformed reply`() throws {
     var generator = SeededGenerator(seed: 4861)
-    let responder = try responder(["10.98.0.150", "fd98::1000"])
+    let responder = try makeResponder(["10.98.0.150", "fd98::1000"])
     for _ in 0..<50_000 {
       var frame: [UInt8]
       if Int.random(in: 0..<4, using: &generator) == 0 {
@@ -348,7 +348,7 @@ import Testing
   // MARK: Bursts
 
   /// Takes the gratuitous rounds that are due at `time` and returns their targets.
-  private func rounds(_ responder: inout Layer2Responder, at time: Duration = .zero)
+  private func takeDueTargets(_ responder: inout Layer2Responder, at time: Duration = .zero)
     -> Set<Layer2Responder.Target>
   {
     Set(responder.takeDueRounds(now: start + time))
@@ -361,17 +361,17 @@ import Testing
   @Test func `An address is announced on every selected interface`() throws {
     var responder = Layer2Responder()
     for index in 1...3 as ClosedRange<Int32> {
-      responder.update(try interface(index), now: start)
+      responder.update(try makeInterface(index), now: start)
     }
     #expect(responder.nextDeadline(now: start) == nil)
     responder.announce(try address("10.0.0.1"), on: .named(["eth1", "eth3"]), now: start)
-    #expect(rounds(&responder) == [try target("10.0.0.1", 1), try target("10.0.0.1", 3)])
+    #expect(takeDueTargets(&responder) == [try target("10.0.0.1", 1), try target("10.0.0.1", 3)])
     #expect(responder.nextDeadline(now: start) == start + .milliseconds(1100))
   }
 
   @Test func `Each link has its own rate limit`() throws {
-    var responder = try responder([])
-    responder.update(try interface(2), now: start)
+    var responder = try makeResponder([])
+    responder.update(try makeInterface(2), now: start)
     for number in 0..<100 {
       responder.announce(try address("10.0.0.\(number)"), on: .all, now: start)
     }
@@ -384,21 +384,21 @@ import Testing
   @Test func `Announcing again sends bursts only on newly selected interfaces`() throws {
     var responder = Layer2Responder()
     for index in 1...2 as ClosedRange<Int32> {
-      responder.update(try interface(index), now: start)
+      responder.update(try makeInterface(index), now: start)
     }
     responder.announce(try address("10.0.0.1"), on: .named(["eth1"]), now: start)
-    #expect(rounds(&responder) == [try target("10.0.0.1", 1)])
+    #expect(takeDueTargets(&responder) == [try target("10.0.0.1", 1)])
     responder.announce(try address("10.0.0.1"), on: .named(["eth1"]), now: start)
-    #expect(rounds(&responder).isEmpty)
+    #expect(takeDueTargets(&responder).isEmpty)
     responder.announce(try address("10.0.0.1"), on: .all, now: start)
-    #expect(rounds(&responder) == [try target("10.0.0.1", 2)])
+    #expect(takeDueTargets(&responder) == [try target("10.0.0.1", 2)])
     responder.announce(try address("10.0.0.1"), on: .named(["eth2"]), now: start)
-    #expect(rounds(&responder, at: .seconds(2)) == [try target("10.0.0.1", 2)])
+    #expect(takeDueTargets(&responder, at: .seconds(2)) == [try target("10.0.0.1", 2)])
   }
 
   @Test func `A new refresh interval applies to an announced address without a burst`() throws {
     var responder = Layer2Responder()
-    responder.update(try interface(), now: start)
+    responder.update(try makeInterface(), now: start)
     let wanted = try address("10.98.0.150")
     responder.announce(wanted, on: .all, now: start)
     while let next = responder.nextDeadline(now: start) { _ = responder.takeDueRounds(now: next) }
@@ -413,14 +413,14 @@ import Testing
   }
 
   @Test func `Withdrawing ends the burst, and announcing again begins a new one`() throws {
-    var responder = try responder(["10.0.0.1"])
-    #expect(rounds(&responder).count == 1)
+    var responder = try makeResponder(["10.0.0.1"])
+    #expect(takeDueTargets(&responder).count == 1)
     responder.withdraw(try address("10.0.0.1"))
     #expect(responder.nextDeadline(now: start) == nil)
     #expect(responder.gratuitousFrames(for: try target("10.0.0.1", 1)).isEmpty)
     responder.withdraw(try address("10.0.0.1"))
     responder.announce(try address("10.0.0.1"), on: .all, now: start)
-    #expect(rounds(&responder) == [try target("10.0.0.1", 1)])
+    #expect(takeDueTargets(&responder) == [try target("10.0.0.1", 1)])
   }
 
   @Test func `A new interface gets a burst for every address that selects it`() throws {
@@ -429,8 +429,8 @@ import Testing
     responder.announce(try address("10.0.0.2"), on: .named(["eth9"]), now: start)
     responder.announce(try address("fd98::1"), on: .all, now: start)
     #expect(responder.nextDeadline(now: start) == nil)
-    responder.update(try interface(), now: start)
-    #expect(rounds(&responder) == [try target("10.0.0.1", 1), try target("fd98::1", 1)])
+    responder.update(try makeInterface(), now: start)
+    #expect(takeDueTargets(&responder) == [try target("10.0.0.1", 1), try target("fd98::1", 1)])
     responder.removeInterface(1)
     #expect(responder.nextDeadline(now: start) == nil)
   }
@@ -438,34 +438,34 @@ import Testing
   @Test func `Only a new MAC address or a restored carrier triggers a burst`()
     throws
   {
-    var responder = try responder(["10.0.0.1", "fd98::1"])
-    #expect(rounds(&responder).count == 2)
-    var changed = try interface()
+    var responder = try makeResponder(["10.0.0.1", "fd98::1"])
+    #expect(takeDueTargets(&responder).count == 2)
+    var changed = try makeInterface()
     changed.linkLocalAddress = try ipv6("fe80::77")
     responder.update(changed, now: start)
-    #expect(rounds(&responder).isEmpty)
+    #expect(takeDueTargets(&responder).isEmpty)
     changed.hasCarrier = false
     responder.update(changed, now: start)
-    #expect(rounds(&responder).isEmpty)
+    #expect(takeDueTargets(&responder).isEmpty)
     changed.hasCarrier = true
     responder.update(changed, now: start)
-    #expect(rounds(&responder).count == 2)
+    #expect(takeDueTargets(&responder).count == 2)
     changed.macAddress = mac(0x77)
     responder.update(changed, now: start)
-    #expect(rounds(&responder).count == 2)
+    #expect(takeDueTargets(&responder).count == 2)
     let frames = responder.gratuitousFrames(for: try target("10.0.0.1", 1))
     #expect(frames.map { Array($0[6..<12]) } == Array(repeating: mac(0x77).bytes, count: 3))
     #expect(reply(responder, Self.request(to: mac(0x0d))).outcome == .ignored(.otherDestination))
   }
 
   @Test func `A renamed interface is matched by its new name`() throws {
-    var responder = try responder(["10.0.0.1"], on: .named(["eth1"]))
-    #expect(rounds(&responder).count == 1)
-    var renamed = try interface()
+    var responder = try makeResponder(["10.0.0.1"], on: .named(["eth1"]))
+    #expect(takeDueTargets(&responder).count == 1)
+    var renamed = try makeInterface()
     renamed.name = "wan"
     responder.update(renamed, now: start)
     #expect(responder.nextDeadline(now: start) == nil)
     responder.announce(try address("10.0.0.2"), on: .named(["wan"]), now: start)
-    #expect(rounds(&responder) == [try target("10.0.0.2", 1)])
+    #expect(takeDueTargets(&responder) == [try target("10.0.0.2", 1)])
   }
 }

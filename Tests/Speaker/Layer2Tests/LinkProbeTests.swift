@@ -7,11 +7,11 @@ import Testing
 @Suite struct LinkProbeTests {
   private let start = ContinuousClock.now
   private let localMAC = MACAddress(number: 0x0200_5e00_0001) ?? .zero
-  private let owner = MACAddress(number: 0x0200_5e00_0002) ?? .zero
+  private let ownerMAC = MACAddress(number: 0x0200_5e00_0002) ?? .zero
   private let target = IPAddress.v4(IPv4Address(rawValue: 0xc000_0203))
   private let source = IPv4Address(rawValue: 0xc000_02fe)
 
-  private func linkProbe(ports: [UInt16] = [80]) -> LinkProbe {
+  private func makeLinkProbe(ports: [UInt16] = [80]) -> LinkProbe {
     var generator = SeededGenerator(seed: 7)
     return LinkProbe(
       [target], ports: ports,
@@ -36,7 +36,7 @@ import Testing
     TCPSegment(decodingFrame: frame.span.bytes)
   }
 
-  private func receiver(of frame: [UInt8]) -> MACAddress? {
+  private func destinationMAC(of frame: [UInt8]) -> MACAddress? {
     EthernetHeader(decoding: frame.span.bytes)?.destination
   }
 
@@ -49,18 +49,18 @@ import Testing
       flags: flags)
     reply.acknowledgement = syn.sequence &+ 1
     var bytes: [UInt8] = []
-    reply.encodeFrame(from: owner, to: localMAC, into: &bytes)
+    reply.encodeFrame(from: ownerMAC, to: localMAC, into: &bytes)
     return bytes
   }
 
   @Test func `A link probe of a specific node skips address resolution`() throws {
     var generator = SeededGenerator(seed: 7)
     var direct = LinkProbe(
-      [target], ports: [80], on: linkProbe().links, node: NodeMACAddresses(["eth0": owner]),
+      [target], ports: [80], on: makeLinkProbe().links, node: NodeMACAddresses(["eth0": ownerMAC]),
       now: start,
       using: &generator)
     let frames = direct.takeFrames(now: start).map(\.bytes)
-    #expect(frames.map(receiver(of:)) == [owner])
+    #expect(frames.map(destinationMAC(of:)) == [ownerMAC])
     let reset = try reply(to: try #require(frames.first), [.rst, .ack])
     _ = direct.receive(reset.span.bytes, receivedOn: 2, now: start)
     _ = direct.takeFrames(now: start)
@@ -69,7 +69,7 @@ import Testing
   }
 
   @Test func `A link probe sends three requests and times out after half a second`() {
-    var linkProbe = linkProbe()
+    var linkProbe = makeLinkProbe()
     var sent: [Duration] = []
     var now = start
     while let next = linkProbe.nextDeadline {
@@ -89,33 +89,35 @@ import Testing
     let link = LinkProbe.Link(
       interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC))
     var linkProbe = LinkProbe(
-      [target], ports: [], on: [link], hosts: [target: owner], stopsAtFirstReply: true, now: start,
+      [target], ports: [], on: [link], knownHosts: [target: ownerMAC], stopsAtFirstReply: true,
+      now: start,
       using: &generator)
     let requests = [0, 100, 200].flatMap { delay in
       linkProbe.takeFrames(now: start + .milliseconds(delay))
     }
     // The last request is broadcast, because the host's MAC address may have changed.
-    #expect(requests.map { receiver(of: $0.bytes) } == [owner, owner, .broadcast])
+    #expect(requests.map { destinationMAC(of: $0.bytes) } == [ownerMAC, ownerMAC, .broadcast])
     _ = linkProbe.receive(
-      reply(from: owner).span.bytes, receivedOn: 2, now: start + .milliseconds(201))
+      reply(from: ownerMAC).span.bytes, receivedOn: 2, now: start + .milliseconds(201))
     #expect(linkProbe.takeFrames(now: start + .milliseconds(201)).isEmpty)
     #expect(linkProbe.isFinished)
   }
 
   @Test(arguments: [true, false])
   func `The first host to reply gets a SYN, then a RST if it accepts`(isOpen: Bool) throws {
-    var linkProbe = linkProbe()
+    var linkProbe = makeLinkProbe()
     _ = linkProbe.takeFrames(now: start)
     let replyTime = start + .microseconds(210)
-    #expect(linkProbe.receive(reply(from: owner).span.bytes, receivedOn: 2, now: replyTime) == [])
-    #expect(linkProbe.replies.map(\.macAddress) == [owner])
+    #expect(
+      linkProbe.receive(reply(from: ownerMAC).span.bytes, receivedOn: 2, now: replyTime) == [])
+    #expect(linkProbe.replies.map(\.macAddress) == [ownerMAC])
     #expect(linkProbe.replies.map(\.delay) == [.microseconds(210)])
     #expect(linkProbe.nextDeadline == replyTime)
     let syn = try #require(linkProbe.takeFrames(now: replyTime).first)
     let segment = try #require(self.segment(in: syn.bytes))
     #expect(segment.flags == .syn)
     #expect(segment.source == .v4(source))
-    #expect(receiver(of: syn.bytes) == owner)
+    #expect(destinationMAC(of: syn.bytes) == ownerMAC)
     let frame = try reply(to: syn.bytes, isOpen ? [.syn, .ack] : [.rst, .ack])
     let last = linkProbe.receive(
       frame.span.bytes, receivedOn: 2, now: replyTime + .microseconds(390))
@@ -128,9 +130,9 @@ import Testing
   }
 
   @Test func `A SYN without a response is retransmitted once`() {
-    var linkProbe = linkProbe()
+    var linkProbe = makeLinkProbe()
     _ = linkProbe.takeFrames(now: start)
-    _ = linkProbe.receive(reply(from: owner).span.bytes, receivedOn: 2, now: start)
+    _ = linkProbe.receive(reply(from: ownerMAC).span.bytes, receivedOn: 2, now: start)
     var segments = 0
     var now = start
     while let next = linkProbe.nextDeadline {
@@ -144,15 +146,15 @@ import Testing
   }
 
   @Test func `Every replying host except the local node is reported`() {
-    var linkProbe = linkProbe(ports: [])
+    var linkProbe = makeLinkProbe(ports: [])
     _ = linkProbe.takeFrames(now: start)
     let other = MACAddress(number: 0x0200_5e10_0001) ?? .zero
-    for host in [owner, localMAC, other, owner] {
+    for host in [ownerMAC, localMAC, other, ownerMAC] {
       _ = linkProbe.receive(reply(from: host).span.bytes, receivedOn: 2, now: start)
     }
     // This frame arrives on another interface.
     _ = linkProbe.receive(reply(from: localMAC).span.bytes, receivedOn: 3, now: start)
-    #expect(linkProbe.replies.map(\.macAddress) == [owner, other])
+    #expect(linkProbe.replies.map(\.macAddress) == [ownerMAC, other])
   }
 
   @Test func `Segments conform to RFC 9293 in both IP families`() throws {
@@ -163,7 +165,7 @@ import Testing
         source: source, destination: destination, sourcePort: 61_000, destinationPort: 80,
         sequence: 0xdead_beef, flags: .syn)
       var frame: [UInt8] = []
-      segment.encodeFrame(from: localMAC, to: owner, into: &frame)
+      segment.encodeFrame(from: localMAC, to: ownerMAC, into: &frame)
       #expect(frame.count >= 60)
       #expect(self.segment(in: frame) == segment)
       let header = 14 + (source.family == .ipv4 ? 20 : 40)
@@ -176,7 +178,7 @@ import Testing
 
   @Test func `Random frames do not crash a link probe`() {
     var generator = SeededGenerator(seed: 1)
-    var linkProbe = linkProbe()
+    var linkProbe = makeLinkProbe()
     for _ in 0..<20_000 {
       let count = Int.random(in: 0...80, using: &generator)
       var frame = (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &generator) }

@@ -14,7 +14,7 @@ import Testing
   }
 
   /// Recomputes the checksum after a modification, so that the decoder rejects the modification itself.
-  private func corrected(_ packet: [UInt8]) -> [UInt8] {
+  private func withValidChecksum(_ packet: [UInt8]) -> [UInt8] {
     var packet = packet
     (packet[42], packet[43]) = (0, 0)
     var sum = packet.count - 40 + 58
@@ -83,29 +83,29 @@ import Testing
     }
   }
 
-  struct BrokenRule: CustomTestStringConvertible {
+  struct RuleViolation: CustomTestStringConvertible {
     var testDescription: String
     var error: NeighborDiscoveryError
     var change: @Sendable (inout [UInt8]) -> Void
   }
 
   @Test(arguments: [
-    BrokenRule(testDescription: "hop limit below 255", error: .hopLimit(254)) { $0[7] = 254 },
-    BrokenRule(testDescription: "code", error: .code(1)) { $0[41] = 1 },
-    BrokenRule(testDescription: "multicast target", error: .multicastTarget) { $0[48] = 0xff },
-    BrokenRule(testDescription: "option of length 0", error: .option) { $0[65] = 0 },
-    BrokenRule(testDescription: "option past the end", error: .option) { $0[65] = 2 },
-    BrokenRule(testDescription: "unspecified source with option", error: .unspecifiedSource) {
+    RuleViolation(testDescription: "hop limit below 255", error: .hopLimit(254)) { $0[7] = 254 },
+    RuleViolation(testDescription: "code", error: .code(1)) { $0[41] = 1 },
+    RuleViolation(testDescription: "multicast target", error: .multicastTarget) { $0[48] = 0xff },
+    RuleViolation(testDescription: "option of length 0", error: .option) { $0[65] = 0 },
+    RuleViolation(testDescription: "option past the end", error: .option) { $0[65] = 2 },
+    RuleViolation(testDescription: "unspecified source with option", error: .unspecifiedSource) {
       $0.replaceSubrange(8..<24, with: [UInt8](repeating: 0, count: 16))
     },
-    BrokenRule(testDescription: "IPv4", error: .notNeighborDiscovery) { $0[0] = 0x40 },
-    BrokenRule(testDescription: "UDP", error: .notNeighborDiscovery) { $0[6] = 17 },
-    BrokenRule(testDescription: "advertisement", error: .notNeighborDiscovery) { $0[40] = 136 },
+    RuleViolation(testDescription: "IPv4", error: .notNeighborDiscovery) { $0[0] = 0x40 },
+    RuleViolation(testDescription: "UDP", error: .notNeighborDiscovery) { $0[6] = 17 },
+    RuleViolation(testDescription: "advertisement", error: .notNeighborDiscovery) { $0[40] = 136 },
   ])
-  func `Each violation of RFC 4861 throws the matching error`(rule: BrokenRule) {
+  func `Each violation of RFC 4861 throws the matching error`(rule: RuleViolation) {
     var bytes = solicitation
     rule.change(&bytes)
-    #expect(throws: rule.error) { try decode(corrected(bytes)) }
+    #expect(throws: rule.error) { try decode(withValidChecksum(bytes)) }
   }
 
   @Test func `Any single-bit error in the message is detected`() {
@@ -149,7 +149,7 @@ import Testing
     let options: [UInt8] = [14, 1, 1, 2, 3, 4, 5, 6] + [1, 1, 2, 0, 0, 0, 0, 7]
     var bytes = Array(solicitation.prefix(64)) + options + [1, 1, 2, 0, 0, 0, 0, 8]
     bytes[5] = UInt8(bytes.count - 40)
-    #expect(try decode(corrected(bytes)).sourceLinkLayerAddress == mac(7))
+    #expect(try decode(withValidChecksum(bytes)).sourceLinkLayerAddress == mac(7))
   }
 
   @Test func `The solicited-node group and its MAC address derive from the low bits`() throws {

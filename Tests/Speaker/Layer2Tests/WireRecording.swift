@@ -10,7 +10,7 @@ enum WireRecording {
     var time: Duration
     var bytes: [UInt8]
 
-    var source: [UInt8] { Array(bytes[6..<12]) }
+    var sourceMAC: [UInt8] { Array(bytes[6..<12]) }
     var etherType: UInt16 { UInt16(bytes[12]) << 8 | UInt16(bytes[13]) }
 
     /// The frame with its flow label cleared. Linux generates a label for each IPv6 flow (RFC 6437), but the responder

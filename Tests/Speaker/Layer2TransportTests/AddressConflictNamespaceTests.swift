@@ -17,7 +17,7 @@ struct AddressConflictNamespaceTests {
     let expected = AddressClaim(
       address: try address(text), macAddress: try #require(Self.clientMAC),
       interface: "eth0", peer: peer, stage: stage)
-    #expect(await link.nextReport() == .claimed(expected))
+    #expect(await link.nextEvent() == .claimed(expected))
   }
 
   @Test(arguments: [("10.98.0.150", 24), ("fd98::1000", 64)])
@@ -42,7 +42,7 @@ struct AddressConflictNamespaceTests {
         try address(ip), interfaces: .all, options: .init(probesFirst: true))
       try await expectClaim(ip, .probing, on: link)
       try await link.client.ip("addr", "del", "\(ip)/\(length)", "dev", "c0")
-      #expect(await link.nextReport() == .announcedAfterProbing(try address(ip)))
+      #expect(await link.nextEvent() == .announcedAfterProbing(try address(ip)))
     }
   }
 
@@ -62,7 +62,7 @@ struct AddressConflictNamespaceTests {
         "sh", "-c", "echo 0 > /proc/sys/net/ipv4/neigh/c0/proxy_delay; \(setup)")
       link.daemon.announce(
         try address("10.98.0.150"), interfaces: .all, options: .init(probesFirst: true))
-      #expect(await link.nextReport() == .announcedAfterProbing(try address("10.98.0.150")))
+      #expect(await link.nextEvent() == .announcedAfterProbing(try address("10.98.0.150")))
     }
   }
 
@@ -79,7 +79,7 @@ struct AddressConflictNamespaceTests {
         }
         #expect(await frames.next()?[28..<32] == [10, 98, 0, 150])
       }
-      #expect(await link.nextReport() == .announcedAfterProbing(try address("10.98.0.150")))
+      #expect(await link.nextEvent() == .announcedAfterProbing(try address("10.98.0.150")))
       let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
       #expect(found.contains("Received 1 response(s)"))
     }
@@ -102,7 +102,7 @@ struct AddressConflictNamespaceTests {
       try await link.client.run("sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/c0/ndisc_notify")
       try await link.client.ip("addr", "add", "fd98::1000/64", "dev", "c0", "nodad")
       try await link.client.ip("link", "set", "c0", "address", "02:00:00:00:00:65")
-      let report = await link.nextReport()
+      let report = await link.nextEvent()
       guard case .claimed(let claim) = report else {
         Issue.record("\(String(describing: report))")
         return
@@ -170,7 +170,7 @@ struct AddressConflictNamespaceTests {
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")
       try await link.client.run("arping", "-U", "-c", "1", "-I", "c0", "10.98.0.150")
       #expect(
-        await link.nextReport()
+        await link.nextEvent()
           == .handedOver(try address("10.98.0.150"), to: Self.clientMAC))
     }
   }

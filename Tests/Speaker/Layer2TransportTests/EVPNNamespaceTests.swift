@@ -38,7 +38,7 @@ struct EVPNNamespaceTests {
       }
     }
 
-    func nextReport() async -> AddressEvent? { await daemon.events.first { _ in true } }
+    func nextEvent() async -> AddressEvent? { await daemon.events.first { _ in true } }
   }
 
   private func withFabric(_ body: (Fabric) async throws -> Void) async throws {
@@ -153,7 +153,7 @@ struct EVPNNamespaceTests {
       let host = try #require(MACAddress(Self.hostMAC))
       func reports() async -> Set<AddressEvent?> {
         var reports: Set<AddressEvent?> = []
-        for _ in addresses { reports.insert(await fabric.nextReport()) }
+        for _ in addresses { reports.insert(await fabric.nextEvent()) }
         return reports
       }
       for address in addresses {

@@ -6,32 +6,38 @@ import Testing
 @testable import Layer2Transport
 
 @Suite struct InterfaceUsabilityTests {
-  private static let usable = NetworkInterface(
+  private static let usableInterface = NetworkInterface(
     index: 2, name: "eth0", macAddress: MACAddress(number: 0x0200_0000_0001),
     flags: [.up, .running, .broadcast])
 
-  struct Rule: CustomTestStringConvertible {
+  struct UnusableCase: CustomTestStringConvertible {
     var testDescription: String
     var reason: UnusableInterface
     var change: @Sendable (inout NetworkInterface) -> Void
   }
 
   @Test(arguments: [
-    Rule(testDescription: "down", reason: .isDown) { $0.flags.remove(.up) },
-    Rule(testDescription: "bridge port", reason: .hasMaster) { $0.master = 3 },
-    Rule(testDescription: "NOARP", reason: .hasNoAddressResolution) { $0.flags.insert(.noARP) },
-    Rule(testDescription: "no MAC", reason: .hasNoHardwareAddress) { $0.macAddress = nil },
-    Rule(testDescription: "zero MAC", reason: .hasNoHardwareAddress) { $0.macAddress = .zero },
-    Rule(testDescription: "no family", reason: .answersNoFamily) { $0.flags.remove(.broadcast) },
+    UnusableCase(testDescription: "down", reason: .isDown) { $0.flags.remove(.up) },
+    UnusableCase(testDescription: "bridge port", reason: .hasMaster) { $0.master = 3 },
+    UnusableCase(testDescription: "NOARP", reason: .hasNoAddressResolution) {
+      $0.flags.insert(.noARP)
+    },
+    UnusableCase(testDescription: "no MAC", reason: .hasNoHardwareAddress) { $0.macAddress = nil },
+    UnusableCase(testDescription: "zero MAC", reason: .hasNoHardwareAddress) {
+      $0.macAddress = .zero
+    },
+    UnusableCase(testDescription: "no family", reason: .answersNoFamily) {
+      $0.flags.remove(.broadcast)
+    },
   ])
-  func `The reason why an interface is unusable is reported`(rule: Rule) {
-    var interface = Self.usable
+  func `The reason why an interface is unusable is reported`(rule: UnusableCase) {
+    var interface = Self.usableInterface
     rule.change(&interface)
     #expect(InterfaceStatus.Usability.of(interface) == .unusable(rule.reason))
   }
 
   @Test func `ARP needs broadcast and neighbor discovery needs a link-local address`() throws {
-    var interface = Self.usable
+    var interface = Self.usableInterface
     func responderInterface() -> ResponderInterface? {
       InterfaceStatus(index: 2, name: "eth0", usability: .of(interface)).responderInterface
     }

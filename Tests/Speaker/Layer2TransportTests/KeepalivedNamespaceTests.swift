@@ -63,7 +63,7 @@ struct KeepalivedNamespaceTests {
         }
         var taken: Set<String> = []
         while taken.count < addresses.count {
-          let report = await link.nextReport()
+          let report = await link.nextEvent()
           guard case .claimed(let claim) = report else {
             Issue.record("unexpected report: \(String(describing: report))")
             return
@@ -86,9 +86,10 @@ struct KeepalivedNamespaceTests {
         in: link.node, on: "eth0", priority: 200, addresses: ["\(virtual)"]
       ) {
         try await link.waitForInterface("eth0") { _ in
-          link.daemon.kernelAddresses.configured.contains(virtual)
+          link.daemon.kernelAddresses.configuredAddresses.contains(virtual)
         }
-        #expect(link.daemon.kernelAddresses.configured == [try address("10.98.0.13"), virtual])
+        #expect(
+          link.daemon.kernelAddresses.configuredAddresses == [try address("10.98.0.13"), virtual])
       }
     }
   }

@@ -28,8 +28,8 @@ struct Layer2DaemonNamespaceTests {
       let lost = try await link.client.run(
         "sh", "-c", "arping -c 1 -w 1 -I c0 10.98.0.150 || true")
       #expect(lost.contains("Received 0 response(s)"))
-      #expect(try link.counter("requests_received", "10.98.0.150") == 4)
-      #expect(try link.counter("responses_sent", "10.98.0.150") == 4)
+      #expect(try link.counterValue("requests_received", "10.98.0.150") == 4)
+      #expect(try link.counterValue("responses_sent", "10.98.0.150") == 4)
     }
   }
 
@@ -43,7 +43,7 @@ struct Layer2DaemonNamespaceTests {
       #expect(try await !link.canReach("10.98.0.150"))
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       #expect(try await link.canReach("10.98.0.150"))
-      #expect(try await link.neighbor("10.98.0.150").contains(Layer2Link.nodeMAC))
+      #expect(try await link.neighborEntry(for: "10.98.0.150").contains(Layer2Link.nodeMAC))
     }
   }
 
@@ -54,7 +54,7 @@ struct Layer2DaemonNamespaceTests {
       #expect(try await !link.canReach("fd98::1000"))
       link.daemon.announce(try address("fd98::1000"), interfaces: .all)
       #expect(try await link.canReach("fd98::1000"))
-      #expect(try await link.neighbor("fd98::1000").contains(Layer2Link.nodeMAC))
+      #expect(try await link.neighborEntry(for: "fd98::1000").contains(Layer2Link.nodeMAC))
     }
   }
 
@@ -139,7 +139,7 @@ struct Layer2DaemonNamespaceTests {
         link.daemon.announce(try address("10.98.0.151"), interfaces: .all)
         #expect(await frames.next()?[28..<32] == [10, 98, 0, 151])
       }
-      #expect(try link.counter("gratuitous_sent", "10.98.0.150") == 15)
+      #expect(try link.counterValue("gratuitous_sent", "10.98.0.150") == 15)
     }
   }
 
@@ -156,7 +156,7 @@ struct Layer2DaemonNamespaceTests {
       }
       // A frame is counted after it is sent.
       try await TestProcess.waitUntil("the last frame to be counted") {
-        try link.counter("gratuitous_sent", "fd98::1000") == 6
+        try link.counterValue("gratuitous_sent", "fd98::1000") == 6
       }
     }
   }
@@ -174,7 +174,7 @@ struct Layer2DaemonNamespaceTests {
             if Array(frame[6..<12]) == [2, 0, 0, 0, 0, 0x0d] { seen += 1 }
           }
         }
-        #expect(try await link.neighbor(ip).contains(Layer2Link.nodeMAC))
+        #expect(try await link.neighborEntry(for: ip).contains(Layer2Link.nodeMAC))
       }
     }
   }

@@ -63,12 +63,12 @@ struct Layer2Link {
   }
 
   /// Waits for the next address event.
-  func nextReport() async -> AddressEvent? {
+  func nextEvent() async -> AddressEvent? {
     for await report in daemon.events { return report }
     return nil
   }
 
-  func counter(_ name: String, _ ip: String) throws -> Int64 {
+  func counterValue(_ name: String, _ ip: String) throws -> Int64 {
     try metrics.expectCounter("metallb_layer2_\(name)", [("ip", ip)]).totalValue
   }
 
@@ -121,7 +121,7 @@ struct Layer2Link {
   }
 
   /// Returns the client's neighbor table entry for an address, such as `lladdr 02:00:00:00:00:0d STALE`.
-  func neighbor(_ address: String) async throws -> String {
+  func neighborEntry(for address: String) async throws -> String {
     try await client.ip("neigh", "show", address, "dev", "c0")
   }
 

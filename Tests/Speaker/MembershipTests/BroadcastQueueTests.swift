@@ -109,7 +109,7 @@ struct BroadcastQueueTests {
     for _ in 0..<4 {
       _ = table.nextToProbe(except: "n0", now: now + .seconds(31), retention: .seconds(30))
     }
-    #expect(Set(table.all.map(\.member.name)) == ["n0", "n3"])
+    #expect(Set(table.allRecords.map(\.member.name)) == ["n0", "n3"])
     #expect(table["n1"] == nil)
   }
 
@@ -118,15 +118,15 @@ struct BroadcastQueueTests {
     var generator = SeededGenerator(seed: 7)
     var counts: [String: Int] = [:]
     for _ in 0..<10_000 {
-      let chosen = table.random(3, using: &generator) { $0.member.name != "n0" }
+      let chosen = table.randomRecords(3, using: &generator) { $0.member.name != "n0" }
         .map(\.member.name)
       #expect(Set(chosen).count == 3)
       for name in chosen { counts[name, default: 0] += 1 }
     }
     #expect(counts["n0"] == nil)
     for index in 1..<10 { #expect((3100...3570).contains(counts["n\(index)"] ?? 0)) }
-    #expect(table.random(99, using: &generator) { _ in true }.count == 10)
-    #expect(table.random(0, using: &generator) { _ in true }.isEmpty)
-    #expect(table.random(3, using: &generator) { _ in false }.isEmpty)
+    #expect(table.randomRecords(99, using: &generator) { _ in true }.count == 10)
+    #expect(table.randomRecords(0, using: &generator) { _ in true }.isEmpty)
+    #expect(table.randomRecords(3, using: &generator) { _ in false }.isEmpty)
   }
 }

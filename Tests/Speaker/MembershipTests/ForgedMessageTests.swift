@@ -11,28 +11,29 @@ struct ForgedMessageTests {
   ]
 
   private static let realMetadata: [UInt8] = [7]
-  private static let attacker = "10.0.0.66"
+  private static let attackerHost = "10.0.0.66"
 
   /// Returns a member `me` at 10.0.0.1, and another member at 10.0.0.9 that has `me` in its table.
-  private func members(seed: UInt64) throws -> (member: MembershipHarness, other: MembershipHarness)
-  {
+  private func makeMembers(seed: UInt64) throws -> (
+    member: MembershipHarness, other: MembershipHarness
+  ) {
     var other = try MembershipHarness(seed: seed)
     // Replace the state machine, because `MembershipHarness` always names its member `me`.
     var configuration = MembershipStateMachine.Configuration(
       name: "other", address: try address("10.0.0.9"))
-    configuration.parameters.compresses = false
+    configuration.parameters.isCompressionEnabled = false
     other.stateMachine = try MembershipStateMachine(configuration)
     _ = other.stateMachine.start(now: other.now, using: &other.generator)
     other.receiveDatagram(
       .alive(
         try MembershipHarness.alive("me", MembershipHarness.localHost, metadata: Self.realMetadata)),
       from: MembershipHarness.localHost)
-    other.drain()
+    other.drainBroadcasts()
     return (try MembershipHarness(metadata: Self.realMetadata, seed: seed), other)
   }
 
   /// Delivers the other member's broadcasts to the member, and the member's responses and broadcasts back.
-  private func exchange(_ member: inout MembershipHarness, _ other: inout MembershipHarness) {
+  private func exchangeGossip(_ member: inout MembershipHarness, _ other: inout MembershipHarness) {
     for message in other.broadcasts {
       for case .send(let responses, to: "10.0.0.9") in member.receiveDatagram(
         message, from: "10.0.0.9")
@@ -57,14 +58,15 @@ struct ForgedMessageTests {
     throws
   {
     for accuser in ["x", "me"] {
-      var (member, other) = try members(seed: 1)
+      var (member, other) = try makeMembers(seed: 1)
       other.receiveDatagram(
         .alive(
           try MembershipHarness.alive("me", MembershipHarness.localHost, incarnation: incarnation)),
-        from: Self.attacker)
+        from: Self.attackerHost)
       other.receiveDatagram(
-        .dead(Accusation(incarnation: incarnation, node: "me", from: accuser)), from: Self.attacker)
-      exchange(&member, &other)
+        .dead(Accusation(incarnation: incarnation, node: "me", accuser: accuser)),
+        from: Self.attackerHost)
+      exchangeGossip(&member, &other)
       expectCorrectState(other, ["\(incarnation) \(accuser)"])
     }
   }
@@ -73,7 +75,7 @@ struct ForgedMessageTests {
   func `Any sequence of forged messages is refuted within one exchange`(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     for _ in 0..<500 {
-      var (member, other) = try members(seed: seed)
+      var (member, other) = try makeMembers(seed: seed)
       var history: [String] = []
       for _ in 0..<Int.random(in: 1...8, using: &generator) {
         let incarnation = Self.incarnations.randomElement(using: &generator) ?? 1
@@ -81,13 +83,13 @@ struct ForgedMessageTests {
         // Sometimes spoof the member's own address.
         let source =
           Int.random(in: 0..<4, using: &generator) == 0
-          ? MembershipHarness.localHost : Self.attacker
+          ? MembershipHarness.localHost : Self.attackerHost
         let isForBoth = Bool.random(using: &generator)
         history.append("\(message) from \(source)\(isForBoth ? " to both" : "")")
         other.receiveDatagram(message, from: source)
-        if isForBoth { member.receiveDatagram(message, from: Self.attacker) }
+        if isForBoth { member.receiveDatagram(message, from: Self.attackerHost) }
       }
-      exchange(&member, &other)
+      exchangeGossip(&member, &other)
       expectCorrectState(other, history)
     }
   }
@@ -96,9 +98,9 @@ struct ForgedMessageTests {
     _ incarnation: UInt32, _ generator: inout SeededGenerator
   ) throws -> Message {
     switch Int.random(in: 0..<4, using: &generator) {
-    case 0: .suspect(Accusation(incarnation: incarnation, node: "me", from: "x"))
-    case 1: .dead(Accusation(incarnation: incarnation, node: "me", from: "x"))
-    case 2: .dead(Accusation(incarnation: incarnation, node: "me", from: "me"))
+    case 0: .suspect(Accusation(incarnation: incarnation, node: "me", accuser: "x"))
+    case 1: .dead(Accusation(incarnation: incarnation, node: "me", accuser: "x"))
+    case 2: .dead(Accusation(incarnation: incarnation, node: "me", accuser: "me"))
     default:
       .alive(
         try MembershipHarness.alive(
@@ -107,8 +109,8 @@ struct ForgedMessageTests {
   }
 
   @Test func `A member is notified of a leave message that it did not send itself`() throws {
-    let leaveMessage = Message.dead(Accusation(incarnation: 1, node: "b", from: "b"))
-    for (source, isCorrected) in [(Self.attacker, true), ("10.0.0.2", false)] {
+    let leaveMessage = Message.dead(Accusation(incarnation: 1, node: "b", accuser: "b"))
+    for (source, isCorrected) in [(Self.attackerHost, true), ("10.0.0.2", false)] {
       var harness = try MembershipHarness(others: ["b"])
       let effects = harness.receiveDatagram(leaveMessage, from: source)
       #expect(effects.contains(.send([leaveMessage], to: "10.0.0.2")) == isCorrected)

@@ -73,20 +73,21 @@ struct FormulasTests {
 
   private let now = ContinuousClock.now
 
-  private func suspicion(expecting count: Int) -> Suspicion {
+  private func makeSuspicion(expectedConfirmations count: Int) -> Suspicion {
     Suspicion(
-      by: "a", expectedConfirmations: count, minimum: .seconds(4), maximum: .seconds(24), now: now)
+      by: "a", expectedConfirmations: count, minimumTimeout: .seconds(4),
+      maximumTimeout: .seconds(24), now: now)
   }
 
   @Test func `A suspicion that expects no confirmations lasts the minimum timeout`() {
-    var suspicion = suspicion(expecting: 0)
+    var suspicion = makeSuspicion(expectedConfirmations: 0)
     #expect(suspicion.deadline == now + .seconds(4))
     #expect(suspicion.confirm(by: "b") == false)
     #expect(suspicion.deadline == now + .seconds(4))
   }
 
   @Test func `The original accuser and duplicate confirmations do not count`() {
-    var suspicion = suspicion(expecting: 2)
+    var suspicion = makeSuspicion(expectedConfirmations: 2)
     #expect(suspicion.deadline == now + .seconds(24))
     #expect(suspicion.confirm(by: "a") == false)
     #expect(suspicion.confirm(by: "b") == true)
@@ -99,7 +100,7 @@ struct FormulasTests {
   }
 
   @Test func `A restarted suspicion keeps its confirmations`() {
-    var suspicion = suspicion(expecting: 2)
+    var suspicion = makeSuspicion(expectedConfirmations: 2)
     _ = suspicion.confirm(by: "b")
     suspicion.restart(now: now + .seconds(100))
     #expect(suspicion.deadline == now + .seconds(100) + .milliseconds(11_381))

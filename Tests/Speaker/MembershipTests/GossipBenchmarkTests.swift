@@ -8,12 +8,12 @@ import Testing
 /// The results are printed. `METALLB_GOSSIP_NODES=1000` adds another size, which takes minutes in a debug build. The
 /// tests run serially, because each of N nodes stores N members.
 @Suite(.serialized) struct GossipBenchmarkTests {
-  static let counts =
+  static let clusterSizes =
     [100]
     + [ProcessInfo.processInfo.environment["METALLB_GOSSIP_NODES"].flatMap { Int($0) }]
     .compactMap(\.self)
 
-  private static func cluster(_ profile: SimulatedProfile, _ count: Int) throws -> Simulation {
+  private static func makeCluster(_ profile: SimulatedProfile, _ count: Int) throws -> Simulation {
     guard count <= 100 else {
       return try .prepopulated(nodes: count, parameters: profile.parameters, seed: 1)
     }
@@ -25,9 +25,9 @@ import Testing
     return simulation
   }
 
-  @Test(arguments: [SimulatedProfile.lan, .fast], counts)
+  @Test(arguments: [SimulatedProfile.lan, .fast], clusterSizes)
   func `Low traffic and timely detection (long)`(profile: SimulatedProfile, count: Int) throws {
-    var simulation = try Self.cluster(profile, count)
+    var simulation = try Self.makeCluster(profile, count)
     try simulation.run(
       until: { simulation in
         simulation.nodes.allSatisfy { node in
@@ -62,25 +62,25 @@ import Testing
 /// Tests mixed clusters. Some members use metadata or the fast profile. The others, like upstream speakers, have no
 /// metadata and use the memberlist defaults.
 struct MixedClusterTests {
-  private func mixed(_ seed: Int) throws -> Simulation {
+  private func makeMixedCluster(seed: Int) throws -> Simulation {
     try Simulation.converged(nodes: 6, parameters: .lan, seed: seed) { configuration, index in
       guard index % 2 == 0 else { return }
-      let compresses = configuration.parameters.compresses
+      let compresses = configuration.parameters.isCompressionEnabled
       configuration.parameters = .fast
-      configuration.parameters.compresses = compresses
+      configuration.parameters.isCompressionEnabled = compresses
     }
   }
 
   @Test(arguments: 0..<5) func `LAN-profile members keep up with fast ones`(seed: Int) throws {
-    var simulation = try mixed(seed)
-    simulation.network.loss = 0.02
+    var simulation = try makeMixedCluster(seed: seed)
+    simulation.network.lossRate = 0.02
     simulation.run(for: .seconds(120))
     #expect(simulation.allDepartures == [])
   }
 
   @Test(arguments: 0..<5) func `Fast members notify the others of a death`(seed: Int) throws {
     for victim in 0...1 {
-      var simulation = try mixed(seed)
+      var simulation = try makeMixedCluster(seed: seed)
       let time = simulation.now
       simulation.powerOff(victim)
       simulation.run(for: .seconds(10))

@@ -7,24 +7,24 @@ import Testing
 /// again.
 struct HostileBytesTests {
   private let samples: [[UInt8]]
-  private let format: WireFormat
-  private let clear = WireFormat()
+  private let encryptedFormat: WireFormat
+  private let plaintextFormat = WireFormat()
 
   init() throws {
     var format = WireFormat()
     let key = try #require(GossipKey(bytes: Array(repeating: 1, count: 32)))
     format.cipher = GossipCipher(keys: [key])
-    self.format = format
+    self.encryptedFormat = format
     samples = try Recording("plain").datagrams.prefix(300).map(\.bytes)
   }
 
-  private func read(_ bytes: [UInt8]) {
-    if let messages = try? clear.messages(of: bytes) {
+  private func runDecoders(on bytes: [UInt8]) {
+    if let messages = try? plaintextFormat.messages(of: bytes) {
       for message in messages.messages { _ = message.encoded }
     }
-    _ = try? format.messages(of: bytes)
+    _ = try? encryptedFormat.messages(of: bytes)
     for isInitiator in [false, true] {
-      for format in [clear, format] {
+      for format in [plaintextFormat, encryptedFormat] {
         var decoder = StreamDecoder(format: format, isInitiator: isInitiator)
         let half = bytes.count / 2
         if (try? decoder.receive(Array(bytes[..<half]))) != nil {
@@ -41,7 +41,7 @@ struct HostileBytesTests {
       var bytes = generator.bytes(.random(in: 0...80, using: &generator))
       // Start with a valid message type.
       if let first = bytes.first { bytes[0] = first % 14 }
-      read(bytes)
+      runDecoders(on: bytes)
     }
   }
 
@@ -61,9 +61,9 @@ struct HostileBytesTests {
         default: bytes.insert(contentsOf: bytes[..<index], at: index)
         }
       }
-      read(bytes)
-      read(CompressedMessage.encode(bytes))
-      read(CompoundMessage.encode([bytes, bytes]))
+      runDecoders(on: bytes)
+      runDecoders(on: CompressedMessage.encode(bytes))
+      runDecoders(on: CompoundMessage.encode([bytes, bytes]))
     }
   }
 

@@ -33,7 +33,7 @@ struct MembershipHarness {
     var configuration = MembershipStateMachine.Configuration(
       name: "me", address: try address(Self.localHost))
     configuration.parameters = parameters
-    configuration.parameters.compresses = false
+    configuration.parameters.isCompressionEnabled = false
     configuration.metadata = metadata
     stateMachine = try MembershipStateMachine(configuration)
     _ = stateMachine.start(now: now, using: &generator)
@@ -42,7 +42,7 @@ struct MembershipHarness {
     for (index, other) in others.enumerated() {
       receiveDatagram(.alive(try Self.alive(other, "10.0.0.\(index + 2)", versions: versions)))
     }
-    drain()
+    drainBroadcasts()
   }
 
   static func alive(
@@ -55,7 +55,7 @@ struct MembershipHarness {
   }
 
   /// Empties the broadcast queue.
-  mutating func drain() {
+  mutating func drainBroadcasts() {
     while !stateMachine.broadcastQueue.isEmpty {
       _ = stateMachine.broadcastQueue.take(limit: 1400, overhead: 2, transmitLimit: 1)
     }
@@ -105,7 +105,7 @@ struct MembershipHarness {
   private var elapsed = Duration.zero
 
   /// Advances the clock without firing any timers.
-  mutating func wait(_ duration: Duration) {
+  mutating func advanceTime(by duration: Duration) {
     var left = duration
     while left > .zero {
       let step = min(left, .milliseconds(100))
@@ -148,7 +148,7 @@ struct MembershipHarness {
     return Self.effects(of: stateMachine.receive(bytes, on: id, now: now, using: &generator))
   }
 
-  mutating func closed(_ stream: Int) -> [Effect] {
+  mutating func simulateClose(of stream: Int) -> [Effect] {
     let id = StreamID(number: UInt64(stream))
     return Self.effects(of: stateMachine.streamClosed(id, now: now, using: &generator))
   }

@@ -4,10 +4,10 @@ import Testing
 
 /// Tests probes with the timing of the LAN profile.
 struct MembershipProbeTests {
-  private let origin: Origin
+  private let origin: PingOrigin
 
   init() throws {
-    origin = Origin(address: try address(MembershipHarness.localHost), node: "me")
+    origin = PingOrigin(address: try address(MembershipHarness.localHost), node: "me")
   }
 
   private func ping(_ sequenceNumber: UInt32, _ node: String) -> Message {
@@ -15,11 +15,11 @@ struct MembershipProbeTests {
   }
 
   private func suspect(_ node: String) -> Message {
-    .suspect(Accusation(incarnation: 1, node: node, from: "me"))
+    .suspect(Accusation(incarnation: 1, node: node, accuser: "me"))
   }
 
   /// Returns a harness that probes `b` next, and then `c` if that member exists.
-  private func harness(
+  private func makeHarness(
     _ others: [String], versions: ProtocolVersions = ProtocolVersions()
   ) throws -> MembershipHarness {
     var harness = try MembershipHarness(others: others, versions: versions)
@@ -41,7 +41,7 @@ struct MembershipProbeTests {
   }
 
   @Test func `A direct ack completes the probe and improves the health score`() throws {
-    var harness = try harness(["b", "c"])
+    var harness = try makeHarness(["b", "c"])
     harness.stateMachine.awareness.apply(2)
     #expect(
       harness.fire(.probe) == [
@@ -69,15 +69,15 @@ struct MembershipProbeTests {
   }
 
   @Test func `A ping to a suspect member includes the suspicion`() throws {
-    var harness = try harness(["b"])
-    harness.receiveDatagram(.suspect(Accusation(incarnation: 1, node: "b", from: "x")))
-    harness.drain()
+    var harness = try makeHarness(["b"])
+    harness.receiveDatagram(.suspect(Accusation(incarnation: 1, node: "b", accuser: "x")))
+    harness.drainBroadcasts()
     let effects = harness.fire(.probe)
     #expect(effects.contains(.send([ping(1, "b"), suspect("b")], to: "10.0.0.2")))
   }
 
   @Test func `An unresponsive member is pinged indirectly and over TCP`() throws {
-    var harness = try harness(["b", "c", "d"])
+    var harness = try makeHarness(["b", "c", "d"])
     harness.fire(.probe)
     let effects = harness.fire(.probeTimeout, after: .milliseconds(500))
     let request = IndirectPing(
@@ -104,7 +104,7 @@ struct MembershipProbeTests {
 
   @Test(arguments: [0, 1, 2])
   func `Missing nacks worsen the health score`(nacks: Int) throws {
-    var harness = try harness(["b", "c", "d"])
+    var harness = try makeHarness(["b", "c", "d"])
     harness.fire(.probe)
     harness.fire(.probeTimeout, after: .milliseconds(500))
     for index in 0..<nacks {
@@ -119,7 +119,7 @@ struct MembershipProbeTests {
   }
 
   @Test func `A failed probe without helpers worsens the health score by one`() throws {
-    var harness = try harness(["b"])
+    var harness = try makeHarness(["b"])
     harness.fire(.probe)
     harness.fire(.probeTimeout, after: .milliseconds(500))
     harness.fire(.probeDeadline, after: .milliseconds(500))
@@ -129,7 +129,7 @@ struct MembershipProbeTests {
 
   @Test func `Old members send no nacks and are not pinged over TCP`() throws {
     let versions = ProtocolVersions(bytes: [1, 2, 2, 0, 0, 0])
-    var harness = try harness(["b", "c"], versions: versions)
+    var harness = try makeHarness(["b", "c"], versions: versions)
     harness.fire(.probe)
     let request = IndirectPing(
       sequenceNumber: 1, target: try address("10.0.0.2"), node: "b", wantsNack: false,
@@ -142,7 +142,7 @@ struct MembershipProbeTests {
   }
 
   @Test func `An ack over TCP prevents a suspicion`() throws {
-    var harness = try harness(["b"])
+    var harness = try makeHarness(["b"])
     harness.fire(.probe)
     harness.fire(.probeTimeout, after: .milliseconds(500))
     #expect(
@@ -162,7 +162,7 @@ struct MembershipProbeTests {
       StreamMessage.ack(sequenceNumber: 2), .error("no"), .user,
       .ping(Ping(sequenceNumber: 1, node: "", origin: nil)),
     ] {
-      var harness = try harness(["b"])
+      var harness = try makeHarness(["b"])
       harness.fire(.probe)
       harness.fire(.probeTimeout, after: .milliseconds(500))
       if case .user = message {
@@ -176,7 +176,7 @@ struct MembershipProbeTests {
   }
 
   @Test func `After a probe outlasts the interval, the next probe starts immediately`() throws {
-    var harness = try harness(["b", "c"])
+    var harness = try makeHarness(["b", "c"])
     harness.stateMachine.awareness.apply(1)
     #expect(harness.fire(.probe).contains(.timer(.probeDeadline, .seconds(2))))
     #expect(harness.fire(.probe, after: .seconds(1)) == [.timer(.probe, .seconds(1))])
@@ -193,7 +193,7 @@ struct MembershipProbeTests {
   }
 
   @Test func `A probe timer that fires early is rescheduled`() throws {
-    var harness = try harness(["b"])
+    var harness = try makeHarness(["b"])
     harness.fire(.probe)
     #expect(
       harness.fire(.probeDeadline, after: .milliseconds(999)) == [
@@ -205,7 +205,7 @@ struct MembershipProbeTests {
 
   @Test func `An ack goes to the origin of the ping, or else to its sender`() throws {
     var harness = try MembershipHarness()
-    let other = Origin(address: try address("10.0.0.9", port: 99), node: "z")
+    let other = PingOrigin(address: try address("10.0.0.9", port: 99), node: "z")
     #expect(
       harness.receiveDatagram(.ping(Ping(sequenceNumber: 8, node: "me", origin: other)))
         == [.send([.ack(sequenceNumber: 8)], to: "10.0.0.9:99")])
@@ -233,7 +233,7 @@ struct MembershipProbeTests {
     #expect(messages == [.ack(sequenceNumber: 1), .alive(alive[2]), .alive(alive[1])])
   }
 
-  private func request(wantsNack: Bool, port: UInt16 = 7946) throws -> Message {
+  private func indirectPing(wantsNack: Bool, port: UInt16 = 7946) throws -> Message {
     .indirectPing(
       IndirectPing(
         sequenceNumber: 70, target: try address("10.0.0.3", port: port), node: "c",
@@ -243,7 +243,7 @@ struct MembershipProbeTests {
   @Test func `An indirect ping is performed and its ack is relayed`() throws {
     var harness = try MembershipHarness()
     #expect(
-      harness.receiveDatagram(try request(wantsNack: true)) == [
+      harness.receiveDatagram(try indirectPing(wantsNack: true)) == [
         .timer(.relay(1), .milliseconds(500)), .send([ping(1, "c")], to: "10.0.0.3"),
       ])
     #expect(
@@ -256,8 +256,8 @@ struct MembershipProbeTests {
 
   @Test func `A nack is sent on timeout only if it was requested`() throws {
     var harness = try MembershipHarness()
-    harness.receiveDatagram(try request(wantsNack: true))
-    harness.receiveDatagram(try request(wantsNack: false))
+    harness.receiveDatagram(try indirectPing(wantsNack: true))
+    harness.receiveDatagram(try indirectPing(wantsNack: false))
     #expect(
       harness.fire(.relay(1), after: .milliseconds(500))
         == [.send([.nack(sequenceNumber: 70)], to: "10.0.0.2")])
@@ -268,17 +268,17 @@ struct MembershipProbeTests {
   @Test func `An indirect ping with port 0 uses the local port`() throws {
     var harness = try MembershipHarness()
     #expect(
-      harness.receiveDatagram(try request(wantsNack: true, port: 0))
+      harness.receiveDatagram(try indirectPing(wantsNack: true, port: 0))
         .contains(.send([ping(1, "c")], to: "10.0.0.3")))
   }
 
   @Test func `The number of concurrent indirect pings is limited`() throws {
     var harness = try MembershipHarness()
     for _ in 0..<Limits.maximumRelayedPings {
-      harness.receiveDatagram(try request(wantsNack: true))
+      harness.receiveDatagram(try indirectPing(wantsNack: true))
     }
     #expect(
-      harness.receiveDatagram(try request(wantsNack: true))
+      harness.receiveDatagram(try indirectPing(wantsNack: true))
         == [.event(.ignored(.tooBusy, from: try address("10.0.0.2")))])
   }
 }

@@ -7,7 +7,7 @@ struct MembershipStateTests {
   private func accusation(
     _ node: String, by from: String = "x", _ incarnation: UInt32 = 1
   ) -> Accusation {
-    Accusation(incarnation: incarnation, node: node, from: from)
+    Accusation(incarnation: incarnation, node: node, accuser: from)
   }
 
   // MARK: Alive
@@ -121,10 +121,10 @@ struct MembershipStateTests {
     var harness = try MembershipHarness(others: ["b"], parameters: parameters)
     harness.receiveDatagram(.dead(accusation("b")))
     let elsewhere = Message.alive(try MembershipHarness.alive("b", "10.0.0.99", incarnation: 2))
-    harness.wait(.seconds(10))
+    harness.advanceTime(by: .seconds(10))
     harness.receiveDatagram(elsewhere)
     #expect(harness.state("b") == .dead)
-    harness.wait(.milliseconds(1))
+    harness.advanceTime(by: .milliseconds(1))
     harness.receiveDatagram(elsewhere)
     #expect(harness.state("b") == (reclaim == .zero ? .dead : .alive))
   }
@@ -200,7 +200,7 @@ struct MembershipStateTests {
       harness.receiveDatagram(.suspect(accusation("b"))).first
         == .timer(.suspicion("b"), .seconds(24)))
     #expect(harness.receiveDatagram(.suspect(accusation("b"))) == [])
-    harness.wait(.seconds(1))
+    harness.advanceTime(by: .seconds(1))
     #expect(
       harness.receiveDatagram(.suspect(accusation("b", by: "y")))
         == [.timer(.suspicion("b"), .milliseconds(10_381))])
@@ -216,7 +216,7 @@ struct MembershipStateTests {
   @Test func `A late confirmation makes a suspicion expire immediately`() throws {
     var harness = try MembershipHarness(others: ["b", "c", "d", "e"])
     harness.receiveDatagram(.suspect(accusation("b")))
-    harness.wait(.seconds(12))
+    harness.advanceTime(by: .seconds(12))
     #expect(
       harness.receiveDatagram(.suspect(accusation("b", by: "y"))) == [
         .timer(.suspicion("b"), .zero)
@@ -238,7 +238,7 @@ struct MembershipStateTests {
     var harness = try MembershipHarness(others: ["b", "c"])
     harness.receiveDatagram(.alive(try MembershipHarness.alive("c", "10.0.0.3", incarnation: 5)))
     harness.receiveDatagram(.dead(accusation("b")))
-    harness.drain()
+    harness.drainBroadcasts()
     #expect(harness.receiveDatagram(.suspect(accusation("nobody"))) == [])
     #expect(harness.receiveDatagram(.suspect(accusation("b", by: "x", 9))) == [])
     #expect(harness.receiveDatagram(.suspect(accusation("c", by: "x", 4))) == [])
@@ -260,7 +260,7 @@ struct MembershipStateTests {
     #expect(harness.state("b") == .dead)
     #expect(harness.broadcasts == [.dead(accusation("b", by: "c"))])
     // A duplicate has no effect.
-    harness.drain()
+    harness.drainBroadcasts()
     #expect(harness.receiveDatagram(.dead(accusation("b", by: "c"))) == [])
     #expect(harness.broadcasts == [])
   }
@@ -275,7 +275,7 @@ struct MembershipStateTests {
   @Test func `Dead messages about unknown members and old incarnations are ignored`() throws {
     var harness = try MembershipHarness(others: ["b"])
     harness.receiveDatagram(.alive(try MembershipHarness.alive("b", "10.0.0.2", incarnation: 2)))
-    harness.drain()
+    harness.drainBroadcasts()
     #expect(harness.receiveDatagram(.dead(accusation("nobody"))) == [])
     #expect(harness.receiveDatagram(.dead(accusation("b"))) == [])
     #expect(harness.state("b") == .alive)
@@ -293,7 +293,7 @@ struct MembershipStateTests {
 
   // MARK: Messages about the local member
 
-  private func ownAliveBroadcasts(_ incarnation: UInt32) throws -> [Message] {
+  private func localAliveBroadcasts(incarnation: UInt32) throws -> [Message] {
     [
       .alive(
         try MembershipHarness.alive("me", MembershipHarness.localHost, incarnation: incarnation))
@@ -306,7 +306,7 @@ struct MembershipStateTests {
       #expect(harness.receiveDatagram(message) == [.event(.refuted(incarnation: 2))])
       #expect(harness.state("me") == .alive)
       #expect(harness.stateMachine.healthScore == 1)
-      #expect(harness.broadcasts == (try ownAliveBroadcasts(2)))
+      #expect(harness.broadcasts == (try localAliveBroadcasts(incarnation: 2)))
     }
   }
 
@@ -316,7 +316,7 @@ struct MembershipStateTests {
       harness.receiveDatagram(.suspect(accusation("me", by: "x", 41))) == [
         .event(.refuted(incarnation: 42))
       ])
-    harness.drain()
+    harness.drainBroadcasts()
     #expect(harness.receiveDatagram(.suspect(accusation("me", by: "x", 41))) == [])
     #expect(harness.receiveDatagram(.dead(accusation("me", by: "me", 7))) == [])
     #expect(harness.broadcasts == [])
@@ -330,7 +330,7 @@ struct MembershipStateTests {
     for name in ["me", "b"] {
       let ignored = MembershipHarness.Effect.event(.ignored(.invalidIncarnation(name), from: nil))
       // A member that forwards such an accusation about the local member has accepted it, so it gets a correction.
-      let responses = name == "me" ? [try refutation(to: incarnation)] : []
+      let responses = name == "me" ? [try correction(for: incarnation)] : []
       for message in [
         Message.suspect(accusation(name, by: "c", incarnation)),
         .dead(accusation(name, by: "c", incarnation)),
@@ -345,10 +345,10 @@ struct MembershipStateTests {
 
   /// Returns the expected correction: an alive message with a higher incarnation (unless it would overflow) for other
   /// implementations, followed by one with the real incarnation.
-  private func refutation(to incarnation: UInt32, own: UInt32 = 1) throws
+  private func correction(for incarnation: UInt32, realIncarnation: UInt32 = 1) throws
     -> MembershipHarness.Effect
   {
-    let numbers = incarnation < .max ? [incarnation + 1, own] : [own]
+    let numbers = incarnation < .max ? [incarnation + 1, realIncarnation] : [realIncarnation]
     return .send(
       try numbers.map {
         .alive(try MembershipHarness.alive("me", MembershipHarness.localHost, incarnation: $0))
@@ -402,7 +402,7 @@ struct MembershipStateTests {
       try MembershipHarness.alive(
         "me", MembershipHarness.localHost, incarnation: .max, metadata: [1]))
     for _ in 0..<2 {
-      #expect(harness.receiveDatagram(last, from: "10.0.0.3").last == (try refutation(to: .max)))
+      #expect(harness.receiveDatagram(last, from: "10.0.0.3").last == (try correction(for: .max)))
     }
     // The maximum can still be reached in several steps.
     for incarnation in [1 << 30, 2 << 30, 3 << 30, .max] as [UInt32] {
@@ -444,7 +444,7 @@ struct MembershipStateTests {
       harness.receiveDatagram(
         .alive(try MembershipHarness.alive("me", MembershipHarness.localHost, incarnation: 9)))
         == [])
-    #expect(harness.broadcasts == (try ownAliveBroadcasts(10)))
+    #expect(harness.broadcasts == (try localAliveBroadcasts(incarnation: 10)))
   }
 
   @Test func `Another host with the local member's name is a conflict`() throws {
@@ -475,7 +475,7 @@ struct MembershipStateTests {
       try harness.stateMachine.setMetadata(
         longest + [1], now: harness.now, using: &harness.generator)
     }
-    harness.drain()
+    harness.drainBroadcasts()
     _ = harness.call { stateMachine, now, generator in
       (try? stateMachine.setMetadata(longest, now: now, using: &generator)) ?? []
     }
@@ -529,7 +529,7 @@ struct MembershipStateTests {
   @Test func `A leave message is sent directly to all members and then gossiped`() throws {
     var harness = try MembershipHarness(others: ["b", "c", "d"])
     harness.receiveDatagram(.dead(accusation("d")))
-    harness.drain()
+    harness.drainBroadcasts()
     let leaveMessage = Message.dead(accusation("me", by: "me"))
     let effects = harness.call { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
@@ -567,7 +567,7 @@ struct MembershipStateTests {
     _ = harness.call { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
-    harness.drain()
+    harness.drainBroadcasts()
     #expect(
       harness.receiveDatagram(
         .alive(try MembershipHarness.alive("me", MembershipHarness.localHost, incarnation: 9))) == [

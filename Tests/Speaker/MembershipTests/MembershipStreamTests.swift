@@ -16,7 +16,7 @@ struct MembershipStreamTests {
     .pushPull(PushPull(isJoin: isJoin, rows: rows))
   }
 
-  private let first = StreamID(number: 1)
+  private let firstStreamID = StreamID(number: 1)
 
   private func setPeers(_ hosts: [String], _ harness: inout MembershipHarness) throws
     -> [MembershipHarness.Effect]
@@ -41,7 +41,7 @@ struct MembershipStreamTests {
         .event(.joined(member)),
       ])
     #expect(harness.broadcasts == [.alive(try MembershipHarness.alive("b", "10.0.0.2"))])
-    #expect(harness.closed(stream) == [.cancel(.stream(first))])
+    #expect(harness.simulateClose(of: stream) == [.cancel(.stream(firstStreamID))])
   }
 
   @Test func `Rows are merged by state and dead rows only cause a suspicion`() throws {
@@ -62,7 +62,7 @@ struct MembershipStreamTests {
     #expect(harness.state("g") == nil)
     #expect(harness.member("me")?.incarnation == 7)
     #expect(
-      harness.broadcasts.contains(.suspect(Accusation(incarnation: 1, node: "b", from: "me"))))
+      harness.broadcasts.contains(.suspect(Accusation(incarnation: 1, node: "b", accuser: "me"))))
   }
 
   @Test func `Tables with incompatible versions are not merged`() throws {
@@ -144,7 +144,10 @@ struct MembershipStreamTests {
     #expect(harness.receive(bytes("08 81 aa557365724d73674c656e 03 01"), on: stream) == [])
     #expect(
       harness.receive(bytes("0203"), on: stream)
-        == [.event(.ignored(.userMessage, from: nil)), .cancel(.stream(first)), .close(stream)])
+        == [
+          .event(.ignored(.userMessage, from: nil)), .cancel(.stream(firstStreamID)),
+          .close(stream),
+        ])
     #expect(
       harness.receiveDatagram(.user([1]))
         == [.event(.ignored(.userMessage, from: try address("10.0.0.2")))])
@@ -153,12 +156,12 @@ struct MembershipStreamTests {
   @Test func `Inbound streams time out and their number is limited`() throws {
     var harness = try MembershipHarness()
     let stream = try harness.accept()
-    #expect(harness.fire(.stream(first), after: .seconds(10)) == [.close(stream)])
+    #expect(harness.fire(.stream(firstStreamID), after: .seconds(10)) == [.close(stream)])
     #expect(harness.receive([6], on: stream) == [])
     for _ in 0..<Limits.maximumInboundStreams { _ = try harness.accept() }
     let refused = harness.acceptIfPossible()
     #expect(refused == nil)
-    _ = harness.closed(5)
+    _ = harness.simulateClose(of: 5)
     _ = try harness.accept()
   }
 
@@ -178,7 +181,7 @@ struct MembershipStreamTests {
     let peerJoined = MembershipHarness.Effect.event(.peerJoined(try address("10.0.0.2")))
     #expect(
       joinEffects == [
-        peerJoined, .timer(.stream(first), .seconds(10)), .open(1, to: "10.0.0.3", mine),
+        peerJoined, .timer(.stream(firstStreamID), .seconds(10)), .open(1, to: "10.0.0.3", mine),
       ])
     // No second attempt starts while the first is in progress.
     #expect(try setPeers(["10.0.0.2", "10.0.0.3"], &harness) == [peerJoined])
@@ -188,7 +191,8 @@ struct MembershipStreamTests {
       table(try row("c", "10.0.0.3"), try row("me", MembershipHarness.localHost)), on: 1)
     #expect(
       response == [
-        .cancel(.stream(first)), .close(1), .event(.joined(try #require(harness.member("c")))),
+        .cancel(.stream(firstStreamID)), .close(1),
+        .event(.joined(try #require(harness.member("c")))),
         .event(.peerJoined(try address("10.0.0.3"))),
       ])
     #expect(harness.fire(.rejoin, after: .seconds(10)) == [.timer(.rejoin, .seconds(10))])
@@ -203,7 +207,7 @@ struct MembershipStreamTests {
     }
     #expect(opened(joinEffects) == Limits.maximumConcurrentJoins)
     // Each finished attempt frees a slot for the next.
-    let afterFailure = harness.closed(1)
+    let afterFailure = harness.simulateClose(of: 1)
     #expect(opened(afterFailure) == 1)
     // Peers that became members in the meantime are skipped.
     let rows = try hosts.map { try row("n\($0)", $0) } + [row("me", MembershipHarness.localHost)]
@@ -216,7 +220,7 @@ struct MembershipStreamTests {
   @Test func `Dead peers are retried`() throws {
     var harness = try MembershipHarness(others: ["b"])
     _ = try setPeers(["10.0.0.2"], &harness)
-    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "b", from: "x")))
+    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "b", accuser: "x")))
     let effects = harness.fire(.rejoin)
     #expect(effects.contains { if case .open(1, to: "10.0.0.2", _) = $0 { true } else { false } })
   }
@@ -231,7 +235,7 @@ struct MembershipStreamTests {
       for case .event(.peerFailed(peer, let failure)) in end(&harness) { return failure }
       return nil
     }
-    #expect(try failure { $0.closed(1) } == .closed)
+    #expect(try failure { $0.simulateClose(of: 1) } == .closed)
     #expect(try failure { $0.fire(.stream(StreamID(number: 1))) } == .timedOut)
     #expect(try failure { $0.receive(.error("go away"), on: 1) } == .rejected("go away"))
     #expect(
@@ -245,7 +249,7 @@ struct MembershipStreamTests {
 
   @Test func `Tables are exchanged periodically with a random member`() throws {
     var harness = try MembershipHarness(others: ["b", "c"])
-    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "c", from: "x")))
+    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "c", accuser: "x")))
     let effects = harness.fire(.pushPull)
     #expect(effects.first == .timer(.pushPull, .seconds(30)))
     #expect(
@@ -257,7 +261,7 @@ struct MembershipStreamTests {
         }
       })
     // A failed periodic exchange is not reported.
-    #expect(harness.closed(1) == [.cancel(.stream(first))])
+    #expect(harness.simulateClose(of: 1) == [.cancel(.stream(firstStreamID))])
     var alone = try MembershipHarness()
     #expect(alone.fire(.pushPull) == [.timer(.pushPull, .seconds(30))])
   }
@@ -266,7 +270,7 @@ struct MembershipStreamTests {
 
   @Test func `A broadcast is gossiped at each tick until it reaches the transmit limit`() throws {
     var harness = try MembershipHarness(others: ["b", "c", "d", "e", "f"])
-    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "b", from: "x")))
+    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "b", accuser: "x")))
     let broadcasts = harness.broadcasts
     var receivers: [String] = []
     for _ in 0..<4 {
@@ -282,20 +286,20 @@ struct MembershipStreamTests {
 
   @Test func `Dead members receive gossip for a while but members that left do not`() throws {
     var harness = try MembershipHarness(others: ["b", "c"])
-    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "b", from: "x")))
-    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "c", from: "c")))
+    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "b", accuser: "x")))
+    harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "c", accuser: "c")))
     func receivers(_ harness: inout MembershipHarness) -> [String] {
-      harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "me", from: "x")))
+      harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "me", accuser: "x")))
       return harness.fire(.gossip).compactMap {
         if case .send(_, let host) = $0 { host } else { nil }
       }
     }
     #expect(receivers(&harness) == ["10.0.0.2"])
-    harness.wait(.seconds(31))
+    harness.advanceTime(by: .seconds(31))
     harness.receiveDatagram(
       .dead(
         Accusation(
-          incarnation: try #require(harness.member("me")).incarnation, node: "me", from: "x")))
+          incarnation: try #require(harness.member("me")).incarnation, node: "me", accuser: "x")))
     #expect(
       harness.fire(.gossip) == [.timer(.gossip, .milliseconds(200))])
   }
@@ -307,7 +311,7 @@ struct MembershipStreamTests {
       var harness = try MembershipHarness(
         others: ["b"], versions: ProtocolVersions(bytes: [1, version, 2, 0, 0, 0]))
       harness.stateMachine.broadcastQueue.add(
-        Message.dead(Accusation(incarnation: 1, node: "z", from: "x")).encoded, about: "z")
+        Message.dead(Accusation(incarnation: 1, node: "z", accuser: "x")).encoded, about: "z")
       let actions = harness.stateMachine.timerFired(
         .gossip, now: harness.now, using: &harness.generator)
       var sent: [UInt8] = []

@@ -13,7 +13,7 @@ struct MessageTests {
     let node1 = try address("10.0.0.1")
     let mapped = try #require(
       MemberAddress(bytes: Array(repeating: 0, count: 10) + [255, 255, 10, 0, 0, 1], port: 80))
-    let origin = Origin(address: node1, node: "node1")
+    let origin = PingOrigin(address: node1, node: "node1")
     return [
       Row(
         testDescription: "ping",
@@ -51,7 +51,7 @@ struct MessageTests {
         bytes: bytes("0b 81 a55365714e6f 7f")),
       Row(
         testDescription: "suspect",
-        message: .suspect(Accusation(incarnation: 3, node: "b", from: "a")),
+        message: .suspect(Accusation(incarnation: 3, node: "b", accuser: "a")),
         bytes: bytes("03 83 a446726f6d a161 ab496e6361726e6174696f6e 03 a44e6f6465 a162")),
       Row(
         testDescription: "alive",
@@ -78,7 +78,7 @@ struct MessageTests {
           """)),
       Row(
         testDescription: "dead",
-        message: .dead(Accusation(incarnation: 3, node: "b", from: "b")),
+        message: .dead(Accusation(incarnation: 3, node: "b", accuser: "b")),
         bytes: bytes("05 83 a446726f6d a162 ab496e6361726e6174696f6e 03 a44e6f6465 a162")),
       Row(
         testDescription: "user", message: .user([0xff, 0, 1]), bytes: bytes("08 ff0001")),

@@ -4,16 +4,16 @@ import Testing
 
 /// Tests kernel probes in simulated clusters that use the default memberlist timing.
 struct NodeFailureDetectorTests {
-  private func cluster(
+  private func makeCluster(
     _ count: Int, seed: Int, keys: [GossipKey] = [], unreachableTimeout: Duration = .seconds(3),
-    change: (inout Simulation) -> Void = { _ in }
+    configure: (inout Simulation) -> Void = { _ in }
   ) throws -> Simulation {
     var simulation = try Simulation.converged(nodes: count, parameters: .lan, seed: seed) {
       configuration, _ in
       configuration.keys = keys
       configuration.parameters.unreachableTimeout = unreachableTimeout
     }
-    change(&simulation)
+    configure(&simulation)
     for node in 0..<count { simulation.enableKernelProbes(node) }
     // Let each kernel be probed once while the cluster is healthy.
     simulation.run(for: .milliseconds(150) * count)
@@ -25,13 +25,13 @@ struct NodeFailureDetectorTests {
   func `All members declare a node that loses power dead between 3.2 and 3.7 seconds later`(
     count: Int, seed: Int
   ) throws {
-    var simulation = try cluster(count, seed: seed)
+    var simulation = try makeCluster(count, seed: seed)
     simulation.run(for: .milliseconds(70) * seed)
     let time = simulation.now
     simulation.powerOff(1)
     simulation.run(for: .milliseconds(3200))
     #expect(simulation.nodeHealthChanges == [])
-    try simulation.run(until: { $0.allReportHealth(1, \.isDeath) }, within: .milliseconds(500))
+    try simulation.run(until: { $0.allReportHealth(1, \.isDead) }, within: .milliseconds(500))
     for node in 0..<count where node != 1 {
       guard case .dead(let since)? = simulation.health(seenBy: node, of: 1) else { continue }
       #expect((time - .milliseconds(500)...time + .milliseconds(500)).contains(since))
@@ -42,11 +42,11 @@ struct NodeFailureDetectorTests {
   func `With no unreachable timeout, a powered-off node is declared dead within a second`(
     count: Int, seed: Int
   ) throws {
-    var simulation = try cluster(count, seed: seed, unreachableTimeout: .zero)
+    var simulation = try makeCluster(count, seed: seed, unreachableTimeout: .zero)
     simulation.run(for: .milliseconds(70) * seed)
     let time = simulation.now
     simulation.powerOff(1)
-    try simulation.run(until: { $0.allReportHealth(1, \.isDeath) }, within: .milliseconds(950))
+    try simulation.run(until: { $0.allReportHealth(1, \.isDead) }, within: .milliseconds(950))
     for node in 0..<count where node != 1 {
       guard case .dead(let since)? = simulation.health(seenBy: node, of: 1) else { continue }
       #expect((time - .milliseconds(500)...time + .milliseconds(500)).contains(since))
@@ -58,7 +58,7 @@ struct NodeFailureDetectorTests {
 
   @Test(arguments: [false, true])
   func `Fast failover can be turned on and off while the members run`(staysOn: Bool) throws {
-    var simulation = try cluster(3, seed: 0)
+    var simulation = try makeCluster(3, seed: 0)
     for node in 0..<3 {
       simulation.call(node) { stateMachine, _, _ in
         stateMachine.setFastFailover(true)
@@ -68,16 +68,17 @@ struct NodeFailureDetectorTests {
     }
     simulation.powerOff(1)
     simulation.run(for: .seconds(1))
-    #expect(simulation.allReportHealth(1, \.isDeath) == staysOn)
+    #expect(simulation.allReportHealth(1, \.isDead) == staysOn)
   }
 
   @Test(arguments: [2, 3, 5], 0..<5)
   func `A crashed speaker is reported as down until it restarts`(count: Int, seed: Int) throws {
-    var simulation = try cluster(count, seed: seed)
+    var simulation = try makeCluster(count, seed: seed)
     simulation.kill(1)
-    try simulation.run(until: { $0.allReportHealth(1, \.isAbsence) }, within: .milliseconds(700))
+    try simulation.run(
+      until: { $0.allReportHealth(1, \.isSpeakerDown) }, within: .milliseconds(700))
     simulation.run(for: .seconds(10))
-    #expect(simulation.allReportHealth(1, \.isAbsence))
+    #expect(simulation.allReportHealth(1, \.isSpeakerDown))
     try simulation.boot(1)
     try simulation.run(until: { $0.nodeHealth.isEmpty }, within: .seconds(2))
     simulation.run(for: .seconds(40))
@@ -85,34 +86,34 @@ struct NodeFailureDetectorTests {
   }
 
   @Test func `A speaker that leaves is down immediately and dead once its node fails`() throws {
-    var simulation = try cluster(3, seed: 1)
+    var simulation = try makeCluster(3, seed: 1)
     simulation.call(1) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
-    try simulation.run(until: { $0.allReportHealth(1, \.isAbsence) }, within: .milliseconds(10))
+    try simulation.run(until: { $0.allReportHealth(1, \.isSpeakerDown) }, within: .milliseconds(10))
     simulation.run(for: .milliseconds(300))
     simulation.kill(1)
     simulation.run(for: .seconds(3))
-    #expect(simulation.allReportHealth(1, \.isAbsence))
+    #expect(simulation.allReportHealth(1, \.isSpeakerDown))
     simulation.powerOff(1)
-    try simulation.run(until: { $0.allReportHealth(1, \.isDeath) }, within: .milliseconds(550))
+    try simulation.run(until: { $0.allReportHealth(1, \.isDead) }, within: .milliseconds(550))
   }
 
   @Test func `A speaker that stays down is considered gone after 30 seconds`() throws {
-    var simulation = try cluster(3, seed: 2)
+    var simulation = try makeCluster(3, seed: 2)
     simulation.kill(1)
     simulation.run(for: .seconds(29))
-    #expect(simulation.allReportHealth(1, \.isAbsence))
+    #expect(simulation.allReportHealth(1, \.isSpeakerDown))
     simulation.run(for: .seconds(3))
     #expect(simulation.allReportHealth(1) { $0 == .speakerGone })
   }
 
   @Test func `A speaker is considered gone after its third crash in five minutes`() throws {
-    var simulation = try cluster(3, seed: 3)
+    var simulation = try makeCluster(3, seed: 3)
     for crash in 1...3 {
       simulation.kill(1)
       simulation.run(for: .seconds(2))
-      #expect(simulation.allReportHealth(1) { crash == 3 ? $0 == .speakerGone : $0.isAbsence })
+      #expect(simulation.allReportHealth(1) { crash == 3 ? $0 == .speakerGone : $0.isSpeakerDown })
       try simulation.boot(1)
       simulation.run(for: .seconds(20))
       #expect(simulation.nodeHealth.isEmpty)
@@ -120,7 +121,7 @@ struct NodeFailureDetectorTests {
   }
 
   @Test(arguments: 0..<5) func `A busy speaker is neither down nor dead`(seed: Int) throws {
-    var simulation = try cluster(4, seed: seed)
+    var simulation = try makeCluster(4, seed: seed)
     for _ in 0..<20 {
       simulation.pause(1)
       simulation.run(for: .seconds(2))
@@ -131,10 +132,11 @@ struct NodeFailureDetectorTests {
   }
 
   @Test func `Repeated CPU starvation does not count as a crash`() throws {
-    var simulation = try cluster(3, seed: 3)
+    var simulation = try makeCluster(3, seed: 3)
     for _ in 1...5 {
       simulation.pause(1)
-      try simulation.run(until: { $0.allReportHealth(1) { $0.isAbsence } }, within: .seconds(25))
+      try simulation.run(
+        until: { $0.allReportHealth(1) { $0.isSpeakerDown } }, within: .seconds(25))
       simulation.resume(1, timersFirst: false)
       simulation.run(for: .seconds(20))
       #expect(simulation.nodeHealth.isEmpty)
@@ -145,29 +147,29 @@ struct NodeFailureDetectorTests {
   func `A stalled member treats a speaker that was declared dead meanwhile as down`(seed: Int)
     throws
   {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeCluster(3, seed: seed)
     simulation.run(for: .seconds(5))
     simulation.pause(0)
     simulation.pause(1)
     try simulation.run(
-      until: { $0.health(seenBy: 2, of: 1)?.isAbsence == true }, within: .seconds(60))
+      until: { $0.health(seenBy: 2, of: 1)?.isSpeakerDown == true }, within: .seconds(60))
     simulation.run(for: .seconds(1))
     simulation.resume(0, timersFirst: false)
     simulation.run(for: .seconds(10))
-    #expect(simulation.health(seenBy: 0, of: 1)?.isAbsence == true)
+    #expect(simulation.health(seenBy: 0, of: 1)?.isSpeakerDown == true)
   }
 
   @Test func `An hour with 30 percent datagram loss causes no false positives`() throws {
-    var simulation = try cluster(3, seed: 1)
-    simulation.network.loss = 0.3
+    var simulation = try makeCluster(3, seed: 1)
+    simulation.network.lossRate = 0.3
     simulation.run(for: .seconds(3600))
     #expect(simulation.nodeHealthChanges == [])
   }
 
   @Test(arguments: 0..<5)
   func `Failure detection falls back to gossip if a firewall drops probes`(seed: Int) throws {
-    var simulation = try cluster(4, seed: seed) { $0.network.dropsKernelProbes = true }
-    simulation.network.loss = 0.1
+    var simulation = try makeCluster(4, seed: seed) { $0.network.dropsKernelProbes = true }
+    simulation.network.lossRate = 0.1
     simulation.run(for: .seconds(60))
     simulation.powerOff(1)
     simulation.run(for: .seconds(30))
@@ -178,7 +180,7 @@ struct NodeFailureDetectorTests {
   @Test func `A leaving speaker is gone immediately when a firewall drops the probes`()
     throws
   {
-    var simulation = try cluster(3, seed: 1) { $0.network.dropsKernelProbes = true }
+    var simulation = try makeCluster(3, seed: 1) { $0.network.dropsKernelProbes = true }
     simulation.call(1) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
@@ -188,7 +190,7 @@ struct NodeFailureDetectorTests {
 
   @Test(arguments: 0..<5) func `A firewall added later causes no false positives`(seed: Int) throws
   {
-    var simulation = try cluster(4, seed: seed)
+    var simulation = try makeCluster(4, seed: seed)
     simulation.network.dropsKernelProbes = true
     simulation.run(for: .seconds(600))
     #expect(simulation.nodeHealthChanges == [])
@@ -196,18 +198,18 @@ struct NodeFailureDetectorTests {
 
   @Test(arguments: 0..<5)
   func `A node that is isolated for three seconds declares no other node dead`(seed: Int) throws {
-    var simulation = try cluster(4, seed: seed, unreachableTimeout: .zero)
+    var simulation = try makeCluster(4, seed: seed, unreachableTimeout: .zero)
     simulation.network.partition([0], from: [1, 2, 3])
     simulation.run(for: .seconds(3))
     #expect(simulation.nodes[0].stateMachine?.nodeHealth == [:])
-    for node in 1...3 { #expect(simulation.health(seenBy: node, of: 0)?.isDeath == true) }
+    for node in 1...3 { #expect(simulation.health(seenBy: node, of: 0)?.isDead == true) }
     simulation.network.heal()
     try simulation.run(until: { $0.nodeHealth.isEmpty }, within: .seconds(5))
   }
 
   @Test(arguments: 0..<5)
   func `A broken path between two nodes causes no false positives`(seed: Int) throws {
-    var simulation = try cluster(4, seed: seed)
+    var simulation = try makeCluster(4, seed: seed)
     simulation.network.partition([0], from: [1])
     simulation.run(for: .seconds(60))
     #expect(simulation.nodeHealthChanges == [])
@@ -215,12 +217,12 @@ struct NodeFailureDetectorTests {
 
   @Test(arguments: 0..<5, [Duration.zero, .seconds(3)])
   func `Two failures within a second are detected`(seed: Int, tolerated: Duration) throws {
-    var simulation = try cluster(5, seed: seed, unreachableTimeout: tolerated)
+    var simulation = try makeCluster(5, seed: seed, unreachableTimeout: tolerated)
     simulation.powerOff(1)
     simulation.run(for: .milliseconds(150) * seed)
     simulation.powerOff(2)
     try simulation.run(
-      until: { $0.allReportHealth(1, \.isDeath) && $0.allReportHealth(2, \.isDeath) },
+      until: { $0.allReportHealth(1, \.isDead) && $0.allReportHealth(2, \.isDead) },
       within: tolerated + .seconds(2)
     )
   }
@@ -228,7 +230,7 @@ struct NodeFailureDetectorTests {
   /// Counts UDP and TCP payload. A heartbeat has 31 bytes and is sent 3.3 times per second.
   @Test(arguments: [3, 30]) func `Traffic stays below 400 bytes per second`(count: Int) throws {
     let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))
-    var simulation = try cluster(count, seed: 0, keys: [key])
+    var simulation = try makeCluster(count, seed: 0, keys: [key])
     simulation.run(for: .seconds(10))
     _ = simulation.takeBytesSent()
     simulation.run(for: .seconds(60))
@@ -239,8 +241,8 @@ struct NodeFailureDetectorTests {
 }
 
 extension NodeHealth {
-  fileprivate var isDeath: Bool { if case .dead = self { true } else { false } }
-  fileprivate var isAbsence: Bool { if case .speakerDown = self { true } else { false } }
+  fileprivate var isDead: Bool { if case .dead = self { true } else { false } }
+  fileprivate var isSpeakerDown: Bool { if case .speakerDown = self { true } else { false } }
 }
 
 extension Simulation {

@@ -23,10 +23,10 @@ struct Recording {
   init(_ name: String, port: Int = 7946) throws {
     let url = Bundle.module.url(forResource: "Fixtures/memberlist-\(name)", withExtension: "pcap")
     let file = [UInt8](try Data(contentsOf: #require(url)))
-    func little(_ offset: Int) -> Int {
+    func readLittleEndian(_ offset: Int) -> Int {
       (0..<4).reduce(0) { $0 | Int(file[offset + $1]) << (8 * $1) }
     }
-    func big(_ offset: Int, _ count: Int) -> Int {
+    func readBigEndian(_ offset: Int, _ count: Int) -> Int {
       file[offset..<offset + count].reduce(0) { $0 << 8 | Int($1) }
     }
     struct Side: Hashable {
@@ -40,14 +40,14 @@ struct Recording {
     var frame = 0
     while offset + 16 <= file.count {
       let start = offset + 16
-      let end = start + little(offset + 8)
+      let end = start + readLittleEndian(offset + 8)
       offset = end
       frame += 1
       // Expect an Ethernet frame that carries IPv4 without options.
-      guard big(start + 12, 2) == 0x0800 else { continue }
+      guard readBigEndian(start + 12, 2) == 0x0800 else { continue }
       let transport = start + 34
-      let length = big(start + 16, 2) - 20
-      let ports = (big(transport, 2), big(transport + 2, 2))
+      let length = readBigEndian(start + 16, 2) - 20
+      let ports = (readBigEndian(transport, 2), readBigEndian(transport + 2, 2))
       guard ports.0 == port || ports.1 == port else { continue }
       switch file[start + 23] {
       case 17:
@@ -63,7 +63,7 @@ struct Recording {
           order.append(side)
           segments[side] = (frame, ports.1 == port, [:])
         }
-        segments[side]?.bySequence[big(transport + 4, 4)] = Array(
+        segments[side]?.bySequence[readBigEndian(transport + 4, 4)] = Array(
           file[payload..<transport + length])
       default: continue
       }

@@ -10,10 +10,10 @@ struct RecordingTests {
     var label = ""
     var keys: [GossipKey] = []
     /// The number of messages of each type, as counted by an independent decoder.
-    var messages: [String: Int]
-    var streams: [String: Int]
+    var messageCounts: [String: Int]
+    var streamCounts: [String: Int]
     /// The number of streams with a different label.
-    var refusedStreams = 0
+    var rejectedStreamCount = 0
 
     var testDescription: String { name }
 
@@ -38,38 +38,38 @@ struct RecordingTests {
   static let files = [
     File(
       name: "plain",
-      messages: [
+      messageCounts: [
         "alive": 108, "ping": 273, "ack": 251, "indirectPing": 11, "suspect": 24, "nack": 11,
         "dead": 36,
       ],
-      streams: ["pushPull": 28]),
+      streamCounts: ["pushPull": 28]),
     File(
       name: "encrypted", keys: [GossipKey(secret: Array("c3dpZnQtbWV0YWxsYi1rMQ".utf8))],
-      messages: [
+      messageCounts: [
         "alive": 60, "ping": 174, "ack": 164, "indirectPing": 5, "suspect": 11, "nack": 5,
         "dead": 26,
       ],
-      streams: ["pushPull": 16]),
+      streamCounts: ["pushPull": 16]),
     File(
       name: "label-encrypted", label: "blue",
       keys: ["wire-label-key-1", "wire-label-key-0-thirty-two-byte"]
         .compactMap { GossipKey(bytes: Array($0.utf8)) },
-      messages: [
+      messageCounts: [
         "alive": 36, "ping": 53, "ack": 46, "indirectPing": 13, "user": 2, "suspect": 12, "nack": 5,
         "dead": 16,
       ],
-      streams: ["pushPull": 8, "ping": 8, "error": 4, "ack": 4, "user": 2]),
+      streamCounts: ["pushPull": 8, "ping": 8, "error": 4, "ack": 4, "user": 2]),
     File(
       name: "label-plain", label: "blue",
-      messages: ["alive": 16, "ping": 8, "ack": 8, "user": 1, "dead": 3],
-      streams: ["pushPull": 2, "user": 1], refusedStreams: 1),
+      messageCounts: ["alive": 16, "ping": 8, "ack": 8, "user": 1, "dead": 3],
+      streamCounts: ["pushPull": 2, "user": 1], rejectedStreamCount: 1),
     File(
       name: "alertmanager", port: 9094,
-      messages: [
+      messageCounts: [
         "ping": 121, "alive": 56, "ack": 109, "user": 9, "indirectPing": 6, "suspect": 12,
         "nack": 6, "dead": 29,
       ],
-      streams: ["pushPull": 20, "user": 2]),
+      streamCounts: ["pushPull": 20, "user": 2]),
   ]
 
   @Test(arguments: files)
@@ -89,11 +89,11 @@ struct RecordingTests {
       let hasChecksum = opened.first == MessageType.checksum.rawValue
       let parts = read.messages.map(\.encoded)
       let message = parts.count == 1 ? parts[0] : CompoundMessage.encode(parts)
-      var nonce = NonceReplay(datagram: bytes, headerLength: format.labelHeader.count)
+      var nonce = RecordedNonceGenerator(datagram: bytes, headerLength: format.labelHeader.count)
       let written = format.datagram(message, withChecksum: hasChecksum, using: &nonce)
       #expect(written == bytes, "frame \(datagram.frame)")
     }
-    #expect(counts == file.messages)
+    #expect(counts == file.messageCounts)
   }
 
   @Test(arguments: files)
@@ -122,7 +122,7 @@ struct RecordingTests {
       case .error: counts["error", default: 0] += 1
       }
       let header = stream.isInitiator ? format.labelHeader : []
-      var nonce = NonceReplay(datagram: stream.bytes, headerLength: header.count + 5)
+      var nonce = RecordedNonceGenerator(datagram: stream.bytes, headerLength: header.count + 5)
       var encoded = try #require(message).encoded
       if file.name == "alertmanager", case .pushPull(let table) = message,
         table.userState.count > 127
@@ -135,8 +135,8 @@ struct RecordingTests {
       let written = format.streamMessage(encoded, using: &nonce)
       #expect(header + written == stream.bytes, "frame \(stream.frame)")
     }
-    #expect(counts == file.streams)
-    #expect(refused == file.refusedStreams)
+    #expect(counts == file.streamCounts)
+    #expect(refused == file.rejectedStreamCount)
   }
 
   @Test(arguments: files)
@@ -163,7 +163,7 @@ struct RecordingTests {
   }
 
   /// A generator that returns the nonce of a recorded message, which follows its header and version byte.
-  struct NonceReplay: RandomNumberGenerator {
+  struct RecordedNonceGenerator: RandomNumberGenerator {
     private var words: [UInt64]
 
     init(datagram: [UInt8], headerLength: Int) {

@@ -12,7 +12,7 @@ struct ReplayTests {
     var simulation = try Simulation(nodes: count, parameters: .fast, seed: seed) {
       configuration, _ in configuration.keys = [key]
     }
-    simulation.recording = []
+    simulation.recordedDatagrams = []
     for node in 0..<count { try simulation.boot(node) }
     try simulation.run(until: { $0.isConverged }, within: .seconds(30))
     // The recording includes a leave, a death and a false accusation.
@@ -33,8 +33,8 @@ struct ReplayTests {
     simulation.run(for: .seconds(5))
     #expect(simulation.isConverged)
 
-    let recorded = try #require(simulation.recording)
-    simulation.recording = nil
+    let recorded = try #require(simulation.recordedDatagrams)
+    simulation.recordedDatagrams = nil
     simulation.clearEvents()
     let incarnations = simulation.incarnations
     let unknownHost = try address("10.0.0.66")

@@ -73,7 +73,7 @@ struct SimulatedFaultTests {
       simulation.run(for: wait)
       try simulation.boot(2)
       try simulation.run(
-        until: { $0.isConverged && $0.nodes.allSatisfy { $0.view(of: "node2") == .alive } },
+        until: { $0.isConverged && $0.nodes.allSatisfy { $0.memberState(of: "node2") == .alive } },
         within: .seconds(2))
       simulation.run(for: .seconds(10))
       #expect(simulation.isConverged)
@@ -112,7 +112,7 @@ struct SimulatedFaultTests {
   @Test(arguments: 0..<10)
   func `A leave is detected quickly with 50 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 5, seed: seed)
-    simulation.network.loss = 0.5
+    simulation.network.lossRate = 0.5
     simulation.call(3) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
@@ -120,7 +120,7 @@ struct SimulatedFaultTests {
     simulation.kill(3)
     try simulation.run(
       until: { simulation in
-        [0, 1, 2, 4].allSatisfy { simulation.nodes[$0].view(of: "node3")?.isPresent != true }
+        [0, 1, 2, 4].allSatisfy { simulation.nodes[$0].memberState(of: "node3")?.isPresent != true }
       }, within: .seconds(3))
   }
 
@@ -139,10 +139,10 @@ struct SimulatedFaultTests {
   func `A falsely suspected member stays alive`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
-    let accusation = Accusation(incarnation: 1, node: "node1", from: "node9")
+    let accusation = Accusation(incarnation: 1, node: "node1", accuser: "node9")
     simulation.inject(.suspect(accusation), into: 0)
     simulation.run(for: .milliseconds(1))
-    #expect(simulation.nodes[0].view(of: "node1") == .suspect)
+    #expect(simulation.nodes[0].memberState(of: "node1") == .suspect)
     simulation.run(for: profile.parameters.gossipInterval * 6)
     #expect(simulation.allDepartures == [])
     for node in simulation.nodes {
@@ -156,12 +156,12 @@ struct SimulatedFaultTests {
   func `A member falsely declared dead rejoins`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
-    simulation.inject(.dead(Accusation(incarnation: 1, node: "node1", from: "node9")), into: 0)
+    simulation.inject(.dead(Accusation(incarnation: 1, node: "node1", accuser: "node9")), into: 0)
     simulation.run(for: .milliseconds(1))
-    #expect(simulation.nodes[0].view(of: "node1") == .dead)
+    #expect(simulation.nodes[0].memberState(of: "node1") == .dead)
     try simulation.run(
       until: {
-        $0.isConverged && $0.nodes.allSatisfy { $0.view(of: "node1") == .alive }
+        $0.isConverged && $0.nodes.allSatisfy { $0.memberState(of: "node1") == .alive }
       }, within: profile.parameters.gossipInterval * 10)
     #expect(simulation.nodes[1].events.contains { $0.event == .refuted(incarnation: 2) })
   }
@@ -199,7 +199,7 @@ struct SimulatedFaultTests {
         simulation.resume(2, timersFirst: timersFirst)
         try simulation.run(
           until: {
-            $0.isConverged && $0.nodes.allSatisfy { $0.view(of: "node2") == .alive }
+            $0.isConverged && $0.nodes.allSatisfy { $0.memberState(of: "node2") == .alive }
           }, within: .seconds(5))
         simulation.run(for: .seconds(10))
         #expect(simulation.isConverged)
@@ -216,7 +216,7 @@ struct SimulatedFaultTests {
     for timersFirst in [false, true] {
       var simulation = try Simulation.converged(nodes: 3, seed: seed)
       // node0 receives a suspicion of node1 and then stalls for longer than the suspicion timeout.
-      simulation.inject(.suspect(Accusation(incarnation: 1, node: "node1", from: "x")), into: 0)
+      simulation.inject(.suspect(Accusation(incarnation: 1, node: "node1", accuser: "x")), into: 0)
       simulation.pause(0)
       simulation.run(for: .seconds(20))
       simulation.resume(0, timersFirst: timersFirst)

@@ -9,7 +9,7 @@ struct Simulation {
   struct Network {
     var delay: ClosedRange<Duration> = .microseconds(100)...(.milliseconds(1))
     /// The fraction of datagrams that are lost.
-    var loss = 0.0
+    var lossRate = 0.0
     /// The one-way paths on which datagrams are dropped.
     var blockedDatagrams: Set<Pair> = []
     /// The one-way paths on which new and existing streams are blocked.
@@ -53,13 +53,13 @@ struct Simulation {
     var stateMachine: MembershipStateMachine?
     var power = Power.stopped
     /// The generation of the process, used to drop events for an earlier one.
-    var process = 0
+    var processGeneration = 0
     var timers: [MembershipStateMachine.Timer: Int] = [:]
-    var waiting: [SimulationEvent] = []
+    var queuedEvents: [SimulationEvent] = []
     var events: [(time: ContinuousClock.Instant, event: MembershipStateMachine.Event)] = []
     var bytesSent = 0
 
-    func view(of name: String) -> MemberState? {
+    func memberState(of name: String) -> MemberState? {
       stateMachine?.members.first { $0.name == name }?.state
     }
 
@@ -99,13 +99,14 @@ struct Simulation {
   /// The node at each address.
   private var nodesByAddress: [MemberAddress: Int] = [:]
   /// Every datagram sent so far, or nil if recording is off.
-  var recording: [[UInt8]]?
+  var recordedDatagrams: [[UInt8]]?
   var generator: SeededGenerator
   private var eventQueue = EventQueue()
-  private var lastNumber = 0
+  private var lastSequenceNumber = 0
   /// The other end of each open stream, and when the bytes in flight arrive there.
-  private var links: [ConnectionEnd: (other: ConnectionEnd, busyUntil: ContinuousClock.Instant)] =
-    [:]
+  private var connections:
+    [ConnectionEnd: (other: ConnectionEnd, busyUntil: ContinuousClock.Instant)] =
+      [:]
 
   init(
     nodes count: Int, parameters: MemberlistParameters = .lan, seed: Int,
@@ -120,7 +121,7 @@ struct Simulation {
           MemberAddress(bytes: [10, 0, UInt8(index / 250), UInt8(index % 250 + 1)], port: 7946)))
       configuration.parameters = parameters
       // Compression dominates the run time and has its own tests.
-      configuration.parameters.compresses = seed == 0
+      configuration.parameters.isCompressionEnabled = seed == 0
       try configure(&configuration, index)
       nodesByAddress[configuration.address] = index
       nodes.append(Node(configuration: configuration))
@@ -186,7 +187,7 @@ struct Simulation {
     _ index: Int, peers: Range<Int>? = nil, with members: [MemberTable.Record] = []
   ) throws {
     let addresses = nodes[peers ?? nodes.indices].map(\.configuration.address)
-    nodes[index].process += 1
+    nodes[index].processGeneration += 1
     nodes[index].power = .running
     var stateMachine = try MembershipStateMachine(nodes[index].configuration)
     for record in members where record.member.name != stateMachine.name {
@@ -194,7 +195,7 @@ struct Simulation {
     }
     nodes[index].stateMachine = stateMachine
     nodes[index].timers = [:]
-    nodes[index].waiting = []
+    nodes[index].queuedEvents = []
     call(index) { stateMachine, now, generator in stateMachine.start(now: now, using: &generator) }
     call(index) { stateMachine, now, generator in
       stateMachine.setPeers(addresses, now: now, using: &generator)
@@ -213,12 +214,12 @@ struct Simulation {
 
   private mutating func terminateProcess(_ index: Int) {
     nodes[index].stateMachine = nil
-    nodes[index].process += 1
-    let ends = links.keys.filter { $0.node == index }
+    nodes[index].processGeneration += 1
+    let ends = connections.keys.filter { $0.node == index }
     for end in ends.sorted(by: { $0.stream.number < $1.stream.number }) {
-      guard let link = links[end] else { continue }
-      links[end] = nil
-      links[link.other] = nil
+      guard let link = connections[end] else { continue }
+      connections[end] = nil
+      connections[link.other] = nil
       schedule(.closed(link.other.stream), at: link.other.node, process: link.other.process)
     }
   }
@@ -237,8 +238,8 @@ struct Simulation {
   /// Resumes a stalled process. Its queued input is delivered either before or after its timers.
   mutating func resume(_ index: Int, timersFirst: Bool) {
     nodes[index].power = .running
-    let waiting = nodes[index].waiting
-    nodes[index].waiting = []
+    let waiting = nodes[index].queuedEvents
+    nodes[index].queuedEvents = []
     func isTimer(_ event: SimulationEvent) -> Bool {
       if case .timer = event { true } else { false }
     }
@@ -274,12 +275,12 @@ struct Simulation {
   private mutating func step() {
     guard let entry = eventQueue.popFirst() else { return }
     now = max(now, entry.time)
-    guard nodes[entry.node].process == entry.process else {
+    guard nodes[entry.node].processGeneration == entry.process else {
       if case .accept(let initiator) = entry.event { refuse(initiator, at: entry.node) }
       return
     }
     if nodes[entry.node].power == .paused {
-      nodes[entry.node].waiting.append(entry.event)
+      nodes[entry.node].queuedEvents.append(entry.event)
     } else {
       deliver(entry.event, to: entry.node)
     }
@@ -297,10 +298,10 @@ struct Simulation {
   private mutating func schedule(
     _ event: SimulationEvent, at node: Int, process: Int, time: ContinuousClock.Instant
   ) {
-    lastNumber += 1
+    lastSequenceNumber += 1
     eventQueue.insert(
       Entry(
-        time: time, number: lastNumber, node: node, process: process, event: event))
+        time: time, number: lastSequenceNumber, node: node, process: process, event: event))
   }
 
   // MARK: Events and actions
@@ -344,17 +345,19 @@ struct Simulation {
         return actions
       }
       guard let accepted else { return refuse(initiator, at: index) }
-      let end = ConnectionEnd(node: index, process: nodes[index].process, stream: accepted)
-      let early = links[initiator]?.busyUntil ?? now
-      links[end] = (initiator, now)
-      links[initiator] = (end, early)
-      connected(initiator, to: end)
+      let end = ConnectionEnd(
+        node: index, process: nodes[index].processGeneration, stream: accepted)
+      let early = connections[initiator]?.busyUntil ?? now
+      connections[end] = (initiator, now)
+      connections[initiator] = (end, early)
+      sendInitialBytes(from: initiator, to: end)
     case .bytes(let bytes, let stream):
       call(index) { stateMachine, now, generator in
         stateMachine.receive(bytes, on: stream, now: now, using: &generator)
       }
     case .closed(let stream):
-      links[ConnectionEnd(node: index, process: nodes[index].process, stream: stream)] = nil
+      connections[
+        ConnectionEnd(node: index, process: nodes[index].processGeneration, stream: stream)] = nil
       call(index) { stateMachine, now, generator in
         stateMachine.streamClosed(stream, now: now, using: &generator)
       }
@@ -363,7 +366,7 @@ struct Simulation {
 
   private var initialBytes: [ConnectionEnd: [UInt8]] = [:]
 
-  private mutating func connected(_ initiator: ConnectionEnd, to end: ConnectionEnd) {
+  private mutating func sendInitialBytes(from initiator: ConnectionEnd, to end: ConnectionEnd) {
     transmit(initialBytes.removeValue(forKey: initiator) ?? [], from: initiator)
   }
 
@@ -375,11 +378,11 @@ struct Simulation {
 
   private mutating func transmit(_ bytes: [UInt8], from end: ConnectionEnd, thenClose: Bool = false)
   {
-    guard let link = links[end] else { return }
+    guard let link = connections[end] else { return }
     let pair = Network.Pair(from: end.node, to: link.other.node)
     guard !network.blockedStreams.contains(pair) else { return }
     let time = max(now + network.delay.upperBound, link.busyUntil)
-    links[end]?.busyUntil = time
+    connections[end]?.busyUntil = time
     schedule(
       .bytes(bytes, link.other.stream), at: link.other.node, process: link.other.process, time: time
     )
@@ -390,18 +393,18 @@ struct Simulation {
   }
 
   private mutating func perform(_ action: MembershipStateMachine.Action, for index: Int) {
-    let process = nodes[index].process
+    let process = nodes[index].processGeneration
     switch action {
     case .send(let bytes, let address):
       nodes[index].bytesSent += bytes.count
-      recording?.append(bytes)
+      recordedDatagrams?.append(bytes)
       guard let target = nodesByAddress[address],
         !network.blockedDatagrams.contains(Network.Pair(from: index, to: target)),
-        network.loss == 0 || Double.random(in: 0..<1, using: &generator) >= network.loss
+        network.lossRate == 0 || Double.random(in: 0..<1, using: &generator) >= network.lossRate
       else { return }
       schedule(
         .datagram(bytes, from: nodes[index].configuration.address), at: target,
-        process: nodes[target].process)
+        process: nodes[target].processGeneration)
     case .openStream(let id, let address, let bytes):
       nodes[index].bytesSent += bytes.count
       let initiator = ConnectionEnd(node: index, process: process, stream: id)
@@ -412,7 +415,7 @@ struct Simulation {
       schedule(
         .accept(initiator), at: target,
         process: nodes[target].power == .running || nodes[target].power == .paused
-          ? nodes[target].process : -1)
+          ? nodes[target].processGeneration : -1)
     case .finishStream(let id, let bytes):
       nodes[index].bytesSent += bytes.count
       let end = ConnectionEnd(node: index, process: process, stream: id)
@@ -420,7 +423,7 @@ struct Simulation {
       schedule(.closed(id), at: index, process: process)
     case .closeStream(let id):
       let end = ConnectionEnd(node: index, process: process, stream: id)
-      if let link = links.removeValue(forKey: end) {
+      if let link = connections.removeValue(forKey: end) {
         schedule(
           .closed(link.other.stream), at: link.other.node, process: link.other.process,
           time: max(now + network.delay.upperBound, link.busyUntil))
@@ -436,8 +439,8 @@ struct Simulation {
         nodes[target].power == .stopped ? KernelProbeResult.refused : .accepted
       schedule(.kernelProbeResult(kernelProbeResult, probeID), at: index, process: process)
     case .setTimer(let timer, let delay):
-      lastNumber += 1
-      let generation = lastNumber
+      lastSequenceNumber += 1
+      let generation = lastSequenceNumber
       nodes[index].timers[timer] = generation
       schedule(
         .timer(timer, generation: generation), at: index, process: process, time: now + delay)

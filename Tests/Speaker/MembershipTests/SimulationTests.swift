@@ -23,7 +23,7 @@ struct SimulationTests {
   @Test(arguments: 0..<5)
   func `All members discover each other with 20 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation(nodes: 8, seed: seed)
-    simulation.network.loss = 0.2
+    simulation.network.lossRate = 0.2
     for node in 0..<8 { try simulation.boot(node) }
     try simulation.run(until: { $0.isConverged }, within: .seconds(20))
   }
@@ -84,7 +84,7 @@ struct SimulationTests {
   {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
-    simulation.network.loss = 0.1
+    simulation.network.lossRate = 0.1
     simulation.run(for: profile.parameters.probeInterval * 300)
     #expect(simulation.allDepartures == [])
   }
@@ -146,7 +146,7 @@ struct SimulationTests {
   func `The same seed produces the same run`(seed: Int) throws {
     func run() throws -> [String] {
       var simulation = try Simulation.converged(nodes: 5, seed: seed)
-      simulation.network.loss = 0.3
+      simulation.network.lossRate = 0.3
       simulation.kill(1)
       simulation.run(for: .seconds(60))
       return simulation.nodes.flatMap { node in

@@ -18,14 +18,14 @@ struct StreamDecoderTests {
   }
 
   /// Returns a wire format for every combination of compression, encryption and label.
-  private func formats() throws -> [WireFormat] {
+  private func allFormats() throws -> [WireFormat] {
     let key = try #require(GossipKey(bytes: Array(repeating: 1, count: 32)))
     var formats: [WireFormat] = []
     for compresses in [false, true] {
       for cipher in [nil, GossipCipher(keys: [key])] {
         for label in ["", "blue"] {
           var format = WireFormat()
-          format.compresses = compresses
+          format.isCompressionEnabled = compresses
           format.cipher = cipher
           format.label = Array(label.utf8)
           formats.append(format)
@@ -42,7 +42,7 @@ struct StreamDecoderTests {
       .error("no"),
     ]
     var generator = SeededGenerator(seed: 1)
-    for format in try formats() {
+    for format in try allFormats() {
       for message in messages {
         let sent = format.labelHeader + format.streamMessage(message.encoded, using: &generator)
         for size in [1, 13, sent.count] {
@@ -61,7 +61,7 @@ struct StreamDecoderTests {
 
   @Test func `A truncated message never completes`() throws {
     var generator = SeededGenerator(seed: 2)
-    for format in try formats() {
+    for format in try allFormats() {
       let sent =
         format.labelHeader
         + format.streamMessage(

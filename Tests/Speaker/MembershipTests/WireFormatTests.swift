@@ -165,7 +165,7 @@ struct WireFormatTests {
     let ping = Message.ping(
       Ping(
         sequenceNumber: 1, node: "node2",
-        origin: Origin(address: try address("10.0.0.1"), node: "node1")))
+        origin: PingOrigin(address: try address("10.0.0.1"), node: "node1")))
     let compound = CompoundMessage.encode([ping.encoded, ack.encoded])
     #expect(compound == bytes("07 02 0043 0012") + ping.encoded + ack.encoded)
     #expect(try WireFormat().messages(of: compound).messages == [ping, ack])
@@ -216,7 +216,7 @@ struct WireFormatTests {
     let noise = Message.user(generator.bytes(500)).encoded
     #expect(WireFormat().datagram(noise, withChecksum: false, using: &generator) == noise)
     var plain = WireFormat()
-    plain.compresses = false
+    plain.isCompressionEnabled = false
     #expect(plain.datagram(repetitive, withChecksum: false, using: &generator) == repetitive)
   }
 

@@ -13,7 +13,7 @@ import Testing
     if: TestProcess.isInstalled("prometheus-alertmanager"),
     "needs the Debian package prometheus-alertmanager"), .timeLimit(.minutes(3)))
 struct AlertmanagerTests {
-  private let block = LoopbackBlock()
+  private let addressBlock = LoopbackBlock()
   /// A temporary directory that is removed when the test ends.
   private let directory = FileManager.default.temporaryDirectory.appending(
     path: "alertmanager-\(UUID().uuidString)")
@@ -25,19 +25,19 @@ struct AlertmanagerTests {
   }
 
   private func command(_ number: UInt8, join: UInt8? = nil) throws -> [String] {
-    let host = try block.host(number)
+    let host = try addressBlock.host(number)
     var command = [
       "prometheus-alertmanager", "--config.file=\(directory.path)/config.yml",
       "--storage.path=\(directory.path)/\(number)", "--web.listen-address=\(host):9093",
       "--cluster.listen-address=\(host):9094", "--cluster.pushpull-interval=5s",
       "--cluster.settle-timeout=1s",
     ]
-    if let join { command.append("--cluster.peer=\(try block.host(join)):9094") }
+    if let join { command.append("--cluster.peer=\(try addressBlock.host(join)):9094") }
     return command
   }
 
   private func url(_ number: UInt8, _ path: String) throws -> String {
-    "http://\(try block.host(number)):9093/api/v2/\(path)"
+    "http://\(try addressBlock.host(number)):9093/api/v2/\(path)"
   }
 
   private func status(_ number: UInt8) async throws -> String {
@@ -74,9 +74,9 @@ struct AlertmanagerTests {
     }
   }
 
-  private func ownConfiguration() throws -> MembershipConfiguration {
+  private func memberConfiguration() throws -> MembershipConfiguration {
     var configuration = MembershipConfiguration(
-      name: "ours", bindAddress: try block.host(3), port: 9094)
+      name: "ours", bindAddress: try addressBlock.host(3), port: 9094)
     configuration.parameters.probeTimeout = .milliseconds(500)
     return configuration
   }
@@ -89,13 +89,13 @@ struct AlertmanagerTests {
 
   private func verifyJoin() async throws {
     try await waitForStatus(1, contains: "\"cluster\"", true)
-    let configuration = try ownConfiguration()
-    let peers: Set<MemberAddress> = [try block.member(1, port: 9094)]
+    let configuration = try memberConfiguration()
+    let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1, port: 9094)]
     try await ObservedMember.run(configuration, peers: peers) { member in
-      try await member.waitForView { $0.present.count == 2 }
+      try await member.waitForView { $0.presentMembers.count == 2 }
       try await waitForPeerListing(1, true)
       try await verifySecondAlertmanager(member)
-      await member.node.leave()
+      await member.daemon.leave()
       try await waitForPeerListing(1, false)
     }
     try await ObservedMember.run(configuration, peers: peers) { _ in
@@ -107,9 +107,9 @@ struct AlertmanagerTests {
 
   /// Starts a second Alertmanager, exchanges user messages, and checks that it can die and rejoin under a new name.
   private func verifySecondAlertmanager(_ member: ObservedMember) async throws {
-    let address = try block.member(2, port: 9094)
+    let address = try addressBlock.memberAddress(2, port: 9094)
     try await TestProcess.run(command(2, join: 1)) {
-      try await member.waitForView { $0.present.count == 3 }
+      try await member.waitForView { $0.presentMembers.count == 3 }
       // Small messages arrive through gossip, and large ones over TCP.
       try await createSilence(1, comment: "short")
       try await waitForUserMessages(member, moreThan: 0)
@@ -121,7 +121,7 @@ struct AlertmanagerTests {
       $0.members.contains { $0.address == address && $0.state == .dead }
     }
     try await TestProcess.run(command(2, join: 1)) {
-      try await member.waitForView { $0.present.contains { $0.address == address } }
+      try await member.waitForView { $0.presentMembers.contains { $0.address == address } }
     }
   }
 }

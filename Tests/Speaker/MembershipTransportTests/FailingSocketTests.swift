@@ -11,19 +11,20 @@ import Testing
 /// Checks that a running member survives socket errors.
 @Suite(.timeLimit(.minutes(2)))
 struct FailingSocketTests {
-  private let block = LoopbackBlock()
+  private let addressBlock = LoopbackBlock()
 
   private func configuration(_ number: UInt8) throws -> MembershipConfiguration {
     var configuration = MembershipConfiguration(
-      name: "node\(number)", bindAddress: try block.host(number))
+      name: "node\(number)", bindAddress: try addressBlock.host(number))
     configuration.parameters = .fast
     return configuration
   }
 
   /// Checks that another member can still join the member at host 1.
   private func expectHealthy() async throws {
-    try await ObservedMember.run(configuration(2), peers: [block.member(1)]) { other in
-      try await other.waitForView { $0.present.contains { $0.name == "node1" } }
+    try await ObservedMember.run(configuration(2), peers: [addressBlock.memberAddress(1)]) {
+      other in
+      try await other.waitForView { $0.presentMembers.contains { $0.name == "node1" } }
     }
   }
 
@@ -41,8 +42,8 @@ struct FailingSocketTests {
         + [0xa4] + Array("Port".utf8) + [0xcd, 0x1f, 0x0a, 0xa3] + Array("Vsn".utf8)
         + [0xa6, 1, 5, 2, 0, 0, 0]
       let channel = try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-        .bind(to: SocketAddress(ipAddress: "\(block.host(8))", port: 0)).get()
-      let target = try SocketAddress(ipAddress: "\(block.host(1))", port: 7946)
+        .bind(to: SocketAddress(ipAddress: "\(addressBlock.host(8))", port: 0)).get()
+      let target = try SocketAddress(ipAddress: "\(addressBlock.host(1))", port: 7946)
       try await channel.writeAndFlush(
         AddressedEnvelope(remoteAddress: target, data: ByteBuffer(bytes: alive)))
       try await channel.close()
@@ -57,15 +58,15 @@ struct FailingSocketTests {
     var configuration = MembershipConfiguration(
       name: "six", bindAddress: try #require(IPAddress("::1")), port: 0)
     configuration.parameters = .fast
-    let four = try block.member(1)
+    let four = try addressBlock.memberAddress(1)
     try await ObservedMember.run(configuration, peers: [four]) { six in
       #expect(six.view.unreachablePeers == [four])
       let address = try #require(six.view.members.first?.address)
       try await ObservedMember.run(self.configuration(1), peers: [address]) { first in
         #expect(first.view.unreachablePeers == [address])
         try await expectHealthy()
-        #expect(first.names.isSubset(of: ["node1", "node2"]))
-        #expect(six.names == ["six"])
+        #expect(first.memberNames.isSubset(of: ["node1", "node2"]))
+        #expect(six.memberNames == ["six"])
         #expect(six.metric("metallb_memberlist_peers_out_of_reach") == 1)
       }
     }
@@ -73,7 +74,7 @@ struct FailingSocketTests {
 
   @Test func `A lost listening socket is reopened`() async throws {
     try await ObservedMember.run(configuration(1)) { member in
-      let socket = try #require(try Self.listeningSocket(at: block.host(1)))
+      let socket = try #require(try Self.listeningSocket(at: addressBlock.host(1)))
       // Shut down the socket so that it no longer accepts connections.
       #expect(shutdown(socket, CInt(SHUT_RDWR)) == 0)
       try await TestProcess.waitUntil("the loss is counted") {

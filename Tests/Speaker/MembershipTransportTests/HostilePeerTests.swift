@@ -11,35 +11,35 @@ import Testing
 /// its limits.
 @Suite(.timeLimit(.minutes(2)))
 struct HostilePeerTests {
-  private let block = LoopbackBlock()
+  private let addressBlock = LoopbackBlock()
   private static let key = GossipKey(secret: Array("key".utf8))
 
   private func configuration(
     _ number: UInt8 = 1, _ change: (inout MembershipConfiguration) -> Void = { _ in }
   ) throws -> MembershipConfiguration {
     var configuration = MembershipConfiguration(
-      name: "node\(number)", bindAddress: try block.host(number))
+      name: "node\(number)", bindAddress: try addressBlock.host(number))
     configuration.parameters = .fast
     change(&configuration)
     return configuration
   }
 
   private var target: SocketAddress {
-    get throws { try SocketAddress(ipAddress: "\(block.host(1))", port: 7946) }
+    get throws { try SocketAddress(ipAddress: "\(addressBlock.host(1))", port: 7946) }
   }
 
   /// Checks that another member can still join the member at host 1.
   private func expectHealthy(keys: [GossipKey] = []) async throws {
     let other = try configuration(2) { $0.keys = keys }
-    try await ObservedMember.run(other, peers: [block.member(1)]) { other in
-      try await other.waitForView { $0.present.contains { $0.name == "node1" } }
+    try await ObservedMember.run(other, peers: [addressBlock.memberAddress(1)]) { other in
+      try await other.waitForView { $0.presentMembers.contains { $0.name == "node1" } }
     }
   }
 
   private func send(_ datagrams: [[UInt8]]) async throws {
     let group = MultiThreadedEventLoopGroup.singleton
     let channel = try await DatagramBootstrap(group: group)
-      .bind(to: SocketAddress(ipAddress: "\(block.host(8))", port: 0)).get()
+      .bind(to: SocketAddress(ipAddress: "\(addressBlock.host(8))", port: 0)).get()
     for bytes in datagrams {
       let envelope = AddressedEnvelope(
         remoteAddress: try target, data: ByteBuffer(bytes: bytes))
@@ -78,7 +78,7 @@ struct HostilePeerTests {
       try await TestProcess.waitUntil("all are counted") {
         member.metric("metallb_memberlist_datagrams_received_total") >= Double(bad.count) - 5
       }
-      #expect(member.names == ["node1"])
+      #expect(member.memberNames == ["node1"])
       #expect(member.metric("metallb_memberlist_ignored_total", label: "nestedTooDeep") > 0)
       #expect(member.metric("metallb_memberlist_ignored_total", label: "checksumMismatch") > 0)
       try await expectHealthy()
@@ -100,13 +100,13 @@ struct HostilePeerTests {
       try await TestProcess.waitUntil("all are refused") {
         member.metric("metallb_memberlist_ignored_total", label: "notDecryptable") >= 3
       }
-      #expect(member.names == ["node1"])
+      #expect(member.memberNames == ["node1"])
       try await expectHealthy(keys: [Self.key])
     }
     // Without a key the same message adds a member, which shows that it is otherwise valid.
     try await ObservedMember.run(configuration()) { member in
       try await send([alive])
-      try await member.waitForView { $0.present.contains { $0.name == "bad" } }
+      try await member.waitForView { $0.presentMembers.contains { $0.name == "bad" } }
     }
   }
 

@@ -8,11 +8,12 @@ import LinuxNetwork
 
 /// Tests kernel probes against the local kernel, without an event loop.
 @Suite(.timeLimit(.minutes(1))) struct KernelProbeTests {
-  private let block = LoopbackBlock()
+  private let addressBlock = LoopbackBlock()
 
   /// Probes host 1 and returns the outcome, which is `pending` if the kernel does not respond.
   private func runProbe() throws -> KernelProbe.Outcome {
-    let probe = try #require(try block.member(1).socketAddress).withSockAddr(KernelProbe.init)
+    let probe = try #require(try addressBlock.memberAddress(1).socketAddress).withSockAddr(
+      KernelProbe.init)
     let end = ContinuousClock.now + .seconds(20)
     while probe.outcome == .pending, .now < end {}
     return probe.outcome
@@ -26,7 +27,8 @@ import LinuxNetwork
     async throws
   {
     let loop = MultiThreadedEventLoopGroup.singleton.next()
-    let configuration = MembershipConfiguration(name: "frozen", bindAddress: try block.host(1))
+    let configuration = MembershipConfiguration(
+      name: "frozen", bindAddress: try addressBlock.host(1))
     let streams = try await MembershipSockets.listen(configuration, on: loop) {
       $0.eventLoop.makeSucceededVoidFuture()
     }

@@ -7,13 +7,13 @@ import Testing
 /// Tests clusters of `MembershipDaemon` instances over real sockets on the loopback interface.
 @Suite(.timeLimit(.minutes(2)))
 struct MembershipDaemonTests {
-  private let block = LoopbackBlock()
+  private let addressBlock = LoopbackBlock()
 
   private func configuration(
     _ number: UInt8, _ change: (inout MembershipConfiguration) -> Void = { _ in }
   ) throws -> MembershipConfiguration {
     var configuration = MembershipConfiguration(
-      name: "node\(number)", bindAddress: try block.host(number))
+      name: "node\(number)", bindAddress: try addressBlock.host(number))
     configuration.parameters = .fast
     change(&configuration)
     return configuration
@@ -21,28 +21,30 @@ struct MembershipDaemonTests {
 
   @Test func `A member without peers completes its initial join and lists itself`() async throws {
     try await ObservedMember.run(configuration(1)) { member in
-      #expect(member.names == ["node1"])
+      #expect(member.memberNames == ["node1"])
       #expect(member.view.isInitialJoinComplete)
       #expect(member.metric("metallb_memberlist_members") == 1)
     }
   }
 
   @Test func `Members discover each other, share metadata and observe a leave`() async throws {
-    let addresses = Set(try (1...3).map { try block.member($0) })
+    let addresses = Set(try (1...3).map { try addressBlock.memberAddress($0) })
     let second = try configuration(2) { $0.metadata = Array("two".utf8) }
     let third = try configuration(3)
     try await ObservedMember.run(configuration(1), peers: addresses) { first in
       try await ObservedMember.run(second, peers: addresses) { second in
         try await ObservedMember.run(third, peers: addresses) { third in
           for member in [first, second, third] {
-            try await member.waitForView { $0.present.map(\.name) == ["node1", "node2", "node3"] }
+            try await member.waitForView {
+              $0.presentMembers.map(\.name) == ["node1", "node2", "node3"]
+            }
           }
           #expect(
             third.view.members.first { $0.name == "node2" }?.metadata == Array("two".utf8))
-          second.node.setMetadata([1, 2, 3])
+          second.daemon.setMetadata([1, 2, 3])
           try await first.waitForView { $0.members.contains { $0.metadata == [1, 2, 3] } }
 
-          await third.node.leave()
+          await third.daemon.leave()
           for member in [first, second] {
             try await member.waitForView { $0.members.contains { $0.state == .left } }
           }
@@ -57,17 +59,17 @@ struct MembershipDaemonTests {
   @Test func `The initial join completes immediately if all peers are already members`()
     async throws
   {
-    let addresses = Set(try (1...2).map { try block.member($0) })
+    let addresses = Set(try (1...2).map { try addressBlock.memberAddress($0) })
     let second = try configuration(2)
     try await ObservedMember.run(configuration(1)) { first in
       try await ObservedMember.run(second, peers: nil) { second in
-        first.node.setPeers(addresses)
-        try await second.waitForView { $0.present.count == 2 }
+        first.daemon.setPeers(addresses)
+        try await second.waitForView { $0.presentMembers.count == 2 }
         #expect(!second.view.isInitialJoinComplete)
-        second.node.setPeers(addresses)
+        second.daemon.setPeers(addresses)
         // One metadata change may be applied before the peers are, but not two.
         for value in [7, 8] as [UInt8] {
-          second.node.setMetadata([value])
+          second.daemon.setMetadata([value])
           try await second.waitForView { $0.members.contains { $0.metadata == [value] } }
         }
         #expect(second.view.isInitialJoinComplete)
@@ -77,20 +79,20 @@ struct MembershipDaemonTests {
 
   @Test func `A member's own metadata appears in its view`() async throws {
     try await ObservedMember.run(configuration(1)) { member in
-      member.node.setMetadata([1, 2, 3])
-      try await member.waitForView { $0.present.map(\.metadata) == [[1, 2, 3]] }
-      member.node.setMetadata([])
-      try await member.waitForView { $0.present.map(\.metadata) == [[]] }
+      member.daemon.setMetadata([1, 2, 3])
+      try await member.waitForView { $0.presentMembers.map(\.metadata) == [[1, 2, 3]] }
+      member.daemon.setMetadata([])
+      try await member.waitForView { $0.presentMembers.map(\.metadata) == [[]] }
     }
   }
 
   @Test func `A death and a rejoin are detected`() async throws {
-    let addresses = Set(try (1...2).map { try block.member($0) })
+    let addresses = Set(try (1...2).map { try addressBlock.memberAddress($0) })
     let second = try configuration(2)
     try await ObservedMember.run(configuration(1), peers: addresses) { first in
       for _ in 0..<2 {
         try await ObservedMember.run(second, peers: addresses) { _ in
-          try await first.waitForView { $0.present.count == 2 }
+          try await first.waitForView { $0.presentMembers.count == 2 }
         }
         try await first.waitForView { $0.members.contains { $0.state == .dead } }
       }
@@ -99,20 +101,20 @@ struct MembershipDaemonTests {
 
   @Test func `Keys are rotated in three steps without losing a member`() async throws {
     let (old, new) = (GossipKey(secret: Array("old".utf8)), GossipKey(secret: Array("new".utf8)))
-    let addresses = Set(try (1...2).map { try block.member($0) })
+    let addresses = Set(try (1...2).map { try addressBlock.memberAddress($0) })
     let second = try configuration(2) { $0.keys = [old, new] }
     try await ObservedMember.run(configuration(1) { $0.keys = [old, new] }, peers: addresses) {
       first in
       try await ObservedMember.run(second, peers: addresses) { second in
-        try await first.waitForView { $0.present.count == 2 }
-        first.node.setKeys([new, old])
-        second.node.setMetadata([1])
-        first.node.setMetadata([2])
+        try await first.waitForView { $0.presentMembers.count == 2 }
+        first.daemon.setKeys([new, old])
+        second.daemon.setMetadata([1])
+        first.daemon.setMetadata([2])
         try await first.waitForView { $0.members.contains { $0.metadata == [1] } }
         try await second.waitForView { $0.members.contains { $0.metadata == [2] } }
-        second.node.setKeys([new])
-        first.node.setKeys([new])
-        second.node.setMetadata([3])
+        second.daemon.setKeys([new])
+        first.daemon.setKeys([new])
+        second.daemon.setMetadata([3])
         try await first.waitForView { $0.members.contains { $0.metadata == [3] } }
         #expect(!first.events.contains { if case .left = $0 { true } else { false } })
       }
@@ -121,7 +123,7 @@ struct MembershipDaemonTests {
 
   @Test func `Members with a different key or label cannot join`() async throws {
     let key = GossipKey(secret: Array("right".utf8))
-    let addresses = Set(try (1...3).map { try block.member($0) })
+    let addresses = Set(try (1...3).map { try addressBlock.memberAddress($0) })
     let wrongKey = try configuration(2) { $0.keys = [GossipKey(secret: Array("wrong".utf8))] }
     let wrongLabel = try configuration(3) {
       $0.keys = [key]
@@ -130,9 +132,9 @@ struct MembershipDaemonTests {
     try await ObservedMember.run(configuration(1) { $0.keys = [key] }, peers: addresses) { first in
       try await ObservedMember.run(wrongKey, peers: addresses) { second in
         try await ObservedMember.run(wrongLabel, peers: addresses) { third in
-          #expect(first.names == ["node1"])
-          #expect(second.names == ["node2"])
-          #expect(third.names == ["node3"])
+          #expect(first.memberNames == ["node1"])
+          #expect(second.memberNames == ["node2"])
+          #expect(third.memberNames == ["node3"])
           #expect(first.metric("metallb_memberlist_ignored_total", label: "notDecryptable") > 0)
           #expect(first.metric("metallb_memberlist_ignored_total", label: "labelMismatch") > 0)
         }
@@ -151,7 +153,7 @@ struct MembershipDaemonTests {
       var other = second
       other.name = "two"
       try await ObservedMember.run(other, peers: [address]) { _ in
-        try await first.waitForView { $0.present.count == 2 }
+        try await first.waitForView { $0.presentMembers.count == 2 }
       }
     }
   }
@@ -194,7 +196,7 @@ struct MembershipDaemonTests {
       var other = second
       other.name = "two"
       try await ObservedMember.run(other, peers: [address]) { _ in
-        try await first.waitForView { $0.present.count == 2 }
+        try await first.waitForView { $0.presentMembers.count == 2 }
       }
     }
   }
@@ -202,14 +204,14 @@ struct MembershipDaemonTests {
   @Test func `The error for a port in use names the port`() async throws {
     try await ObservedMember.run(configuration(1)) { _ in
       let second = ObservedMember(try configuration(1) { $0.name = "second" })
-      let error = await #expect(throws: MembershipError.self) { try await second.node.run() }
+      let error = await #expect(throws: MembershipError.self) { try await second.daemon.run() }
       #expect("\(try #require(error))".contains("port 7946"))
     }
   }
 
   @Test func `Metadata of the maximum size reaches other members with encryption`() async throws {
     let metadata = (0..<Limits.maximumMetadataSize).map { UInt8(truncatingIfNeeded: $0 &* 151) }
-    let addresses = Set(try (1...2).map { try block.member($0) })
+    let addresses = Set(try (1...2).map { try addressBlock.memberAddress($0) })
     let second = try configuration(2) {
       $0.metadata = metadata
       $0.keys = [GossipKey(secret: [1])]
@@ -221,7 +223,7 @@ struct MembershipDaemonTests {
       }, peers: addresses
     ) { first in
       try await ObservedMember.run(second, peers: addresses) { second in
-        try await first.waitForView { $0.present.count == 2 }
+        try await first.waitForView { $0.presentMembers.count == 2 }
         #expect(second.view.members.allSatisfy { $0.metadata == metadata })
       }
     }

@@ -26,7 +26,7 @@ struct LoopbackBlock {
     return try #require(IPAddress(bytes: bytes))
   }
 
-  func member(_ number: UInt8, port: UInt16 = 7946) throws -> MemberAddress {
+  func memberAddress(_ number: UInt8, port: UInt16 = 7946) throws -> MemberAddress {
     try #require(MemberAddress(bytes: host(number).bytes, port: port))
   }
 }
@@ -38,7 +38,7 @@ final class ObservedMember: Sendable {
     var events: [MembershipStateMachine.Event] = []
     var waiters: [(holds: @Sendable (State) -> Bool, gate: CheckedContinuation<Void, Never>)] = []
 
-    mutating func takeReady() -> [CheckedContinuation<Void, Never>] {
+    mutating func takeSatisfiedWaiters() -> [CheckedContinuation<Void, Never>] {
       let now = self
       waiters.removeAll { $0.holds(now) }
       return now.waiters.filter { $0.holds(now) }.map(\.gate)
@@ -52,13 +52,13 @@ final class ObservedMember: Sendable {
       let ready = state.withLock { state in
         state.view = view
         state.events += events
-        return state.takeReady()
+        return state.takeSatisfiedWaiters()
       }
       for gate in ready { gate.resume() }
     }
   }
 
-  let node: MembershipDaemon
+  let daemon: MembershipDaemon
   let registry = PrometheusRegistry()
   private let recorder: Recorder
 
@@ -67,7 +67,7 @@ final class ObservedMember: Sendable {
     self.recorder = recorder
     var logger = Logger(label: configuration.name)
     logger.logLevel = .critical
-    node = MembershipDaemon(
+    daemon = MembershipDaemon(
       configuration, metrics: MembershipMetrics(factory: registry), logger: logger
     ) { recorder.record($0, $1) }
   }
@@ -80,8 +80,8 @@ final class ObservedMember: Sendable {
     _ body: (ObservedMember) async throws -> Result
   ) async throws -> Result {
     let member = ObservedMember(configuration)
-    if let peers { member.node.setPeers(peers) }
-    let running = Task { try await member.node.run() }
+    if let peers { member.daemon.setPeers(peers) }
+    let running = Task { try await member.daemon.run() }
     do {
       if peers != nil { try await member.waitForView { $0.isInitialJoinComplete } }
       let result = try await body(member)
@@ -96,7 +96,7 @@ final class ObservedMember: Sendable {
   }
 
   var view: MembershipView { recorder.state.withLock { $0.view } }
-  var names: Set<String> { Set(view.present.map(\.name)) }
+  var memberNames: Set<String> { Set(view.presentMembers.map(\.name)) }
 
   /// Waits until the view satisfies a condition.
   func waitForView(_ condition: @escaping @Sendable (MembershipView) -> Bool) async throws {

@@ -12,28 +12,28 @@ import Testing
   .enabled(if: TestProcess.isInstalled("serf"), "needs the Debian package serf"),
   .timeLimit(.minutes(3)))
 struct SerfTests {
-  private let block = LoopbackBlock()
-  private static let first = Array("serf-key-1-of-thirty-two-bytes-x".utf8)
-  private static let second = Array("serf-key-2-of-thirty-two-bytes-y".utf8)
+  private let addressBlock = LoopbackBlock()
+  private static let firstKey = Array("serf-key-1-of-thirty-two-bytes-x".utf8)
+  private static let secondKey = Array("serf-key-2-of-thirty-two-bytes-y".utf8)
 
   private func command(_ number: UInt8, join: UInt8? = nil, key: [UInt8]? = nil) throws -> [String]
   {
-    let host = try block.host(number)
+    let host = try addressBlock.host(number)
     var command = [
       "serf", "agent", "-node=serf\(number)", "-bind=\(host):7946", "-rpc-addr=\(host):7373",
       "-profile=local",
     ]
-    if let join { command.append("-retry-join=\(try block.host(join)):7946") }
+    if let join { command.append("-retry-join=\(try addressBlock.host(join)):7946") }
     if let key { command.append("-encrypt=\(Data(key).base64EncodedString())") }
     return command
   }
 
   /// Returns a configuration that includes Serf's delegate versions, because Serf rejects members without them.
-  private func ownConfiguration(_ number: UInt8, keys: [[UInt8]] = []) throws
+  private func memberConfiguration(_ number: UInt8, keys: [[UInt8]] = []) throws
     -> MembershipConfiguration
   {
     var configuration = MembershipConfiguration(
-      name: "ours", bindAddress: try block.host(number))
+      name: "ours", bindAddress: try addressBlock.host(number))
     configuration.versions.delegateMin = 2
     configuration.versions.delegateMax = 5
     configuration.versions.delegateCurrent = 5
@@ -47,12 +47,12 @@ struct SerfTests {
   /// Returns a member's status at a Serf agent (`alive`, `left` or `failed`), or nil if the agent does not list it.
   private func status(of name: String, at number: UInt8) async throws -> String? {
     let output = try await TestProcess.run(
-      "serf", "members", "-rpc-addr=\(try block.host(number)):7373")
+      "serf", "members", "-rpc-addr=\(try addressBlock.host(number)):7373")
     let line = output.split(separator: "\n").first { $0.hasPrefix("\(name) ") }
     return line?.split(separator: " ").dropFirst(2).first.map(String.init)
   }
 
-  private func isRunning(_ number: UInt8) async throws {
+  private func waitForAgent(_ number: UInt8) async throws {
     try await TestProcess.waitUntil("serf\(number) responds") {
       try await status(of: "serf\(number)", at: number) == "alive"
     }
@@ -60,21 +60,21 @@ struct SerfTests {
 
   @Test(arguments: [true, false])
   func `Both sides observe joins, deaths, leaves and rejoins`(isEncrypted: Bool) async throws {
-    let keys = isEncrypted ? [Self.first] : []
+    let keys = isEncrypted ? [Self.firstKey] : []
     try await TestProcess.run(command(1, key: keys.first)) {
-      try await isRunning(1)
-      let peers: Set<MemberAddress> = [try block.member(1)]
-      try await ObservedMember.run(ownConfiguration(3, keys: keys), peers: peers) { member in
-        try await member.waitForView { $0.present.map(\.name) == ["ours", "serf1"] }
+      try await waitForAgent(1)
+      let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
+      try await ObservedMember.run(memberConfiguration(3, keys: keys), peers: peers) { member in
+        try await member.waitForView { $0.presentMembers.map(\.name) == ["ours", "serf1"] }
         try await TestProcess.waitUntil("serf sees us") {
           try await status(of: "ours", at: 1) == "alive"
         }
 
         try await TestProcess.run(command(2, join: 1, key: keys.first)) {
-          try await member.waitForView { $0.present.count == 3 }
+          try await member.waitForView { $0.presentMembers.count == 3 }
           // Serf events arrive as user messages.
           try await TestProcess.run(
-            "serf", "event", "-rpc-addr=\(try block.host(2)):7373", "deploy", "now")
+            "serf", "event", "-rpc-addr=\(try addressBlock.host(2)):7373", "deploy", "now")
           try await TestProcess.waitUntil("a user message") {
             member.metric("metallb_memberlist_ignored_total", label: "userMessage") > 0
           }
@@ -84,22 +84,22 @@ struct SerfTests {
           $0.members.contains { $0.name == "serf2" && $0.state == .dead }
         }
         try await TestProcess.run(command(2, join: 1, key: keys.first)) {
-          try await member.waitForView { $0.present.count == 3 }
-          try await isRunning(2)
-          try await TestProcess.run("serf", "leave", "-rpc-addr=\(try block.host(2)):7373")
+          try await member.waitForView { $0.presentMembers.count == 3 }
+          try await waitForAgent(2)
+          try await TestProcess.run("serf", "leave", "-rpc-addr=\(try addressBlock.host(2)):7373")
           try await member.waitForView {
             $0.members.contains { $0.name == "serf2" && $0.state == .left }
           }
         }
-        await member.node.leave()
+        await member.daemon.leave()
         // Serf reports a member as failed if it leaves without first sending Serf's own leave message.
         try await TestProcess.waitUntil("serf sees us leave") {
           try await status(of: "ours", at: 1) == "failed"
         }
       }
       // Rejoin, and then stop without leaving.
-      try await ObservedMember.run(ownConfiguration(3, keys: keys), peers: peers) { member in
-        try await member.waitForView { $0.present.count == 2 }
+      try await ObservedMember.run(memberConfiguration(3, keys: keys), peers: peers) { member in
+        try await member.waitForView { $0.presentMembers.count == 2 }
         try await TestProcess.waitUntil("serf sees us again") {
           try await status(of: "ours", at: 1) == "alive"
         }
@@ -111,29 +111,29 @@ struct SerfTests {
   }
 
   @Test func `Joining succeeds only if Serf has the member's primary key`() async throws {
-    try await TestProcess.run(command(1, key: Self.second)) {
-      try await isRunning(1)
-      let peers: Set<MemberAddress> = [try block.member(1)]
-      try await ObservedMember.run(ownConfiguration(3, keys: [Self.first]), peers: peers) {
+    try await TestProcess.run(command(1, key: Self.secondKey)) {
+      try await waitForAgent(1)
+      let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
+      try await ObservedMember.run(memberConfiguration(3, keys: [Self.firstKey]), peers: peers) {
         member in
-        #expect(member.names == ["ours"])
+        #expect(member.memberNames == ["ours"])
         #expect(member.metric("metallb_memberlist_join_failures_total") > 0)
         #expect(try await status(of: "ours", at: 1) == nil)
         // With Serf's key in second position, our member can decrypt Serf's messages, but not vice versa.
-        let keys = try [Self.first, Self.second].map { try #require(GossipKey(bytes: $0)) }
+        let keys = try [Self.firstKey, Self.secondKey].map { try #require(GossipKey(bytes: $0)) }
         let failures = member.metric("metallb_memberlist_join_failures_total")
-        member.node.setKeys(keys)
-        member.node.setPeers([])
-        member.node.setPeers(peers)
+        member.daemon.setKeys(keys)
+        member.daemon.setPeers([])
+        member.daemon.setPeers(peers)
         try await TestProcess.waitUntil("another attempt to join") {
           member.metric("metallb_memberlist_join_failures_total") > failures
         }
-        #expect(member.names == ["ours"])
+        #expect(member.memberNames == ["ours"])
         // With the key in first position, both directions work.
-        member.node.setKeys(keys.reversed())
-        member.node.setPeers([])
-        member.node.setPeers(peers)
-        try await member.waitForView { $0.present.count == 2 }
+        member.daemon.setKeys(keys.reversed())
+        member.daemon.setPeers([])
+        member.daemon.setPeers(peers)
+        try await member.waitForView { $0.presentMembers.count == 2 }
         try await TestProcess.waitUntil("serf sees us") {
           try await status(of: "ours", at: 1) == "alive"
         }
@@ -142,16 +142,16 @@ struct SerfTests {
   }
 
   @Test func `Serf can rotate its key while our member has both keys`() async throws {
-    try await TestProcess.run(command(1, key: Self.first)) {
-      try await isRunning(1)
-      let peers: Set<MemberAddress> = [try block.member(1)]
-      let rpc = "-rpc-addr=\(try block.host(1)):7373"
-      let newKey = Data(Self.second).base64EncodedString()
+    try await TestProcess.run(command(1, key: Self.firstKey)) {
+      try await waitForAgent(1)
+      let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
+      let rpc = "-rpc-addr=\(try addressBlock.host(1)):7373"
+      let newKey = Data(Self.secondKey).base64EncodedString()
       try await ObservedMember.run(
-        ownConfiguration(3, keys: [Self.first, Self.second]), peers: peers
+        memberConfiguration(3, keys: [Self.firstKey, Self.secondKey]), peers: peers
       ) {
         ours in
-        try await ours.waitForView { $0.present.count == 2 }
+        try await ours.waitForView { $0.presentMembers.count == 2 }
         // Serf queries all members and fails because ours does not respond, but it still changes its own keyring.
         for step in ["-install", "-use"] {
           _ = try? await TestProcess.run("serf", "keys", rpc, step, newKey)

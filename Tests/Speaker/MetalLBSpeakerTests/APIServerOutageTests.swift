@@ -23,23 +23,23 @@ import Testing
       let relay = try await Relay(to: serverPort)
       var configuration = fixture.cluster.configuration
       configuration.server = "https://localhost:\(relay.port)"
-      let log = WatchFailures()
+      let log = WatchFailureRecorder()
       let logger = Logger(label: "speaker") { _ in log }
       try await fixture.withSpeaker(
         on: fixture.nodes[0], client: APIClient(configuration: configuration), logger: logger
       ) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let port = relay.port
         await relay.disconnect()
         await log.waitForFailure(of: "services")
         await log.waitForFailure(of: "nodes")
-        #expect(speaker.announcer.current.announced == [fixture.address: .all])
+        #expect(speaker.announcer.current.announcedAddresses == [fixture.address: .all])
         #expect(speaker.announcer.current.withdrawals.isEmpty)
 
         // A change during the outage is picked up afterward.
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
         let again = try await Relay(port: port, to: serverPort)
-        try await speaker.isAnnouncing([])
+        try await speaker.waitUntilAnnouncing([])
         await again.disconnect()
       }
     }
@@ -47,7 +47,7 @@ import Testing
 }
 
 /// A log handler that records which watches failed.
-private struct WatchFailures: LogHandler {
+private struct WatchFailureRecorder: LogHandler {
   var metadata: Logger.Metadata = [:]
   var logLevel = Logger.Level.debug
   private let failures: AsyncStream<String>

@@ -11,7 +11,7 @@ import Timekeeping
 final class ARPObserver: Sendable {
   struct Observations: Sendable {
     /// The sequence numbers of the unanswered requests.
-    var unanswered: Set<UInt32> = []
+    var unansweredRequests: Set<UInt32> = []
     var requestCount: UInt32 = 0
     /// The MAC addresses that claimed the IP address, in order, with consecutive duplicates removed.
     var owners: [MACAddress] = []
@@ -66,17 +66,17 @@ final class ARPObserver: Sendable {
 
   /// Clears the recorded owners and unanswered requests.
   func reset() {
-    change { state in
+    updateState { state in
       state.observations.owners = []
-      state.observations.unanswered = []
+      state.observations.unansweredRequests = []
     }
   }
 
   /// Stops sending and returns the requests that remain unanswered.
   func finish() async -> Set<UInt32> {
-    change { $0.isRequesting = false }
-    try? await eventually(within: .seconds(5)) { $0.unanswered.isEmpty }
-    return observations.unanswered
+    updateState { $0.isRequesting = false }
+    try? await eventually(within: .seconds(5)) { $0.unansweredRequests.isEmpty }
+    return observations.unansweredRequests
   }
 
   /// Waits until the recorded state satisfies the condition.
@@ -84,7 +84,7 @@ final class ARPObserver: Sendable {
     within limit: Duration = .seconds(30), _ condition: @escaping @Sendable (Observations) -> Bool
   ) async throws {
     let (stream, continuation) = AsyncStream<Void>.makeStream()
-    change { $0.waiters.append((condition, continuation)) }
+    updateState { $0.waiters.append((condition, continuation)) }
     let done = try await TimeSource.system.withTimeout(limit) {
       for await _ in stream {}
       try Task.checkCancellation()
@@ -93,7 +93,7 @@ final class ARPObserver: Sendable {
     if done == nil { throw TimeoutError(observations: observations) }
   }
 
-  private func change(_ body: (inout State) -> Void) {
+  private func updateState(_ body: (inout State) -> Void) {
     let ready = state.withLock { state in
       body(&state)
       let observations = state.observations
@@ -136,10 +136,10 @@ final class ARPObserver: Sendable {
 
   private func sendRequest(from macAddress: MACAddress, _ outgoing: inout OutgoingFrames) {
     var number: UInt32?
-    change { state in
+    updateState { state in
       guard state.isRequesting else { return }
       state.observations.requestCount += 1
-      state.observations.unanswered.insert(state.observations.requestCount)
+      state.observations.unansweredRequests.insert(state.observations.requestCount)
       number = state.observations.requestCount
     }
     guard let number else { return }
@@ -154,11 +154,11 @@ final class ARPObserver: Sendable {
   private func record(_ payload: RawSpan) {
     guard let packet = try? ARPPacket(decoding: payload), packet.senderProtocolAddress == address
     else { return }
-    change { state in
+    updateState { state in
       if state.observations.owners.last != packet.senderHardwareAddress {
         state.observations.owners.append(packet.senderHardwareAddress)
       }
-      state.observations.unanswered.remove(
+      state.observations.unansweredRequests.remove(
         packet.targetProtocolAddress.rawValue &- Self.firstSource)
     }
   }

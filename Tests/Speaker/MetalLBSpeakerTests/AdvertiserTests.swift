@@ -25,7 +25,7 @@ import Testing
       let other = try #require(IPAddress("203.0.113.200"))
       try await withAdvertiser(advertiser, fixture) { speaker in
         await advertiser.wait(for: .completedInitialSync)
-        let first = advertiser.all
+        let first = advertiser.allCalls
         #expect(first.first == .started)
         let apply = try #require(first.firstIndex(of: .applied(members: Set(fixture.nodes))))
         let reconcile = try #require(
@@ -37,13 +37,13 @@ import Testing
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
         await advertiser.wait(for: .reconciled(fixture.service, ["\(other)"]))
-        try await speaker.isAnnouncing([other])
+        try await speaker.waitUntilAnnouncing([other])
         try await fixture.setNode(fixture.nodes[0], ready: false)
         await advertiser.wait(for: .applied(members: []))
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
         await advertiser.wait(for: .reconciled(fixture.service, nil))
       }
-      #expect(advertiser.all.count { $0 == .completedInitialSync } == 1)
+      #expect(advertiser.allCalls.count { $0 == .completedInitialSync } == 1)
     }
   }
 
@@ -53,7 +53,7 @@ import Testing
     let advertiser = RecordingAdvertiser()
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await withAdvertiser(advertiser, fixture) { speaker in
-        for await service in advertiser.reviews where service == fixture.service { break }
+        for await service in advertiser.deferredChecks where service == fixture.service { break }
         let page = speaker.registry.render()
         #expect(page.contains("metallb_speaker_services{state=\"announced\"} 1\n"))
         #expect(page.contains("metallb_speaker_services{state=\"waiting\"} 0\n"))
@@ -70,16 +70,16 @@ import Testing
         on: fixture.nodes[0], announcer: announcer, and: [advertiser]
       ) { speaker in
         await advertiser.wait(for: .reconciled(fixture.service, ["\(fixture.address)"]))
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let service = try await fixture.client.get(
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
-        try await speaker.isAnnouncing([other])
+        try await speaker.waitUntilAnnouncing([other])
       }
-      #expect(announcer.current.announced.isEmpty)
+      #expect(announcer.current.announcedAddresses.isEmpty)
       #expect(announcer.current.isStopped)
       #expect(
-        advertiser.ownCalls.suffix(3) == [
+        advertiser.callsExcludingViewUpdates.suffix(3) == [
           .beganShutdown(within: .zero), .finishedShutdown, .stopped,
         ])
     }
@@ -92,11 +92,11 @@ import Testing
       try await fixture.withSpeaker(
         on: fixture.nodes[0], announcer: announcer, and: [advertiser]
       ) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         await advertiser.wait(for: .completedInitialSync)
       }
       #expect(
-        advertiser.ownCalls.suffix(3) == [
+        advertiser.callsExcludingViewUpdates.suffix(3) == [
           .beganShutdown(within: .seconds(2)), .finishedShutdown, .stopped,
         ])
       #expect(announcer.current.handovers == [fixture.address: 1])

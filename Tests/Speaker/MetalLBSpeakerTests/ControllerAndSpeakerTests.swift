@@ -46,17 +46,17 @@ import Testing
   {
     try await SpeakerFixture.with { fixture in
       var kernel = KernelAddresses()
-      kernel.configured = [fixture.address]
+      kernel.configuredAddresses = [fixture.address]
       try await withController(fixture) {
         try await fixture.withSpeaker(on: fixture.nodes[0]) { leader in
           try await fixture.withSpeaker(on: fixture.nodes[1]) { other in
-            try await leader.isAnnouncing([fixture.address])
+            try await leader.waitUntilAnnouncing([fixture.address])
             other.announcer.kernelAddresses = kernel
-            try await leader.isAnnouncing([])
-            try await other.isAnnouncing([fixture.address])
+            try await leader.waitUntilAnnouncing([])
+            try await other.waitUntilAnnouncing([fixture.address])
             other.announcer.kernelAddresses = KernelAddresses()
-            try await other.isAnnouncing([])
-            try await leader.isAnnouncing([fixture.address])
+            try await other.waitUntilAnnouncing([])
+            try await leader.waitUntilAnnouncing([fixture.address])
           }
         }
       }
@@ -94,8 +94,8 @@ import Testing
         #expect(entries.map(\.hostname) == [nil, "lb.example.com", nil])
         #expect(entries.last?.ip == "192.0.2.7")
         try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
-          try await speaker.isAnnouncing([address])
-          let events = try await fixture.events("foreignIngress", count: 2)
+          try await speaker.waitUntilAnnouncing([address])
+          let events = try await fixture.waitForEvents("foreignIngress", count: 2)
           #expect(
             Set(events.map { $0.source?.component }) == ["metallb-controller", "metallb-speaker"])
           for event in events {
@@ -109,10 +109,12 @@ import Testing
               L2Advertisement.self, "gold", namespace: fixture.namespace)
             advertisement.spec?.interfaces = ["eth0"]
             _ = try await fixture.client.update(advertisement)
-            try await speaker.announcer.eventually { $0.announced[address] == .named(["eth0"]) }
+            try await speaker.announcer.eventually {
+              $0.announcedAddresses[address] == .named(["eth0"])
+            }
           }
           try await fixture.setNode(fixture.nodes[0], ready: false)
-          try await speaker.isAnnouncing([])
+          try await speaker.waitUntilAnnouncing([])
           #expect(
             log.lines.count { $0.metadata[LogKey.entries] != nil } == 1)
         }
@@ -125,7 +127,7 @@ import Testing
 
 extension SpeakerFixture {
   /// Waits for at least `count` events with the given reason and returns them.
-  fileprivate func events(_ reason: String, count: Int) async throws -> [Event] {
+  fileprivate func waitForEvents(_ reason: String, count: Int) async throws -> [Event] {
     try await cluster.firstResult(listing: Event.self) { events in
       let found = events.filter { $0.reason == reason }
       return found.count >= count ? found : nil

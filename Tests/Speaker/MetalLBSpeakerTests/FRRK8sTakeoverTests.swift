@@ -12,18 +12,18 @@ import Testing
 /// Tests the migration from frr-k8s to the native backend, during which the two must never have BGP sessions at the
 /// same time.
 @Suite(.timeLimit(.minutes(2))) struct FRRK8sTakeoverTests {
-  private static let idle = """
+  private static let tableWithoutSession = """
       sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
        0: 00000000:00B3 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1
        1: 010200C0:C35C 010200C0:00B3 06 00000000:00000000 00:00000000 00000000     0        0 0
 
     """
-  private static let busy =
-    idle
+  private static let tableWithSession =
+    tableWithoutSession
     + "   2: 010200C0:C35D 010200C0:00B3 01 00000000:00000000 00:00000000 00000000     0        0 2\n"
 
   @Test func `Sessions start after the frr-k8s sessions have closed`() async throws {
-    let table = Mutex(Self.busy)
+    let table = Mutex(Self.tableWithSession)
     let routers = FakeBGPBackend()
     try await SpeakerFixture.with(nodes: 1, advertisement: nil) { fixture in
       let node = fixture.nodes[0]
@@ -44,7 +44,7 @@ import Testing
         try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-\(node)")
         try await routers.eventually { $0.hasAllRoutes }
         #expect(routers.current.peers.isEmpty)
-        table.withLock { $0 = Self.idle }
+        table.withLock { $0 = Self.tableWithoutSession }
         try await routers.eventually { $0.peers.map(\.name) == ["router"] }
       }
       _ = try await fixture.client.get(
@@ -53,9 +53,9 @@ import Testing
   }
 
   @Test func `Reads the remote ends of connections from the kernel's tables`() throws {
-    #expect(KernelConnections(Self.idle).remotePorts.isEmpty)
+    #expect(KernelConnections(Self.tableWithoutSession).remotePorts.isEmpty)
     let ipv4 = try #require(IPAddress("192.0.2.1"))
-    #expect(KernelConnections(Self.busy).remotePorts == [ipv4: [179]])
+    #expect(KernelConnections(Self.tableWithSession).remotePorts == [ipv4: [179]])
     let ipv6 = """
         sl  local_address                         remote_address                        st
          0: B80D0120000000000000000001000000:C35C B80D0120000000000000000002000000:00B3 01

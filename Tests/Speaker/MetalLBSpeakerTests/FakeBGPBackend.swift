@@ -99,7 +99,7 @@ final class FakeBGPBackend: BGPBackend {
   }
 
   /// Simulates a missing next-hop address for an IP family.
-  func setNextHop(missing family: AddressFamily, of peer: String) {
+  func simulateMissingNextHop(for family: AddressFamily, peer: String) {
     update { $0.withheldFamilies[peer] = [family] }
     reportContinuation.yield(PeerReport(peer: peer, event: .noNextHop(family)))
   }
@@ -138,7 +138,7 @@ final class FakeBGPBackend: BGPBackend {
     update { $0.routes[source] = announcements.isEmpty ? nil : announcements }
   }
 
-  func setAddressOwnership(_ ownership: AddressOwnership) {}
+  func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {}
 
   func bfdChanged(peer: String, to update: PathChange) {}
 

@@ -9,27 +9,27 @@ import Timekeeping
 /// A fake backend that records what should be announced instead of sending packets.
 final class FakeLayer2Daemon: Layer2Backend {
   struct State: Equatable {
-    var announced: [IPAddress: NameSelection] = [:]
+    var announcedAddresses: [IPAddress: NameSelection] = [:]
     /// The number of times that each address was withdrawn.
     var withdrawals: [IPAddress: Int] = [:]
     /// The options with which each address was last announced.
     var options: [IPAddress: AnnouncementOptions] = [:]
     var handovers: [IPAddress: Int] = [:]
-    var watched: Set<IPAddress> = []
+    var watchedAddresses: Set<IPAddress> = []
     /// The addresses that this node answers for on behalf of absent nodes, with each owner's MAC addresses.
-    var assisted: [IPAddress: NodeMACAddresses] = [:]
+    var assistedAddresses: [IPAddress: NodeMACAddresses] = [:]
     var defenses: [IPAddress: Int] = [:]
     var peers = Layer2Peers()
     /// The link probes that users requested.
     var probeRequests: [LinkProbeRequest] = []
     /// The number of SYN probes that were sent to other nodes.
-    var synProbes = 0
+    var synProbeCount = 0
     var isStopped = false
 
     /// Whether no operation has been performed on any address.
     var isUntouched: Bool {
       var untouched = State()
-      (untouched.peers, untouched.synProbes) = (peers, synProbes)
+      (untouched.peers, untouched.synProbeCount) = (peers, synProbeCount)
       return self == untouched
     }
   }
@@ -92,11 +92,11 @@ final class FakeLayer2Daemon: Layer2Backend {
     _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions
   ) {
     let wasProbed = current.options[address]?.probesFirst == true && !completesImmediately
-    change {
-      $0.announced[address] = interfaces
+    updateState {
+      $0.announcedAddresses[address] = interfaces
       $0.options[address] = options
-      $0.watched.remove(address)
-      $0.assisted[address] = nil
+      $0.watchedAddresses.remove(address)
+      $0.assistedAddresses[address] = nil
     }
     if options.probesFirst ? completesImmediately : wasProbed {
       report(.announcedAfterProbing(address))
@@ -104,40 +104,40 @@ final class FakeLayer2Daemon: Layer2Backend {
   }
 
   func handOver(_ address: IPAddress, within duration: Duration) {
-    change {
-      $0.announced[address] = nil
+    updateState {
+      $0.announcedAddresses[address] = nil
       $0.handovers[address, default: 0] += 1
     }
     if completesImmediately { report(.handedOver(address, to: nil)) }
   }
 
   func watch(_ address: IPAddress, interfaces: NameSelection) {
-    change {
-      $0.announced[address] = nil
-      $0.watched.insert(address)
+    updateState {
+      $0.announcedAddresses[address] = nil
+      $0.watchedAddresses.insert(address)
     }
   }
 
   func assist(_ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses) {
-    change { $0.assisted[address] = owner }
+    updateState { $0.assistedAddresses[address] = owner }
   }
 
   func endAssistance(_ address: IPAddress, within duration: Duration) {
-    change { $0.assisted[address] = nil }
+    updateState { $0.assistedAddresses[address] = nil }
   }
 
-  func defend(_ address: IPAddress) { change { $0.defenses[address, default: 0] += 1 } }
+  func defend(_ address: IPAddress) { updateState { $0.defenses[address, default: 0] += 1 } }
 
-  func setPeers(_ peers: Layer2Peers) { change { $0.peers = peers } }
+  func setPeers(_ peers: Layer2Peers) { updateState { $0.peers = peers } }
 
   /// Delivers a link event to the speaker.
   func report(_ report: AddressEvent) { reportContinuation.yield(report) }
 
   func withdraw(_ address: IPAddress) {
-    change {
-      $0.announced[address] = nil
-      $0.watched.remove(address)
-      $0.assisted[address] = nil
+    updateState {
+      $0.announcedAddresses[address] = nil
+      $0.watchedAddresses.remove(address)
+      $0.assistedAddresses[address] = nil
       $0.withdrawals[address, default: 0] += 1
     }
   }
@@ -146,17 +146,17 @@ final class FakeLayer2Daemon: Layer2Backend {
   let probeResult = Mutex(LinkProbeResult())
 
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
-    guard request.node == nil else {
-      defer { change { $0.synProbes += 1 } }
+    guard request.targetNode == nil else {
+      defer { updateState { $0.synProbeCount += 1 } }
       return probeResult.withLock { $0 }
     }
     // Do not record the periodic owner checks, which no user requested.
-    if !request.stopsAtFirstReply { change { $0.probeRequests.append(request) } }
+    if !request.stopsAtFirstReply { updateState { $0.probeRequests.append(request) } }
     return probeResult.withLock { $0 }
   }
 
   func sentFrames(for addresses: [IPAddress]) -> SentFrameCount {
-    SentFrameCount(replies: 7, gratuitous: 10)
+    SentFrameCount(replies: 7, gratuitousFrames: 10)
   }
 
   /// The frames that `recordedFrames(for:)` returns.
@@ -171,11 +171,11 @@ final class FakeLayer2Daemon: Layer2Backend {
   }
 
   func stop() {
-    change { $0.isStopped = true }
+    updateState { $0.isStopped = true }
     shutdown.continuation.finish()
   }
 
-  private func change(_ body: (inout State) -> Void) {
+  private func updateState(_ body: (inout State) -> Void) {
     let state = state.withLock { state in
       body(&state)
       return state

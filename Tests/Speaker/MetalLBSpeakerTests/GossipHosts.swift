@@ -28,7 +28,7 @@ struct GossipHosts {
   }
 
   /// Sets the IP of each speaker Pod to its gossip address.
-  func placePods(_ fixture: SpeakerFixture) async throws {
+  func assignPodIPs(in fixture: SpeakerFixture) async throws {
     for (index, node) in fixture.nodes.enumerated() {
       var pod = try await fixture.client.get(
         Pod.self, "speaker-\(node)", namespace: fixture.namespace)

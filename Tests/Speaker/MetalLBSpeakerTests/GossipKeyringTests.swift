@@ -9,7 +9,7 @@ import Testing
   private let b = GossipKey(secret: Array("b".utf8))
   private let c = GossipKey(secret: Array("c".utf8))
 
-  private func after(_ seconds: Int) -> ContinuousClock.Instant {
+  private func time(atSecond seconds: Int) -> ContinuousClock.Instant {
     start.advanced(by: .seconds(seconds))
   }
 
@@ -17,13 +17,13 @@ import Testing
     var keyring = GossipKeyring([a])
     keyring.update([b], now: start)
     #expect(keyring.keys == [a, b])
-    keyring.update([b], now: after(119))
+    keyring.update([b], now: time(atSecond: 119))
     #expect(keyring.keys == [a, b])
-    keyring.update([b], now: after(120))
+    keyring.update([b], now: time(atSecond: 120))
     #expect(keyring.keys == [b, a])
-    keyring.update([b], now: after(299))
+    keyring.update([b], now: time(atSecond: 299))
     #expect(keyring.keys == [b, a])
-    keyring.update([b], now: after(300))
+    keyring.update([b], now: time(atSecond: 300))
     #expect(keyring.keys == [b])
   }
 
@@ -33,8 +33,8 @@ import Testing
   ) {
     var (early, other) = (GossipKeyring([a]), GossipKeyring([a]))
     for second in stride(from: 0, through: 600, by: 10) {
-      early.update([b], now: after(second))
-      other.update(second < late ? [a] : [b], now: after(second))
+      early.update([b], now: time(atSecond: second))
+      other.update(second < late ? [a] : [b], now: time(atSecond: second))
       #expect(early.keys.contains(other.keys[0]), "\(second) s")
       #expect(other.keys.contains(early.keys[0]), "\(second) s")
     }
@@ -46,33 +46,33 @@ import Testing
     var keyring = GossipKeyring([a])
     keyring.update([a, b], now: start)
     #expect(keyring.keys == [a, b])
-    keyring.update([b, a], now: after(200))
+    keyring.update([b, a], now: time(atSecond: 200))
     #expect(keyring.keys == [b, a])
-    keyring.update([b], now: after(400))
+    keyring.update([b], now: time(atSecond: 400))
     #expect(keyring.keys == [b, a])
-    keyring.update([b], now: after(700))
+    keyring.update([b], now: time(atSecond: 700))
     #expect(keyring.keys == [b])
   }
 
   @Test func `A key change that is reverted early keeps the encryption key`() {
     var keyring = GossipKeyring([a])
     keyring.update([b], now: start)
-    keyring.update([a], now: after(60))
+    keyring.update([a], now: time(atSecond: 60))
     #expect(keyring.keys == [a, b])
-    keyring.update([a], now: after(130))
+    keyring.update([a], now: time(atSecond: 130))
     #expect(keyring.keys == [a, b])
-    keyring.update([a], now: after(360))
+    keyring.update([a], now: time(atSecond: 360))
     #expect(keyring.keys == [a])
   }
 
   @Test func `The last of several key changes takes effect`() {
     var keyring = GossipKeyring([a])
     keyring.update([b], now: start)
-    keyring.update([c], now: after(60))
+    keyring.update([c], now: time(atSecond: 60))
     #expect(keyring.keys == [a, c, b])
-    keyring.update([c], now: after(180))
+    keyring.update([c], now: time(atSecond: 180))
     #expect(keyring.keys == [c, a, b])
-    keyring.update([c], now: after(360))
+    keyring.update([c], now: time(atSecond: 360))
     #expect(keyring.keys == [c])
   }
 }

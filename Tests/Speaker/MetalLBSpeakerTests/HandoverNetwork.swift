@@ -133,14 +133,14 @@ final class HandoverNetwork {
   func install(
     _ members: [Int], silent: [Int] = [], on targets: [Int] = [1, 2, 3],
     now: ContinuousClock.Instant = .now
-  ) async throws -> [HandoverTable.Report] {
+  ) async throws -> [HandoverTable.UpdateResult] {
     func member(_ node: Int) throws -> HandoverChain.Member {
       HandoverChain.Member(
         node: "node\(node)", address: try #require(IPAddress(address(of: node))),
         isSilent: silent.contains(node))
     }
     let chain = HandoverChain(try (members + silent).map(member))
-    var reports: [HandoverTable.Report] = []
+    var reports: [HandoverTable.UpdateResult] = []
     for node in targets {
       let policies = chain.policy(of: try member(node)).map { [service: $0] } ?? [:]
       let (table, report) = try await NetworkThread.run(

@@ -15,7 +15,7 @@ struct HandoverTableTests {
   /// A script that sends crafted packets. `CLIENT SERVICE ack TTL…` sends a stray ACK with each TTL and waits for its
   /// reset. `CLIENT SERVICE closed` sends one to a port that is not translated. `CLIENT SERVICE icmp PORT` reports that
   /// a packet to the client's port was too big.
-  private static let script = """
+  private static let injectionScript = """
     import socket, struct, sys
     client, service, kind, *numbers = sys.argv[1:]
     six = ":" in client
@@ -46,7 +46,7 @@ struct HandoverTableTests {
   private func inject(_ arguments: [String], into network: HandoverNetwork) async throws {
     try await TestProcess.run(
       "ip",
-      ["netns", "exec", network.client.name, "python3", "-c", Self.script]
+      ["netns", "exec", network.client.name, "python3", "-c", Self.injectionScript]
         + [network.address(of: 9), "\(network.service)"] + arguments)
   }
 

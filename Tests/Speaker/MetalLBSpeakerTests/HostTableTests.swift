@@ -23,7 +23,8 @@ struct HostTableTests {
     let addresses = Set(try addresses.map { try #require(IPAddress($0)) })
     // Port 81 also belongs to the Service, but kube-proxy has no rules for it yet.
     var service = HostedService(
-      addresses: addresses, announced: addresses, ports: [HostPort(.tcp, 80), HostPort(.tcp, 81)])
+      addresses: addresses, announcedAddresses: addresses,
+      ports: [HostPort(.tcp, 80), HostPort(.tcp, 81)])
     change(&service)
     return service
   }
@@ -69,7 +70,7 @@ struct HostTableTests {
         }
         """)
       try await TestProcess.run(
-        ["ip", "netns", "exec", node.name, "python3", "-c", Self.server]
+        ["ip", "netns", "exec", node.name, "python3", "-c", Self.serverScript]
       ) {
         try await TestProcess.waitUntil("the server listens") {
           try await node.run("ss", "-ltn").contains(":8080")
@@ -80,7 +81,7 @@ struct HostTableTests {
   }
 
   /// A line-based echo server on port 8080 of all addresses.
-  private static let server = """
+  private static let serverScript = """
     import socketserver
     class Echo(socketserver.StreamRequestHandler):
       def handle(self):
@@ -127,14 +128,14 @@ struct HostTableTests {
     return text.split(separator: "\n").map(String.init)
   }
 
-  private func both(_ words: String...) -> [String] { words + words }
+  private func forBothAddresses(_ words: String...) -> [String] { words + words }
 
   @Test func `An address responds to ping and rejects ports that no Service uses`() async throws {
     try await withNode { node, client in
       try await write(try service(), to: node)
       #expect(
         try await probe(client, "ping", "80", "81", "8080", "udp")
-          == both("answered", "open", "silent", "refused", "refused"))
+          == forBothAddresses("answered", "open", "silent", "refused", "refused"))
     }
   }
 
@@ -143,7 +144,8 @@ struct HostTableTests {
       let idle = try service { ($0.hasEndpoints, $0.hasUsableEndpoint) = (false, false) }
       try await write(idle, to: node)
       #expect(
-        try await probe(client, "ping", "81", "8080") == both("silent", "refused", "refused"))
+        try await probe(client, "ping", "81", "8080")
+          == forBothAddresses("silent", "refused", "refused"))
     }
   }
 
@@ -152,12 +154,15 @@ struct HostTableTests {
       let outside = try [CIDRBlock("10.9.0.0/16"), CIDRBlock("fd00:9::/64")]
         .map { try #require($0) }
       try await write(try service { $0.sourceRanges = Set(outside) }, to: node)
-      #expect(try await probe(client, "ping", "8080", "udp") == both("silent", "silent", "silent"))
+      #expect(
+        try await probe(client, "ping", "8080", "udp")
+          == forBothAddresses("silent", "silent", "silent"))
       let inside = try [CIDRBlock("10.0.0.0/24"), CIDRBlock("fd00:1::/64")]
         .map { try #require($0) }
       try await write(try service { $0.sourceRanges = Set(inside) }, to: node)
       #expect(
-        try await probe(client, "ping", "8080", "udp") == both("answered", "refused", "refused"))
+        try await probe(client, "ping", "8080", "udp")
+          == forBothAddresses("answered", "refused", "refused"))
     }
   }
 
@@ -165,7 +170,7 @@ struct HostTableTests {
     try await withNode { node, client in
       for address in addresses { try await node.ip("addr", "add", address, "dev", "lo") }
       try await write(try service(), to: node)
-      #expect(try await probe(client, "ping", "8080") == both("answered", "open"))
+      #expect(try await probe(client, "ping", "8080") == forBothAddresses("answered", "open"))
     }
   }
 

@@ -24,13 +24,13 @@ import Timekeeping
   ///
   /// - Parameter others: The results of probing kube-proxy's port on the other nodes.
   private func waitingTime(
-    _ uptime: Duration?, proxyAfter delay: Duration?, others: [ProbeResult] = [.refused, .success]
+    uptime: Duration?, proxyAfter delay: Duration?, others: [ProbeResult] = [.refused, .success]
   ) async throws -> Duration {
     let addresses = others.indices.map { IPAddress.v4(IPv4Address(rawValue: UInt32($0 + 1))) }
     let clock = ManualClock()
     let start = KubeProxyStartup(
       time: TimeSource(clock: clock),
-      logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
+      logger: Logger(label: "test") { uptime in SwiftLogNoOpLogHandler() },
       uptime: uptime,
       connections: {
         KernelConnections(
@@ -55,21 +55,22 @@ import Timekeeping
 
   @Test func `After a boot, a speaker joins once kube-proxy has its rules`() async throws {
     #expect(
-      try await waitingTime(.seconds(20), proxyAfter: .seconds(5))
+      try await waitingTime(uptime: .seconds(20), proxyAfter: .seconds(5))
         == .seconds(5) + KubeProxyStartup.rulesDelay)
-    #expect(try await waitingTime(.seconds(20), proxyAfter: .zero) == .zero)
+    #expect(try await waitingTime(uptime: .seconds(20), proxyAfter: .zero) == .zero)
   }
 
   @Test(arguments: [[], [.refused, .refused], [.timedOut]] as [[ProbeResult]])
   func `A speaker does not wait unless kube-proxy responds on another node`(others: [ProbeResult])
     async throws
   {
-    #expect(try await waitingTime(.seconds(20), proxyAfter: nil, others: others) == .zero)
+    #expect(try await waitingTime(uptime: .seconds(20), proxyAfter: nil, others: others) == .zero)
   }
 
   @Test func `The wait times out and applies only after a boot`() async throws {
-    #expect(try await waitingTime(.seconds(20), proxyAfter: nil) == KubeProxyStartup.timeout)
-    #expect(try await waitingTime(.seconds(300), proxyAfter: nil) == .zero)
-    #expect(try await waitingTime(nil, proxyAfter: nil) == .zero)
+    #expect(
+      try await waitingTime(uptime: .seconds(20), proxyAfter: nil) == KubeProxyStartup.timeout)
+    #expect(try await waitingTime(uptime: .seconds(300), proxyAfter: nil) == .zero)
+    #expect(try await waitingTime(uptime: nil, proxyAfter: nil) == .zero)
   }
 }

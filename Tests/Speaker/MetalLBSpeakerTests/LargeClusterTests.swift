@@ -55,12 +55,12 @@ import Timekeeping
     try await withManySlices { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         var expected = [fixture.address]
-        try await speaker.isAnnouncing(expected)
+        try await speaker.waitUntilAnnouncing(expected)
         for index in 1...14 {
           let address = try #require(IPAddress("203.0.113.\(200 + index)"))
           try await fixture.createService("new-\(index)", at: address)
           expected.append(address)
-          try await speaker.isAnnouncing(expected)
+          try await speaker.waitUntilAnnouncing(expected)
         }
         try await speaker.announcer.eventually { $0.withdrawals.isEmpty }
       }

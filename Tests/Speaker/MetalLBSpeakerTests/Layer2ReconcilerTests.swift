@@ -32,26 +32,31 @@ import Timekeeping
     let kubeProxy = KubeProxyProber(
       node: options.nodeName, queue: manager.makeQueue(), informers: informers, time: time,
       fetchSyncStatus: { nil }, runProbe: { _ in .notSent })
-    let tracker = AnnouncementTracker(
-      informers: informers, view: view, kubeProxy: kubeProxy, metrics: speaker.metrics, time: time)
+    let coordinator = AnnouncementCoordinator(
+      informers: informers, viewStore: view, kubeProxy: kubeProxy, metrics: speaker.metrics,
+      time: time)
     let gossip = try SpeakerGossip(
       options: options, informers: informers, metrics: registry, time: time, logger: logger)
     let recorder = EventRecorder(
       client: client, component: "speaker", host: options.nodeName, time: time, logger: logger)
-    reconciler = speaker.layer2Reconciler(
-      manager: manager, informers: informers, gossip: gossip, view: view, tracker: tracker,
+    reconciler = speaker.makeLayer2Reconciler(
+      manager: manager, informers: informers, gossip: gossip, viewStore: view,
+      coordinator: coordinator,
       statuses: StatusReconciler(
         queue: manager.makeQueue(), client: client,
-        pod: CurrentPod("speaker", namespace: options.namespace, client: client), tracker: tracker,
+        pod: CurrentPod("speaker", namespace: options.namespace, client: client),
+        coordinator: coordinator,
         time: time, logger: logger),
       recorder: recorder)
     nodeState = NodeStateReconciler(
       manager: manager, queue: nodeStateQueue, options: options, client: client,
-      informers: informers, gossip: gossip, view: view, tracker: tracker, kubeProxy: kubeProxy,
+      informers: informers, gossip: gossip, viewStore: view, coordinator: coordinator,
+      kubeProxy: kubeProxy,
       hostRules: nil,
       stateWriter: ConfigurationStateWriter(
         .speaker(node: options.nodeName), namespace: options.namespace,
-        states: informers.states.store, client: client, time: time, logger: logger, owner: { nil }),
+        states: informers.configurationStates.store, client: client, time: time, logger: logger,
+        owner: { nil }),
       recorder: recorder)
   }
 

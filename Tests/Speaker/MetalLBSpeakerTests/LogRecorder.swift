@@ -51,7 +51,7 @@ final class LogRecorder: Sendable {
 
   /// Waits for the first line that satisfies the condition. Throws after 30 seconds.
   @discardableResult
-  func line(where condition: @escaping @Sendable (Line) -> Bool) async throws -> Line {
+  func waitForLine(where condition: @escaping @Sendable (Line) -> Bool) async throws -> Line {
     let (stream, continuation) = AsyncStream<Line>.makeStream()
     state.withLock { state in
       for line in state.lines { continuation.yield(line) }

@@ -6,7 +6,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 struct MemberlistTuningTests {
-  private static let complete = """
+  private static let completeJSON = """
     {"TCPTimeout": "3s", "IndirectChecks": 2, "RetransmitMult": 5, "SuspicionMult": 7,
      "SuspicionMaxTimeoutMult": 8, "PushPullInterval": "1m30s", "ProbeTimeout": "250ms",
      "ProbeInterval": "2s", "DisableTcpPings": true, "AwarenessMaxMultiplier": 4,
@@ -23,7 +23,7 @@ struct MemberlistTuningTests {
   }
 
   @Test func `Reads every field`() throws {
-    let read = try MemberlistTuning.parameters(json: Self.complete, base: .lan)
+    let read = try MemberlistTuning.parameters(json: Self.completeJSON, base: .lan)
     var expected = MemberlistParameters.lan
     expected.streamTimeout = .seconds(3)
     expected.indirectChecks = 2
@@ -40,7 +40,7 @@ struct MemberlistTuningTests {
     expected.gossipToTheDeadTime = .seconds(15)
     expected.verifiesIncoming = true
     expected.verifiesOutgoing = false
-    expected.compresses = true
+    expected.isCompressionEnabled = true
     expected.maximumDatagramSize = 1300
     #expect(read == expected)
   }
@@ -54,7 +54,7 @@ struct MemberlistTuningTests {
     ("\"DisableTcpPings\": true", "\"DisableTcpPings\": 1", "DisableTcpPings"),
   ])
   func `The error names the bad field`(part: String, replacement: String, field: String) throws {
-    let text = Self.complete.replacingOccurrences(of: part, with: replacement)
+    let text = Self.completeJSON.replacingOccurrences(of: part, with: replacement)
     let error = #expect(throws: InvalidFileError.self) {
       try MemberlistTuning.parameters(json: text, base: .lan)
     }
@@ -62,17 +62,17 @@ struct MemberlistTuningTests {
   }
 
   @Test func `A missing number or Boolean defaults to 0 or false`() throws {
-    let text = Self.complete
+    let text = Self.completeJSON
       .replacingOccurrences(of: "\"GossipNodes\": 5, ", with: "")
       .replacingOccurrences(of: "\"EnableCompression\": true,", with: "")
     let read = try MemberlistTuning.parameters(json: text, base: .lan)
     #expect(read.gossipNodes == 0)
-    #expect(!read.compresses)
+    #expect(!read.isCompressionEnabled)
   }
 
   @Test func `The profile applies when there is no file`() throws {
     #expect(try MemberlistTuning.parameters(options()) == .lan)
-    #expect(try MemberlistTuning.parameters(options { $0.isWAN = true }) == .wan)
+    #expect(try MemberlistTuning.parameters(options { $0.usesWANProfile = true }) == .wan)
     #expect(try MemberlistTuning.parameters(options { $0.profile = .fast }) == .fast)
   }
 

@@ -22,16 +22,16 @@ import Timekeeping
     struct Failure: Error {}
 
     let subjects = Mutex<[Object.Subject]>([])
-    private let failing: (subject: Object.Subject, status: Object.Status)?
+    private let failingWrite: (subject: Object.Subject, status: Object.Status)?
 
-    init(failing: (subject: Object.Subject, status: Object.Status)? = nil) {
-      self.failing = failing
+    init(failingWrite: (subject: Object.Subject, status: Object.Status)? = nil) {
+      self.failingWrite = failingWrite
     }
 
     func desiredStatus(of subject: Object.Subject) -> NodeStatusWriter<Object>.DesiredStatus {
       subjects.withLock { $0.append(subject) }
-      guard let failing, failing.subject == subject else { return .absent }
-      return .present(failing.status)
+      guard let failingWrite, failingWrite.subject == subject else { return .absent }
+      return .present(failingWrite.status)
     }
 
     func mayCreate() async throws -> Bool { throw Failure() }
@@ -39,7 +39,7 @@ import Timekeeping
 
   private let clock = ManualClock()
   /// Enough subjects to form a backlog.
-  private let others = (0...AnnouncementBurst.backlogThreshold).map {
+  private let backlogServices = (0...AnnouncementBurst.backlogThreshold).map {
     NamespacedName(namespace: "default", name: "other-\($0)")
   }
 
@@ -47,9 +47,9 @@ import Timekeeping
     let manager = Manager(time: TimeSource(clock: clock), logger: Logger(label: "speaker"))
     let (time, logger) = (manager.time, manager.logger)
     let informers = SpeakerInformers(client: client, options: options, time: time, logger: logger)
-    let tracker = AnnouncementTracker(
+    let coordinator = AnnouncementCoordinator(
       informers: informers,
-      view: SpeakerViewStore(manager: manager, nodeStateQueue: manager.makeQueue()),
+      viewStore: SpeakerViewStore(manager: manager, nodeStateQueue: manager.makeQueue()),
       kubeProxy: KubeProxyProber(
         node: options.nodeName, queue: manager.makeQueue(), informers: informers, time: time,
         fetchSyncStatus: { nil }, runProbe: { _ in .notSent }),
@@ -57,7 +57,7 @@ import Timekeeping
       time: time)
     return StatusReconciler(
       queue: manager.makeQueue(), client: client,
-      pod: CurrentPod("", namespace: options.namespace, client: client), tracker: tracker,
+      pod: CurrentPod("", namespace: options.namespace, client: client), coordinator: coordinator,
       time: time,
       logger: logger)
   }
@@ -86,8 +86,8 @@ import Timekeeping
 
       let status = ServiceL2Status.makeStandbyStatus(
         for: fixture.service, node: "node1", terms: [:])
-      let source = RecordingSource<ServiceL2Status>(failing: (fixture.service, status))
-      let subjects = [fixture.service] + others
+      let source = RecordingSource<ServiceL2Status>(failingWrite: (fixture.service, status))
+      let subjects = [fixture.service] + backlogServices
       for subject in subjects { writer.schedule(subject) }
       writer.start(source: source)
       try await drain(reconciler)
@@ -120,7 +120,7 @@ import Timekeeping
       try await drain(reconciler)
 
       // Simulate stalled writes by dequeuing keys and never marking them as done.
-      for subject in others { bgp.schedule(subject) }
+      for subject in backlogServices { bgp.schedule(subject) }
       #expect(reconciler.queue.count == StatusReconciler.workersPerLane)
       while reconciler.queue.count > 0 { _ = await reconciler.queue.next() }
 

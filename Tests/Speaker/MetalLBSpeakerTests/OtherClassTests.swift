@@ -32,14 +32,14 @@ import Testing
       let other = try #require(IPAddress("203.0.113.77"))
       try await fixture.createService("gateway", at: other, loadBalancerClass: Self.otherClass)
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let name = "kubernetes.io/metadata.name"
         try await announceForOtherClass(
           fixture, namespaceSelector: .init(matchLabels: [name: fixture.namespace]))
-        try await speaker.isAnnouncing([fixture.address, other])
+        try await speaker.waitUntilAnnouncing([fixture.address, other])
         try await announceForOtherClass(
           fixture, namespaceSelector: .init(matchLabels: [name: "default"]))
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
       }
     }
   }
@@ -53,9 +53,9 @@ import Testing
       try await fixture.createService("copy", loadBalancerClass: Self.otherClass)
       try await fixture.createService("gateway", at: other, loadBalancerClass: Self.otherClass)
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([other])
+        try await speaker.waitUntilAnnouncing([other])
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
-        try await speaker.isAnnouncing([fixture.address, other])
+        try await speaker.waitUntilAnnouncing([fixture.address, other])
       }
     }
   }

@@ -19,7 +19,7 @@ import Testing
       ranges: [try #require(AddressRange("192.0.2.0/24"))],
       l2Advertisements: [])
     let snapshot = ServiceSnapshot(
-      key, info, endpoints: UsableEndpoints(exist: true, nodes: []),
+      key, info, endpoints: UsableEndpoints(hasAny: true, nodes: []),
       configuration: ValidatedConfiguration(pools: [pool]))
     var probes = ServingProbePolicy()
     let due = probes.setTarget(ServingProbePolicy.Target(snapshot, owner: "node2"), of: key)
@@ -33,7 +33,7 @@ import Testing
     backlog.add(c, isUrgent: true)
     backlog.add(c, isUrgent: false)
     let sent = (0..<4).map { _ in
-      let probe = backlog.next(.syn)
+      let probe = backlog.takeNext(.syn)
       if let probe { backlog.finish(probe) }
       return probe
     }
@@ -45,7 +45,7 @@ import Testing
     var backlog = ProbeBacklog()
     backlog.add(try probe(.syn, "a"), isUrgent: true)
     backlog.add(healthCheck, isUrgent: false)
-    let next = backlog.next(.healthCheck)
+    let next = backlog.takeNext(.healthCheck)
     #expect(next == healthCheck)
   }
 
@@ -53,11 +53,11 @@ import Testing
     let probe = try probe(.healthCheck, "a")
     var backlog = ProbeBacklog()
     backlog.add(probe, isUrgent: false)
-    _ = backlog.next(.healthCheck)
+    _ = backlog.takeNext(.healthCheck)
     backlog.add(probe, isUrgent: true)
-    let whileInFlight = backlog.next(.healthCheck)
+    let whileInFlight = backlog.takeNext(.healthCheck)
     backlog.finish(probe)
-    let afterward = backlog.next(.healthCheck)
+    let afterward = backlog.takeNext(.healthCheck)
     #expect(whileInFlight == nil && afterward == probe)
   }
 }

@@ -28,20 +28,20 @@ final class RecordingAdvertiser: Sendable {
   private let stream: AsyncStream<Call>
   private let continuation: AsyncStream<Call>.Continuation
   /// The Services for which the advertiser's deferred checks were run.
-  let reviews: AsyncStream<NamespacedName>
-  private let reviewContinuation: AsyncStream<NamespacedName>.Continuation
+  let deferredChecks: AsyncStream<NamespacedName>
+  private let deferredCheckContinuation: AsyncStream<NamespacedName>.Continuation
 
   /// - Parameter hangs: Whether the advertiser blocks forever after its initial sync.
   init(hangs: Bool = false) {
     self.hangs = hangs
     (stream, continuation) = AsyncStream.makeStream()
-    (reviews, reviewContinuation) = AsyncStream.makeStream()
+    (deferredChecks, deferredCheckContinuation) = AsyncStream.makeStream()
   }
 
-  var all: [Call] { calls.withLock { $0 } }
+  var allCalls: [Call] { calls.withLock { $0 } }
   /// All calls except view updates, which may occur at any time because of other tests' nodes.
-  var ownCalls: [Call] {
-    all.filter {
+  var callsExcludingViewUpdates: [Call] {
+    allCalls.filter {
       if case .applied = $0 { false } else { true }
     }
   }
@@ -71,19 +71,19 @@ final class RecordingAdvertiser: Sendable {
     let protocolName = "recorder"
     let advertiser: RecordingAdvertiser
     let queue: WorkQueue<NamespacedName>
-    let tracker: AnnouncementTracker
+    let coordinator: AnnouncementCoordinator
 
     static func key(for service: NamespacedName) -> NamespacedName { service }
 
     var services: [any ServiceLifecycle.Service] { [Session(advertiser: advertiser)] }
 
     func waitUntilReady() async throws {
-      try await tracker.performInitialSync(of: self)
+      try await coordinator.performInitialSync(of: self)
       if advertiser.hangs { try await Latch().wait() }
     }
 
     func reconcile(_ key: NamespacedName) -> ReconcileResult {
-      tracker.reconcile(key, with: self)
+      coordinator.reconcile(key, with: self)
       return .done
     }
 
@@ -100,8 +100,8 @@ final class RecordingAdvertiser: Sendable {
       }
     }
 
-    func review(_ service: ServiceSnapshot, in view: SpeakerView) {
-      advertiser.reviewContinuation.yield(service.key)
+    func performDeferredChecks(for service: ServiceSnapshot, in view: SpeakerView) {
+      advertiser.deferredCheckContinuation.yield(service.key)
     }
 
     func didCompleteInitialSync() { advertiser.record(.completedInitialSync) }

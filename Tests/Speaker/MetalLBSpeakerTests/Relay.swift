@@ -4,7 +4,7 @@ import NIOPosix
 /// A TCP proxy from a loopback port to a server, which can be disconnected to simulate an outage.
 final class Relay: Sendable {
   private let listener: any Channel
-  private let accepted: AsyncStream<any Channel>
+  private let acceptedChannels: AsyncStream<any Channel>
   private let acceptedContinuation: AsyncStream<any Channel>.Continuation
 
   var port: Int { listener.localAddress?.port ?? 0 }
@@ -31,7 +31,7 @@ final class Relay: Sendable {
           }
       }
       .bind(host: "127.0.0.1", port: port).get()
-    self.accepted = accepted
+    self.acceptedChannels = accepted
     acceptedContinuation = continuation
   }
 
@@ -39,7 +39,7 @@ final class Relay: Sendable {
   func disconnect() async {
     try? await listener.close()
     acceptedContinuation.finish()
-    for await client in accepted { client.close(promise: nil) }
+    for await client in acceptedChannels { client.close(promise: nil) }
   }
 }
 

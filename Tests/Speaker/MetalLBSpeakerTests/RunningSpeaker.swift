@@ -19,28 +19,28 @@ struct RunningSpeaker<Announcer: Layer2Backend> {
 
 extension RunningSpeaker<FakeLayer2Daemon> {
   /// Waits until exactly these addresses are announced.
-  func isAnnouncing(_ addresses: [IPAddress]) async throws {
-    try await announcer.eventually { Set($0.announced.keys) == Set(addresses) }
+  func waitUntilAnnouncing(_ addresses: [IPAddress]) async throws {
+    try await announcer.eventually { Set($0.announcedAddresses.keys) == Set(addresses) }
   }
 }
 
 /// Collects the readiness checks that have passed.
 final class ReadyChecks: Sendable {
-  private let passed = Mutex<[MetalLBSpeakerService.Check]>([])
-  private let stream: AsyncStream<MetalLBSpeakerService.Check>
-  private let continuation: AsyncStream<MetalLBSpeakerService.Check>.Continuation
+  private let passedChecks = Mutex<[MetalLBSpeakerService.ReadinessCheck]>([])
+  private let stream: AsyncStream<MetalLBSpeakerService.ReadinessCheck>
+  private let continuation: AsyncStream<MetalLBSpeakerService.ReadinessCheck>.Continuation
 
   init() { (stream, continuation) = AsyncStream.makeStream() }
 
-  var all: [MetalLBSpeakerService.Check] { passed.withLock { $0 } }
+  var all: [MetalLBSpeakerService.ReadinessCheck] { passedChecks.withLock { $0 } }
 
-  func record(_ check: MetalLBSpeakerService.Check) {
-    passed.withLock { $0.append(check) }
+  func record(_ check: MetalLBSpeakerService.ReadinessCheck) {
+    passedChecks.withLock { $0.append(check) }
     continuation.yield(check)
   }
 
   /// Waits until the check passes. Supports a single caller.
-  func wait(for check: MetalLBSpeakerService.Check) async {
+  func wait(for check: MetalLBSpeakerService.ReadinessCheck) async {
     for await passed in stream where passed == check { return }
   }
 }
@@ -90,9 +90,10 @@ extension SpeakerFixture {
     var backends = SpeakerBackends(layer2: announcer)
     (backends.bgp, backends.connections) = (bgp, connections)
     (backends.fetchKubeProxySyncStatus, backends.runProbe) = (proxyStatus, runProbe)
-    backends.makeOtherAdvertisers = { manager, tracker in
+    backends.makeOtherAdvertisers = { manager, coordinator in
       others.map {
-        RecordingAdvertiser.Instance(advertiser: $0, queue: manager.makeQueue(), tracker: tracker)
+        RecordingAdvertiser.Instance(
+          advertiser: $0, queue: manager.makeQueue(), coordinator: coordinator)
       }
     }
     let service = MetalLBSpeakerService(

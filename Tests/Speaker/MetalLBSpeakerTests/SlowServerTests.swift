@@ -26,17 +26,17 @@ import Testing
       let slowness = try fixture.cluster.inject(
         .latency(.seconds(2), afterProcessing: false), ["servicel2statuses"], verbs: ["create"])
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing(others)
-        _ = try await fixture.statuses("the first") { !$0.isEmpty }
+        try await speaker.waitUntilAnnouncing(others)
+        _ = try await fixture.waitForStatuses("the first") { !$0.isEmpty }
         try await fixture.setAddresses(
           [fixture.address],
           of: fixture.client.get(Service.self, "web", namespace: fixture.namespace))
-        let written = try await fixture.statuses("the later one") {
+        let written = try await fixture.waitForStatuses("the later one") {
           $0.contains { $0.service == fixture.service }
         }
         #expect(written.count < others.count)
         _ = slowness.remove()
-        let all = try await fixture.statuses("all") {
+        let all = try await fixture.waitForStatuses("all") {
           $0.count { $0.status?.node != nil } > others.count
         }
         #expect(Set(all.map(\.service)).count == all.count)

@@ -48,18 +48,18 @@ import Testing
       #expect(peer.remoteAS == .number(64_501))
       #expect(peer.restartTime == .seconds(45))
 
-      let status = try await fixture.object(ServiceBGPStatus.self) { $0.status != nil }
+      let status = try await fixture.waitForObject(ServiceBGPStatus.self) { $0.status != nil }
       #expect(status.metadata.name.hasPrefix("bgp-"))
       #expect(
         status.status
           == ServiceBGPStatus.Status(
             node: fixture.nodes[0], serviceName: "web", serviceNamespace: fixture.namespace,
             peers: ["router"]))
-      let session = try await fixture.object(BGPSessionState.self) { $0.status != nil }
+      let session = try await fixture.waitForObject(BGPSessionState.self) { $0.status != nil }
       #expect(session.status?.bgpStatus == .established)
       #expect(session.status?.peer == "192.0.2.1")
       #expect(session.metadata.labels["frrk8s.metallb.io/peer"] == "192.0.2.1")
-      let event = try await fixture.event("nodeAssigned")
+      let event = try await fixture.waitForEvent("nodeAssigned")
       #expect(
         event.message == "announcing from node \"\(fixture.nodes[0])\" with protocol \"bgp\"")
       #expect(
@@ -84,13 +84,13 @@ import Testing
     try await withRouters(routers: routers) { fixture, _, _ in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty && !$0.routes.isEmpty }
       // Events are written in order, so this event would follow a premature nodeAssigned event.
-      routers.setNextHop(missing: .ipv6, of: "router")
-      _ = try await fixture.event("noNextHop")
+      routers.simulateMissingNextHop(for: .ipv6, peer: "router")
+      _ = try await fixture.waitForEvent("noNextHop")
       let events = try await fixture.client.list(Event.self, namespace: fixture.namespace)
       #expect(!events.items.contains { $0.reason == "nodeAssigned" })
 
       routers.setSession("router", failure: nil)
-      #expect(try await fixture.event("nodeAssigned").involvedObject.name == "web")
+      #expect(try await fixture.waitForEvent("nodeAssigned").involvedObject.name == "web")
     }
   }
 
@@ -113,20 +113,20 @@ import Testing
     try await withRouters { fixture, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
       routers.setSession("router", failure: .holdTimerExpired)
-      let event = try await fixture.event("sessionDown", about: "router")
+      let event = try await fixture.waitForEvent("sessionDown", about: "router")
       #expect(event.involvedObject.kind == "BGPPeer")
       let cause = SessionFailure.holdTimerExpired.description
       for name in ["node \"\(fixture.nodes[0])\"", "192.0.2.1:179", cause] {
         #expect(event.message?.contains(name) == true)
       }
-      let session = try await fixture.object(BGPSessionState.self) {
+      let session = try await fixture.waitForObject(BGPSessionState.self) {
         $0.status?.bgpStatus == .active
       }
       #expect(session.status?.extensions?.lastError == cause)
       #expect(session.status?.extensions?.refusedSince != nil)
       // Some routers send one NOTIFICATION and then close later connections silently.
       routers.setSession("router", failure: .rejected, after: .badPeerAS)
-      let refused = try await fixture.object(BGPSessionState.self) {
+      let refused = try await fixture.waitForObject(BGPSessionState.self) {
         $0.status?.extensions?.lastError != session.status?.extensions?.lastError
       }
       #expect(refused.status?.extensions?.lastError?.contains("Bad Peer AS") == true)
@@ -135,12 +135,12 @@ import Testing
 
   @Test func `The BFD state is written with the same values as in frr-k8s`() async throws {
     try await withRouters { fixture, _, routers in
-      var session = try await fixture.object(BGPSessionState.self) { $0.status != nil }
+      var session = try await fixture.waitForObject(BGPSessionState.self) { $0.status != nil }
       #expect(session.status?.bfdStatus?.rawValue == "N/A")
       for (isUp, expected) in [(true, "Up"), (false, "Down")] {
         let previous = session.status?.bfdStatus
         routers.setPath(to: "router", isUp: isUp)
-        session = try await fixture.object(BGPSessionState.self) {
+        session = try await fixture.waitForObject(BGPSessionState.self) {
           $0.status?.bfdStatus != previous
         }
         #expect(session.status?.bfdStatus?.rawValue == expected)
@@ -154,7 +154,7 @@ import Testing
     try await withRouters { fixture, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
       routers.simulatePortConflict("TCP port 179 is in use")
-      let state = try await fixture.object(ConfigurationState.self) { state in
+      let state = try await fixture.waitForObject(ConfigurationState.self) { state in
         state.status?.conditions?.contains { $0.message.contains("port 179") } == true
       }
       let warning = state.status?.conditions?.first { $0.type.hasSuffix("Warnings") }
@@ -171,12 +171,12 @@ import Testing
   {
     try await withRouters { fixture, speaker, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
-      routers.setNextHop(missing: .ipv6, of: "router")
-      let event = try await fixture.event("noNextHop", about: "router")
+      routers.simulateMissingNextHop(for: .ipv6, peer: "router")
+      let event = try await fixture.waitForEvent("noNextHop", about: "router")
       for name in ["node \"\(fixture.nodes[0])\"", "IPv6", "192.0.2.1:179"] {
         #expect(event.message?.contains(name) == true)
       }
-      let session = try await fixture.object(BGPSessionState.self) {
+      let session = try await fixture.waitForObject(BGPSessionState.self) {
         $0.status?.extensions?.lastError?.contains("IPv6") == true
       }
       #expect(session.status?.bgpStatus == .established)
@@ -210,7 +210,7 @@ import Testing
     var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
     peer.passwordSecret = SecretReference(name: "router")
     try await withRouters(peer: peer) { fixture, _, routers in
-      let event = try await fixture.event("SecretNotFound", about: "router")
+      let event = try await fixture.waitForEvent("SecretNotFound", about: "router")
       #expect(event.message?.contains("Secret \"router\"") == true)
       #expect(routers.current.peers.isEmpty)
       _ = try await fixture.client.create(
@@ -235,9 +235,11 @@ import Testing
             type: "kubernetes.io/basic-auth", stringData: ["password": ""]))
       }
     ) { fixture, _, routers in
-      let state = try await fixture.object(ConfigurationState.self) { $0.status?.conditions != nil }
+      let state = try await fixture.waitForObject(ConfigurationState.self) {
+        $0.status?.conditions != nil
+      }
       try #require(state.status?.result == "Valid")
-      _ = try await fixture.object(ConfigurationState.self) {
+      _ = try await fixture.waitForObject(ConfigurationState.self) {
         $0.status?.conditions?.last?.reason == "LikelyMistakes"
       }
       try await routers.eventually { !$0.peers.isEmpty }
@@ -250,12 +252,16 @@ import Testing
     peer.bfdProfile = "missing"
     peer.nodeSelectors = [LabelSelector(matchLabels: ["rack": "other"])]
     try await withRouters(peer: peer) { fixture, speaker, _ in
-      let state = try await fixture.object(ConfigurationState.self) { $0.status?.conditions != nil }
+      let state = try await fixture.waitForObject(ConfigurationState.self) {
+        $0.status?.conditions != nil
+      }
       #expect(state.status?.result == "Valid")
       #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 0"))
 
       try await fixture.label(speaker.node, ["rack": "other"])
-      _ = try await fixture.object(ConfigurationState.self) { $0.status?.result == "Invalid" }
+      _ = try await fixture.waitForObject(ConfigurationState.self) {
+        $0.status?.result == "Invalid"
+      }
       #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 1"))
     }
   }
@@ -400,7 +406,7 @@ import Testing
     ) { fixture, _, routers in
       try await routers.eventually { !$0.routes.isEmpty }
       #expect(routers.prefixes(of: fixture.service) == ["\(fixture.address)/32"])
-      let event = try await fixture.event("notAggregated")
+      let event = try await fixture.waitForEvent("notAggregated")
       #expect(event.message?.contains("203.0.113.0/24") == true)
       #expect(event.type == "Warning")
     }
@@ -445,7 +451,7 @@ extension SpeakerFixture {
 
 extension SpeakerFixture {
   /// Waits until an object of the given kind satisfies the condition, and returns it.
-  func object<R: KubernetesResource>(
+  func waitForObject<R: KubernetesResource>(
     _ type: R.Type, where condition: (R) -> Bool
   ) async throws -> R {
     while true {

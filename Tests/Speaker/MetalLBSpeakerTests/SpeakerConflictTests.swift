@@ -24,15 +24,15 @@ import Testing
   @Test func `Probes a newly assigned address but not an existing one`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         #expect(speaker.announcer.current.options[fixture.address]?.probesFirst == false)
         let other = try #require(IPAddress("203.0.113.77"))
         let service = try await fixture.client.get(
           Service.self, fixture.service.name, namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
-        try await speaker.isAnnouncing([other])
+        try await speaker.waitUntilAnnouncing([other])
         #expect(speaker.announcer.current.options[other]?.probesFirst == true)
-        _ = try await fixture.statuses("written") { $0.first?.status != nil }
+        _ = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
       }
     }
   }
@@ -43,14 +43,14 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let announcer = FakeLayer2Daemon(completesImmediately: false)
       try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let other = try #require(IPAddress("203.0.113.77"))
         let service = try await fixture.client.get(
           Service.self, fixture.service.name, namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
-        try await speaker.isAnnouncing([other])
+        try await speaker.waitUntilAnnouncing([other])
         announcer.report(claim(other, .probing))
-        let statuses = try await fixture.statuses("says it") {
+        let statuses = try await fixture.waitForStatuses("says it") {
           $0.first?.status?.extensions?.conflicts?.isEmpty == false
         }
         #expect(
@@ -59,12 +59,12 @@ import Testing
               address: "203.0.113.77", macAddress: "02:00:00:00:00:99", interface: "eth0",
               announced: false)
           ])
-        let event = try await fixture.event("addressInUse")
+        let event = try await fixture.waitForEvent("addressInUse")
         #expect(event.message?.contains("02:00:00:00:00:99") == true)
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
         // The conflicting host goes away.
         announcer.report(.announcedAfterProbing(other))
-        _ = try await fixture.statuses("is over") {
+        _ = try await fixture.waitForStatuses("is over") {
           $0.first?.status != nil && $0.first?.status?.extensions == nil
         }
         try await TestProcess.waitUntil("the metric says so, too") {
@@ -79,7 +79,7 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let announcer = FakeLayer2Daemon(completesImmediately: false)
       try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         try await fixture.editAdvertisement { $0.gratuitousRefreshSeconds = 60 }
         try await announcer.eventually {
           $0.options[fixture.address] == AnnouncementOptions(refreshInterval: .seconds(60))
@@ -93,13 +93,13 @@ import Testing
           $0.options[other]
             == AnnouncementOptions(probesFirst: true, refreshInterval: .seconds(60))
         }
-        _ = try await fixture.statuses("withdrawn") { $0.isEmpty }
+        _ = try await fixture.waitForStatuses("withdrawn") { $0.isEmpty }
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
         try await fixture.editAdvertisement { $0.duplicateAddressDetection = "Disabled" }
         try await announcer.eventually {
           $0.options[other] == AnnouncementOptions(refreshInterval: .seconds(60))
         }
-        _ = try await fixture.statuses("announced") { $0.first?.status != nil }
+        _ = try await fixture.waitForStatuses("announced") { $0.first?.status != nil }
         #expect(announcer.current.withdrawals == [fixture.address: 1])
       }
     }
@@ -110,15 +110,15 @@ import Testing
   {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         speaker.announcer.report(claim(fixture.address, .announcing))
         try await speaker.announcer.eventually { $0.defenses[fixture.address] == 1 }
-        let statuses = try await fixture.statuses("says it") {
+        let statuses = try await fixture.waitForStatuses("says it") {
           $0.first?.status?.extensions?.conflicts?.first?.announced == true
         }
         #expect(statuses.count == 1)
-        _ = try await fixture.event("addressConflict")
-        #expect(speaker.announcer.current.announced[fixture.address] == .all)
+        _ = try await fixture.waitForEvent("addressConflict")
+        #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
         #expect(
           speaker.registry.render().contains(
             "metallb_layer2_conflicts_total{claimant=\"other\",ip=\"\(fixture.address)\"} 1"))
@@ -135,7 +135,7 @@ import Testing
       let node = fixture.nodes[0]
       try await fixture.setInternalAddress(peer, of: node)
       try await fixture.withSpeaker(on: fixture.nodes[1]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         try await speaker.announcer.eventually { $0.peers.addresses[peer] == node }
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask {
@@ -144,12 +144,12 @@ import Testing
               try await Task.sleep(for: .milliseconds(500))
             }
           }
-          _ = try await fixture.event("splitBrain")
+          _ = try await fixture.waitForEvent("splitBrain")
           group.cancelAll()
         }
         try await speaker.announcer.eventually { ($0.defenses[fixture.address] ?? 0) > 0 }
-        #expect(speaker.announcer.current.announced[fixture.address] == .all)
-        #expect(speaker.announcer.current.watched.isEmpty)
+        #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
+        #expect(speaker.announcer.current.watchedAddresses.isEmpty)
         #expect(speaker.announcer.current.withdrawals.isEmpty)
       }
     }
@@ -176,13 +176,13 @@ import Testing
       try await fixture.setInternalAddress(peer, of: node)
       try await fixture.setNode(fixture.nodes[1], ready: false)
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         try await speaker.announcer.eventually { $0.peers.addresses[peer] == node }
         speaker.announcer.report(claim(fixture.address, .announcing, peer: fixture.nodes[1]))
         speaker.announcer.report(claim(fixture.address, .announcing))
         try await speaker.announcer.eventually { $0.defenses[fixture.address] == 1 }
-        #expect(speaker.announcer.current.announced[fixture.address] == .all)
-        #expect(speaker.announcer.current.watched.isEmpty)
+        #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
+        #expect(speaker.announcer.current.watchedAddresses.isEmpty)
       }
     }
   }
@@ -190,7 +190,7 @@ import Testing
   @Test func `Hands over an address to the new leader instead of withdrawing it`() async throws {
     try await SpeakerFixture.with { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         try await fixture.setNode(fixture.nodes[0], ready: false)
         try await speaker.announcer.eventually { $0.handovers[fixture.address] == 1 }
         #expect(speaker.announcer.current.withdrawals.isEmpty)
@@ -208,7 +208,7 @@ import Testing
           announcer.report(.handedOver(fixture.address, to: Self.conflictingMAC))
         }
         try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
-          try await speaker.isAnnouncing([fixture.address])
+          try await speaker.waitUntilAnnouncing([fixture.address])
         }
         try await group.waitForAll()
       }

@@ -24,8 +24,8 @@ import Testing
     try await SpeakerFixture.with { fixture in
       let node = fixture.nodes[0]
       try await fixture.withSpeaker(on: node, logger: log.logger) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        let announced = try await log.line { $0.event == "serviceAnnounced" }
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        let announced = try await log.waitForLine { $0.event == "serviceAnnounced" }
         #expect(announced.level == .info)
         #expect(announced.metadata["service"] == "\(fixture.service)")
         #expect(announced.metadata["ips"] == "[\(fixture.address)]")
@@ -33,14 +33,14 @@ import Testing
         #expect(announced.metadata["protocol"] == "layer2")
 
         try await fixture.client.delete(EndpointSlice.self, "web-1", namespace: fixture.namespace)
-        try await speaker.isAnnouncing([])
-        let event = try await fixture.event("serviceWithdrawn")
+        try await speaker.waitUntilAnnouncing([])
+        let event = try await fixture.waitForEvent("serviceWithdrawn")
         #expect(event.type == "Warning")
         #expect(
           event.message?.hasSuffix(
             "node \"\(node)\": \(Layer2WithholdReason.noUsableEndpoint.descriptor.message)") == true
         )
-        let line = try await log.line { $0.isWithdrawal(of: fixture.service) }
+        let line = try await log.waitForLine { $0.isWithdrawal(of: fixture.service) }
         #expect(line.level == .info)
         #expect(line.metadata["reason"] == "noUsableEndpoint")
         #expect(line.metadata["ips"] == "[\(fixture.address)]")
@@ -55,20 +55,20 @@ import Testing
       for node in fixture.nodes { try await fixture.label(node, ["may": "announce"]) }
       try await fixture.withSpeaker(on: fixture.nodes[1]) { second in
         try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { first in
-          try await first.isAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([fixture.address])
           try await fixture.setNode(fixture.nodes[0], ready: false)
-          try await second.isAnnouncing([fixture.address])
-          try await first.isAnnouncing([])
-          try await log.line { $0.metadata["reason"] == "notOwner" }
+          try await second.waitUntilAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([])
+          try await log.waitForLine { $0.metadata["reason"] == "notOwner" }
           try await fixture.setNode(fixture.nodes[0], ready: true)
-          try await first.isAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([fixture.address])
           try await fixture.label(fixture.nodes[0], ["may": "not"])
-          try await second.isAnnouncing([fixture.address])
-          try await log.line { $0.metadata["reason"] == "noMatchingAdvertisement" }
+          try await second.waitUntilAnnouncing([fixture.address])
+          try await log.waitForLine { $0.metadata["reason"] == "noMatchingAdvertisement" }
           // Removing the last eligible node causes the first withdrawal event.
           try await fixture.label(fixture.nodes[1], ["may": "not"])
-          try await second.isAnnouncing([])
-          let event = try await fixture.event("serviceWithdrawn")
+          try await second.waitUntilAnnouncing([])
+          let event = try await fixture.waitForEvent("serviceWithdrawn")
           #expect(event.message?.contains("\"\(fixture.nodes[1])\": no L2Advertisement") == true)
           #expect(try await withdrawals(fixture).count == 1)
         }
@@ -82,7 +82,7 @@ import Testing
       let label = NodeInfo.exclusionLabel
       try await fixture.label(fixture.nodes[0], [label: ""])
       try await fixture.withSpeaker(on: fixture.nodes[0]) { _ in
-        let event = try await fixture.event("notAnnounced")
+        let event = try await fixture.waitForEvent("notAnnounced")
         #expect(event.type == "Warning")
         #expect(event.message?.contains(fixture.nodes[0]) == true)
         #expect(event.message?.contains(label) == true)
@@ -93,9 +93,9 @@ import Testing
   @Test func `A speaker that stops with no successor emits an event`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
       }
-      let event = try await fixture.event("serviceWithdrawn")
+      let event = try await fixture.waitForEvent("serviceWithdrawn")
       #expect(event.message?.contains("shutting down") == true)
     }
   }
@@ -104,16 +104,18 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
       try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let service = try await fixture.client.get(
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
-        try await speaker.isAnnouncing([other])
-        let line = try await log.line { $0.isWithdrawal(of: fixture.service) }
+        try await speaker.waitUntilAnnouncing([other])
+        let line = try await log.waitForLine { $0.isWithdrawal(of: fixture.service) }
         #expect(line.metadata["reason"] == "loadBalancerIPChanged")
         #expect(line.metadata["ips"] == "[\(fixture.address)]")
         // Events are written in order, so a withdrawal event would precede this one.
-        _ = try await fixture.object(Event.self) { $0.reason == "nodeAssigned" && $0.count == 2 }
+        _ = try await fixture.waitForObject(Event.self) {
+          $0.reason == "nodeAssigned" && $0.count == 2
+        }
         #expect(try await withdrawals(fixture) == [])
       }
     }
@@ -130,22 +132,22 @@ import Testing
       let silent = LogRecorder()
       try await fixture.withSpeaker(on: fixture.nodes[1], logger: silent.logger) { second in
         try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { first in
-          let event = try await fixture.event("announceFailed")
+          let event = try await fixture.waitForEvent("announceFailed")
           #expect(event.type == "Warning")
           #expect(event.message?.contains("from node \"\(fixture.nodes[0])\"") == true)
           #expect(
             event.message?.contains(
               Layer2WithholdReason.sharedIPWithServiceSelector(leader: nil).descriptor.message)
               == true)
-          let line = try await log.line {
+          let line = try await log.waitForLine {
             $0.metadata["reason"]?.contains("serviceSelectors") == true
           }
           #expect(line.level == .warning)
-          let other = try await silent.line { $0.isWithdrawal(of: fixture.service) }
+          let other = try await silent.waitForLine { $0.isWithdrawal(of: fixture.service) }
           #expect(other.metadata["reason"] == "sharedIPWithServiceSelector")
           #expect(!silent.lines.contains { $0.message == line.message })
-          #expect(first.announcer.current.announced.isEmpty)
-          #expect(second.announcer.current.announced.isEmpty)
+          #expect(first.announcer.current.announcedAddresses.isEmpty)
+          #expect(second.announcer.current.announcedAddresses.isEmpty)
         }
       }
     }
@@ -159,7 +161,7 @@ import Testing
     // counted again.
     try await SpeakerFixture.with(nodes: 1, isExclusive: true) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let good = speaker.registry.render()
         #expect(good.contains("\nmetallb_k8s_client_config_loaded_bool 1\n"))
         #expect(good.contains("\nmetallb_k8s_client_config_stale_bool 0\n"))
@@ -170,7 +172,7 @@ import Testing
           IPAddressPool(
             metadata: ObjectMeta(name: "bad", namespace: fixture.namespace),
             spec: IPAddressPool.Spec(addresses: ["no address"])))
-        let line = try await log.line { $0.message == "failed to parse the configuration" }
+        let line = try await log.waitForLine { $0.message == "failed to parse the configuration" }
         #expect(line.level == .error)
         #expect(line.metadata["problem"]?.contains("/bad: spec.addresses[0]") == true)
         let bad = speaker.registry.render()
@@ -178,9 +180,9 @@ import Testing
         #expect(bad.contains("\nmetallb_k8s_client_config_stale_bool 1\n"))
         #expect(bad.contains("\nmetallb_k8s_client_update_errors_total 1\n"))
 
-        _ = try await fixture.state(of: speaker.node) { $0?.status?.result == "Invalid" }
+        _ = try await fixture.waitForState(of: speaker.node) { $0?.status?.result == "Invalid" }
         try await fixture.client.delete(pool)
-        _ = try await fixture.state(of: speaker.node) { $0?.status?.result == "Valid" }
+        _ = try await fixture.waitForState(of: speaker.node) { $0?.status?.result == "Valid" }
         #expect(
           speaker.registry.render().contains("\nmetallb_k8s_client_config_stale_bool 0\n"))
       }
@@ -190,8 +192,8 @@ import Testing
   @Test func `Every metric family has a help text`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        _ = try await fixture.event("nodeAssigned")
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        _ = try await fixture.waitForEvent("nodeAssigned")
         let page = speaker.registry.render()
         #expect(
           page.contains("# HELP metallb_speaker_announced Services announced from this node."))

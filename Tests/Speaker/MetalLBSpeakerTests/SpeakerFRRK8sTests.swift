@@ -46,8 +46,8 @@ import Testing
     object?.spec?.bgp?.routers?.first?.prefixes
   }
 
-  private func eventually(
-    _ fixture: SpeakerFixture, namespace: String? = nil,
+  private func waitForConfiguration(
+    in fixture: SpeakerFixture, namespace: String? = nil,
     _ condition: @escaping @Sendable (FRRConfiguration?) -> Bool
   ) async throws -> FRRConfiguration? {
     try await fixture.cluster.eventually(
@@ -55,8 +55,8 @@ import Testing
     ) { condition($0) }
   }
 
-  private func setState(
-    _ fixture: SpeakerFixture, _ change: (inout FRRNodeState.Status) -> Void
+  private func setNodeState(
+    in fixture: SpeakerFixture, _ change: (inout FRRNodeState.Status) -> Void
   ) async throws {
     let name = fixture.nodes[0]
     var object = FRRNodeState(metadata: ObjectMeta(name: name))
@@ -83,7 +83,7 @@ import Testing
             annotations: ["mine": "yes"]), spec: spec))
       let address = "\(fixture.address)/32"
       try await withSpeaker(fixture) {
-        let adopted = try await eventually(fixture) {
+        let adopted = try await waitForConfiguration(in: fixture) {
           $0?.spec?.bgp?.routers?.first?.prefixes == [address]
         }
         let object = try #require(adopted)
@@ -97,11 +97,15 @@ import Testing
         var changed = object
         changed.spec = spec
         _ = try await fixture.client.update(changed)
-        _ = try await eventually(fixture) { $0?.spec?.bgp?.routers?.first?.asn == 64_500 }
+        _ = try await waitForConfiguration(in: fixture) {
+          $0?.spec?.bgp?.routers?.first?.asn == 64_500
+        }
         try await fixture.client.delete(object)
-        _ = try await eventually(fixture) { $0 != nil && $0?.metadata.uid != before.metadata.uid }
+        _ = try await waitForConfiguration(in: fixture) {
+          $0 != nil && $0?.metadata.uid != before.metadata.uid
+        }
       }
-      #expect(prefixes(try await eventually(fixture) { _ in true }) == [address])
+      #expect(prefixes(try await waitForConfiguration(in: fixture) { _ in true }) == [address])
     }
   }
 
@@ -138,9 +142,9 @@ import Testing
     try await withFixture(isExclusive: true) { fixture in
       try await installSchemaWithDefaults(fixture)
       try await withSpeaker(fixture) {
-        let first = try await eventually(fixture) { $0?.spec?.bgp?.routers != nil }
+        let first = try await waitForConfiguration(in: fixture) { $0?.spec?.bgp?.routers != nil }
         #expect(first?.spec?.bgp?.routers?.first?.neighbors?.first?.disableMP == false)
-        try await setState(fixture) { $0.runningConfig = "router bgp 64500" }
+        try await setNodeState(in: fixture) { $0.runningConfig = "router bgp 64500" }
         // The speaker rechecks its object after the status change, and must not write it again.
         _ = try await fixture.client.create(
           BFDProfile(
@@ -150,7 +154,7 @@ import Testing
           BGPPeer.self, "router", namespace: fixture.namespace)
         peer.spec.bfdProfile = "new"
         _ = try await fixture.client.update(peer)
-        let next = try await eventually(fixture) {
+        let next = try await waitForConfiguration(in: fixture) {
           $0?.spec?.bgp?.routers?.first?.neighbors?.first?.bfdProfile == "new"
         }
         #expect(next?.metadata.generation == (first?.metadata.generation ?? 0) + 1)
@@ -160,9 +164,11 @@ import Testing
 
   @Test func `An frr-k8s error is reported in the state and in an event`() async throws {
     try await withFixture { fixture in
-      try await setState(fixture) { $0.lastConversionResult = "failed: different asns (1 != 2)" }
+      try await setNodeState(in: fixture) {
+        $0.lastConversionResult = "failed: different asns (1 != 2)"
+      }
       try await withSpeaker(fixture) {
-        let state = try await fixture.object(ConfigurationState.self) {
+        let state = try await fixture.waitForObject(ConfigurationState.self) {
           $0.status?.result == "Invalid"
         }
         #expect(state.status?.errorSummary?.contains("different asns (1 != 2)") == true)
@@ -170,11 +176,13 @@ import Testing
         let service = try await fixture.client.get(
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([try #require(IPAddress("203.0.113.200"))], of: service)
-        let event = try await fixture.event("announceFailed")
+        let event = try await fixture.waitForEvent("announceFailed")
         #expect(event.involvedObject.name == "web")
         #expect(event.message?.contains("different asns (1 != 2)") == true)
-        try await setState(fixture) { _ in }
-        _ = try await fixture.object(ConfigurationState.self) { $0.status?.result == "Valid" }
+        try await setNodeState(in: fixture) { _ in }
+        _ = try await fixture.waitForObject(ConfigurationState.self) {
+          $0.status?.result == "Valid"
+        }
       }
     }
   }
@@ -196,7 +204,7 @@ import Testing
       session.status = status
       session = try await fixture.client.updateStatus(session)
       try await withSpeaker(fixture) {
-        let reach = try await fixture.object(ServiceBGPStatus.self) { $0.status != nil }
+        let reach = try await fixture.waitForObject(ServiceBGPStatus.self) { $0.status != nil }
         #expect(reach.status?.peers == ["router"])
         // The speaker does not modify the object that frr-k8s owns.
         let sessions = try await fixture.client.list(
@@ -229,7 +237,7 @@ import Testing
           $0.frr.passesSecretsThrough = isPassed
         }
       ) {
-        let object = try await eventually(fixture, namespace: other) { $0 != nil }
+        let object = try await waitForConfiguration(in: fixture, namespace: other) { $0 != nil }
         let neighbor = try #require(object?.spec?.bgp?.routers?.first?.neighbors?.first)
         #expect(neighbor.password == (isPassed ? nil : "very-secret"))
         let reference = SecretReference(name: "router", namespace: other)

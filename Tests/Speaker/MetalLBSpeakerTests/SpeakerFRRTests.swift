@@ -17,7 +17,7 @@ import Testing
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),
   .enabled(if: FRRTestInstance.isInstalled, "needs the Debian packages frr and frr-pythontools"))
 struct SpeakerFRRTests {
-  private static let router = """
+  private static let routerConfiguration = """
      neighbor 192.0.2.1 remote-as 64512
      neighbor 192.0.2.1 passive
      address-family ipv4 unicast
@@ -32,7 +32,7 @@ struct SpeakerFRRTests {
       async throws ->
       Void
   ) async throws {
-    try await FRRTestInstance.withLink(router: Self.router) { node, router in
+    try await FRRTestInstance.withLink(router: Self.routerConfiguration) { node, router in
       try await node.withReloader {
         try await SpeakerFixture.with(nodes: 1, advertisement: nil) { fixture in
           var peer = BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "192.0.2.2")
@@ -63,7 +63,9 @@ struct SpeakerFRRTests {
       }, body)
   }
 
-  private func show(_ address: IPAddress) -> String { "show bgp ipv4 unicast \(address)/32" }
+  private func showRouteCommand(for address: IPAddress) -> String {
+    "show bgp ipv4 unicast \(address)/32"
+  }
 
   @Test func `Routes and status objects are updated throughout a Service's lifecycle`()
     async throws
@@ -71,12 +73,14 @@ struct SpeakerFRRTests {
     try await withFixture { fixture, node, router in
       let log = LogRecorder()
       try await withSpeaker(fixture, node, logger: log.logger) { speaker in
-        try await router.waitForOutput(show(fixture.address)) { $0.contains("64512") }
-        let reload = try await log.line { $0.event == "frrReloaded" }
+        try await router.waitForOutput(showRouteCommand(for: fixture.address)) {
+          $0.contains("64512")
+        }
+        let reload = try await log.waitForLine { $0.event == "frrReloaded" }
         #expect(reload.level == .info)
-        let status = try await fixture.object(ServiceBGPStatus.self) { $0.status != nil }
+        let status = try await fixture.waitForObject(ServiceBGPStatus.self) { $0.status != nil }
         #expect(status.status?.peers == ["router"])
-        let session = try await fixture.object(BGPSessionState.self) {
+        let session = try await fixture.waitForObject(BGPSessionState.self) {
           $0.status?.bgpStatus == .established
         }
         #expect(session.status?.peer == "192.0.2.2")
@@ -85,18 +89,20 @@ struct SpeakerFRRTests {
           BGPAdvertisement.self, "gold", namespace: fixture.namespace)
         advertisement.spec?.communities = ["64500:7", "large:1:2:3"]
         _ = try await fixture.client.update(advertisement)
-        try await router.waitForOutput(show(fixture.address)) {
+        try await router.waitForOutput(showRouteCommand(for: fixture.address)) {
           $0.contains("Community: 64500:7") && $0.contains("Large Community: 1:2:3")
         }
         let service = try await fixture.client.get(
           Service.self, "web", namespace: fixture.namespace)
         let other = try #require(IPAddress("203.0.113.200"))
         try await fixture.setAddresses([other], of: service)
-        try await router.waitForOutput(show(other)) { $0.contains("64512") }
-        try await router.waitForOutput(show(fixture.address)) { !$0.contains("64512") }
+        try await router.waitForOutput(showRouteCommand(for: other)) { $0.contains("64512") }
+        try await router.waitForOutput(showRouteCommand(for: fixture.address)) {
+          !$0.contains("64512")
+        }
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
-        try await router.waitForOutput(show(other)) { !$0.contains("64512") }
-        try await log.line { $0.event == "frrReloaded" && $0.metadata["services"] == "0" }
+        try await router.waitForOutput(showRouteCommand(for: other)) { !$0.contains("64512") }
+        try await log.waitForLine { $0.event == "frrReloaded" && $0.metadata["services"] == "0" }
       }
     }
   }
@@ -104,21 +110,27 @@ struct SpeakerFRRTests {
   @Test func `Extra configuration rejected by FRR is reported, and routes are kept`() async throws {
     try await withFixture { fixture, node, router in
       try await withSpeaker(fixture, node) { _ in
-        try await router.waitForOutput(show(fixture.address)) { $0.contains("64512") }
+        try await router.waitForOutput(showRouteCommand(for: fixture.address)) {
+          $0.contains("64512")
+        }
         _ = try await fixture.client.create(
           ConfigMap(
             metadata: ObjectMeta(name: "bgpextras", namespace: fixture.namespace),
             data: ["extras": "router bgp 64512\n neighbour 192.0.2.2 shutdown\n"]))
-        let state = try await fixture.object(ConfigurationState.self) {
+        let state = try await fixture.waitForObject(ConfigurationState.self) {
           $0.status?.result == "Invalid"
         }
         let summary = try #require(state.status?.errorSummary)
         #expect(summary.contains("bgpextras"), "\(summary)")
         #expect(summary.contains("neighbour 192.0.2.2 shutdown"), "\(summary)")
-        try await router.waitForOutput(show(fixture.address)) { $0.contains("64512") }
+        try await router.waitForOutput(showRouteCommand(for: fixture.address)) {
+          $0.contains("64512")
+        }
 
         try await fixture.client.delete(ConfigMap.self, "bgpextras", namespace: fixture.namespace)
-        _ = try await fixture.object(ConfigurationState.self) { $0.status?.result == "Valid" }
+        _ = try await fixture.waitForObject(ConfigurationState.self) {
+          $0.status?.result == "Valid"
+        }
       }
     }
   }
@@ -127,9 +139,11 @@ struct SpeakerFRRTests {
     try await withFixture { fixture, node, router in
       for _ in 0..<2 {
         try await withSpeaker(fixture, node) { _ in
-          try await router.waitForOutput(show(fixture.address)) { $0.contains("64512") }
+          try await router.waitForOutput(showRouteCommand(for: fixture.address)) {
+            $0.contains("64512")
+          }
           // This shows that the second speaker has applied its own configuration.
-          _ = try await fixture.object(ServiceBGPStatus.self) { $0.status != nil }
+          _ = try await fixture.waitForObject(ServiceBGPStatus.self) { $0.status != nil }
         }
         let statuses = try await fixture.client.list(
           ServiceBGPStatus.self, namespace: fixture.namespace)

@@ -12,7 +12,7 @@ import Testing
 
   @Test func `Speakers unreachable by gossip are members while they are ready`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       var options = try (0..<2).map { try hosts.options($0) }
       options[1].bindAddress = try #require(IPAddress("::1"))
       var pod = try await fixture.client.get(
@@ -24,16 +24,16 @@ import Testing
         await second.checks.wait(for: .configuration)
         try await fixture.withSpeaker(on: fixture.nodes[0], change: { $0.gossip = options[0] }) {
           first in
-          try await first.isAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([fixture.address])
           #expect(second.announcer.current.isUntouched)
           for speaker in [first, second] {
             #expect(
               speaker.registry.render().contains("\nmetallb_memberlist_peers_out_of_reach 1\n"))
           }
           try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
-          try await second.isAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([fixture.address])
           try await fixture.setSpeaker(on: fixture.nodes[0], ready: true)
-          try await second.isAnnouncing([])
+          try await second.waitUntilAnnouncing([])
         }
       }
     }

@@ -35,7 +35,7 @@ struct SpeakerFixture {
       let fixture = SpeakerFixture(
         cluster: cluster, nodes: nodes, address: address ?? .v4(.unspecified))
       do {
-        try await fixture.build(advertisement)
+        try await fixture.createObjects(advertisement: advertisement)
         try await body(fixture)
         try await fixture.removeNodes()
       } catch {
@@ -45,7 +45,7 @@ struct SpeakerFixture {
     }
   }
 
-  private func build(_ advertisement: L2Advertisement.Spec?) async throws {
+  private func createObjects(advertisement: L2Advertisement.Spec?) async throws {
     for node in nodes {
       _ = try await client.create(Node(metadata: ObjectMeta(name: node)))
       try await setNode(node, ready: true)
@@ -136,7 +136,7 @@ struct SpeakerFixture {
   }
 
   /// Waits until the `ServiceL2Status` objects satisfy the condition and returns them.
-  func statuses(
+  func waitForStatuses(
     _ description: String, where condition: ([ServiceL2Status]) -> Bool
   ) async throws -> [ServiceL2Status] {
     try await cluster.firstResult(listing: ServiceL2Status.self) { condition($0) ? $0 : nil }

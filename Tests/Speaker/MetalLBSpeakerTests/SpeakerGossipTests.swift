@@ -28,32 +28,32 @@ import Testing
 
   @Test func `The only gossip member announces regardless of Pod readiness`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(1, of: fixture) { second in
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
         try await withSpeaker(0, of: fixture) { first in
-          try await first.isAnnouncing([fixture.address])
-          try await second.isAnnouncing([])
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
         }
         // The first speaker left gracefully.
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
       }
     }
   }
 
   @Test func `A starting speaker never takes addresses from other speakers`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(0, of: fixture) { first in
-        try await first.isAnnouncing([fixture.address])
+        try await first.waitUntilAnnouncing([fixture.address])
         for _ in 0..<3 {
           let log = LogRecorder()
           try await withSpeaker(1, of: fixture, logger: log.logger) { second in
-            let decision = try await log.line { $0.isWithdrawal(of: fixture.service) }
+            let decision = try await log.waitForLine { $0.isWithdrawal(of: fixture.service) }
             #expect(decision.metadata["reason"] == "notOwner")
             #expect(second.announcer.current.isUntouched)
           }
-          #expect(first.announcer.current.announced == [fixture.address: .all])
+          #expect(first.announcer.current.announcedAddresses == [fixture.address: .all])
         }
       }
     }
@@ -63,12 +63,12 @@ import Testing
     async throws
   {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
       let log = LogRecorder()
       try await withSpeaker(1, of: fixture, logger: log.logger) { second in
-        try await second.isAnnouncing([fixture.address])
-        let decision = try await log.line { $0.isWithdrawal(of: fixture.service) }
+        try await second.waitUntilAnnouncing([fixture.address])
+        let decision = try await log.waitForLine { $0.isWithdrawal(of: fixture.service) }
         #expect(decision.metadata["reason"] == "notOwner")
       }
     }
@@ -77,7 +77,7 @@ import Testing
   @Test func `Speakers exchange their MAC addresses and retain them after one leaves`() async throws
   {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       let macs = try ["02:00:00:00:00:01", "02:00:00:00:00:02"].map {
         try #require(MACAddress($0))
       }
@@ -94,7 +94,7 @@ import Testing
         }
         // The speaker has left, but might reappear on the link before it rejoins gossip.
         try await first.announcer.eventually {
-          $0.announced == [fixture.address: .all]
+          $0.announcedAddresses == [fixture.address: .all]
             && $0.peers.macAddresses == [macs[0]: node, macs[1]: node]
         }
       }
@@ -105,19 +105,19 @@ import Testing
     async throws
   {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       let options = try hosts.options(0)
       let announcer = FakeLayer2Daemon(interfaces: [])
       try await withSpeaker(1, of: fixture) { second in
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
         try await fixture.withSpeaker(
           on: fixture.nodes[0], announcer: announcer, change: { $0.gossip = options }
         ) { first in
           await first.checks.wait(for: .configuration)
           announcer.setInterfaces(["eth0"])
           // No other event would trigger a reconciliation.
-          try await first.isAnnouncing([fixture.address])
-          try await second.isAnnouncing([])
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
         }
       }
     }
@@ -127,10 +127,10 @@ import Testing
     async throws
   {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(0, of: fixture) { first in
         try await withSpeaker(1, of: fixture) { second in
-          try await first.isAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([fixture.address])
           // This interface supports only Neighbor Discovery.
           let tunnel = ResponderInterface(
             index: 1, name: "tun0", macAddress: .zero, supportsARP: false,
@@ -138,19 +138,19 @@ import Testing
           first.announcer.setInterfaces([
             InterfaceStatus(index: 1, name: "tun0", usability: .usable(tunnel))
           ])
-          try await second.isAnnouncing([fixture.address])
-          try await first.isAnnouncing([])
+          try await second.waitUntilAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([])
           first.announcer.setInterfaces(["eth0"])
-          try await first.isAnnouncing([fixture.address])
-          try await second.isAnnouncing([])
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
         }
       }
     }
   }
 
   /// Runs the second node's speaker with the given MAC address while `body` runs.
-  private func withSecond(
-    at host: Int, _ macAddress: MACAddress, of fixture: SpeakerFixture,
+  private func withSecondSpeaker(
+    at host: Int, macAddress: MACAddress, of fixture: SpeakerFixture,
     _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     let gossip = try hosts.options(host)
@@ -165,19 +165,19 @@ import Testing
 
   @Test func `A rebuilt machine rejoins with the same name at a new address`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       let old = try #require(MACAddress("02:00:00:00:00:01"))
       let new = try #require(MACAddress("02:00:00:00:00:02"))
       let node = fixture.nodes[1]
       try await withSpeaker(0, of: fixture) { first in
         // The new machine starts before any speaker has noticed that the old one is gone.
-        try await withSecond(at: 1, old, of: fixture) { _ in
+        try await withSecondSpeaker(at: 1, macAddress: old, of: fixture) { _ in
           try await first.announcer.eventually { $0.peers.macAddresses == [old: node] }
           var pod = try await fixture.client.get(
             Pod.self, "speaker-\(node)", namespace: fixture.namespace)
           pod.status?.podIP = "\(try hosts.host(2))"
           _ = try await fixture.client.updateStatus(pod)
-          try await withSecond(at: 2, new, of: fixture) { _ in
+          try await withSecondSpeaker(at: 2, macAddress: new, of: fixture) { _ in
             try await first.announcer.eventually { $0.peers.macAddresses == [new: node] }
           }
         }
@@ -187,13 +187,13 @@ import Testing
 
   @Test func `A speaker failure is detected without the API server`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(1, of: fixture) { second in
         try await runAndKill(fixture) { first in
-          try await first.isAnnouncing([fixture.address])
-          try await second.isAnnouncing([])
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
         }
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
         let page = second.registry.render()
         #expect(page.contains("\nmetallb_memberlist_members 1\n"))
         let lines = page.split(separator: "\n")
@@ -225,28 +225,28 @@ import Testing
 
   @Test func `Membership is based on readiness when the gossip key is missing`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       let directory = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
       try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
       defer { try? FileManager.default.removeItem(at: directory) }
       try await withSpeaker(0, of: fixture, change: { $0.secretDirectory = directory.path }) {
         first in
-        try await first.isAnnouncing([fixture.address])
+        try await first.waitUntilAnnouncing([fixture.address])
         try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
-        try await first.isAnnouncing([])
+        try await first.waitUntilAnnouncing([])
       }
     }
   }
 
   @Test func `Speakers with the same key can communicate`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       let keyed: (inout GossipOptions) -> Void = { $0.secret = "a secret" }
       try await withSpeaker(1, of: fixture, change: keyed) { second in
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
         try await withSpeaker(0, of: fixture, change: keyed) { first in
-          try await first.isAnnouncing([fixture.address])
-          try await second.isAnnouncing([])
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
         }
       }
     }

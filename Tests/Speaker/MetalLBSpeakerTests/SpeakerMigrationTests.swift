@@ -41,17 +41,19 @@ import Testing
 
   /// Runs `body` while a speaker announces an address from the ConfigMap's pool, and then checks that the address was
   /// never withdrawn or handed over.
-  private func check(_ body: (SpeakerFixture) async throws -> Void) async throws {
+  private func expectUninterruptedAnnouncement(during body: (SpeakerFixture) async throws -> Void)
+    async throws
+  {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let address = try #require(IPAddress(Self.address))
       let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
       try await fixture.setAddresses([address], of: service)
       try await createConfigMap(fixture)
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([address])
+        try await speaker.waitUntilAnnouncing([address])
         try await body(fixture)
         let state = speaker.announcer.current
-        #expect(Set(state.announced.keys) == [address])
+        #expect(Set(state.announcedAddresses.keys) == [address])
         #expect(state.withdrawals == [:])
         #expect(state.handovers == [:])
       }
@@ -60,36 +62,36 @@ import Testing
 
   /// Waits until the speaker's `ConfigurationState` has this result and its error summary contains the given text, if
   /// any.
-  private func eventually(
-    _ fixture: SpeakerFixture, _ result: ConfigurationState.ValidationResult,
-    _ fragment: String? = nil
+  private func waitForValidation(
+    in fixture: SpeakerFixture, result: ConfigurationState.ValidationResult,
+    errorText fragment: String? = nil
   ) async throws {
-    _ = try await fixture.state(of: fixture.nodes[0]) { state in
+    _ = try await fixture.waitForState(of: fixture.nodes[0]) { state in
       state?.status?.result == result
         && fragment.map { state?.status?.errorSummary?.contains($0) == true } ?? true
     }
   }
 
   @Test func `Announcements continue when the resources are created first`() async throws {
-    try await check { fixture in
-      try await eventually(fixture, "Valid")
+    try await expectUninterruptedAnnouncement { fixture in
+      try await waitForValidation(in: fixture, result: "Valid")
       try await createPool("old", "198.51.100.0-198.51.100.255", fixture)
       // This pool differs from the ConfigMap, so the validation result changes once the speaker has seen both pools,
       // and again once it has seen the deletion.
       try await createPool("other", "192.0.2.0/25", fixture)
-      try await eventually(fixture, "Invalid", "192.0.2.0/24")
+      try await waitForValidation(in: fixture, result: "Invalid", errorText: "192.0.2.0/24")
       try await deleteConfigMap(fixture)
-      try await eventually(fixture, "Valid")
+      try await waitForValidation(in: fixture, result: "Valid")
     }
   }
 
   @Test func `Announcements continue when the ConfigMap is deleted first`() async throws {
-    try await check { fixture in
+    try await expectUninterruptedAnnouncement { fixture in
       try await deleteConfigMap(fixture)
-      try await eventually(fixture, "Invalid", "metallb convert")
+      try await waitForValidation(in: fixture, result: "Invalid", errorText: "metallb convert")
       try await createPool("old", "198.51.100.0/24", fixture)
       try await createPool("other", "192.0.2.0/24", fixture)
-      try await eventually(fixture, "Valid")
+      try await waitForValidation(in: fixture, result: "Valid")
     }
   }
 }

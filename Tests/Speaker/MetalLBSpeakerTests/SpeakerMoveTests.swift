@@ -26,7 +26,7 @@ struct SpeakerMoveTests {
     var client: TestNamespace
     var observer: ARPObserver
 
-    static func peer(_ index: Int) -> String { "198.51.100.\(index + 1)" }
+    static func nodeAddress(_ index: Int) -> String { "198.51.100.\(index + 1)" }
   }
 
   private func withTopology(
@@ -42,13 +42,13 @@ struct SpeakerMoveTests {
         try await TestNamespace.connect(
           (node, "eth0", "\(macs[index])"), (client, port, "02:00:00:00:01:0\(index)"))
         try await client.ip("link", "set", port, "master", "br0")
-        try await node.ip("addr", "add", "\(Topology.peer(index))/24", "dev", "eth0")
+        try await node.ip("addr", "add", "\(Topology.nodeAddress(index))/24", "dev", "eth0")
       }
       try await SpeakerFixture.with(advertisement: advertisement) { fixture in
-        try await hosts.placePods(fixture)
+        try await hosts.assignPodIPs(in: fixture)
         for (index, node) in fixture.nodes.enumerated() {
           try await fixture.setInternalAddress(
-            try #require(IPAddress(Topology.peer(index))), of: node)
+            try #require(IPAddress(Topology.nodeAddress(index))), of: node)
         }
         guard case .v4(let address) = fixture.address else { return }
         try await ARPObserver.with(client, "br0", requesting: address) { observer in
@@ -76,7 +76,7 @@ struct SpeakerMoveTests {
       await speaker.checks.wait(for: .sockets)
       // Announce the node's own address, as normal traffic between nodes would.
       try await topology.nodes[index].run(
-        "arping", "-U", "-c", "1", "-I", "eth0", Topology.peer(index))
+        "arping", "-U", "-c", "1", "-I", "eth0", Topology.nodeAddress(index))
       try await body()
     }
   }

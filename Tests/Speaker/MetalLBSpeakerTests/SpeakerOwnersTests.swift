@@ -14,7 +14,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct SpeakerOwnersTests {
   private let hosts = GossipHosts()
 
-  private static let balanced: L2Advertisement.Spec = {
+  private static let balancedAdvertisement: L2Advertisement.Spec = {
     var spec = L2Advertisement.Spec()
     spec.extensions = .init()
     spec.extensions?.ownership = "Balanced"
@@ -31,7 +31,7 @@ import Testing
   }
 
   /// Creates a DaemonSet that owns the speaker Pods and outlives them.
-  private func ownPods(_ fixture: SpeakerFixture) async throws -> OwnerReference {
+  private func createOwningDaemonSet(in fixture: SpeakerFixture) async throws -> OwnerReference {
     let labels = ["component": "speaker"]
     var pod = PodSpec()
     pod.containers = [Container(name: "speaker", image: "speaker")]
@@ -53,13 +53,13 @@ import Testing
   @Test func `A returning node takes no address, and ownership outlives the speakers`()
     async throws
   {
-    try await SpeakerFixture.with(advertisement: Self.balanced) { fixture in
-      try await hosts.placePods(fixture)
-      let owner = try await ownPods(fixture)
+    try await SpeakerFixture.with(advertisement: Self.balancedAdvertisement) { fixture in
+      try await hosts.assignPodIPs(in: fixture)
+      let owner = try await createOwningDaemonSet(in: fixture)
       // The second node starts alone, although the first node would win upstream's election.
       try await withSpeaker(1, of: fixture) { second in
-        try await second.isAnnouncing([fixture.address])
-        let written = try await fixture.statuses("the owner is written down") {
+        try await second.waitUntilAnnouncing([fixture.address])
+        let written = try await fixture.waitForStatuses("the owner is written down") {
           $0.first?.status?.extensions?.addresses != nil
         }
         #expect(written.map { $0.status?.node } == [fixture.nodes[1]])
@@ -67,9 +67,9 @@ import Testing
         #expect(written.first?.metadata.ownerReferences.first?.blockOwnerDeletion != true)
         let log = LogRecorder()
         try await withSpeaker(0, of: fixture, logger: log.logger) { first in
-          let decision = try await log.line { $0.isWithdrawal(of: fixture.service) }
+          let decision = try await log.waitForLine { $0.isWithdrawal(of: fixture.service) }
           #expect(decision.metadata["reason"] == "notOwner")
-          #expect(second.announcer.current.announced == [fixture.address: .all])
+          #expect(second.announcer.current.announcedAddresses == [fixture.address: .all])
           // A user requests a different owner.
           let text = AddressOwners.Record.annotationValue(successors: [
             fixture.address: fixture.nodes[0]
@@ -82,15 +82,15 @@ import Testing
                 "annotations": [AddressOwners.Record.successorAnnotation: .string(text)]
               ]
             ]))
-          try await first.isAnnouncing([fixture.address])
-          try await second.isAnnouncing([])
-          _ = try await fixture.statuses("the last owner's object is gone") {
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
+          _ = try await fixture.waitForStatuses("the last owner's object is gone") {
             $0.map { $0.status?.node } == [fixture.nodes[0]]
           }
         }
         // The first speaker left gracefully.
-        try await second.isAnnouncing([fixture.address])
-        _ = try await fixture.statuses("both wrote") {
+        try await second.waitUntilAnnouncing([fixture.address])
+        _ = try await fixture.waitForStatuses("both wrote") {
           $0.contains { $0.status?.extensions?.addresses?.first?.term ?? 0 > 2 }
         }
       }
@@ -103,8 +103,8 @@ import Testing
 
   @Test func `A Service with two addresses is announced from two nodes`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
-      _ = try await ownPods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
+      _ = try await createOwningDaemonSet(in: fixture)
       let further = try #require(fixture.address.advanced(by: 1))
       var service = try await fixture.client.get(
         Service.self, fixture.service.name, namespace: fixture.namespace)
@@ -112,21 +112,21 @@ import Testing
       service = try await fixture.client.update(service)
       try await fixture.setAddresses([fixture.address, further], of: service)
       try await withSpeaker(0, of: fixture) { first in
-        try await first.isAnnouncing([fixture.address, further])
+        try await first.waitUntilAnnouncing([fixture.address, further])
         try await withSpeaker(1, of: fixture) { second in
           // One of the two addresses moves as soon as a node without one is available.
-          try await second.announcer.eventually { $0.announced.count == 1 }
-          try await first.announcer.eventually { $0.announced.count == 1 }
-          let written = try await fixture.statuses("both are written down") {
+          try await second.announcer.eventually { $0.announcedAddresses.count == 1 }
+          try await first.announcer.eventually { $0.announcedAddresses.count == 1 }
+          let written = try await fixture.waitForStatuses("both are written down") {
             $0.effective.count == 2 && !$0.effective.hasConflictingOwners
           }
           // The placement is stable only once both records are written.
-          let all = Set(first.announcer.current.announced.keys)
-            .union(second.announcer.current.announced.keys)
+          let all = Set(first.announcer.current.announcedAddresses.keys)
+            .union(second.announcer.current.announcedAddresses.keys)
           #expect(all == [fixture.address, further])
           #expect(Set(written.compactMap { $0.status?.node }) == Set(fixture.nodes))
         }
-        try await first.isAnnouncing([fixture.address, further])
+        try await first.waitUntilAnnouncing([fixture.address, further])
       }
     }
   }

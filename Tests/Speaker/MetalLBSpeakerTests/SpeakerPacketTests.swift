@@ -78,7 +78,7 @@ struct SpeakerPacketTests {
   private func expectOwner(_ index: Int, of fixture: SpeakerFixture, from client: TestNamespace)
     async throws
   {
-    _ = try await fixture.statuses("names the owner") {
+    _ = try await fixture.waitForStatuses("names the owner") {
       $0.count == 1 && $0.first?.status?.node == fixture.nodes[index]
     }
     let end = ContinuousClock.now + .seconds(20)

@@ -11,17 +11,17 @@ import Timekeeping
 /// A fake kube-proxy that has rules for existing Services, and applies later changes only when the test calls
 /// `catchUp()`.
 private final class SlowProxy: Sendable {
-  private let caughtUp = Mutex<Duration?>(nil)
+  private let catchUpTime = Mutex<Duration?>(nil)
   let requests: AsyncStream<Void>
   private let requestContinuation: AsyncStream<Void>.Continuation
 
   init() { (requests, requestContinuation) = AsyncStream.makeStream() }
 
-  func catchUp() { caughtUp.withLock { $0 = TimeSource.systemTime() } }
+  func catchUp() { catchUpTime.withLock { $0 = TimeSource.systemTime() } }
 
-  @Sendable func report() async -> KubeProxySyncStatus? {
+  @Sendable func fetchSyncStatus() async -> KubeProxySyncStatus? {
     let now = TimeSource.systemTime()
-    let synced = caughtUp.withLock(\.self) ?? .seconds(1)
+    let synced = catchUpTime.withLock(\.self) ?? .seconds(1)
     let page = [
       ("last_queued_timestamp_seconds", synced == .seconds(1) ? now : synced),
       ("last_timestamp_seconds", synced), ("duration_seconds_count", .seconds(1)),
@@ -40,17 +40,17 @@ private final class SlowProxy: Sendable {
       let other = try #require(IPAddress("203.0.113.200"))
       let (announcer, proxy) = (FakeLayer2Daemon(), SlowProxy())
       try await fixture.withSpeaker(
-        on: fixture.nodes[0], announcer: announcer, proxyStatus: proxy.report
+        on: fixture.nodes[0], announcer: announcer, proxyStatus: proxy.fetchSyncStatus
       ) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let service = try await fixture.client.get(
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([fixture.address, other], of: service)
         var requests = proxy.requests.makeAsyncIterator()
         for _ in 0..<3 { await requests.next() }
-        #expect(Set(announcer.current.announced.keys) == [fixture.address])
+        #expect(Set(announcer.current.announcedAddresses.keys) == [fixture.address])
         proxy.catchUp()
-        try await speaker.isAnnouncing([fixture.address, other])
+        try await speaker.waitUntilAnnouncing([fixture.address, other])
       }
     }
   }

@@ -19,7 +19,7 @@ import Testing
     try await SpeakerFixture.with { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0], change: { $0.version = "1.4.0" }) {
         speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         var probeResult = LinkProbeResult()
         probeResult.interfaces = ["eth0"]
         probeResult.connections = [
@@ -54,13 +54,13 @@ import Testing
       // The second node announces because the first is not ready. It then loses the address and takes it over again.
       try await fixture.setNode(fixture.nodes[0], ready: false)
       try await fixture.withSpeaker(on: fixture.nodes[1]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        _ = try await fixture.statuses("of the second node") { !$0.isEmpty }
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        _ = try await fixture.waitForStatuses("of the second node") { !$0.isEmpty }
         try await fixture.setNode(fixture.nodes[0], ready: true)
-        try await speaker.isAnnouncing([])
+        try await speaker.waitUntilAnnouncing([])
         try await fixture.setNode(fixture.nodes[0], ready: false)
-        try await speaker.isAnnouncing([fixture.address])
-        let statuses = try await fixture.statuses("that name the node before") {
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        let statuses = try await fixture.waitForStatuses("that name the node before") {
           $0.contains { $0.status?.extensions?.previous != nil }
         }
         let previous = statuses.compactMap { $0.status?.extensions?.previous }.first
@@ -94,7 +94,7 @@ import Testing
             return spec
           }()))
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         for name in ["inner", "nothing"] {
           let about = NamespacedName(namespace: fixture.namespace, name: name)
           let response = try await fixture.query(
@@ -112,7 +112,7 @@ import Testing
   @Test func `The thirty-first query within a minute is rejected`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         for _ in 0..<30 {
           let response = try await fixture.query(speaker.node, about: fixture.service, [.answer])
           #expect(response.error == nil)
@@ -131,7 +131,7 @@ extension SpeakerFixture {
     _ node: String, about service: NamespacedName?, _ topics: [SpeakerQuery.Topic]
   ) async throws -> SpeakerResponse {
     let id = cluster.uniqueName("question")
-    let acceptingState = try await state(of: node) { $0?.acceptsQueries == true }
+    let acceptingState = try await waitForState(of: node) { $0?.acceptsQueries == true }
     _ = try await client.patch(
       ConfigurationState.resource, acceptingState?.metadata.name ?? "", namespace: namespace,
       .merge([
@@ -143,7 +143,7 @@ extension SpeakerFixture {
         ]
       ]))
     var response: SpeakerResponse?
-    _ = try await state(of: node) { state in
+    _ = try await waitForState(of: node) { state in
       response = state?.metadata.annotations[SpeakerResponse.annotation]
         .flatMap { SpeakerResponse(annotation: $0) }
       return response?.id == id

@@ -13,9 +13,11 @@ import Testing
   private let hosts = GossipHosts()
   private let log = LogRecorder()
 
-  private func account(_ fixture: SpeakerFixture, pods verbs: [String]) async throws -> APIClient {
+  private func makeClient(in fixture: SpeakerFixture, podVerbs verbs: [String]) async throws
+    -> APIClient
+  {
     let read = ["get", "list", "watch"]
-    return try await fixture.cluster.account(
+    return try await fixture.cluster.createAccount(
       "speaker",
       [
         PolicyRule(
@@ -49,12 +51,12 @@ import Testing
 
   @Test func `Ready Pods count as speakers when Pods can only be listed`() async throws {
     try await SpeakerFixture.with { fixture in
-      let client = try await account(fixture, pods: ["get", "list"])
+      let client = try await makeClient(in: fixture, podVerbs: ["get", "list"])
       // This makes the second node the leader.
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
       try await fixture.withSpeaker(on: fixture.nodes[1], client: client, logger: log.logger) {
         speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         await speaker.checks.wait(for: .configuration)
         expectOneWarning()
       }
@@ -64,13 +66,13 @@ import Testing
   @Test(.needsExclusiveCluster)
   func `Every ready Node is a member when Pods cannot be read`() async throws {
     try await SpeakerFixture.with(isExclusive: true) { fixture in
-      let client = try await account(fixture, pods: ["get"])
+      let client = try await makeClient(in: fixture, podVerbs: ["get"])
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
       try await fixture.withSpeaker(on: fixture.nodes[1], client: client, logger: log.logger) {
         second in
-        try await log.line { $0.metadata["reason"] == "notOwner" }
+        try await log.waitForLine { $0.metadata["reason"] == "notOwner" }
         try await fixture.setNode(fixture.nodes[0], ready: false)
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
         expectOneWarning()
       }
     }
@@ -78,18 +80,18 @@ import Testing
 
   @Test func `Speakers find each other by gossip when Pods can only be listed`() async throws {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
-      let client = try await account(fixture, pods: ["get", "list"])
+      try await hosts.assignPodIPs(in: fixture)
+      let client = try await makeClient(in: fixture, podVerbs: ["get", "list"])
       let (first, second) = (try hosts.options(0), try hosts.options(1))
       try await fixture.withSpeaker(
         on: fixture.nodes[1], client: client, logger: log.logger, change: { $0.gossip = second }
       ) { other in
-        try await other.isAnnouncing([fixture.address])
+        try await other.waitUntilAnnouncing([fixture.address])
         try await fixture.withSpeaker(
           on: fixture.nodes[0], client: client, change: { $0.gossip = first }
         ) { leader in
-          try await leader.isAnnouncing([fixture.address])
-          try await other.isAnnouncing([])
+          try await leader.waitUntilAnnouncing([fixture.address])
+          try await other.waitUntilAnnouncing([])
         }
         expectOneWarning()
       }
@@ -98,31 +100,31 @@ import Testing
 
   @Test func `Readiness is used instead of gossip when Pods cannot be read`() async throws {
     try await SpeakerFixture.with { fixture in
-      let client = try await account(fixture, pods: ["get"])
+      let client = try await makeClient(in: fixture, podVerbs: ["get"])
       let options = try hosts.options(0)
       try await fixture.withSpeaker(
         on: fixture.nodes[0], client: client, change: { $0.gossip = options }
-      ) { speaker in try await speaker.isAnnouncing([fixture.address]) }
+      ) { speaker in try await speaker.waitUntilAnnouncing([fixture.address]) }
     }
   }
 
   @Test func `Listed Pods determine membership when the gossip key is missing`() async throws {
     try await SpeakerFixture.with { fixture in
-      let client = try await account(fixture, pods: ["get", "list"])
+      let client = try await makeClient(in: fixture, podVerbs: ["get", "list"])
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
       var options = try hosts.options(1)
       options.secretDirectory = "/nonexistent"
       let gossip = options
       try await fixture.withSpeaker(
         on: fixture.nodes[1], client: client, change: { $0.gossip = gossip }
-      ) { speaker in try await speaker.isAnnouncing([fixture.address]) }
+      ) { speaker in try await speaker.waitUntilAnnouncing([fixture.address]) }
     }
   }
 
   @Test(.faultInjection)
   func `A failed initial list is retried quickly`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
-      let client = try await account(fixture, pods: ["get", "list"])
+      let client = try await makeClient(in: fixture, podVerbs: ["get", "list"])
       let fault = try fixture.cluster.inject(
         .status(500), ["pods"], verbs: ["list"],
         users: ["system:serviceaccount:\(fixture.namespace):speaker"], .init(count: 2))
@@ -131,7 +133,7 @@ import Testing
         on: fixture.nodes[0], client: client, change: { $0.gossip = options }
       ) { speaker in
         // This succeeds within 30 seconds, although the normal polling interval is a minute.
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
       }
       #expect(fault.remove().affected == 2)
     }

@@ -33,17 +33,19 @@ import Testing
     async throws
   {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       let links = NodeMACAddresses(["eth0": try macAddress(0)])
       try await withSpeaker(1, of: fixture) { second in
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
         for _ in 0..<2 {
           try await withSpeaker(0, of: fixture) { first in
-            try await first.isAnnouncing([fixture.address])
-            try await second.announcer.eventually { $0.announced == [:] && $0.assisted == [:] }
+            try await first.waitUntilAnnouncing([fixture.address])
+            try await second.announcer.eventually {
+              $0.announcedAddresses == [:] && $0.assistedAddresses == [:]
+            }
           }
-          try await second.announcer.eventually { $0.assisted == [fixture.address: links] }
-          #expect(second.announcer.current.announced == [:])
+          try await second.announcer.eventually { $0.assistedAddresses == [fixture.address: links] }
+          #expect(second.announcer.current.announcedAddresses == [:])
         }
       }
     }

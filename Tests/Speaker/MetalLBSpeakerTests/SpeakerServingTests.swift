@@ -38,7 +38,7 @@ import Testing
     async throws
   {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(1, of: fixture) { second in
         func setOutcome(_ outcome: LinkProbe.Connection.Outcome) {
           second.announcer.probeResult.withLock {
@@ -47,16 +47,20 @@ import Testing
         }
         setOutcome(.open(after: .zero))
         try await withSpeaker(0, of: fixture) { first in
-          try await first.isAnnouncing([fixture.address])
-          try await second.announcer.eventually { $0.announced == [:] && $0.synProbes > 0 }
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.announcer.eventually {
+            $0.announcedAddresses == [:] && $0.synProbeCount > 0
+          }
         }
-        let count = second.announcer.current.synProbes
-        try await second.announcer.eventually { $0.synProbes > count + 1 && $0.assisted != [:] }
-        #expect(second.announcer.current.announced == [:])
+        let count = second.announcer.current.synProbeCount
+        try await second.announcer.eventually {
+          $0.synProbeCount > count + 1 && $0.assistedAddresses != [:]
+        }
+        #expect(second.announcer.current.announcedAddresses == [:])
         setOutcome(.refused(after: .zero))
-        _ = try await fixture.event(
+        _ = try await fixture.waitForEvent(
           EventReason.nodeNotServing.rawValue, namespace: "default", about: fixture.nodes[0])
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
       }
     }
   }
@@ -65,7 +69,7 @@ import Testing
     async throws
   {
     try await SpeakerFixture.with { fixture in
-      try await hosts.placePods(fixture)
+      try await hosts.assignPodIPs(in: fixture)
       let api = try await fixture.client.get(Service.self, "kubernetes", namespace: "default")
       let clusterIP = try #require(api.spec?.clusterIP.flatMap { IPAddress($0) })
       // An API server on the loopback address publishes no endpoint.
@@ -87,10 +91,10 @@ import Testing
       }
       try await withSpeaker(1, of: fixture) { second in
         try await withSpeaker(0, of: fixture, runProbe: runProbe) { first in
-          _ = try await fixture.event(
+          _ = try await fixture.waitForEvent(
             EventReason.kubeProxyFailed.rawValue, namespace: "default", about: fixture.nodes[0])
-          try await first.isAnnouncing([])
-          try await second.isAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([])
+          try await second.waitUntilAnnouncing([fixture.address])
           _ = try await fixture.cluster.eventually(
             ConfigurationState.self, "speaker-\(fixture.nodes[1])"
           ) { state in

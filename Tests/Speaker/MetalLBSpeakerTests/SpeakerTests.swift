@@ -18,10 +18,10 @@ import Testing
     try await SpeakerFixture.with { fixture in
       let node = fixture.nodes[0]
       try await fixture.withSpeaker(on: node) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        #expect(speaker.announcer.current.announced[fixture.address] == .all)
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
 
-        let statuses = try await fixture.statuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
         let status = try #require(statuses.first)
         #expect(statuses.count == 1)
         #expect(status.metadata.name.hasPrefix("l2-"))
@@ -37,7 +37,7 @@ import Testing
           status.metadata.ownerReferences
             == [pod.ownerReference(controller: false, blockOwnerDeletion: false)])
 
-        let event = try await fixture.event("nodeAssigned")
+        let event = try await fixture.waitForEvent("nodeAssigned")
         #expect(event.message == "announcing from node \"\(node)\" with protocol \"layer2\"")
         #expect(event.type == "Normal")
         #expect(event.source?.component == "metallb-speaker")
@@ -46,7 +46,7 @@ import Testing
             "metallb_speaker_announced{ip=\"\(fixture.address)\",node=\"\(node)\",protocol=\"layer2\",service=\"\(fixture.service)\"} 1\n"
           ))
         await speaker.checks.wait(for: .sockets)
-        #expect(Set(speaker.checks.all) == Set(MetalLBSpeakerService.Check.allCases))
+        #expect(Set(speaker.checks.all) == Set(MetalLBSpeakerService.ReadinessCheck.allCases))
       }
     }
   }
@@ -55,8 +55,8 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let node = fixture.nodes[0]
       try await fixture.withSpeaker(on: node) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        let good = try await fixture.state(of: node) { $0?.status?.result == "Valid" }
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        let good = try await fixture.waitForState(of: node) { $0?.status?.result == "Valid" }
         #expect(good?.metadata.labels["metallb.io/component-type"] == "speaker")
         #expect(good?.metadata.labels["metallb.io/node-name"] == node)
         #expect(good?.metadata.ownerReferences.map(\.name) == ["speaker-\(node)"])
@@ -69,10 +69,10 @@ import Testing
           IPAddressPool(
             metadata: ObjectMeta(name: "bad", namespace: fixture.namespace),
             spec: IPAddressPool.Spec(addresses: ["no address"])))
-        let bad = try await fixture.state(of: node) { $0?.status?.result == "Invalid" }
+        let bad = try await fixture.waitForState(of: node) { $0?.status?.result == "Invalid" }
         #expect(bad?.status?.errorSummary?.contains("bad") == true)
         #expect(bad?.metadata.annotations == [:])
-        #expect(speaker.announcer.current.announced[fixture.address] == .all)
+        #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
       }
     }
   }
@@ -83,8 +83,8 @@ import Testing
     try await SpeakerFixture.with(nodes: 1, advertisement: spec) { fixture in
       let node = fixture.nodes[0]
       try await fixture.withSpeaker(on: node) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        let warned = try await fixture.state(of: node) {
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        let warned = try await fixture.waitForState(of: node) {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
         #expect(warned?.status?.result == "Valid")
@@ -92,7 +92,7 @@ import Testing
           warned?.status?.conditions?.last?.message.contains("no interface \"eht1\"") == true)
         // The missing interface appears.
         speaker.announcer.setInterfaces(["eth0", "eht1"])
-        _ = try await fixture.state(of: node) {
+        _ = try await fixture.waitForState(of: node) {
           $0?.status?.conditions?.last?.reason == "NoWarnings"
         }
       }
@@ -105,25 +105,25 @@ import Testing
     try await SpeakerFixture.with { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[1]) { second in
         try await fixture.withSpeaker(on: fixture.nodes[0]) { first in
-          try await first.isAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([fixture.address])
           #expect(second.announcer.current.isUntouched)
 
           try await fixture.setNode(fixture.nodes[0], ready: false)
-          try await second.isAnnouncing([fixture.address])
-          try await first.isAnnouncing([])
-          let statuses = try await fixture.statuses("moved") {
+          try await second.waitUntilAnnouncing([fixture.address])
+          try await first.waitUntilAnnouncing([])
+          let statuses = try await fixture.waitForStatuses("moved") {
             $0.count == 1 && $0.first?.status?.node == fixture.nodes[1]
           }
           #expect(statuses.count == 1)
           #expect(!first.registry.render().contains("metallb_speaker_announced"))
 
           try await fixture.setNode(fixture.nodes[0], ready: true)
-          try await first.isAnnouncing([fixture.address])
-          try await second.isAnnouncing([])
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
         }
         // The first speaker has withdrawn and stopped, but its Pod is still marked as ready.
         try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
-        try await second.isAnnouncing([fixture.address])
+        try await second.waitUntilAnnouncing([fixture.address])
       }
     }
   }
@@ -132,11 +132,11 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let announcer = FakeLayer2Daemon()
       try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        _ = try await fixture.statuses("written") { $0.first?.status != nil }
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        _ = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
         #expect(!announcer.current.isStopped)
       }
-      #expect(announcer.current.announced.isEmpty)
+      #expect(announcer.current.announcedAddresses.isEmpty)
       #expect(announcer.current.withdrawals == [fixture.address: 1])
       #expect(announcer.current.isStopped)
       let left = try await fixture.client.list(ServiceL2Status.self, namespace: fixture.namespace)
@@ -149,11 +149,11 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
       try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
-        let decision = try await log.line { $0.isWithdrawal(of: fixture.service) }
+        let decision = try await log.waitForLine { $0.isWithdrawal(of: fixture.service) }
         #expect(decision.metadata["reason"] == "noCandidate")
         #expect(speaker.announcer.current.isUntouched)
         try await fixture.setSpeaker(on: fixture.nodes[0], ready: true)
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
       }
     }
   }
@@ -169,14 +169,14 @@ import Testing
   ) async throws {
     let log = LogRecorder()
     try await SpeakerFixture.with(nodes: 1) { fixture in
-      let client = try await fixture.cluster.account(
+      let client = try await fixture.cluster.createAccount(
         "speaker", [PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: ["*"])])
       let fault = try fixture.cluster.inject(
         .status(500), [resource], verbs: ["list", "watch"],
         users: ["system:serviceaccount:\(fixture.namespace):speaker"], .init(count: 2))
       try await fixture.withSpeaker(on: fixture.nodes[0], client: client, logger: log.logger) {
         speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         #expect(!log.lines.contains { $0.isWithdrawal(of: fixture.service) })
       }
       #expect(fault.remove().affected == 2)
@@ -187,27 +187,27 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
         let service = try await fixture.client.get(
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
-        try await speaker.isAnnouncing([other])
+        try await speaker.waitUntilAnnouncing([other])
         #expect(speaker.announcer.current.withdrawals == [fixture.address: 1])
 
         // The Service no longer has a usable endpoint.
         try await fixture.client.delete(
           EndpointSlice.self, "web-1", namespace: fixture.namespace)
-        try await speaker.isAnnouncing([])
-        _ = try await fixture.statuses("removed") { $0.isEmpty }
+        try await speaker.waitUntilAnnouncing([])
+        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
 
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
         try await fixture.createService()
-        try await speaker.isAnnouncing([fixture.address])
-        _ = try await fixture.statuses("written again") { $0.first?.status != nil }
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        _ = try await fixture.waitForStatuses("written again") { $0.first?.status != nil }
         try await fixture.client.delete(
           IPAddressPool.self, "gold", namespace: fixture.namespace)
-        try await speaker.isAnnouncing([])
-        _ = try await fixture.statuses("removed") { $0.isEmpty }
+        try await speaker.waitUntilAnnouncing([])
+        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
       }
     }
   }
@@ -229,7 +229,7 @@ import Testing
           ConfigMap(
             metadata: ObjectMeta(name: "config", namespace: fixture.namespace),
             data: ["config": legacy]))
-        try await speaker.isAnnouncing([address])
+        try await speaker.waitUntilAnnouncing([address])
       }
     }
   }
@@ -241,7 +241,7 @@ import Testing
     advertisement.interfaces = ["eth9", "eth8"]
     try await SpeakerFixture.with(nodes: 1, advertisement: advertisement) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        let event = try await fixture.event("announceFailed")
+        let event = try await fixture.waitForEvent("announceFailed")
         for name in ["\(fixture.address)", "node \"\(fixture.nodes[0])\"", "layer2", "eth8, eth9"] {
           #expect(event.message?.contains(name) == true)
         }
@@ -249,18 +249,19 @@ import Testing
         #expect(speaker.announcer.current.isUntouched)
 
         speaker.announcer.setInterfaces(["eth0", "eth9"])
-        try await speaker.isAnnouncing([fixture.address])
-        #expect(speaker.announcer.current.announced[fixture.address] == .named(["eth8", "eth9"]))
-        let statuses = try await fixture.statuses("written") { $0.first?.status != nil }
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        #expect(
+          speaker.announcer.current.announcedAddresses[fixture.address] == .named(["eth8", "eth9"]))
+        let statuses = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth9"])
 
         speaker.announcer.setInterfaces(["eth0", "eth8", "eth9"])
-        _ = try await fixture.statuses("names both") {
+        _ = try await fixture.waitForStatuses("names both") {
           $0.first?.status?.interfaces?.map(\.name) == ["eth8", "eth9"]
         }
         speaker.announcer.setInterfaces(["eth0"])
-        try await speaker.isAnnouncing([])
-        _ = try await fixture.statuses("removed") { $0.isEmpty }
+        try await speaker.waitUntilAnnouncing([])
+        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
       }
     }
   }
@@ -280,12 +281,12 @@ import Testing
           usability: .usable(ResponderInterface(index: 2, name: "br0", macAddress: .zero))),
       ])
       try await fixture.withSpeaker(on: node, announcer: announcer) { speaker in
-        let event = try await fixture.event("announceFailed")
+        let event = try await fixture.waitForEvent("announceFailed")
         let cause = InterfaceProblem.unusable("eth0", .hasMaster, master: "br0").description
         for name in ["\(fixture.address)", "node \"\(node)\"", "layer2", cause] {
           #expect(event.message?.contains(name) == true)
         }
-        let warned = try await fixture.state(of: node) {
+        let warned = try await fixture.waitForState(of: node) {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
         #expect(
@@ -294,8 +295,8 @@ import Testing
         #expect(announcer.current.isUntouched)
         #expect(!speaker.registry.render().contains("metallb_speaker_announced{"))
         announcer.setInterfaces(["eth0"])
-        try await speaker.isAnnouncing([fixture.address])
-        let statuses = try await fixture.statuses("written") { $0.first?.status != nil }
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        let statuses = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth0"])
       }
     }
@@ -313,19 +314,19 @@ import Testing
       let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
       try await fixture.setAddresses(addresses, of: service)
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        let event = try await fixture.event("announceFailed")
+        let event = try await fixture.waitForEvent("announceFailed")
         for name in ["fd98::7", "node \"\(fixture.nodes[0])\"", "layer2", "link-local"] {
           #expect(event.message?.contains(name) == true)
         }
-        try await speaker.isAnnouncing([addresses[0]])
+        try await speaker.waitUntilAnnouncing([addresses[0]])
         let interface = ResponderInterface(
           index: 1, name: "eth0", macAddress: .zero, linkLocalAddress: IPv6Address("fe80::1"))
         speaker.announcer.setInterfaces([
           InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
         ])
-        try await speaker.isAnnouncing(addresses)
+        try await speaker.waitUntilAnnouncing(addresses)
         speaker.announcer.setInterfaces(["eth0"])
-        try await speaker.isAnnouncing([addresses[0]])
+        try await speaker.waitUntilAnnouncing([addresses[0]])
       }
     }
   }
@@ -344,7 +345,8 @@ import Testing
       announcer.kernelAddresses = KernelAddresses(
         interfaceNames: [address: "kube-ipvs0"], arpIgnore: ["eth0": 0])
       try await fixture.withSpeaker(on: node, announcer: announcer) { _ in
-        let event = try await fixture.event("kernelAnswersARP", namespace: "default", about: node)
+        let event = try await fixture.waitForEvent(
+          "kernelAnswersARP", namespace: "default", about: node)
         #expect(event.involvedObject.kind == "Node")
         #expect(event.type == "Warning")
         for name in [
@@ -360,9 +362,9 @@ import Testing
   @Test func `Reconciling an announced Service again changes nothing`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        let before = try await fixture.statuses("written") { $0.first?.status != nil }
-        _ = try await fixture.event("nodeAssigned")
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        let before = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
+        _ = try await fixture.waitForEvent("nodeAssigned")
         // A new configuration reconciles every Service. Once the Service in the second pool is announced, that has
         // happened.
         let address = try #require(IPAddress("198.51.100.7"))
@@ -382,8 +384,8 @@ import Testing
               name: "zz-1", namespace: fixture.namespace,
               labels: [EndpointSlice.serviceNameLabel: "zz"]), addressType: "IPv4",
             endpoints: [.init(addresses: ["10.1.0.2"])]))
-        try await speaker.isAnnouncing([fixture.address, address])
-        let after = try await fixture.statuses("both") { $0.count { $0.status != nil } == 2 }
+        try await speaker.waitUntilAnnouncing([fixture.address, address])
+        let after = try await fixture.waitForStatuses("both") { $0.count { $0.status != nil } == 2 }
         #expect(after.contains { $0.metadata == before.first?.metadata })
         let events = try await fixture.client.list(Event.self, namespace: fixture.namespace).items
           .filter { $0.reason == "nodeAssigned" && $0.involvedObject.name == "web" }
@@ -408,8 +410,8 @@ import Testing
         make("elsewhere", nil), make(fixture.nodes[0], nil), make(fixture.nodes[0], unrelatedOwner),
       ] { _ = try await fixture.client.create(object) }
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        try await speaker.isAnnouncing([fixture.address])
-        let left = try await fixture.statuses("cleaned") {
+        try await speaker.waitUntilAnnouncing([fixture.address])
+        let left = try await fixture.waitForStatuses("cleaned") {
           $0.count == 1 && $0.first?.status?.node == fixture.nodes[0]
         }
         #expect(left.first?.metadata.ownerReferences.first?.name == "speaker-\(fixture.nodes[0])")
@@ -426,7 +428,7 @@ import Testing
       try await fixture.withSpeaker(
         on: fixture.nodes[0], change: { $0.loadBalancerClass = "example.com/other" }
       ) { _ in
-        _ = try await fixture.statuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
       }
     }
   }
@@ -444,7 +446,7 @@ import Testing
         let created = try await fixture.client.create(
           Service(metadata: ObjectMeta(name: "web", namespace: fixture.namespace), spec: spec))
         try await fixture.setAddresses([fixture.address], of: created)
-        try await speaker.isAnnouncing([fixture.address])
+        try await speaker.waitUntilAnnouncing([fixture.address])
       }
     }
   }
@@ -452,7 +454,7 @@ import Testing
 
 extension SpeakerFixture {
   /// Waits until the `ConfigurationState` of a Node's speaker satisfies the condition and returns it.
-  func state(
+  func waitForState(
     of node: String, _ condition: (ConfigurationState?) -> Bool
   ) async throws -> ConfigurationState? {
     while true {
@@ -470,7 +472,7 @@ extension SpeakerFixture {
   }
 
   /// Waits for the first event with the given reason, optionally restricted to the object called `name`.
-  func event(
+  func waitForEvent(
     _ reason: String, namespace: String? = nil, about name: String? = nil
   ) async throws -> Event {
     let namespace = namespace ?? self.namespace

@@ -30,11 +30,11 @@ import Testing
               "address-pools: [{name: old, protocol: layer2, addresses: [198.51.100.0/24]}]"
           ]))
       try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
-        try await speaker.isAnnouncing([address])
+        try await speaker.waitUntilAnnouncing([address])
         try await fixture.client.delete(rendered)
         // The changed result shows that the speaker has seen the deletion.
-        _ = try await fixture.state(of: speaker.node) { $0?.status?.result == "Invalid" }
-        #expect(speaker.announcer.current.announced == [address: .all])
+        _ = try await fixture.waitForState(of: speaker.node) { $0?.status?.result == "Invalid" }
+        #expect(speaker.announcer.current.announcedAddresses == [address: .all])
         #expect(speaker.announcer.current.withdrawals.isEmpty)
         #expect(log.lines.filter { $0.level >= .error }.isEmpty)
       }

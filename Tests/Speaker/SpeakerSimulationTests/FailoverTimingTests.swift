@@ -36,14 +36,16 @@ import Testing
     simulation.moves.filter { $0.time >= time && owners[$0.address] != [$0.node] }
   }
 
-  private func busyNode(_ simulation: SpeakerSimulation) throws -> Int {
+  private func nodeOwningAddresses(in simulation: SpeakerSimulation) throws -> Int {
     let owners = owners(simulation).values.joined()
     return try #require(owners.max())
   }
 
   private func expectNoMove(nodes: Int, outage: Outage, seed: UInt64) throws {
     var simulation = try cluster(nodes, seed: seed, hasLinkAddresses: seed % 2 == 1)
-    let (before, time, node) = (owners(simulation), simulation.now, try busyNode(simulation))
+    let (before, time, node) = (
+      owners(simulation), simulation.now, try nodeOwningAddresses(in: simulation)
+    )
     for milliseconds in [3100, 1000, 3000] {
       simulation.run(for: .milliseconds(milliseconds), during: outage, of: node)
       simulation.run(for: .seconds(6))
@@ -105,7 +107,8 @@ import Testing
   @Test(arguments: [2, 3, 5])
   func `With the fast profile, addresses move within a second`(nodes: Int) throws {
     var simulation = try cluster(nodes, seed: 1, parameters: .fast)
-    expectFailover(of: try busyNode(simulation), in: &simulation, within: .seconds(1))
+    expectFailover(
+      of: try nodeOwningAddresses(in: simulation), in: &simulation, within: .seconds(1))
   }
 
   // MARK: Failures of the gossip network
@@ -115,7 +118,9 @@ import Testing
     throws
   {
     var simulation = try cluster(nodes, seed: 1, hasLinkAddresses: true)
-    let (before, time, node) = (owners(simulation), simulation.now, try busyNode(simulation))
+    let (before, time, node) = (
+      owners(simulation), simulation.now, try nodeOwningAddresses(in: simulation)
+    )
     simulation.network.partition([node], from: Set(0..<nodes))
     // Gossip removes a dead member from its table after 30 seconds.
     simulation.run(for: .seconds(45))
@@ -131,7 +136,7 @@ import Testing
   @Test(arguments: [2, 3])
   func `A node that crashes while its gossip interface is down is replaced`(nodes: Int) throws {
     var simulation = try cluster(nodes, seed: 2, hasLinkAddresses: true)
-    let node = try busyNode(simulation)
+    let node = try nodeOwningAddresses(in: simulation)
     simulation.network.partition([node], from: Set(0..<nodes))
     simulation.run(for: .seconds(10))
     expectFailover(of: node, in: &simulation, within: .seconds(4))
@@ -142,7 +147,7 @@ import Testing
     nodes: Int
   ) throws {
     var simulation = try cluster(nodes, seed: 3, hasLinkAddresses: true)
-    let node = try busyNode(simulation)
+    let node = try nodeOwningAddresses(in: simulation)
     let others = (0..<nodes).filter { $0 != node }
     simulation.network.partition([node], from: Set(others))
     simulation.network.apiDisconnectedNodes = [node]
@@ -212,7 +217,7 @@ import Testing
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `All members immediately accept a speaker that they had declared dead`(seed: UInt64) throws {
     var simulation = try cluster(5, seed: seed)
-    let node = try busyNode(simulation)
+    let node = try nodeOwningAddresses(in: simulation)
     simulation.cutPower(node)
     simulation.run(for: .seconds(9))
     try simulation.boot(node)

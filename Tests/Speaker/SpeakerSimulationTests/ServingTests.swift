@@ -23,7 +23,7 @@ import Testing
       owner = try #require(simulation.owners(of: address).first)
     }
 
-    mutating func isServed(within limit: Duration) -> Bool {
+    mutating func resumesServing(within limit: Duration) -> Bool {
       !simulation.isEverythingServed && simulation.run(until: \.isEverythingServed, within: limit)
     }
 
@@ -51,9 +51,9 @@ import Testing
   ) throws {
     var cluster = try Cluster(row.nodes, seed: row.seed)
     cluster.simulation.stopContainers(cluster.owner, gracefully: gracefully)
-    #expect(cluster.isServed(within: .seconds(1)) == true)
+    #expect(cluster.resumesServing(within: .seconds(1)) == true)
     cluster.simulation.run(for: .seconds(2))
-    cluster.simulation.workloads?.stoppedPods = []
+    cluster.simulation.workloads?.nodesWithStoppedPods = []
     try cluster.simulation.boot(cluster.owner)
     #expect(cluster.recovers() == true)
   }
@@ -64,7 +64,7 @@ import Testing
   ) throws {
     var cluster = try Cluster(2 + Int(seed % 4), seed: seed)
     cluster.simulation.setHung(cluster.owner, true)
-    #expect(cluster.isServed(within: .seconds(5)) == true)
+    #expect(cluster.resumesServing(within: .seconds(5)) == true)
     cluster.simulation.run(for: .seconds(Int(seed % 3) * 3))
     #expect(cluster.simulation.isEverythingServed)
     cluster.simulation.setHung(cluster.owner, false)
@@ -105,7 +105,7 @@ import Testing
   @Test func `Failed Pods move no address while the speaker of their node is healthy`() throws {
     var cluster = try Cluster(3, seed: 1)
     let moves = cluster.moves { simulation, owner in
-      simulation.workloads?.stoppedPods = [owner]
+      simulation.workloads?.nodesWithStoppedPods = [owner]
       simulation.run(for: .seconds(15))
     }
     #expect(moves == [])
@@ -116,15 +116,15 @@ import Testing
     row: (nodes: Int, seed: UInt64)
   ) throws {
     var cluster = try Cluster(row.nodes, seed: row.seed)
-    cluster.simulation.workloads?.missingRules = [cluster.owner]
-    #expect(cluster.isServed(within: .seconds(10)) == true)
-    cluster.simulation.workloads?.missingRules = []
+    cluster.simulation.workloads?.nodesWithoutProxyRules = [cluster.owner]
+    #expect(cluster.resumesServing(within: .seconds(10)) == true)
+    cluster.simulation.workloads?.nodesWithoutProxyRules = []
     #expect(cluster.recovers() == true)
   }
 
   @Test func `Every address keeps an owner when all nodes lose kube-proxy's rules`() throws {
     var cluster = try Cluster(3, seed: 1)
-    cluster.simulation.workloads?.missingRules = [0, 1, 2]
+    cluster.simulation.workloads?.nodesWithoutProxyRules = [0, 1, 2]
     cluster.simulation.run(for: .seconds(20))
     #expect(cluster.simulation.hasExpectedOwners, "\(cluster.simulation.ownershipSummary)")
   }
@@ -137,7 +137,7 @@ import Testing
       simulation.workloads?.isAPIServerDown = true
       simulation.run(for: .seconds(12))
       simulation.workloads?.isAPIServerDown = false
-      simulation.workloads?.missingRules = [owner]
+      simulation.workloads?.nodesWithoutProxyRules = [owner]
       simulation.run(for: .seconds(30))
     }
     #expect(moves == [])

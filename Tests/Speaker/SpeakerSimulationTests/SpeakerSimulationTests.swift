@@ -123,8 +123,8 @@ import Testing
       for tick in 0..<600 {
         if tick % 5 == 0 {
           for address in addresses {
-            simulation.forge(
-              address, as: impersonated, spoofsMACAddress: borrowsHardwareAddress)
+            simulation.forgeClaim(
+              for: address, as: impersonated, spoofsMACAddress: borrowsHardwareAddress)
           }
         }
         simulation.run(for: .milliseconds(100))
@@ -133,7 +133,7 @@ import Testing
         }
       }
       #expect(silence.values.allSatisfy { $0 <= .seconds(1) }, "as \(impersonated): \(silence)")
-      #expect(simulation.lostAddresses == 0)
+      #expect(simulation.lostAddressCount == 0)
       simulation.run(for: .seconds(20))
       #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
     }
@@ -147,7 +147,7 @@ import Testing
     simulation.addService()
     for _ in 0..<200 {
       for address in simulation.services.values.map(\.address) {
-        simulation.forge(address, as: 9, spoofsMACAddress: false)
+        simulation.forgeClaim(for: address, as: 9, spoofsMACAddress: false)
       }
       simulation.run(for: .milliseconds(100))
     }
@@ -202,10 +202,10 @@ import Testing
   func `A node that loses the API server keeps its announcements`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.network.apiDisconnectedNodes = [0, 1, 2]
-    let (moves, frames) = (simulation.moves.count, simulation.gratuitousFrames)
+    let (moves, frames) = (simulation.moves.count, simulation.gratuitousFrameCount)
     for service in simulation.services.keys { simulation.setEndpoint(false, of: service) }
     simulation.run(for: .seconds(60))
-    #expect(simulation.moves.count == moves && simulation.gratuitousFrames == frames)
+    #expect(simulation.moves.count == moves && simulation.gratuitousFrameCount == frames)
     simulation.heal()
     runToConvergence(&simulation, within: .seconds(1))
   }

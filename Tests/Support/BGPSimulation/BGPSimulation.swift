@@ -11,7 +11,7 @@ package struct BGPSimulation {
   struct Node {
     var isHostUp = true
     /// Incremented on every start, so that events for an earlier process never reach a later process.
-    var process = 0
+    var processGeneration = 0
     var stateMachine: BGPStateMachine?
     var timers: [BGPStateMachine.Timer: Int] = [:]
     var isLinkUp = true
@@ -22,11 +22,11 @@ package struct BGPSimulation {
   /// A TCP connection. Bytes arrive in order and are queued while the link is down.
   struct TCPConnection {
     var node: Int
-    var process: Int
+    var processGeneration: Int
     var connection: ConnectionID?
     var isOpenAtNode = true
     var isOpenAtRouter = false
-    var waiting: [(segment: Segment, isToRouter: Bool)] = []
+    var queuedSegments: [(segment: Segment, isToRouter: Bool)] = []
     var lastArrival: [Bool: ContinuousClock.Instant] = [:]
   }
 
@@ -64,7 +64,7 @@ package struct BGPSimulation {
   private(set) var router: ModelRouter
   private var tcpConnections: [Int: TCPConnection] = [:]
   private var eventQueue = Heap<Event>()
-  private var lastNumber = 0
+  private var lastSequenceNumber = 0
   /// Called after each tick with the current state.
   private let onTick: (inout BGPSimulation) throws -> Void
   private var failure: (any Error)?
@@ -114,8 +114,8 @@ package struct BGPSimulation {
   }
 
   private mutating func enqueue(_ kind: EventKind, at time: ContinuousClock.Instant) {
-    lastNumber += 1
-    eventQueue.insert(Event(time: time, number: lastNumber, kind: kind))
+    lastSequenceNumber += 1
+    eventQueue.insert(Event(time: time, number: lastSequenceNumber, kind: kind))
   }
 
   private mutating func random(_ range: ClosedRange<Duration>) -> Duration {
@@ -132,11 +132,13 @@ package struct BGPSimulation {
       let watch = onTick
       do { try watch(&self) } catch { failure = error }
     case .timer(let node, let process, let timer, let generation):
-      guard nodes[node].process == process, nodes[node].timers[timer] == generation else { return }
+      guard nodes[node].processGeneration == process, nodes[node].timers[timer] == generation else {
+        return
+      }
       nodes[node].timers[timer] = nil
       updateStateMachine(node) { $0.timerFired(timer, now: $1) }
     case .sent(let node, let process, let connection, let count):
-      guard nodes[node].process == process else { return }
+      guard nodes[node].processGeneration == process else { return }
       updateStateMachine(node) { $0.sent(count, on: connection, now: $1) }
     case .arrival(let tcpConnection, let segment, let isToRouter):
       if isToRouter {
@@ -145,7 +147,7 @@ package struct BGPSimulation {
         arriveAtNode(segment, tcpConnection)
       }
       if let state = tcpConnections[tcpConnection], !state.isOpenAtNode, !state.isOpenAtRouter,
-        state.waiting.isEmpty
+        state.queuedSegments.isEmpty
       {
         tcpConnections[tcpConnection] = nil
       }
@@ -159,7 +161,7 @@ package struct BGPSimulation {
     guard nodes[node].isLinkUp else {
       // Data on an existing connection is queued until the link is back, but a connection attempt is lost.
       if case .connect = segment { return }
-      tcpConnections[tcpConnection]?.waiting.append((segment, isToRouter))
+      tcpConnections[tcpConnection]?.queuedSegments.append((segment, isToRouter))
       return
     }
     let earliest = max(
@@ -175,11 +177,11 @@ package struct BGPSimulation {
     case .connect:
       tcpConnections[id]?.isOpenAtRouter = true
       send(.accept, on: id, isToRouter: false)
-      if !router.connected(id, node: tcpConnection.node, isIncoming: true, now: now) {
+      if !router.handleConnect(id, node: tcpConnection.node, isIncoming: true, now: now) {
         closeAtRouter(id)
       }
     case .accept:
-      guard router.connected(id, node: tcpConnection.node, isIncoming: false, now: now) else {
+      guard router.handleConnect(id, node: tcpConnection.node, isIncoming: false, now: now) else {
         return closeAtRouter(id)
       }
     case .data(let bytes):
@@ -187,7 +189,7 @@ package struct BGPSimulation {
       router.receive(bytes, on: id, node: tcpConnection.node, now: now)
     case .end:
       tcpConnections[id]?.isOpenAtRouter = false
-      router.closed(id, node: tcpConnection.node, now: now)
+      router.handleClose(id, node: tcpConnection.node, now: now)
     }
     performRouterOutput()
   }
@@ -195,7 +197,7 @@ package struct BGPSimulation {
   private mutating func arriveAtNode(_ segment: Segment, _ id: Int) {
     guard let tcpConnection = tcpConnections[id], nodes[tcpConnection.node].isHostUp else { return }
     let isSameProcess =
-      nodes[tcpConnection.node].process == tcpConnection.process
+      nodes[tcpConnection.node].processGeneration == tcpConnection.processGeneration
       && nodes[tcpConnection.node].stateMachine != nil
     let (address, router) = (self.address(of: tcpConnection.node), Self.routerAddress)
     let addresses = ConnectionAddresses(local: .v4(address), remote: .v4(router), ipv4: address)
@@ -251,10 +253,10 @@ package struct BGPSimulation {
         send(.data(bytes), on: tcpConnection, isToRouter: false)
       case .close(let tcpConnection): closeAtRouter(tcpConnection)
       case .connect(let node):
-        lastNumber += 1
-        tcpConnections[lastNumber] = TCPConnection(
-          node: node, process: nodes[node].process, isOpenAtRouter: true)
-        send(.connect, on: lastNumber, isToRouter: false)
+        lastSequenceNumber += 1
+        tcpConnections[lastSequenceNumber] = TCPConnection(
+          node: node, processGeneration: nodes[node].processGeneration, isOpenAtRouter: true)
+        send(.connect, on: lastSequenceNumber, isToRouter: false)
       }
     }
   }
@@ -276,25 +278,27 @@ package struct BGPSimulation {
     for action in actions {
       switch action {
       case .connect(let connection, _):
-        lastNumber += 1
-        tcpConnections[lastNumber] = TCPConnection(
-          node: node, process: nodes[node].process, connection: connection)
-        send(.connect, on: lastNumber, isToRouter: true)
+        lastSequenceNumber += 1
+        tcpConnections[lastSequenceNumber] = TCPConnection(
+          node: node, processGeneration: nodes[node].processGeneration, connection: connection)
+        send(.connect, on: lastSequenceNumber, isToRouter: true)
       case .send(let bytes, let connection):
         guard let tcpConnection = tcpConnection(of: connection, node) else { continue }
         send(.data(bytes), on: tcpConnection, isToRouter: true)
         enqueue(
-          .sent(node: node, process: nodes[node].process, connection, bytes.count),
+          .sent(node: node, process: nodes[node].processGeneration, connection, bytes.count),
           after: random(.zero...(.milliseconds(1))))
       case .close(let connection):
         guard let tcpConnection = tcpConnection(of: connection, node) else { continue }
         tcpConnections[tcpConnection]?.isOpenAtNode = false
         send(.end, on: tcpConnection, isToRouter: true)
       case .setTimer(let timer, let delay):
-        lastNumber += 1
-        nodes[node].timers[timer] = lastNumber
+        lastSequenceNumber += 1
+        nodes[node].timers[timer] = lastSequenceNumber
         enqueue(
-          .timer(node: node, process: nodes[node].process, timer, generation: lastNumber),
+          .timer(
+            node: node, process: nodes[node].processGeneration, timer,
+            generation: lastSequenceNumber),
           after: random(delay))
       case .cancelTimer(let timer): nodes[node].timers[timer] = nil
       case .report: break
@@ -305,7 +309,7 @@ package struct BGPSimulation {
   private func tcpConnection(of connection: ConnectionID, _ node: Int) -> Int? {
     tcpConnections.first {
       $0.value.connection == connection && $0.value.node == node && $0.value.isOpenAtNode
-        && $0.value.process == nodes[node].process
+        && $0.value.processGeneration == nodes[node].processGeneration
     }?.key
   }
 
@@ -315,7 +319,7 @@ package struct BGPSimulation {
   package mutating func boot(_ node: Int) {
     guard nodes[node].stateMachine == nil else { return }
     nodes[node].isHostUp = true
-    nodes[node].process += 1
+    nodes[node].processGeneration += 1
     nodes[node].timers = [:]
     nodes[node].stateMachine = BGPStateMachine()
     var settings = PeerSettings(
@@ -375,8 +379,8 @@ package struct BGPSimulation {
     nodes[node].isLinkUp = isUp
     guard isUp else { return }
     for id in tcpConnections.keys.sorted() where tcpConnections[id]?.node == node {
-      let waiting = tcpConnections[id]?.waiting ?? []
-      tcpConnections[id]?.waiting = []
+      let waiting = tcpConnections[id]?.queuedSegments ?? []
+      tcpConnections[id]?.queuedSegments = []
       for (segment, isToRouter) in waiting { send(segment, on: id, isToRouter: isToRouter) }
     }
   }
@@ -390,7 +394,7 @@ package struct BGPSimulation {
   package func isRunning(_ node: Int) -> Bool { nodes[node].stateMachine?.isShutDown == false }
 
   /// Whether the node is reachable and should announce the Service.
-  package func isPresent(_ service: Int, on node: Int) -> Bool {
+  package func shouldAnnounce(_ service: Int, on node: Int) -> Bool {
     isRunning(node) && nodes[node].isLinkUp && nodes[node].desiredRoutes[service] != nil
   }
 

@@ -28,7 +28,7 @@ struct ModelRouter {
     var rejectsUntil: ContinuousClock.Instant?
     var nextConnectTime: ContinuousClock.Instant?
 
-    var established: Int? { sessions.first { $0.value.phase == .established }?.key }
+    var establishedConnection: Int? { sessions.first { $0.value.phase == .established }?.key }
   }
 
   enum Output {
@@ -58,7 +58,7 @@ struct ModelRouter {
   // MARK: Connections
 
   /// Handles a new TCP connection. Returns false to reject it.
-  mutating func connected(
+  mutating func handleConnect(
     _ tcpConnection: Int, node: Int, isIncoming: Bool, now: ContinuousClock.Instant
   ) -> Bool {
     let neighbor = neighbors[node]
@@ -80,7 +80,7 @@ struct ModelRouter {
   }
 
   /// Handles a connection that failed or that the node closed.
-  mutating func closed(_ tcpConnection: Int, node: Int, now: ContinuousClock.Instant) {
+  mutating func handleClose(_ tcpConnection: Int, node: Int, now: ContinuousClock.Instant) {
     guard let session = neighbors[node].sessions.removeValue(forKey: tcpConnection) else { return }
     if session.phase == .established {
       handleSessionLoss(node, session, retainingRoutes: true, now)
@@ -162,7 +162,7 @@ struct ModelRouter {
           return
         }
         output.append(.close(tcpConnection: other))
-        closed(other, node: node, now: now)
+        handleClose(other, node: node, now: now)
       }
     }
     guard neighbors[node].sessions[tcpConnection] != nil else { return }

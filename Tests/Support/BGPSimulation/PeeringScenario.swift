@@ -43,7 +43,7 @@ package struct PeeringScenario {
       for node in 0..<count {
         for service in services {
           absentSince[node, default: [:]][service] =
-            simulation.isPresent(service, on: node)
+            simulation.shouldAnnounce(service, on: node)
             ? nil : absentSince[node]?[service] ?? simulation.now
         }
       }
@@ -74,7 +74,7 @@ package struct PeeringScenario {
             throw violation(
               "\(simulation.elapsed): node \(node) still draws traffic for \(service)")
           }
-          if simulation.isPresent(service, on: node), !routes.contains(service),
+          if simulation.shouldAnnounce(service, on: node), !routes.contains(service),
             simulation.now - history.lastFault > recoveryTimeout
           {
             throw violation("\(simulation.elapsed): no route for \(service) by way of node \(node)")

@@ -36,7 +36,7 @@ package func route(
 }
 
 /// Parses peers as the controller and the speakers do. Throws if any object is invalid.
-package func configured(
+package func configuredPeers(
   _ peers: [BGPPeer], _ profiles: [BFDProfile] = []
 ) throws -> [ConfiguredPeer] {
   var assembler = ConfigurationAssembler()

@@ -56,7 +56,7 @@ extension FRRTestInstance {
   }
 
   private func runReloadLoop() async throws {
-    var reload = reload
+    var reload = reloader
     var report = FRRSessionStateFile(directory: directory.path, sockets: directory.path)
     let requestFile = directory.appending(path: "asked").path
     var (count, rounds) = (0, 0)

@@ -15,7 +15,7 @@ package struct FRRTestInstance: Sendable {
   package var shell: VTYShell { VTYShell(options: options) }
 
   /// A reloader that is configured with the directory, sockets and reload tool for these daemons.
-  package var reload: FRRReloader {
+  package var reloader: FRRReloader {
     FRRReloader(
       directory: directory.path, startupFile: directory.appending(path: "startup.conf").path,
       sockets: directory.path, shell: shell,

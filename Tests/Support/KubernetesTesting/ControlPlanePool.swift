@@ -6,7 +6,7 @@ actor ControlPlanePool {
   static let shared = ControlPlanePool()
 
   /// A server that is used by one test at a time.
-  struct Exclusive: Sendable {
+  struct ExclusiveServer: Sendable {
     let plane: ControlPlane
     fileprivate var baseline: StorageBaseline
   }
@@ -16,9 +16,9 @@ actor ControlPlanePool {
 
   private var sharedStartup: Task<ControlPlane, any Error>?
   /// The CRD installations on the shared server, keyed by the text of the definitions.
-  private var definitions: [String: Task<Void, any Error>] = [:]
-  private var count = 0
-  private var free: [Exclusive] = []
+  private var crdInstallations: [String: Task<Void, any Error>] = [:]
+  private var exclusiveServerCount = 0
+  private var idleServers: [ExclusiveServer] = []
   private var waiters: [CheckedContinuation<Void, Never>] = []
 
   /// Returns the server that tests share. Each test has its own namespace on it.
@@ -33,37 +33,37 @@ actor ControlPlanePool {
   func installOnce(_ text: String, _ install: @escaping @Sendable () async throws -> Void)
     async throws
   {
-    let task = definitions[text] ?? Task { try await install() }
-    definitions[text] = task
+    let task = crdInstallations[text] ?? Task { try await install() }
+    crdInstallations[text] = task
     try await task.value
   }
 
   /// Returns a server that contains no objects from other tests, waiting until one is available.
-  func acquireExclusive() async throws -> Exclusive {
-    while free.isEmpty, count == Self.maximumExclusiveServers {
+  func acquireExclusive() async throws -> ExclusiveServer {
+    while idleServers.isEmpty, exclusiveServerCount == Self.maximumExclusiveServers {
       await withCheckedContinuation { waiters.append($0) }
     }
-    if let exclusive = free.popLast() { return exclusive }
-    count += 1
+    if let exclusive = idleServers.popLast() { return exclusive }
+    exclusiveServerCount += 1
     do {
       let plane = try await ControlPlane.start()
-      return Exclusive(plane: plane, baseline: try await StorageBaseline(of: plane))
+      return ExclusiveServer(plane: plane, baseline: try await StorageBaseline(of: plane))
     } catch {
-      count -= 1
+      exclusiveServerCount -= 1
       wakeNext()
       throw error
     }
   }
 
   /// Returns a server to the pool and removes what the test left in it.
-  func release(_ exclusive: Exclusive) async {
+  func release(_ exclusive: ExclusiveServer) async {
     var exclusive = exclusive
     do {
       try await exclusive.baseline.restore()
-      free.append(exclusive)
+      idleServers.append(exclusive)
     } catch {
       // The next test gets a new server.
-      count -= 1
+      exclusiveServerCount -= 1
     }
     wakeNext()
   }

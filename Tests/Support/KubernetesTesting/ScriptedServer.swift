@@ -35,7 +35,7 @@ package final class ScriptedServer: Sendable {
     fileprivate let channel: any Channel
 
     /// Sends the head; the body follows in chunks.
-    package func head(_ code: Int, headers: [String: String] = [:]) async throws {
+    package func sendHead(_ code: Int, headers: [String: String] = [:]) async throws {
       var fields = HTTPHeaders([("Content-Type", "application/json")])
       for (name, value) in headers { fields.replaceOrAdd(name: name, value: value) }
       let head = HTTPResponseHead(
@@ -60,7 +60,7 @@ package final class ScriptedServer: Sendable {
     package func send(
       _ code: Int, headers: [String: String] = [:], _ body: JSONValue = [:]
     ) async throws {
-      try await head(code, headers: headers)
+      try await sendHead(code, headers: headers)
       try await write(body.jsonText)
       try await end()
     }
@@ -84,7 +84,7 @@ package final class ScriptedServer: Sendable {
   package typealias Script = @Sendable (Request, Response) async throws -> Void
 
   private let port: Int
-  private let received = Mutex<[Request]>([])
+  private let receivedRequests = Mutex<[Request]>([])
 
   private init(port: Int) { self.port = port }
 
@@ -92,7 +92,7 @@ package final class ScriptedServer: Sendable {
   package var configuration: ClientConfiguration { ClientConfiguration(server: url) }
 
   /// The requests received so far.
-  package var requests: [Request] { received.withLock { $0 } }
+  package var requests: [Request] { receivedRequests.withLock { $0 } }
 
   /// Runs `body` with a server that handles every request with `script`.
   package static func run<Result: Sendable>(
@@ -153,7 +153,7 @@ package final class ScriptedServer: Sendable {
   }
 
   private func record(_ head: HTTPRequestHead, _ body: ByteBuffer) -> Request {
-    received.withLock { received in
+    receivedRequests.withLock { received in
       let request = Request(
         number: received.count, method: head.method.rawValue, target: head.uri,
         headers: Dictionary(

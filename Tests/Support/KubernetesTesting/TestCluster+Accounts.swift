@@ -9,11 +9,12 @@ extension TestCluster {
   /// Returns a client for a new service account.
   ///
   /// - Parameter roleNamespace: The namespace in which the RBAC rules apply, or nil for the whole cluster.
-  package func account(
+  package func createAccount(
     _ name: String, _ rules: [PolicyRule], in roleNamespace: String? = nil
   ) async throws -> APIClient {
     var limited = configuration
-    limited.credentials = .token(.init(try await token(name, rules, in: roleNamespace)))
+    limited.credentials = .token(
+      .init(try await createAccountToken(name, rules, in: roleNamespace)))
     return APIClient(configuration: limited, userAgent: "metallb-\(name)")
   }
 
@@ -24,7 +25,7 @@ extension TestCluster {
     of name: String, _ rules: [PolicyRule], in roleNamespace: String
   ) async throws -> String {
     var config = try JSONValue(yaml: kubeconfig)
-    let token = try await token(name, rules, in: roleNamespace)
+    let token = try await createAccountToken(name, rules, in: roleNamespace)
     config["users"] = .array(
       (config["users"]?.arrayValue ?? []).map { user in
         ["name": user["name"] ?? "", "user": ["token": .string(token)]]
@@ -32,7 +33,7 @@ extension TestCluster {
     return try config.yamlText()
   }
 
-  func token(
+  func createAccountToken(
     _ name: String, _ rules: [PolicyRule], in roleNamespace: String?
   ) async throws -> String {
     _ = try await client.create(

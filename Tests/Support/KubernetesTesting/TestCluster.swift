@@ -121,7 +121,7 @@ extension TestCluster {
       PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: ["*"]),
       PolicyRule(nonResourceURLs: ["*"], verbs: ["*"]),
     ]
-    let token = try await token("administrator", everything, in: nil)
+    let token = try await createAccountToken("administrator", everything, in: nil)
     let route = try await FaultProxy.open(to: configuration.server)
     let kubeconfig = """
       apiVersion: v1

@@ -25,7 +25,7 @@ let outcome = await withTaskGroup(of: Outcome.self) { group in
       for seed in stride(from: first + worker, to: first + count, by: workers) {
         do {
           let result = try FaultScenario.run(seed: seed)
-          outcome.convergences.append(result.convergence)
+          outcome.convergences.append(result.convergenceTime)
           outcome.moves += result.moves
           try RestartScenario.run(seed: seed)
         } catch {

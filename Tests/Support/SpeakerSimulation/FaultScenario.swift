@@ -26,7 +26,7 @@ package struct FaultScenario {
   /// The measurements from a successful run.
   package struct Result: Sendable {
     /// The time from the end of the last fault until each address has one owner.
-    package var convergence: Duration
+    package var convergenceTime: Duration
     package var moves: Int
   }
 
@@ -77,23 +77,24 @@ package struct FaultScenario {
 
   private mutating func run() throws -> Result {
     for node in 0..<simulation.nodeCount { try simulation.boot(node) }
-    try waitForConvergence("at the start")
+    try waitForConvergence(phase: "at the start")
     for _ in 0..<Int.random(in: 2...6, using: &simulation.generator) { try injectFault() }
     try recover()
     let time = simulation.now
-    try waitForConvergence("after the last fault")
-    let result = Result(convergence: simulation.now - time, moves: simulation.moves.count)
+    try waitForConvergence(phase: "after the last fault")
+    let result = Result(convergenceTime: simulation.now - time, moves: simulation.moves.count)
     try verifyStability()
     // A new MAC address may take seconds to spread through gossip. Until then, the address is defended.
     let mistakes =
-      simulation.peerIdentification == .gossip ? simulation.lostAddresses : simulation.conflictCount
+      simulation.peerIdentification == .gossip
+      ? simulation.lostAddressCount : simulation.conflictCount
     guard mistakes == 0 || !canIdentifyNodes else {
       throw violation("took a node for a foreign host")
     }
     return result
   }
 
-  private mutating func duration(_ range: ClosedRange<Int>) -> Duration {
+  private mutating func randomDuration(milliseconds range: ClosedRange<Int>) -> Duration {
     .milliseconds(Int.random(in: range, using: &simulation.generator))
   }
 
@@ -121,7 +122,7 @@ package struct FaultScenario {
     case .outage:
       let outage =
         SpeakerSimulation.Outage.allCases.randomElement(using: &simulation.generator) ?? .pair
-      let length = duration(100...5000)
+      let length = randomDuration(milliseconds: 100...5000)
       simulation.run(for: length, during: outage, of: node)
       canIdentifyNodes = false
     case .loss:
@@ -135,9 +136,9 @@ package struct FaultScenario {
         simulation.setEndpoint(!exists, of: service)
       }
     }
-    simulation.run(for: duration(50...4000))
+    simulation.run(for: randomDuration(milliseconds: 50...4000))
     if Bool.random(using: &simulation.generator) { try recover() }
-    simulation.run(for: duration(10...3000))
+    simulation.run(for: randomDuration(milliseconds: 10...3000))
   }
 
   /// Assigns an address to a Service while no node has the required interface, and then adds the interface on all nodes
@@ -148,12 +149,12 @@ package struct FaultScenario {
       canIdentifyNodes = false
     }
     for node in 0..<simulation.nodeCount { simulation.setInterface(of: node, isPresent: false) }
-    simulation.run(for: duration(10...500))
+    simulation.run(for: randomDuration(milliseconds: 10...500))
     simulation.addService()
-    simulation.run(for: duration(10...2000))
+    simulation.run(for: randomDuration(milliseconds: 10...2000))
     for node in (0..<simulation.nodeCount).shuffled(using: &simulation.generator) {
       simulation.setInterface(of: node, isPresent: true)
-      simulation.run(for: duration(0...50))
+      simulation.run(for: randomDuration(milliseconds: 0...50))
     }
   }
 
@@ -174,7 +175,7 @@ package struct FaultScenario {
     return Violation(seed: seed, message: message, faults: faults + [circumstances])
   }
 
-  private mutating func waitForConvergence(_ when: String) throws {
+  private mutating func waitForConvergence(phase when: String) throws {
     let end =
       simulation.now
       + (simulation.usesGracefulRestart
@@ -200,13 +201,15 @@ package struct FaultScenario {
         throw violation("the client sends \(name) to \(String(describing: known))")
       }
     }
-    let (moves, frames) = (simulation.moves.count, simulation.gratuitousFrames)
+    let (moves, frames) = (simulation.moves.count, simulation.gratuitousFrameCount)
     simulation.run(for: Self.quietPeriod)
     guard simulation.moves.count == moves else {
       throw violation(
         "moved without a cause: \(simulation.moves.suffix(simulation.moves.count - moves))")
     }
-    guard simulation.gratuitousFrames == frames else { throw violation("spoke without a cause") }
+    guard simulation.gratuitousFrameCount == frames else {
+      throw violation("spoke without a cause")
+    }
     guard simulation.hasExpectedOwners else {
       throw violation("fell apart: \(simulation.ownershipSummary)")
     }

@@ -41,7 +41,7 @@ package struct OwnershipScenario {
         // Several events overlap, so only the final state is checked.
         for _ in 0..<3 {
           injectEvent()
-          simulation.run(for: simulation.milliseconds(0...800))
+          simulation.run(for: simulation.randomDuration(milliseconds: 0...800))
         }
         try settle()
       } else {
@@ -64,8 +64,8 @@ package struct OwnershipScenario {
     let (owners, moves) = (owners, simulation.moves.count)
     let event = injectEvent()
     try settle()
-    let undrained = simulation.alive.filter { !simulation.drained.contains($0) }
-    let candidates = Set(undrained.isEmpty ? simulation.alive : undrained)
+    let undrained = simulation.liveNodes.filter { !simulation.drainedNodes.contains($0) }
+    let candidates = Set(undrained.isEmpty ? simulation.liveNodes : undrained)
     let fewest = candidates.compactMap { simulation.loads[$0] }.min() ?? 0
     let newMoves = simulation.moves.dropFirst(moves)
     // Spreading the addresses of one Service can keep other addresses from going to the least loaded node.
@@ -110,7 +110,7 @@ package struct OwnershipScenario {
     log.append("\(simulation.elapsed): \(event) of node\(node)")
     switch event {
     case .crash, .leave:
-      guard simulation.alive.count > 1 else { return event }
+      guard simulation.liveNodes.count > 1 else { return event }
       simulation.stop(node, gracefully: event == .leave)
     case .returning: simulation.boot(node)
     case .drain: simulation.setDrained(node, true)
@@ -129,10 +129,10 @@ package struct OwnershipScenario {
 
   /// Stops all speakers at the same time and restarts them one by one. Every address should stay on its node.
   private mutating func restartAll() {
-    let alive = simulation.alive
+    let alive = simulation.liveNodes
     for node in alive { simulation.stop(node, gracefully: false) }
     for node in alive.shuffled(using: &simulation.generator) {
-      simulation.run(for: simulation.milliseconds(0...1000))
+      simulation.run(for: simulation.randomDuration(milliseconds: 0...1000))
       simulation.boot(node)
     }
   }

@@ -13,15 +13,15 @@ struct OwnershipSimulation {
     let name: String
     var isAlive = false
     /// Identifies the current process, so that events for an earlier process are dropped.
-    var process = 0
+    var processGeneration = 0
     var ownership: Layer2Ownership
-    var clock = TenureTracker(now: .now)
+    var tenureTracker = TenureTracker(now: .now)
     var hasJoined = false
     var members: [Int: SpeakerMetadata.Tenure] = [:]
-    var drained: Set<Int> = []
+    var drainedNodes: Set<Int> = []
     var services: [NamespacedName: [IPAddress]] = [:]
     var records: [NamespacedName: [Int: [IPAddress: Int64]]] = [:]
-    var isSettling = false
+    var isAssignmentScheduled = false
     /// The arrival time of the last pending event from the API server, used to keep events in order.
     var lastArrival: ContinuousClock.Instant
   }
@@ -50,13 +50,13 @@ struct OwnershipSimulation {
   private(set) var services: [NamespacedName: [IPAddress]] = [:]
   /// The records on the API server, keyed by Service and node.
   private(set) var records: [NamespacedName: [Int: [IPAddress: Int64]]] = [:]
-  private(set) var drained: Set<Int> = []
+  private(set) var drainedNodes: Set<Int> = []
   /// The time at which each dead node stopped.
-  private var deaths: [Int: ContinuousClock.Instant] = [:]
+  private var stopTimes: [Int: ContinuousClock.Instant] = [:]
   private(set) var moves: [Move] = []
   private(set) var writes = 0
   private var eventQueue = EventQueue<(node: Int, process: Int, Event)>()
-  private var lastService = 0
+  private var lastServiceNumber = 0
   private let configuration: ValidatedConfiguration
 
   init(nodes count: Int, seed: UInt64) {
@@ -86,17 +86,17 @@ struct OwnershipSimulation {
 
   var elapsed: Duration { now - start }
 
-  var alive: [Int] { nodes.indices.filter { nodes[$0].isAlive } }
+  var liveNodes: [Int] { nodes.indices.filter { nodes[$0].isAlive } }
 
   /// The nodes that announce an address.
   func owners(of address: IPAddress) -> [Int] {
-    alive.filter { nodes[$0].ownership.announcedAddresses.contains(address) }
+    liveNodes.filter { nodes[$0].ownership.announcedAddresses.contains(address) }
   }
 
   /// The number of addresses that each live node announces, keyed by node index.
   var loads: [Int: Int] {
     Dictionary(
-      uniqueKeysWithValues: alive.map { ($0, nodes[$0].ownership.announcedAddresses.count) })
+      uniqueKeysWithValues: liveNodes.map { ($0, nodes[$0].ownership.announcedAddresses.count) })
   }
 
   // MARK: Cluster events
@@ -107,17 +107,17 @@ struct OwnershipSimulation {
     var fresh = SimulatedNode(
       name: old.name, ownership: Layer2Ownership(policy: Layer2Policy(node: old.name)),
       lastArrival: now)
-    fresh.process = old.process + 1
+    fresh.processGeneration = old.processGeneration + 1
     fresh.isAlive = true
-    fresh.clock = TenureTracker(now: now)
+    fresh.tenureTracker = TenureTracker(now: now)
     fresh.services = services
     fresh.records = records
-    fresh.drained = drained
+    fresh.drainedNodes = drainedNodes
     nodes[index] = fresh
-    deaths[index] = nil
-    enqueue(.joined, at: index, after: milliseconds(20...200))
-    for other in alive where other != index {
-      enqueue(.member(index, .starting), at: other, after: milliseconds(10...400))
+    stopTimes[index] = nil
+    enqueue(.joined, at: index, after: randomDuration(milliseconds: 20...200))
+    for other in liveNodes where other != index {
+      enqueue(.member(index, .starting), at: other, after: randomDuration(milliseconds: 10...400))
     }
     enqueue(.tenure, at: index, after: TenureTracker.startupPeriod)
   }
@@ -128,21 +128,21 @@ struct OwnershipSimulation {
   mutating func stop(_ index: Int, gracefully: Bool) {
     guard nodes[index].isAlive else { return }
     nodes[index].isAlive = false
-    nodes[index].process += 1
-    deaths[index] = now
-    for other in alive {
+    nodes[index].processGeneration += 1
+    stopTimes[index] = now
+    for other in liveNodes {
       enqueue(
         .member(index, nil), at: other,
-        after: milliseconds(gracefully ? 1...50 : 400...1200))
+        after: randomDuration(milliseconds: gracefully ? 1...50 : 400...1200))
     }
   }
 
   mutating func addService(addresses count: Int = 1) {
-    lastService += 1
+    lastServiceNumber += 1
     let addresses = (0..<count).map { number in
-      IPAddress.v4(IPv4Address(rawValue: 0x0a63_0000 + UInt32(lastService * 4 + number)))
+      IPAddress.v4(IPv4Address(rawValue: 0x0a63_0000 + UInt32(lastServiceNumber * 4 + number)))
     }
-    setService(NamespacedName(namespace: "ns", name: "web\(lastService)"), addresses)
+    setService(NamespacedName(namespace: "ns", name: "web\(lastServiceNumber)"), addresses)
   }
 
   mutating func removeService(_ name: NamespacedName) { setService(name, nil) }
@@ -153,7 +153,7 @@ struct OwnershipSimulation {
   }
 
   mutating func setDrained(_ index: Int, _ isDrained: Bool) {
-    if isDrained { drained.insert(index) } else { drained.remove(index) }
+    if isDrained { drainedNodes.insert(index) } else { drainedNodes.remove(index) }
     publish(.drained(index, isDrained))
   }
 
@@ -164,23 +164,23 @@ struct OwnershipSimulation {
     while let time = eventQueue.nextTime, time <= end, let next = eventQueue.popFirst() {
       now = max(now, next.time)
       let (index, process, event) = next.entry
-      if nodes[index].process == process { handle(event, at: index) }
+      if nodes[index].processGeneration == process { handle(event, at: index) }
     }
     now = end
   }
 
-  mutating func milliseconds(_ range: ClosedRange<Int>) -> Duration {
+  mutating func randomDuration(milliseconds range: ClosedRange<Int>) -> Duration {
     .milliseconds(Int.random(in: range, using: &generator))
   }
 
   private mutating func enqueue(_ event: Event, at index: Int, after delay: Duration) {
-    eventQueue.insert((index, nodes[index].process, event), at: now + delay)
+    eventQueue.insert((index, nodes[index].processGeneration, event), at: now + delay)
   }
 
   /// Delivers an API event to all live speakers, preserving the order of events.
   private mutating func publish(_ event: Event) {
-    for index in alive {
-      let time = max(nodes[index].lastArrival, now + milliseconds(1...60))
+    for index in liveNodes {
+      let time = max(nodes[index].lastArrival, now + randomDuration(milliseconds: 1...60))
       nodes[index].lastArrival = time
       enqueue(event, at: index, after: time - now)
     }
@@ -191,11 +191,13 @@ struct OwnershipSimulation {
   private mutating func handle(_ event: Event, at index: Int) {
     switch event {
     case .joined:
-      for other in alive { nodes[index].members[other] = nodes[other].clock.tenure(now: now) }
+      for other in liveNodes {
+        nodes[index].members[other] = nodes[other].tenureTracker.tenure(now: now)
+      }
       nodes[index].hasJoined = true
       applyView(index)
       nodes[index].ownership.finishInitialSync()
-      settle(index)
+      assignOwners(on: index)
     case .member(let other, let tenure):
       // Ignore stale updates about an earlier process.
       guard nodes[other].isAlive == (tenure != nil), nodes[index].members[other] != tenure else {
@@ -204,18 +206,18 @@ struct OwnershipSimulation {
       nodes[index].members[other] = tenure
       applyView(index)
     case .tenure:
-      let tenure = nodes[index].clock.tenure(now: now)
-      for other in alive {
-        enqueue(.member(index, tenure), at: other, after: milliseconds(1...300))
+      let tenure = nodes[index].tenureTracker.tenure(now: now)
+      for other in liveNodes {
+        enqueue(.member(index, tenure), at: other, after: randomDuration(milliseconds: 1...300))
       }
-      if let next = nodes[index].clock.timeUntilChange(now: now) {
+      if let next = nodes[index].tenureTracker.timeUntilChange(now: now) {
         enqueue(.tenure, at: index, after: next)
       }
     case .drained(let other, let isDrained):
       if isDrained {
-        nodes[index].drained.insert(other)
+        nodes[index].drainedNodes.insert(other)
       } else {
-        nodes[index].drained.remove(other)
+        nodes[index].drainedNodes.remove(other)
       }
       applyView(index)
     case .service(let name, let addresses):
@@ -224,11 +226,11 @@ struct OwnershipSimulation {
     case .record(let name, let node, let terms):
       nodes[index].records[name, default: [:]][node] = terms
       reconcile(name, on: index)
-      enqueue(.write(name), at: index, after: milliseconds(1...10))
+      enqueue(.write(name), at: index, after: randomDuration(milliseconds: 1...10))
     case .settle:
-      nodes[index].isSettling = false
-      settle(index)
-    case .write(let name): write(name, index)
+      nodes[index].isAssignmentScheduled = false
+      assignOwners(on: index)
+    case .write(let name): writeStatus(of: name, on: index)
     }
   }
 
@@ -237,7 +239,7 @@ struct OwnershipSimulation {
     let info = nodes.indices.map { other in
       (
         nodes[other].name,
-        NodeInfo(drainTriggers: node.drained.contains(other) ? [.cordoned] : [])
+        NodeInfo(drainTriggers: node.drainedNodes.contains(other) ? [.cordoned] : [])
       )
     }
     var view = ClusterView(
@@ -253,11 +255,11 @@ struct OwnershipSimulation {
   /// Applies a new view by assigning owners and then reconciling every Service.
   private mutating func applyView(_ index: Int) {
     guard nodes[index].hasJoined else { return }
-    settle(index)
+    assignOwners(on: index)
     for name in nodes[index].services.keys.sorted() { reconcile(name, on: index) }
   }
 
-  private mutating func settle(_ index: Int) {
+  private mutating func assignOwners(on index: Int) {
     guard nodes[index].hasJoined else { return }
     for name in nodes[index].ownership.assignOwners(view(of: index)).sorted() {
       reconcile(name, on: index)
@@ -277,37 +279,37 @@ struct OwnershipSimulation {
     _ = nodes[index].ownership.setRecords(records, for: name)
     let change = nodes[index].ownership.reconcile(
       ServiceSnapshot(
-        name, info, endpoints: UsableEndpoints(exist: true, nodes: []),
+        name, info, endpoints: UsableEndpoints(hasAny: true, nodes: []),
         configuration: configuration),
       cluster: view(of: index), interfaces: LocalInterfaces(["eth0": .usable([.ipv4])]), now: now)
     for case .announce(let address, _, _) in change?.commands ?? [] {
       moves.append(Move(time: now, address: address, node: index))
     }
-    if nodes[index].ownership.owners.needsAssignment, !nodes[index].isSettling {
-      nodes[index].isSettling = true
+    if nodes[index].ownership.owners.needsAssignment, !nodes[index].isAssignmentScheduled {
+      nodes[index].isAssignmentScheduled = true
       enqueue(.settle, at: index, after: .milliseconds(20))
     }
-    if let change, change.previous != change.outcome || change.togglesOwnerRecording {
-      enqueue(.write(name), at: index, after: milliseconds(1...10))
+    if let change, change.previousOutcome != change.outcome || change.togglesOwnerRecording {
+      enqueue(.write(name), at: index, after: randomDuration(milliseconds: 1...10))
     }
   }
 
   /// Models the status writer.
-  private mutating func write(_ name: NamespacedName, _ index: Int) {
+  private mutating func writeStatus(of name: NamespacedName, on index: Int) {
     let status = nodes[index].ownership.desiredStatus(
       of: name, exists: nodes[index].services[name] != nil, now: now)
     switch status {
     case .unchanged: return
-    case .absent: set(name, index, nil)
-    case .standby(let terms): set(name, index, terms)
+    case .absent: setRecord(for: name, node: index, terms: nil)
+    case .standby(let terms): setRecord(for: name, node: index, terms: terms)
     case .announced(_, let terms):
-      set(name, index, terms)
+      setRecord(for: name, node: index, terms: terms)
       for (other, theirs) in records[name] ?? [:] where other != index {
         let record = AddressOwners.Record(node: nodes[other].name, terms: theirs)
         guard nodes[index].ownership.owners.isOutdated(record, for: name) else { continue }
         // The Node object reports the failure after 40 seconds.
-        if let death = deaths[other], now - death > .seconds(40) {
-          set(name, other, nil)
+        if let death = stopTimes[other], now - death > .seconds(40) {
+          setRecord(for: name, node: other, terms: nil)
         } else {
           enqueue(.write(name), at: index, after: .seconds(30))
         }
@@ -315,8 +317,8 @@ struct OwnershipSimulation {
     }
   }
 
-  private mutating func set(
-    _ name: NamespacedName, _ index: Int, _ terms: [IPAddress: Int64]?
+  private mutating func setRecord(
+    for name: NamespacedName, node index: Int, terms: [IPAddress: Int64]?
   ) {
     guard records[name]?[index] != terms else { return }
     records[name, default: [:]][index] = terms

@@ -53,7 +53,7 @@ struct SimulatedSpeaker {
   var macAddress: MACAddress
   var power = Power.stopped
   /// Identifies the current process, so that events for an earlier process are dropped.
-  var process = 0
+  var processGeneration = 0
   var membership: MembershipStateMachine?
   var timers: [MembershipStateMachine.Timer: Int] = [:]
   /// The events that arrived while the process was paused.
@@ -69,7 +69,7 @@ struct SimulatedSpeaker {
   var startup: StartupGracePeriod?
   var tenure = SpeakerMetadata.Tenure.settled
   var ownership: Layer2Ownership
-  var checks = SimulatedServingChecks()
+  var servingChecks = SimulatedServingChecks()
   var services: [NamespacedName: SimulatedService] = [:]
   var version = 0
   /// The nodes whose speaker is ready, according to the last update from the API server.
@@ -77,7 +77,7 @@ struct SimulatedSpeaker {
   /// The view with which Services were last reconciled.
   var lastView: ClusterView?
   /// Whether all members probe the kernels of silent nodes.
-  var watchesNodes = false
+  var usesKernelProbes = false
   /// Whether the members or their metadata may have changed since `lastView`.
   var hasMembershipChanges = true
   var nextWake: ContinuousClock.Instant?
@@ -101,7 +101,7 @@ struct SimulatedSpeaker {
 /// One end of a stream.
 struct StreamEnd: Hashable {
   var node: Int
-  var process: Int
+  var processGeneration: Int
   var stream: StreamID
 }
 

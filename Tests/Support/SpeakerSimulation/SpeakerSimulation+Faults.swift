@@ -10,7 +10,7 @@ extension SpeakerSimulation {
   /// Starts the process of a node.
   package mutating func boot(_ index: Int) throws(MembershipStateMachine.ConfigurationError) {
     // The first process of a node represents a speaker that has been running for a long time.
-    let isRestart = usesGracefulRestart && speakers[index].process > 0
+    let isRestart = usesGracefulRestart && speakers[index].processGeneration > 0
     speakers[index].tenure = isRestart ? .starting : .settled
     let node = speakers[index]
     var configuration = MembershipStateMachine.Configuration(name: node.name, address: node.address)
@@ -19,7 +19,7 @@ extension SpeakerSimulation {
     let membership = try MembershipStateMachine(configuration)
     var fresh = SimulatedSpeaker(
       name: node.name, address: node.address, macAddress: node.macAddress)
-    fresh.process = node.process + 1
+    fresh.processGeneration = node.processGeneration + 1
     fresh.power = .running
     fresh.tenure = node.tenure
     fresh.membership = membership
@@ -49,7 +49,7 @@ extension SpeakerSimulation {
     updateMembership(index) { membership, now, generator in
       membership.setPeers(peers, now: now, using: &generator)
     }
-    settle(index)
+    propagateChanges(on: index)
   }
 
   mutating func updatePeers(_ index: Int, metadata: [String: [UInt8]]) {
@@ -71,21 +71,21 @@ extension SpeakerSimulation {
   }
 
   /// Kills the process without notifying the other speakers.
-  package mutating func kill(_ index: Int) { drop(index, power: .stopped) }
+  package mutating func kill(_ index: Int) { stopProcess(index, power: .stopped) }
 
   /// Powers off the host without notifying the other speakers.
-  package mutating func cutPower(_ index: Int) { drop(index, power: .off) }
+  package mutating func cutPower(_ index: Int) { stopProcess(index, power: .off) }
 
-  private mutating func drop(_ index: Int, power: SimulatedSpeaker.Power) {
+  private mutating func stopProcess(_ index: Int, power: SimulatedSpeaker.Power) {
     revision += 1
     speakers[index].membership = nil
-    speakers[index].process += 1
+    speakers[index].processGeneration += 1
     speakers[index].power = power
     enqueue(.readiness(index), after: power == .off ? .seconds(5) : .seconds(2))
-    let ends = links.keys.filter { $0.node == index }
+    let ends = openStreams.keys.filter { $0.node == index }
     for end in ends.sorted(by: { "\($0.stream)" < "\($1.stream)" }) {
-      guard let link = links.removeValue(forKey: end) else { continue }
-      links[link.other] = nil
+      guard let link = openStreams.removeValue(forKey: end) else { continue }
+      openStreams[link.other] = nil
       schedule(.closed(link.other.stream), at: link.other)
     }
   }
@@ -114,7 +114,7 @@ extension SpeakerSimulation {
     }
     schedule(.terminate, at: index, after: grace + .milliseconds(100))
     enqueue(.readiness(index), after: .zero)
-    settle(index)
+    propagateChanges(on: index)
   }
 
   // MARK: Link faults
@@ -146,8 +146,8 @@ extension SpeakerSimulation {
   /// Sends frames from a host outside the cluster that impersonates a node and claims an address.
   ///
   /// - Parameter spoofsMACAddress: Whether the host also uses that node's MAC address.
-  package mutating func forge(
-    _ address: IPAddress, as node: Int, spoofsMACAddress: Bool
+  package mutating func forgeClaim(
+    for address: IPAddress, as node: Int, spoofsMACAddress: Bool
   ) {
     let own = MACAddress(number: 0x0200_0000_bad0) ?? .broadcast
     let host = spoofsMACAddress ? speakers[node].macAddress : own
@@ -169,7 +169,7 @@ extension SpeakerSimulation {
     updateMembership(index) { membership, now, generator in
       (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
     }
-    settle(index)
+    propagateChanges(on: index)
   }
 
   package mutating func heal() {
@@ -201,7 +201,7 @@ extension SpeakerSimulation {
       macAddresses: [speakers[index].macAddress])
     metadata.interfaceMACAddresses = NodeMACAddresses(
       network.isOnLink(index) ? ["eth0": speakers[index].macAddress] : [:])
-    metadata.serving = speakers[index].checks.status
+    metadata.serving = speakers[index].servingChecks.status
     metadata.tenure = speakers[index].tenure
     metadata.linkAddresses = announcedLinks(of: index).addresses
     return metadata.encoded

@@ -20,31 +20,34 @@ extension SpeakerSimulation {
     switch action {
     case .send(let bytes, let address):
       guard !network.sendRejectingNodes.contains(index),
-        let target = reachable(address, from: index),
-        !isLost()
+        let target = reachableNode(at: address, from: index),
+        !shouldDropPacket()
       else { return }
       schedule(.datagram(bytes, from: speakers[index].address), at: target)
     case .openStream(let id, _, _) where network.sendRejectingNodes.contains(index):
       schedule(.closed(id), at: index, after: .microseconds(10))
     case .openStream(let id, let address, let bytes):
-      guard let target = reachable(address, from: index) else { return }
-      let initiator = StreamEnd(node: index, process: speakers[index].process, stream: id)
+      guard let target = reachableNode(at: address, from: index) else { return }
+      let initiator = StreamEnd(
+        node: index, processGeneration: speakers[index].processGeneration, stream: id)
       initialBytes[initiator] = bytes
       schedule(.accept(initiator), at: target)
     case .finishStream(let id, let bytes):
-      let end = StreamEnd(node: index, process: speakers[index].process, stream: id)
+      let end = StreamEnd(
+        node: index, processGeneration: speakers[index].processGeneration, stream: id)
       transmit(bytes, from: end, thenClose: true)
       schedule(.closed(id), at: end)
     case .closeStream(let id):
-      let end = StreamEnd(node: index, process: speakers[index].process, stream: id)
-      if let link = links.removeValue(forKey: end) {
+      let end = StreamEnd(
+        node: index, processGeneration: speakers[index].processGeneration, stream: id)
+      if let link = openStreams.removeValue(forKey: end) {
         schedule(.closed(link.other.stream), at: link.other)
       }
     case .probeKernel(let probeID, let address) where respondsOnLink(address, to: index):
       schedule(.kernelProbeResult(.refused, probeID), at: index)
     case .probeKernel(let probeID, let address):
-      guard let target = reachable(address, from: index),
-        reachable(speakers[index].address, from: target) != nil,
+      guard let target = reachableNode(at: address, from: index),
+        reachableNode(at: speakers[index].address, from: target) != nil,
         !network.sendRejectingNodes.contains(index)
       else { return }
       let response: KernelProbeResult
@@ -72,7 +75,7 @@ extension SpeakerSimulation {
     }
   }
 
-  private func reachable(_ address: MemberAddress, from index: Int) -> Int? {
+  private func reachableNode(at address: MemberAddress, from index: Int) -> Int? {
     guard let target = nodesByAddress[address],
       !network.blockedGossip.contains(SimulatedNetwork.Pair(from: index, to: target))
     else { return nil }
@@ -87,9 +90,10 @@ extension SpeakerSimulation {
       return actions
     }
     guard let accepted else { return refuse(initiator, at: index) }
-    let end = StreamEnd(node: index, process: speakers[index].process, stream: accepted)
-    links[end] = (initiator, now)
-    links[initiator] = (end, now)
+    let end = StreamEnd(
+      node: index, processGeneration: speakers[index].processGeneration, stream: accepted)
+    openStreams[end] = (initiator, now)
+    openStreams[initiator] = (end, now)
     transmit(initialBytes.removeValue(forKey: initiator) ?? [], from: initiator)
   }
 
@@ -103,17 +107,19 @@ extension SpeakerSimulation {
   private mutating func transmit(
     _ bytes: [UInt8], from end: StreamEnd, thenClose: Bool = false
   ) {
-    guard let link = links[end],
+    guard let link = openStreams[end],
       !network.blockedGossip.contains(SimulatedNetwork.Pair(from: end.node, to: link.other.node))
     else { return }
     let time = max(now + network.delay.upperBound, link.busyUntil)
-    links[end]?.busyUntil = time
+    openStreams[end]?.busyUntil = time
     let target = link.other
     enqueue(
-      .node(target.node, process: target.process, .bytes(bytes, target.stream)), after: time - now)
+      .node(target.node, process: target.processGeneration, .bytes(bytes, target.stream)),
+      after: time - now)
     if thenClose {
       enqueue(
-        .node(target.node, process: target.process, .closed(target.stream)), after: time - now)
+        .node(target.node, process: target.processGeneration, .closed(target.stream)),
+        after: time - now)
     }
   }
 }

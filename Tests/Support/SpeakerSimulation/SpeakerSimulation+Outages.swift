@@ -86,7 +86,7 @@ extension SpeakerSimulation {
   }
 
   /// Returns the members that gossip cannot reach but whose kernels respond on the announced link.
-  func partitioned(from index: Int) -> Set<String> {
+  func partitionedMembers(from index: Int) -> Set<String> {
     Set((speakers[index].membership?.nodeHealth ?? [:]).filter { $0.value == .partitioned }.keys)
   }
 }

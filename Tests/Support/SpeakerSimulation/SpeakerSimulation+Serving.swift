@@ -8,11 +8,11 @@ import NetworkAddresses
 /// Services have the `Local` policy.
 package struct SimulatedWorkloads: Sendable {
   /// The nodes whose Pods have exited, although their endpoints are still ready.
-  package var stoppedPods: Set<Int> = []
+  package var nodesWithStoppedPods: Set<Int> = []
   /// The nodes on which all processes hang, while the kernel still accepts connections.
   package var hungNodes: Set<Int> = []
   /// The nodes on which kube-proxy's rules have been flushed.
-  package var missingRules: Set<Int> = []
+  package var nodesWithoutProxyRules: Set<Int> = []
   /// Whether a firewall rejects probes between nodes.
   package var rejectsProbes = false
   package var isAPIServerDown = false
@@ -33,8 +33,8 @@ struct SimulatedServingChecks {
   var health = KubeProxyHealth()
   var status = ServingStatus()
   var suspects: Set<String> = []
-  var numbers: [ServingProbePolicy.Probe: Int] = [:]
-  var inFlight: Set<ServingProbePolicy.Probe> = []
+  var sequenceNumbers: [ServingProbePolicy.Probe: Int] = [:]
+  var inFlightProbes: Set<ServingProbePolicy.Probe> = []
 }
 
 /// Runs the real probe logic against ``SimulatedWorkloads``. Nothing happens unless `workloads` is set before the nodes
@@ -42,7 +42,7 @@ struct SimulatedServingChecks {
 extension SpeakerSimulation {
   /// Stops all containers of a node, including the speaker. The kernel keeps running.
   package mutating func stopContainers(_ index: Int, gracefully: Bool) {
-    workloads?.stoppedPods.insert(index)
+    workloads?.nodesWithStoppedPods.insert(index)
     if gracefully { terminate(index, after: .milliseconds(300)) } else { kill(index) }
   }
 
@@ -59,7 +59,9 @@ extension SpeakerSimulation {
 
   /// Whether the client sends the traffic of every Service to a node that serves it.
   package var isEverythingServed: Bool {
-    let broken = workloads.map { $0.stoppedPods.union($0.hungNodes).union($0.missingRules) } ?? []
+    let broken =
+      workloads.map { $0.nodesWithStoppedPods.union($0.hungNodes).union($0.nodesWithoutProxyRules) }
+      ?? []
     return services.values.allSatisfy { service in
       nodeCachedByClient(for: service.address).map { !broken.contains($0) } ?? false
     }
@@ -70,8 +72,8 @@ extension SpeakerSimulation {
     guard workloads != nil else { return }
     let members = speakers[index].membership?.members ?? []
     let suspects = Set(members.filter { $0.state == .suspect }.map(\.name))
-    guard suspects != speakers[index].checks.suspects else { return }
-    speakers[index].checks.suspects = suspects
+    guard suspects != speakers[index].servingChecks.suspects else { return }
+    speakers[index].servingChecks.suspects = suspects
     speakers[index].hasMembershipChanges = true
   }
 
@@ -79,8 +81,8 @@ extension SpeakerSimulation {
     guard workloads != nil else { return }
     let summary = ServingSummary(
       metadata.mapValues { SpeakerMetadata(decoding: $0) }, absentees: absentees(of: index),
-      suspects: speakers[index].checks.suspects)
-    let due = speakers[index].checks.probes.setAbsences(summary.absences)
+      suspects: speakers[index].servingChecks.suspects)
+    let due = speakers[index].servingChecks.probes.setAbsences(summary.absences)
     for probe in due { send(probe, from: index, after: .zero) }
     // Publish a recovery in a separate step, because the caller is in the middle of an update.
     schedule(.reconcile([]), at: index, after: .zero)
@@ -90,7 +92,7 @@ extension SpeakerSimulation {
     guard workloads != nil else { return }
     let owner = speakers[index].ownership.ownerToMonitor(of: snapshot, cluster: view, now: now)
     let target = owner.flatMap { ServingProbePolicy.Target(snapshot, owner: $0) }
-    let due = speakers[index].checks.probes.setTarget(target, of: snapshot.key)
+    let due = speakers[index].servingChecks.probes.setTarget(target, of: snapshot.key)
     for probe in due { send(probe, from: index, after: .zero) }
   }
 
@@ -98,10 +100,10 @@ extension SpeakerSimulation {
   mutating func publishServingStatus(_ index: Int) {
     guard workloads != nil else { return }
     var status = ServingStatus()
-    status.setFailedOwners(speakers[index].checks.probes.failedOwners)
-    status.proxyFailure = speakers[index].checks.health.failure
-    guard status != speakers[index].checks.status else { return }
-    speakers[index].checks.status = status
+    status.setFailedOwners(speakers[index].servingChecks.probes.failedOwners)
+    status.proxyFailure = speakers[index].servingChecks.health.failure
+    guard status != speakers[index].servingChecks.status else { return }
+    speakers[index].servingChecks.status = status
     speakers[index].hasMembershipChanges = true
     let metadata = metadata(of: index)
     updateMembership(index) { membership, now, generator in
@@ -113,8 +115,8 @@ extension SpeakerSimulation {
     guard let workloads else { return }
     switch step {
     case .send(let probe, let number):
-      guard speakers[index].checks.numbers[probe] == number,
-        speakers[index].checks.inFlight.insert(probe).inserted
+      guard speakers[index].servingChecks.sequenceNumbers[probe] == number,
+        speakers[index].servingChecks.inFlightProbes.insert(probe).inserted
       else { return }
       let result = result(of: probe, from: index, workloads)
       let duration: Duration =
@@ -125,27 +127,29 @@ extension SpeakerSimulation {
         }
       schedule(.serving(.receive(result, probe)), at: index, after: duration)
     case .receive(var result, let probe):
-      speakers[index].checks.inFlight.remove(probe)
+      speakers[index].servingChecks.inFlightProbes.remove(probe)
       // A node that has recovered in the meantime responds late.
       if result == .stalled { result = self.result(of: probe, from: index, workloads) }
-      guard let delay = speakers[index].checks.probes.record(result, of: probe, now: now) else {
+      guard let delay = speakers[index].servingChecks.probes.record(result, of: probe, now: now)
+      else {
         return
       }
       send(probe, from: index, after: delay)
     case .checkProxy:
       let isDown = workloads.isAPIServerDown || network.apiDisconnectedNodes.contains(index)
-      speakers[index].checks.health.recordClusterIP(
-        isDown || workloads.missingRules.contains(index) ? .timedOut : .success,
-        direct: [isDown ? .timedOut : .success], now: now)
-      schedule(.serving(.checkProxy), at: index, after: speakers[index].checks.health.interval)
+      speakers[index].servingChecks.health.recordClusterIPProbe(
+        isDown || workloads.nodesWithoutProxyRules.contains(index) ? .timedOut : .success,
+        directResults: [isDown ? .timedOut : .success], now: now)
+      schedule(
+        .serving(.checkProxy), at: index, after: speakers[index].servingChecks.health.interval)
     }
   }
 
   private mutating func send(
     _ probe: ServingProbePolicy.Probe, from index: Int, after delay: Duration
   ) {
-    let number = speakers[index].checks.numbers[probe, default: 0] + 1
-    speakers[index].checks.numbers[probe] = number
+    let number = speakers[index].servingChecks.sequenceNumbers[probe, default: 0] + 1
+    speakers[index].servingChecks.sequenceNumbers[probe] = number
     schedule(.serving(.send(probe, number: number)), at: index, after: delay)
   }
 
@@ -161,8 +165,8 @@ extension SpeakerSimulation {
     switch probe.kind {
     case .healthCheck: return workloads.hungNodes.contains(owner) ? .stalled : .success
     case .syn:
-      guard !workloads.missingRules.contains(owner) else { return .timedOut }
-      return workloads.stoppedPods.contains(owner) ? .refused : .success
+      guard !workloads.nodesWithoutProxyRules.contains(owner) else { return .timedOut }
+      return workloads.nodesWithStoppedPods.contains(owner) ? .refused : .success
     }
   }
 }

@@ -28,7 +28,9 @@ extension SpeakerSimulation {
         membership.receive(bytes, on: stream, now: now, using: &generator)
       }
     case .closed(let stream):
-      links[StreamEnd(node: index, process: speakers[index].process, stream: stream)] = nil
+      openStreams[
+        StreamEnd(node: index, processGeneration: speakers[index].processGeneration, stream: stream)
+      ] = nil
       updateMembership(index) { membership, now, generator in
         membership.streamClosed(stream, now: now, using: &generator)
       }
@@ -78,12 +80,12 @@ extension SpeakerSimulation {
     publishServingStatus(index)
     // Gossip that does not change the membership affects no other component.
     if event.isGossip, !speakers[index].hasMembershipChanges { return }
-    settle(index)
+    propagateChanges(on: index)
   }
 
   /// Propagates changes through a speaker after an event: from membership to ownership, to the responder, and to the
   /// link.
-  mutating func settle(_ index: Int) {
+  mutating func propagateChanges(on index: Int) {
     revision += 1
     guard speakers[index].membership != nil else { return }
     if speakers[index].hasMembershipChanges {
@@ -91,23 +93,23 @@ extension SpeakerSimulation {
       var metadata = presentMetadata(index)
       updateLinkAddresses(index, metadata: metadata)
       let running = Set(speakers[index].readyNodes.map { speakers[$0].name })
-      for name in partitioned(from: index).subtracting(running) { metadata[name] = nil }
+      for name in partitionedMembers(from: index).subtracting(running) { metadata[name] = nil }
       updatePeers(index, metadata: metadata)
       updateAbsences(index, metadata: metadata)
       let members = membersIncludingStarting(index, metadata)
       var view = clusterView(of: index, members)
       // As in the speaker, tenures are ignored without `ownership: Balanced`.
       view.tenures = [:]
-      view.partitioned = partitioned(from: index).intersection(view.members)
+      view.partitionedMembers = partitionedMembers(from: index).intersection(view.members)
       speakers[index].missingSpeakers.update(running: running, members: metadata.keys, now: now)
-      view.aliveNonMembers = speakers[index].missingSpeakers.confirmedAlive(now: now)
+      view.aliveNonMembers = speakers[index].missingSpeakers.nodesConfirmedAlive(now: now)
       if let next = speakers[index].missingSpeakers.nextDeadline(after: now) {
         schedule(.membershipDeadline, at: index, after: next - now)
       }
       let watchesNodes =
         speakers[index].hasJoined && view.extensions.contains(.kernelProbes)
-      if watchesNodes != speakers[index].watchesNodes {
-        speakers[index].watchesNodes = watchesNodes
+      if watchesNodes != speakers[index].usesKernelProbes {
+        speakers[index].usesKernelProbes = watchesNodes
         updateMembership(index) { membership, now, generator in
           membership.setKernelProbesEnabled(watchesNodes, now: now, using: &generator)
         }
@@ -144,7 +146,7 @@ extension SpeakerSimulation {
   private mutating func transmit(_ index: Int) {
     for target in speakers[index].responder.takeDueRounds(now: now) {
       for frame in speakers[index].responder.gratuitousFrames(for: target) {
-        gratuitousFrames += 1
+        gratuitousFrameCount += 1
         broadcast(frame, from: index)
       }
     }
@@ -196,7 +198,8 @@ extension SpeakerSimulation {
         for: Set(starting.map { speakers[$0].name }), now: now)
       schedule(.membershipDeadline, at: index, after: StartupGracePeriod.timeout)
     }
-    return speakers[index].startup?.members(metadata, localNode: speakers[index].name, now: now)
+    return speakers[index].startup?.addingAwaitedSpeakers(
+      to: metadata, localNode: speakers[index].name, now: now)
       ?? metadata
   }
 
@@ -204,7 +207,7 @@ extension SpeakerSimulation {
     let info = Dictionary(uniqueKeysWithValues: speakers.map { ($0.name, NodeInfo()) })
     guard speakers[index].hasJoined else { return ClusterView(nodes: info) }
     let restarting =
-      speakers[index].startup?.restarting(
+      speakers[index].startup?.restartingSpeakers(
         among: speakers[index].membership?.earlierDepartures ?? [:],
         members: presentMetadata(index),
         now: now) ?? [:]
@@ -212,13 +215,13 @@ extension SpeakerSimulation {
       nodes: info, metadata: metadata.merging(restarting) { $1 },
       cache: speakers[index].metadataCache,
       absentees: absentees(of: index).union(restarting.keys),
-      suspects: speakers[index].checks.suspects)
+      suspects: speakers[index].servingChecks.suspects)
   }
 
   /// Returns the members that are silent in gossip but whose kernels respond.
   func absentees(of index: Int) -> Set<String> {
     Set((speakers[index].membership?.nodeHealth ?? [:]).filter(\.value.isPresent).keys)
-      .subtracting(partitioned(from: index))
+      .subtracting(partitionedMembers(from: index))
   }
 
   private mutating func reconcile(_ keys: [NamespacedName], on index: Int) {
@@ -226,7 +229,7 @@ extension SpeakerSimulation {
     for key in keys {
       let service = speakers[index].services[key]
       var info = service.map { ServiceInfo(key: key, addresses: [$0.address]) }
-      var endpoints = UsableEndpoints(exist: service?.hasEndpoint ?? false, nodes: [])
+      var endpoints = UsableEndpoints(hasAny: service?.hasEndpoint ?? false, nodes: [])
       if workloads != nil {
         info?.hasLocalTrafficPolicy = true
         info?.ports = .init(tcp: 80, healthCheck: 30_000)

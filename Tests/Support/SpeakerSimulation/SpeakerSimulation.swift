@@ -18,12 +18,12 @@ package struct SpeakerSimulation {
   package internal(set) var services: [NamespacedName: SimulatedService] = [:]
   /// A log of when each node started answering for an address.
   package internal(set) var moves: [Move] = []
-  package internal(set) var gratuitousFrames = 0
+  package internal(set) var gratuitousFrameCount = 0
   /// The number of claims that were attributed to a host outside the cluster. No such host exists unless a test forges
   /// frames.
   package internal(set) var conflictCount = 0
   /// The number of addresses that were abandoned because of such claims.
-  package private(set) var lostAddresses = 0
+  package private(set) var lostAddressCount = 0
   /// Increases whenever the addresses that a node answers for may have changed.
   var revision = 0
   var speakers: [SimulatedSpeaker] = []
@@ -41,12 +41,12 @@ package struct SpeakerSimulation {
   /// The nodes whose speaker is ready according to the API server.
   var readyNodes: Set<Int> = []
   /// The other end of each open stream, and the time at which the last bytes in flight arrive there.
-  var links: [StreamEnd: (other: StreamEnd, busyUntil: ContinuousClock.Instant)] = [:]
+  var openStreams: [StreamEnd: (other: StreamEnd, busyUntil: ContinuousClock.Instant)] = [:]
   var initialBytes: [StreamEnd: [UInt8]] = [:]
   var nodesByAddress: [MemberAddress: Int] = [:]
   /// The election order of all nodes for each address. The leader of any subset of nodes is the one that comes first in
   /// this order.
-  private var orders: [IPAddress: [Int]] = [:]
+  private var electionOrders: [IPAddress: [Int]] = [:]
 
   /// How nodes identify each other's frames.
   package enum PeerIdentification: Sendable, Hashable, CaseIterable {
@@ -90,7 +90,7 @@ package struct SpeakerSimulation {
     generator = SeededGenerator(seed: seed)
     var parameters = parameters
     // Compression would dominate the run time and is tested separately.
-    parameters.compresses = false
+    parameters.isCompressionEnabled = false
     self.parameters = parameters
     let advertisement = ConfiguredL2Advertisement(source: Self.source)
     configuration = ValidatedConfiguration(pools: [
@@ -111,18 +111,18 @@ package struct SpeakerSimulation {
           name: "node\(index)", address: address,
           macAddress: MACAddress(number: 0x0200_0000_0100 + UInt64(index)) ?? .broadcast))
     }
-    for _ in 0..<serviceCount { makeService() }
+    for _ in 0..<serviceCount { insertService() }
     enqueue(.clientTick, after: Self.clientInterval)
   }
 
-  private mutating func makeService() {
+  private mutating func insertService() {
     services[NamespacedName(namespace: "ns", name: "web\(services.count)")] = SimulatedService(
       address: makeAddress())
   }
 
   private mutating func makeAddress() -> IPAddress {
-    let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0001 + UInt32(orders.count)))
-    orders[address] = Layer2Election.order(
+    let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0001 + UInt32(electionOrders.count)))
+    electionOrders[address] = Layer2Election.order(
       of: address, among: speakers.map { .init(node: $0.name) }
     ).compactMap { name in speakers.firstIndex { $0.name == name } }
     return address
@@ -174,7 +174,7 @@ package struct SpeakerSimulation {
 
   /// Returns the leader when exactly these nodes are candidates.
   package func leader(of address: IPAddress, among nodes: [Int]) -> Int? {
-    orders[address]?.first(where: nodes.contains)
+    electionOrders[address]?.first(where: nodes.contains)
   }
 
   /// Returns the node that the client's neighbor cache maps an address to.
@@ -212,13 +212,13 @@ package struct SpeakerSimulation {
   }
 
   mutating func schedule(_ event: SimulatedSpeaker.Event, at end: StreamEnd) {
-    enqueue(.node(end.node, process: end.process, event), after: randomDelay())
+    enqueue(.node(end.node, process: end.processGeneration, event), after: randomDelay())
   }
 
   mutating func schedule(
     _ event: SimulatedSpeaker.Event, at index: Int, after delay: Duration
   ) {
-    enqueue(.node(index, process: speakers[index].process, event), after: delay)
+    enqueue(.node(index, process: speakers[index].processGeneration, event), after: delay)
   }
 
   private mutating func randomDelay() -> Duration {
@@ -229,7 +229,7 @@ package struct SpeakerSimulation {
     return .nanoseconds(nanoseconds)
   }
 
-  mutating func isLost() -> Bool {
+  mutating func shouldDropPacket() -> Bool {
     network.loss > 0 && Double.random(in: 0..<1, using: &generator) < network.loss
   }
 
@@ -244,7 +244,7 @@ package struct SpeakerSimulation {
       client.receive(frame)
     case .node(let index, let process, let event):
       if case .frame(let frame) = event { replyAsKernel(frame, at: index) }
-      guard speakers[index].process == process else {
+      guard speakers[index].processGeneration == process else {
         if case .accept(let initiator) = event { refuse(initiator, at: index) }
         return
       }
@@ -270,14 +270,14 @@ package struct SpeakerSimulation {
 
   /// Adds a Service with a previously unused address.
   package mutating func addService() {
-    makeService()
+    insertService()
     publish()
   }
 
   /// Models the controller, which assigns a new address when a speaker reports a conflict.
   mutating func reassignAddress(replacing address: IPAddress) {
     guard let service = services.first(where: { $0.value.address == address })?.key else { return }
-    lostAddresses += 1
+    lostAddressCount += 1
     let other = makeAddress()
     services[service]?.address = other
     publish()
@@ -310,16 +310,16 @@ package struct SpeakerSimulation {
   mutating func broadcast(_ frame: [UInt8], from sender: Int?) {
     if let sender, !network.canSend(sender) { return }
     for index in speakers.indices where index != sender && network.canReceive(index) {
-      if !isLost() { schedule(.frame(frame), at: index) }
+      if !shouldDropPacket() { schedule(.frame(frame), at: index) }
     }
-    if sender != nil, !isLost() { enqueue(.clientFrame(frame), after: randomDelay()) }
+    if sender != nil, !shouldDropPacket() { enqueue(.clientFrame(frame), after: randomDelay()) }
   }
 
   /// Delivers a frame to its destination.
   mutating func send(_ frame: [UInt8], from sender: Int) {
     guard let header = EthernetHeader(decoding: frame.span.bytes) else { return }
     if header.destination.isMulticast { return broadcast(frame, from: sender) }
-    guard network.canSend(sender), !isLost() else { return }
+    guard network.canSend(sender), !shouldDropPacket() else { return }
     if header.destination == SimulatedClient.macAddress {
       enqueue(.clientFrame(frame), after: randomDelay())
     } else if let target = speakers.firstIndex(where: { $0.macAddress == header.destination }),

@@ -39,7 +39,8 @@ package struct DroppingChain: Hashable, Sendable {
     let list = payload.extracting(range)
     var matchedValues: [[UInt8]] = []
     var drops = false
-    for range in NetlinkAttributes(list, from: 0).all(Int(NFTA_LIST_ELEM.rawValue)) {
+    for range in NetlinkAttributes(list, from: 0).valueRanges(ofType: Int(NFTA_LIST_ELEM.rawValue))
+    {
       let expression = list.extracting(range)
       guard let name = expression.attribute(NFTA_EXPR_NAME) else { continue }
       switch expression.extracting(name).nulTerminatedString {

@@ -92,13 +92,13 @@ extension NetfilterWriter {
     case .load(let property, let offset): writeLoad(property, at: offset)
     case .compare(let bytes, let isEqual):
       writeNamedExpression("cmp") {
-        $0.writeInteger(NFTA_CMP_SREG, Self.register(0))
+        $0.writeInteger(NFTA_CMP_SREG, Self.register(at: 0))
         $0.writeInteger(NFTA_CMP_OP, isEqual ? NFT_CMP_EQ.rawValue : NFT_CMP_NEQ.rawValue)
         $0.writeData(NFTA_CMP_DATA, bytes)
       }
     case .range(let range, let isContained):
       writeNamedExpression("range") {
-        $0.writeInteger(NFTA_RANGE_SREG, Self.register(0))
+        $0.writeInteger(NFTA_RANGE_SREG, Self.register(at: 0))
         $0.writeInteger(NFTA_RANGE_OP, isContained ? NFT_RANGE_EQ.rawValue : NFT_RANGE_NEQ.rawValue)
         $0.writeData(NFTA_RANGE_FROM_DATA, [range.lowerBound])
         $0.writeData(NFTA_RANGE_TO_DATA, [range.upperBound])
@@ -106,23 +106,23 @@ extension NetfilterWriter {
     case .dispatch(let map):
       writeNamedExpression("lookup") {
         $0.writeString(NFTA_LOOKUP_SET, map)
-        $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(0))
+        $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(at: 0))
         $0.writeInteger(NFTA_LOOKUP_DREG, NFT_REG_VERDICT.rawValue)
       }
-    case .setHopLimit(let value, let family): setHopLimit(value, family)
+    case .setHopLimit(let value, let family): writeSetHopLimit(value, family: family)
     case .count(let counter):
       writeNamedExpression("objref") {
         $0.writeInteger(NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER)
         $0.writeString(NFTA_OBJREF_IMM_NAME, counter)
       }
     case .duplicate(let address):
-      immediate(address.bytes)
-      writeNamedExpression("dup") { $0.writeInteger(NFTA_DUP_SREG_ADDR, Self.register(0)) }
-    case .mask(let bits): bitwise(mask: bits, xor: Array(repeating: 0, count: bits.count))
+      writeImmediate(address.bytes)
+      writeNamedExpression("dup") { $0.writeInteger(NFTA_DUP_SREG_ADDR, Self.register(at: 0)) }
+    case .mask(let bits): writeBitwise(mask: bits, xor: Array(repeating: 0, count: bits.count))
     case .lookup(let set, let isContained):
       writeNamedExpression("lookup") {
         $0.writeString(NFTA_LOOKUP_SET, set)
-        $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(0))
+        $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(at: 0))
         if !isContained { $0.writeInteger(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV.rawValue) }
       }
     case .verdict(let verdict):
@@ -143,7 +143,7 @@ extension NetfilterWriter {
   }
 
   private mutating func writeLoad(_ property: NetfilterExpression.Property, at offset: Int) {
-    let register = Self.register(offset)
+    let register = Self.register(at: offset)
     func meta(_ key: nft_meta_keys) {
       writeNamedExpression("meta") {
         $0.writeInteger(NFTA_META_KEY, key.rawValue)
@@ -180,24 +180,24 @@ extension NetfilterWriter {
     }
   }
 
-  private mutating func immediate(_ bytes: [UInt8]) {
+  private mutating func writeImmediate(_ bytes: [UInt8]) {
     writeNamedExpression("immediate") {
-      $0.writeInteger(NFTA_IMMEDIATE_DREG, Self.register(0))
+      $0.writeInteger(NFTA_IMMEDIATE_DREG, Self.register(at: 0))
       $0.writeData(NFTA_IMMEDIATE_DATA, bytes)
     }
   }
 
-  private mutating func setHopLimit(_ value: UInt8, _ family: AddressFamily) {
+  private mutating func writeSetHopLimit(_ value: UInt8, family: AddressFamily) {
     let isIPv4 = family == .ipv4
     if isIPv4 {
       // The kernel updates the checksum in 16-bit words, so the protocol number is rewritten along with the TTL.
       writeLoad(.networkHeader(offset: 8, length: 2), at: 0)
-      bitwise(mask: [0, 0xff], xor: [value, 0])
+      writeBitwise(mask: [0, 0xff], xor: [value, 0])
     } else {
-      immediate([value])
+      writeImmediate([value])
     }
     writeNamedExpression("payload") {
-      $0.writeInteger(NFTA_PAYLOAD_SREG, Self.register(0))
+      $0.writeInteger(NFTA_PAYLOAD_SREG, Self.register(at: 0))
       $0.writeInteger(NFTA_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER.rawValue)
       $0.writeInteger(NFTA_PAYLOAD_OFFSET, UInt32(isIPv4 ? 8 : 7))
       $0.writeInteger(NFTA_PAYLOAD_LEN, UInt32(isIPv4 ? 2 : 1))
@@ -207,10 +207,10 @@ extension NetfilterWriter {
     }
   }
 
-  private mutating func bitwise(mask: [UInt8], xor: [UInt8]) {
+  private mutating func writeBitwise(mask: [UInt8], xor: [UInt8]) {
     writeNamedExpression("bitwise") {
-      $0.writeInteger(NFTA_BITWISE_SREG, Self.register(0))
-      $0.writeInteger(NFTA_BITWISE_DREG, Self.register(0))
+      $0.writeInteger(NFTA_BITWISE_SREG, Self.register(at: 0))
+      $0.writeInteger(NFTA_BITWISE_DREG, Self.register(at: 0))
       $0.writeInteger(NFTA_BITWISE_LEN, UInt32(truncatingIfNeeded: mask.count))
       $0.writeData(NFTA_BITWISE_MASK, mask)
       $0.writeData(NFTA_BITWISE_XOR, xor)
@@ -246,7 +246,7 @@ extension NetfilterWriter {
 
   /// Returns the register number for a byte offset: one of the four 16-byte registers (1 to 4) if the offset is aligned
   /// to 16 bytes, or otherwise one of the sixteen 4-byte registers.
-  private static func register(_ offset: Int) -> UInt32 {
+  private static func register(at offset: Int) -> UInt32 {
     let offset = UInt32(truncatingIfNeeded: offset)
     return offset % 16 == 0 ? NFT_REG_1.rawValue + offset / 16 : NFT_REG32_00.rawValue + offset / 4
   }

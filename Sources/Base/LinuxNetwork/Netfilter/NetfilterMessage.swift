@@ -29,13 +29,13 @@ struct NetfilterMessage: Hashable, Sendable {
   static func decode(_ datagram: RawSpan) -> [NetfilterMessage] {
     NetlinkHeader.all(in: datagram).map {
       NetfilterMessage(
-        sequence: $0.sequence, body: Body(type: $0.type, datagram.extracting($0.payload)))
+        sequence: $0.sequence, body: Body(type: $0.type, datagram.extracting($0.payloadRange)))
     }
   }
 }
 
 extension NetfilterMessage.Body {
-  private static func type(_ type: nf_tables_msg_types) -> Int {
+  private static func messageType(_ type: nf_tables_msg_types) -> Int {
     Int(NFNL_SUBSYS_NFTABLES) << 8 | Int(type.rawValue)
   }
 
@@ -46,15 +46,15 @@ extension NetfilterMessage.Body {
       // struct nlmsgerr: a negative errno or 0, then the header of the request.
       let code = Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0)
       self = .acknowledgment(code: 0 &- code)
-    case Self.type(NFT_MSG_NEWGEN):
+    case Self.messageType(NFT_MSG_NEWGEN):
       // A 4-byte struct nfgenmsg precedes the attributes.
       let number = payload.attribute(NFTA_GEN_ID, from: 4)
         .flatMap { payload.extracting($0).hostUInt32(at: 0) }
       self = number.map { .generation(UInt32(bigEndian: $0)) } ?? .other(type: type)
-    case Self.type(NFT_MSG_NEWRULE): self = .rule(DroppingChain(rule: payload))
-    case Self.type(NFT_MSG_NEWCHAIN): self = .chain(DroppingChain(chain: payload))
-    case Self.type(NFT_MSG_NEWSETELEM): self = .elements(Self.keys(in: payload))
-    case Self.type(NFT_MSG_NEWOBJ):
+    case Self.messageType(NFT_MSG_NEWRULE): self = .rule(DroppingChain(rule: payload))
+    case Self.messageType(NFT_MSG_NEWCHAIN): self = .chain(DroppingChain(chain: payload))
+    case Self.messageType(NFT_MSG_NEWSETELEM): self = .elements(Self.keys(in: payload))
+    case Self.messageType(NFT_MSG_NEWOBJ):
       let packets = payload.attribute(NFTA_OBJ_DATA, NFTA_COUNTER_PACKETS, from: 4)
         .map { payload.extracting($0).byteArray.reduce(UInt64(0)) { $0 << 8 | UInt64($1) } }
       self = packets.map { .counter(packets: $0) } ?? .other(type: type)
@@ -70,10 +70,11 @@ extension NetfilterMessage.Body {
   private static func keys(in payload: RawSpan) -> [[UInt8]] {
     guard let range = payload.attribute(NFTA_SET_ELEM_LIST_ELEMENTS, from: 4) else { return [] }
     let list = payload.extracting(range)
-    return NetlinkAttributes(list, from: 0).all(Int(NFTA_LIST_ELEM.rawValue)).compactMap { range in
-      let element = list.extracting(range)
-      return element.attribute(NFTA_SET_ELEM_KEY, NFTA_DATA_VALUE)
-        .map { element.extracting($0).byteArray }
-    }
+    return NetlinkAttributes(list, from: 0).valueRanges(ofType: Int(NFTA_LIST_ELEM.rawValue))
+      .compactMap { range in
+        let element = list.extracting(range)
+        return element.attribute(NFTA_SET_ELEM_KEY, NFTA_DATA_VALUE)
+          .map { element.extracting($0).byteArray }
+      }
   }
 }

@@ -19,7 +19,7 @@ package struct NetfilterSet: Hashable, Sendable {
     var paddedLength: UInt32 { (length + 3) & ~3 }
 
     /// The nftables data type (`enum datatypes`). The kernel ignores it, but `nft list` uses it.
-    var type: UInt32 {
+    var dataType: UInt32 {
       switch self {
       case .ipv4Address: 7
       case .ipv6Address: 8
@@ -30,7 +30,7 @@ package struct NetfilterSet: Hashable, Sendable {
   }
 
   package var name: String
-  package var key: [KeyField]
+  package var keyFields: [KeyField]
   /// How long an element remains in the set.
   package var timeout: Duration
   /// Whether elements are ranges in each field of a concatenated key. Requires Linux 5.6.
@@ -39,12 +39,12 @@ package struct NetfilterSet: Hashable, Sendable {
   package var isVerdictMap: Bool
 
   package init(
-    name: String, key: [KeyField], timeout: Duration, hasIntervals: Bool = false,
+    name: String, keyFields: [KeyField], timeout: Duration, hasIntervals: Bool = false,
     isVerdictMap: Bool = false
   ) {
     self.isVerdictMap = isVerdictMap
     self.name = name
-    self.key = key
+    self.keyFields = keyFields
     self.timeout = timeout
     self.hasIntervals = hasIntervals
   }

@@ -17,7 +17,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   package func commit(_ transaction: NetfilterTransaction) throws(LinuxError) {
     guard !transaction.isEmpty else { return }
     var isAcknowledged = false
-    for message in try exchange(transaction.encode(), "update nftables", isDump: false) {
+    for message in try exchange(transaction.encode(), operation: "update nftables", isDump: false) {
       guard case .acknowledgment(let code) = message.body else { continue }
       isAcknowledged = true
       guard code != 0 else { continue }
@@ -35,7 +35,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   package func generation() throws(LinuxError) -> UInt32 {
     var writer = NetfilterWriter()
     writer.writeMessage(NFT_MSG_GETGEN, sequence: 1) { _ in }
-    for message in try exchange(writer.bytes, "read nftables", isDump: false) {
+    for message in try exchange(writer.bytes, operation: "read nftables", isDump: false) {
       if case .acknowledgment(let code) = message.body, code != 0 {
         throw LinuxError("read nftables", code: code)
       }
@@ -52,7 +52,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     writer.writeMessage(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1, family: family.rawValue) {
       $0.writeString(NFTA_RULE_TABLE, table)
     }
-    return try exchange(writer.bytes, "list rules", isDump: true).count {
+    return try exchange(writer.bytes, operation: "list rules", isDump: true).count {
       if case .rule = $0.body { true } else { false }
     }
   }
@@ -67,7 +67,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       $0.writeString(NFTA_OBJ_NAME, counter)
       $0.writeInteger(NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER)
     }
-    for message in try exchange(writer.bytes, "read counter \(counter)", isDump: false) {
+    for message in try exchange(writer.bytes, operation: "read counter \(counter)", isDump: false) {
       if case .counter(let packets) = message.body { return packets }
     }
     return nil
@@ -81,7 +81,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       var writer = NetfilterWriter()
       // Family 0 selects all families.
       writer.writeMessage(type, flags: NLM_F_DUMP, sequence: 1, family: 0)
-      for message in try exchange(writer.bytes, "list chains and rules", isDump: true) {
+      for message in try exchange(writer.bytes, operation: "list chains and rules", isDump: true) {
         switch message.body {
         case .chain(let chain?), .rule(let chain?): found.append(chain)
         default: continue
@@ -102,7 +102,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       $0.writeString(NFTA_SET_ELEM_LIST_TABLE, table)
       $0.writeString(NFTA_SET_ELEM_LIST_SET, set)
     }
-    return try exchange(writer.bytes, "list set \(set)", isDump: true).flatMap { message in
+    return try exchange(writer.bytes, operation: "list set \(set)", isDump: true).flatMap {
+      message in
       guard case .elements(let keys) = message.body else { return [[UInt8]]() }
       return keys
     }
@@ -116,7 +117,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       $0.writeInteger(CTA_STATUS, UInt32(0))
       $0.writeInteger(CTA_STATUS_MASK, UnrepliedConnection.excludedStatus)
     }
-    return try exchange(writer.bytes, "list connections", isDump: true).compactMap {
+    return try exchange(writer.bytes, operation: "list connections", isDump: true).compactMap {
       guard case .connection(let connection) = $0.body else { return nil }
       return connection
     }
@@ -132,7 +133,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       $0.writeInteger(CTA_STATUS, TranslatedConnection.requiredStatus)
       $0.writeInteger(CTA_STATUS_MASK, TranslatedConnection.requiredStatus)
     }
-    try exchange(writer.bytes, "list connections", isDump: true) {
+    try exchange(writer.bytes, operation: "list connections", isDump: true) {
       if case .translatedConnection(let connection) = $0.body { body(connection) }
     }
   }
@@ -149,7 +150,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
         $0.writeAttribute(CTA_ID, connection.identifier)
         if let zone = connection.zone { $0.writeAttribute(CTA_ZONE, zone) }
       }
-      for message in try exchange(writer.bytes, "delete conntrack entry", isDump: false) {
+      for message in try exchange(writer.bytes, operation: "delete conntrack entry", isDump: false)
+      {
         guard case .acknowledgment(let code) = message.body, code != 0, code != ENOENT else {
           continue
         }
@@ -160,10 +162,10 @@ package struct NetfilterSocket: ~Copyable, Sendable {
 
   /// Sends a request and returns the kernel's complete response.
   private func exchange(
-    _ request: [UInt8], _ operation: String, isDump: Bool
+    _ request: [UInt8], operation: String, isDump: Bool
   ) throws(LinuxError) -> [NetfilterMessage] {
     var messages: [NetfilterMessage] = []
-    try exchange(request, operation, isDump: isDump) { messages.append($0) }
+    try exchange(request, operation: operation, isDump: isDump) { messages.append($0) }
     return messages
   }
 
@@ -171,7 +173,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   ///
   /// - Parameter isDump: Whether the request is a dump, in which case an error ends the response and is thrown.
   private func exchange(
-    _ request: [UInt8], _ operation: String, isDump: Bool, handle: (NetfilterMessage) -> Void
+    _ request: [UInt8], operation: String, isDump: Bool, handle: (NetfilterMessage) -> Void
   ) throws(LinuxError) {
     _ = try LinuxError.check(
       request.withUnsafeBytes { cln_route_send(socket.rawValue, $0.baseAddress, UInt32($0.count)) },

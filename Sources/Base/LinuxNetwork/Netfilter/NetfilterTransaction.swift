@@ -51,17 +51,18 @@ package struct NetfilterTransaction: Sendable {
         writer.writeInteger(NFTA_SET_DATA_TYPE, NFT_DATA_VERDICT.rawValue)
       }
       writer.writeInteger(NFTA_SET_FLAGS, flags)
-      writer.writeInteger(NFTA_SET_KEY_TYPE, set.key.reduce(0) { $0 << 6 | $1.type })
+      writer.writeInteger(NFTA_SET_KEY_TYPE, set.keyFields.reduce(0) { $0 << 6 | $1.dataType })
       writer.writeInteger(
         NFTA_SET_KEY_LEN,
-        set.key.count == 1 ? set.key[0].length : set.key.reduce(0) { $0 + $1.paddedLength }
+        set.keyFields.count == 1
+          ? set.keyFields[0].length : set.keyFields.reduce(0) { $0 + $1.paddedLength }
       )
       let milliseconds = set.timeout / .milliseconds(1)
       writer.writeInteger(NFTA_SET_TIMEOUT, UInt64(max(1, milliseconds)))
       guard set.hasIntervals else { return }
       writer.writeNested(NFTA_SET_DESC) {
         $0.writeNested(NFTA_SET_DESC_CONCAT) {
-          for part in set.key {
+          for part in set.keyFields {
             $0.writeNested(NFTA_LIST_ELEM) { $0.writeInteger(NFTA_SET_FIELD_LEN, part.length) }
           }
         }

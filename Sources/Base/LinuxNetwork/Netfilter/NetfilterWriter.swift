@@ -4,7 +4,7 @@ import CLinuxNetwork
 /// netlink families.
 struct NetfilterWriter: Sendable {
   /// NFPROTO_INET, the family of tables that handle both IPv4 and IPv6.
-  static let inet: UInt8 = 1
+  static let inetFamily: UInt8 = 1
 
   private(set) var bytes: [UInt8] = []
   private var lastMessageOffset = 0
@@ -12,7 +12,7 @@ struct NetfilterWriter: Sendable {
   /// Writes a struct nlmsghdr, a struct nfgenmsg (1-byte family, 1-byte version, 2-byte resource ID), and the
   /// attributes.
   mutating func writeMessage(
-    type: UInt16, flags: Int32, sequence: UInt32, family: UInt8 = inet, resource: UInt16 = 0,
+    type: UInt16, flags: Int32, sequence: UInt32, family: UInt8 = inetFamily, resource: UInt16 = 0,
     _ attributes: (inout Self) -> Void = { _ in }
   ) {
     lastMessageOffset = bytes.count
@@ -29,7 +29,7 @@ struct NetfilterWriter: Sendable {
 
   /// Writes an nftables message.
   mutating func writeMessage(
-    _ type: nf_tables_msg_types, flags: Int32 = 0, sequence: UInt32, family: UInt8 = inet,
+    _ type: nf_tables_msg_types, flags: Int32 = 0, sequence: UInt32, family: UInt8 = inetFamily,
     _ attributes: (inout Self) -> Void = { _ in }
   ) {
     let type = UInt16(NFNL_SUBSYS_NFTABLES) << 8 | UInt16(truncatingIfNeeded: type.rawValue)

@@ -8,7 +8,7 @@ package struct UnrepliedConnection: Hashable, Sendable {
   /// The status bits that exclude an entry: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
   static let excludedStatus: UInt32 = 1 << 5 | 1 << 1
   /// TCP_CONNTRACK_SYN_SENT
-  private static let synSent: UInt8 = 1
+  private static let synSentState: UInt8 = 1
 
   /// The address family: 2 for IPv4 or 10 for IPv6.
   let family: UInt8
@@ -48,7 +48,9 @@ package struct UnrepliedConnection: Hashable, Sendable {
     if number == 6 {
       let state = payload.attribute(
         CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4)
-      guard let state, payload.extracting(state).byte(at: 0) == Self.synSent else { return nil }
+      guard let state, payload.extracting(state).byte(at: 0) == Self.synSentState else {
+        return nil
+      }
     }
 
     self.family = family

@@ -18,7 +18,7 @@ package struct AddressChecker: Sendable {
   /// A pool with `autoAssign: false` that would assign an address if the pending Service requested that pool.
   private let manualPool: String?
   /// The Service's status, split into addresses from MetalLB's pools and entries written by other controllers.
-  let view: ServiceStatusView
+  let statusView: ServiceStatusView
 
   /// - Parameter otherServices: The other Services. If nil, all addresses are treated as free.
   package init(_ service: Service, in cluster: ClusterSnapshot, otherServices: [Service]?) {
@@ -30,7 +30,7 @@ package struct AddressChecker: Sendable {
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
     let others = (otherServices ?? []).filter { $0.namespacedName != service.namespacedName }
     convergence.adopt(others + [service])
-    view = convergence.statusView(of: service)
+    statusView = convergence.statusView(of: service)
     request = convergence.request(of: service)
     // The Service's own addresses count as available to it.
     var allocator = convergence.allocator
@@ -50,7 +50,7 @@ package struct AddressChecker: Sendable {
   /// The addresses that MetalLB assigned to the Service, or all of its addresses if the pools cannot be read.
   package var addresses: [IPAddress] {
     guard cluster.canReadPools else { return service.ingressIPs.compactMap { IPAddress($0) } }
-    guard case .held(let addresses) = view.addresses else { return [] }
+    guard case .held(let addresses) = statusView.addresses else { return [] }
     return addresses
   }
 
@@ -62,7 +62,7 @@ package struct AddressChecker: Sendable {
   package var needsOtherServices: Bool {
     guard service.spec?.type == .loadBalancer, addresses.isEmpty else { return false }
     // The other Services are needed to determine which retained addresses belong to deleted Services.
-    if !cluster.assessment.retained.isEmpty { return true }
+    if !cluster.assessment.retainedAddresses.isEmpty { return true }
     guard case .assigned(let assignment) = decision.outcome else { return manualPool != nil }
     if request?.requestedAddresses.isEmpty == false { return true }
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == assignment.pool }?
@@ -77,7 +77,7 @@ package struct AddressChecker: Sendable {
   static let assignmentTimeout = Duration.seconds(5)
 
   func check(_ commands: CommandBuilder, events: [Event] = []) -> Check {
-    addresses.isEmpty ? unassignedCheck(commands, events) : assignedCheck(commands)
+    addresses.isEmpty ? unassignedCheck(commands, events: events) : assignedCheck(commands)
   }
 
   // MARK: Services with an address
@@ -120,7 +120,7 @@ package struct AddressChecker: Sendable {
       Check(
         .address, .warning, .externalIPNotAnnounced, event.message,
         advice: pools.filter { $0.extensions.externalIPs == .ignore }.map {
-          commands.allowExternalIPs(in: $0)
+          commands.allowExternalIPsAdvice(for: $0)
         },
         // An address that is not in any pool may be routed by something other than MetalLB.
         headline: pools.isEmpty ? nil : "an address in its spec.externalIPs is not announced")
@@ -148,7 +148,7 @@ package struct AddressChecker: Sendable {
 
   // MARK: Services without an address
 
-  private func unassignedCheck(_ commands: CommandBuilder, _ events: [Event]) -> Check {
+  private func unassignedCheck(_ commands: CommandBuilder, events: [Event]) -> Check {
     guard cluster.canReadPools else {
       return Check(
         .address, .unknown, .unreadable,
@@ -160,7 +160,7 @@ package struct AddressChecker: Sendable {
         .address, .unknown, .unreadable,
         "no address assigned; " + cluster.readFailureMessage("namespaces", Namespace.resource))
     }
-    let age = age(events)
+    let age = pendingDuration(events: events)
     let headline = "no address assigned" + (age.map { " (pending for \($0.ageText))" } ?? "")
     switch decision.outcome {
     case .ignored, .released, .kept:
@@ -187,7 +187,7 @@ package struct AddressChecker: Sendable {
       if case .allocation = failure, request?.requestedAddresses.isEmpty == true,
         !evaluations.isEmpty
       {
-        return noMatchingPoolCheck(commands, headline)
+        return noMatchingPoolCheck(commands, headline: headline)
       }
       return Check(
         .address, .failed, FindingReason(failure.details.reason), "\(failure)",
@@ -196,18 +196,18 @@ package struct AddressChecker: Sendable {
     }
   }
 
-  private func age(_ events: [Event]) -> Duration? {
+  private func pendingDuration(events: [Event]) -> Duration? {
     let rejection = events.first { $0.reason == ServiceEvent.Reason.allocationFailed.rawValue }
     let start = rejection?.firstTimestamp ?? service.metadata.creationTimestamp
     return start.map { cluster.now.duration(since: $0) }
   }
 
   /// Returns a failed check that lists the reason why each pool has no address for the Service.
-  private func noMatchingPoolCheck(_ commands: CommandBuilder, _ headline: String) -> Check {
+  private func noMatchingPoolCheck(_ commands: CommandBuilder, headline: String) -> Check {
     let full = evaluations.first { $0.rejection?.details.remedy == .addAddresses }
     var advice: [Advice] = []
     if let full, let source = cluster.configuration.pool(named: full.pool)?.source.reference {
-      advice = commands.fullPoolAdvice(full.pool, edit: commands.edit(source))
+      advice = commands.fullPoolAdvice(full.pool, editCommand: commands.edit(source))
     } else if let manualPool {
       advice = [
         .fix(
@@ -240,7 +240,9 @@ package struct AddressChecker: Sendable {
   private func advice(
     for failure: ServiceDecision.Failure, _ commands: CommandBuilder
   ) -> [Advice] {
-    if case .noPools = failure { return [commands.poolExample(in: cluster.location.namespace)] }
+    if case .noPools = failure {
+      return [commands.createPoolAdvice(in: cluster.location.namespace)]
+    }
     let annotation = ServiceAnnotations(service.metadata).request
     let place =
       annotation?.key ?? (service.spec?.loadBalancerIP == nil ? nil : "spec.loadBalancerIP")
@@ -254,10 +256,10 @@ package struct AddressChecker: Sendable {
 extension CommandBuilder {
   /// Returns advice on how to make an address available in a full pool.
   ///
-  /// - Parameter edit: The command that edits the pool.
-  func fullPoolAdvice(_ pool: String, edit: String) -> [Advice] {
+  /// - Parameter editCommand: The command that edits the pool.
+  func fullPoolAdvice(_ pool: String, editCommand: String) -> [Advice] {
     [
-      .nextStep("add addresses to the pool", command: edit),
+      .nextStep("add addresses to the pool", command: editCommand),
       .nextStep(
         "alternatively, delete one of the Services that use the pool",
         command: metallb("status pools \(pool.quotedForShell)")),
@@ -266,7 +268,7 @@ extension CommandBuilder {
 
   /// Returns a command that creates the MetalLB object, from which the operator installs the controller and the
   /// speakers.
-  func metalLBExample(in namespace: String) -> String {
+  func createMetalLBCommand(in namespace: String) -> String {
     apply([
       "apiVersion": .string(MetalLB.resource.apiVersion), "kind": "MetalLB",
       "metadata": ["name": .string(MetalLB.singletonName), "namespace": .string(namespace)],
@@ -274,7 +276,7 @@ extension CommandBuilder {
   }
 
   /// Returns advice to create a pool, with example addresses for the user to replace.
-  func poolExample(in namespace: String) -> Advice {
+  func createPoolAdvice(in namespace: String) -> Advice {
     let command = apply([
       "apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool",
       "metadata": ["name": "first", "namespace": .string(namespace)],
@@ -286,7 +288,7 @@ extension CommandBuilder {
   }
 
   /// Returns advice to create a BGPPeer, with an example address and AS numbers for the user to replace.
-  func peerExample(in namespace: String) -> Advice {
+  func createPeerAdvice(in namespace: String) -> Advice {
     let command = apply([
       "apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer",
       "metadata": ["name": "router", "namespace": .string(namespace)],

@@ -6,11 +6,11 @@ import NetworkAddresses
 /// The nodes that should announce a Service to BGP peers according to the speakers' rules.
 struct BGPAnnouncers {
   /// The names of the BGPPeers to which each node announces. Nodes that announce to no peer are omitted.
-  private(set) var peers: [String: Set<String>] = [:]
+  private(set) var peersByNode: [String: Set<String>] = [:]
   /// The reason why each of the other speakers does not announce the Service, keyed by node name.
   private(set) var withholdReasons: [String: BGPWithholdReason] = [:]
   /// The announced prefixes, keyed by BGPPeer name.
-  private var prefixes: [String: Set<String>] = [:]
+  private var prefixesByPeer: [String: Set<String>] = [:]
 
   /// - Parameters:
   ///   - endpoints: The Service's endpoints, or nil if the user may not read them.
@@ -20,7 +20,7 @@ struct BGPAnnouncers {
     _ view: ClusterView
   ) {
     var snapshot = cluster.snapshot(of: service, endpoints)
-    if endpoints == nil { snapshot.endpoints.exist = true }
+    if endpoints == nil { snapshot.endpoints.hasAny = true }
     guard let eligible = try? snapshot.eligibility.get() else { return }
     let advertisements = eligible.pool.bgpAdvertisements.filter {
       $0.selectsService(labels: service.metadata.labels)
@@ -37,7 +37,7 @@ struct BGPAnnouncers {
         let selectedPeers = cluster.configuration.peers.filter { peer in
           peer.selectsNode(labels: labels) && applicable.contains { $0.selectsPeer(peer.name) }
         }
-        if !selectedPeers.isEmpty { peers[node] = Set(selectedPeers.map(\.name)) }
+        if !selectedPeers.isEmpty { peersByNode[node] = Set(selectedPeers.map(\.name)) }
         for peer in selectedPeers { record(announcement, to: peer) }
       }
     }
@@ -51,12 +51,13 @@ struct BGPAnnouncers {
     }
     for prefix in announcement.prefixes(for: peer.name) where peer.families.contains(prefix.family)
     {
-      prefixes[peer.name, default: []].insert(isUndetermined ? "\(prefix.address)" : "\(prefix)")
+      prefixesByPeer[peer.name, default: []].insert(
+        isUndetermined ? "\(prefix.address)" : "\(prefix)")
     }
   }
 
   /// The prefixes that the nodes announce to one peer.
-  func prefixes(to peer: String) -> [String] { prefixes[peer, default: []].sorted() }
+  func prefixes(announcedTo peer: String) -> [String] { prefixesByPeer[peer, default: []].sorted() }
 
   init(of service: ServiceObjects, in cluster: ClusterSnapshot) {
     self.init(
@@ -66,7 +67,7 @@ struct BGPAnnouncers {
 
   /// Returns the sessions in the report over which the nodes announce the Service.
   func sessions(in report: SessionReport) -> [SessionReport.Session] {
-    report.sessions.filter { peers[$0.node]?.contains($0.peer) == true }
+    report.sessions.filter { peersByNode[$0.node]?.contains($0.peer) == true }
   }
 
   /// Returns the announcing nodes of every peer that has no session known to be established.
@@ -77,8 +78,8 @@ struct BGPAnnouncers {
   }
 
   /// The nodes that announce to one peer.
-  func nodes(to peer: String) -> Set<String> {
-    Set(peers.filter { $0.value.contains(peer) }.keys)
+  func nodes(announcingTo peer: String) -> Set<String> {
+    Set(peersByNode.filter { $0.value.contains(peer) }.keys)
   }
 }
 

@@ -42,7 +42,7 @@ package struct Check: Sendable, Hashable {
   package var isInconclusive: Bool { state == .warning && headline != nil }
   /// The name in JSON output: `address`, `owner`, or the name of a BGP peer.
   package var name: String { peer ?? step.rawValue }
-  package var isSession: Bool { peer != nil }
+  package var isPeerCheck: Bool { peer != nil }
 
   /// The name in text output. JSON output uses ``name``.
   var label: String { step == .neighborResolution ? "ARP/NDP" : name }

@@ -15,7 +15,7 @@ extension ClusterSnapshot {
 
   /// Returns whether the range was probably copied from an example: it is reserved for documentation, and the nodes do
   /// not use such addresses themselves, as they might in a lab.
-  func isExample(_ range: AddressRange) -> Bool {
+  func isExampleRange(_ range: AddressRange) -> Bool {
     func isReserved(_ address: IPAddress) -> Bool {
       Self.documentationBlocks.contains { $0.contains(address) }
     }
@@ -49,6 +49,6 @@ extension ClusterSnapshot {
   /// `announceForClasses`.
   func announcesOtherClass(_ service: Service) -> Bool {
     service.spec?.loadBalancerClass != loadBalancerClass
-      && configuration.announces(otherClass: service)
+      && configuration.announcesOtherClassService(service)
   }
 }

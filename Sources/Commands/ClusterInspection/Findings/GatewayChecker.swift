@@ -14,11 +14,12 @@ struct GatewayChecker {
 
   let name: NamespacedName
   /// The IP addresses in `spec.addresses`. Hostnames and named addresses are omitted.
-  let requested: [IPAddress]
+  let requestedAddresses: [IPAddress]
 
   init(_ name: NamespacedName, _ gateway: JSONValue) {
     self.name = name
-    requested = (gateway[path: ["spec", "addresses"]]?.arrayValue ?? []).compactMap { entry in
+    requestedAddresses = (gateway[path: ["spec", "addresses"]]?.arrayValue ?? []).compactMap {
+      entry in
       entry["type"] ?? "IPAddress" == "IPAddress"
         ? entry["value"]?.stringValue.flatMap { IPAddress($0) } : nil
     }
@@ -41,7 +42,7 @@ struct GatewayChecker {
     -> [Check]
   {
     let assigned = service.ingressIPs.compactMap { IPAddress($0) }
-    return requested.map { address in
+    return requestedAddresses.map { address in
       let pool = cluster.configuration.pool(containing: address)
       if assigned.contains(address), pool != nil || !cluster.canReadPools {
         return Check(.gateway, .ok, "the Service has the address \(address) of Gateway \(name)")
@@ -73,7 +74,7 @@ struct GatewayChecker {
       guard pool.extensions.externalIPs == .request else {
         return (
           "the implementation passes it in spec.externalIPs, which pool \(pool.name) ignores",
-          [commands.allowExternalIPs(in: pool), recreate]
+          [commands.allowExternalIPsAdvice(for: pool), recreate]
         )
       }
       return service.ingressIPs.isEmpty
@@ -84,7 +85,7 @@ struct GatewayChecker {
       return ("the Service requests it, but has not received it", [])
     }
     let annotations: JSONValue = .strings([
-      ServiceAnnotation.loadBalancerIPs.key: requested.commaSeparated
+      ServiceAnnotation.loadBalancerIPs.key: requestedAddresses.commaSeparated
     ])
     let patch: JSONValue = [
       "spec": ["addresses": .null, "infrastructure": ["annotations": annotations]]
@@ -104,14 +105,14 @@ struct GatewayChecker {
 
 extension CommandBuilder {
   /// Returns advice to configure a pool so that it treats `externalIPs` as an address request.
-  func allowExternalIPs(in pool: ConfiguredPool) -> Advice {
+  func allowExternalIPsAdvice(for pool: ConfiguredPool) -> Advice {
     .nextStep(
       "set spec.extensions.externalIPs to Request in pool \(pool.name); this applies to Services without an address",
-      command: patchExtensions(of: pool, ["externalIPs": "Request"]))
+      command: patchExtensionsCommand(for: pool, ["externalIPs": "Request"]))
   }
 
   /// Returns a command that changes `spec.extensions` of a pool, or nil if the pool is not an IPAddressPool.
-  func patchExtensions(of pool: ConfiguredPool, _ extensions: JSONValue) -> String? {
+  func patchExtensionsCommand(for pool: ConfiguredPool, _ extensions: JSONValue) -> String? {
     let reference = pool.source.reference
     guard reference.kind == IPAddressPool.resource.kind else { return nil }
     let patch: JSONValue = ["spec": ["extensions": extensions]]

@@ -27,7 +27,7 @@ package struct Layer2Owners: Sendable, Hashable {
   /// Addresses that another host on the link uses, or used within the last ten minutes.
   package var conflicts: [ServiceL2Status.Conflict] = []
   /// The previous owner, and the reason why the address moved.
-  package var previous: ServiceL2Status.PreviousOwner?
+  package var previousOwner: ServiceL2Status.PreviousOwner?
   /// Whether two nodes announce the same address. Different addresses of a Service may be announced by different nodes.
   package var isContested = false
   /// Whether the first node has just taken over and the previous node's status still exists.
@@ -44,7 +44,7 @@ package struct Layer2Owners: Sendable, Hashable {
 extension ClusterSnapshot {
   package func owners(of service: ServiceObjects) -> Layer2Owners {
     if let statuses = layer2Statuses.value {
-      return owners(by: statuses.filter { $0.service == service.name })
+      return owners(from: statuses.filter { $0.service == service.name })
     }
     if let (node, since) = service.lastAssignedNode {
       return Layer2Owners(evidence: .event, nodes: [.init(name: node, since: since)])
@@ -53,7 +53,7 @@ extension ClusterSnapshot {
     return Layer2Owners(evidence: .election, nodes: expected.map { [.init(name: $0)] } ?? [])
   }
 
-  private func owners(by statuses: [ServiceL2Status]) -> Layer2Owners {
+  private func owners(from statuses: [ServiceL2Status]) -> Layer2Owners {
     var sorted = statuses.filter { $0.metadata.deletionTimestamp == nil }.effective
       .sorted {
         ($0.metadata.creationTime, $0.metadata.name) < ($1.metadata.creationTime, $1.metadata.name)
@@ -72,7 +72,7 @@ extension ClusterSnapshot {
       guard let node = status.status?.node ?? status.node,
         !owners.nodes.contains(where: { $0.name == node })
       else { continue }
-      if owners.nodes.isEmpty { owners.previous = status.status?.extensions?.previous }
+      if owners.nodes.isEmpty { owners.previousOwner = status.status?.extensions?.previous }
       owners.nodes.append(.init(name: node, since: status.metadata.creationTimestamp))
       owners.interfaces += (status.status?.interfaces ?? []).compactMap(\.name)
       owners.conflicts += status.status?.extensions?.conflicts ?? []
@@ -117,7 +117,7 @@ extension ClusterSnapshot {
   func recordedOwners(
     of services: [Service], _ endpoints: [NamespacedName: UsableEndpoints], in view: ClusterView
   ) -> AddressOwners {
-    var owners = AddressOwners(node: "")
+    var owners = AddressOwners(localNode: "")
     let statuses = Dictionary(grouping: layer2Statuses.items) { $0.service }
     for service in services {
       let name = service.namespacedName

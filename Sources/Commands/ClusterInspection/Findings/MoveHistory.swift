@@ -18,7 +18,7 @@ package struct MoveHistory: Sendable {
   /// The moves in chronological order.
   package private(set) var entries: [Entry] = []
   /// The node failures in chronological order, limited to the events that the API server still retains.
-  package private(set) var failures: [NodeFailure] = []
+  package private(set) var nodeFailures: [NodeFailure] = []
   /// The speaker with the shortest history, and the time at which that history starts. Earlier moves may be missing.
   package private(set) var latestStart: (node: String, since: Timestamp)?
   /// The frames captured around the last move.
@@ -26,15 +26,15 @@ package struct MoveHistory: Sendable {
   /// The reason why no speaker was queried, or nil if at least one was.
   package let queryFailure: ProbeReport.QueryFailure?
   /// The speakers that did not respond. Their moves are missing from the history.
-  package let failuresByNode: [String: ProbeReport.QueryFailure]
+  package let queryFailuresByNode: [String: ProbeReport.QueryFailure]
 
   /// - Parameter responses: The speakers' responses, keyed by node name.
   init(
     _ responses: [String: SpeakerResponse],
-    failuresByNode: [String: ProbeReport.QueryFailure] = [:],
+    queryFailuresByNode: [String: ProbeReport.QueryFailure] = [:],
     queryFailure: ProbeReport.QueryFailure? = nil
   ) {
-    self.failuresByNode = failuresByNode
+    self.queryFailuresByNode = queryFailuresByNode
     self.queryFailure = queryFailure
     for (node, response) in responses {
       guard let recorded = response.moves else { continue }
@@ -61,10 +61,10 @@ package struct MoveHistory: Sendable {
     for event in events.sorted(by: { $0.time < $1.time })
     where event.reason == NodeFailureEvent.reason {
       let failure = NodeFailure(time: event.time, message: event.message ?? "")
-      let isKnown = failures.contains {
+      let isKnown = nodeFailures.contains {
         $0.message == failure.message && failure.time.duration(since: $0.time) < .seconds(10)
       }
-      if !isKnown { failures.append(failure) }
+      if !isKnown { nodeFailures.append(failure) }
     }
   }
 }
@@ -99,14 +99,16 @@ package struct PacketCapture: Sendable, Hashable {
       interfaces.append(frame.interface)
     }
     // The length of the section is left unspecified.
-    var bytes = Self.block(
-      0x0a0d_0d0a, [0x1a2b_3c4d as UInt32, 1, .max, .max].flatMap { Self.bytes($0) })
+    var bytes = Self.encodeBlock(
+      type: 0x0a0d_0d0a,
+      body: [0x1a2b_3c4d as UInt32, 1, .max, .max].flatMap { Self.littleEndianBytes($0) })
     for name in interfaces {
       let ethernet: UInt32 = 1
-      bytes += Self.block(
-        1,
-        Self.bytes(ethernet) + Self.bytes(0) + Self.option(2, name) + Self.option(3, node)
-          + Self.bytes(0))
+      bytes += Self.encodeBlock(
+        type: 1,
+        body: Self.littleEndianBytes(ethernet) + Self.littleEndianBytes(0)
+          + Self.encodeOption(code: 2, text: name) + Self.encodeOption(code: 3, text: node)
+          + Self.littleEndianBytes(0))
     }
     for frame in frames {
       guard let data = frame.data, let index = interfaces.firstIndex(of: frame.interface) else {
@@ -117,12 +119,13 @@ package struct PacketCapture: Sendable, Hashable {
         UInt32(index), UInt32(truncatingIfNeeded: time >> 32), UInt32(truncatingIfNeeded: time),
         UInt32(data.count), UInt32(data.count),
       ]
-      bytes += Self.block(6, numbers.flatMap { Self.bytes($0) } + Self.padded(data))
+      bytes += Self.encodeBlock(
+        type: 6, body: numbers.flatMap { Self.littleEndianBytes($0) } + Self.padded(data))
     }
     return bytes
   }
 
-  private static func bytes(_ number: UInt32) -> [UInt8] {
+  private static func littleEndianBytes(_ number: UInt32) -> [UInt8] {
     (0..<4).map { UInt8(truncatingIfNeeded: number >> (8 * UInt32($0))) }
   }
 
@@ -130,13 +133,13 @@ package struct PacketCapture: Sendable, Hashable {
     data + Array(repeating: 0, count: (4 - data.count % 4) % 4)
   }
 
-  private static func option(_ code: UInt32, _ text: String) -> [UInt8] {
+  private static func encodeOption(code: UInt32, text: String) -> [UInt8] {
     let data = Array(text.utf8.prefix(255))
-    return bytes(code | UInt32(data.count) << 16) + padded(data)
+    return littleEndianBytes(code | UInt32(data.count) << 16) + padded(data)
   }
 
-  private static func block(_ type: UInt32, _ body: [UInt8]) -> [UInt8] {
-    let length = bytes(UInt32(body.count + 12))
-    return bytes(type) + length + body + length
+  private static func encodeBlock(type: UInt32, body: [UInt8]) -> [UInt8] {
+    let length = littleEndianBytes(UInt32(body.count + 12))
+    return littleEndianBytes(type) + length + body + length
   }
 }

@@ -75,7 +75,7 @@ package struct ProbeReport: Sendable, Hashable {
   package var queryFailure: QueryFailure?
   /// The speakers' responses, keyed by node name.
   package var responses: [String: SpeakerResponse] = [:]
-  package var attempts: [ConnectionAttempt] = []
+  package var connectionAttempts: [ConnectionAttempt] = []
 
   package static let none = ProbeReport(queryFailure: .disabled)
 

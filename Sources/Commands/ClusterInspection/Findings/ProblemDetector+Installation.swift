@@ -32,7 +32,8 @@ extension ProblemDetector {
   }
 
   private var installAdvice: Advice {
-    .nextStep("install the operator, and then create a MetalLB resource", command: commands.install)
+    .nextStep(
+      "install the operator, and then create a MetalLB resource", command: commands.installCommand)
   }
 
   private var inspectResourceAdvice: Advice {
@@ -44,7 +45,8 @@ extension ProblemDetector {
   /// Reports the `Degraded` and `Stalled` conditions that the operator set on the MetalLB resource.
   func conditionProblems() -> [Problem] {
     var messages: Set<String> = []
-    let isRejectedByFRR = !ConfigurationState.frrRejections(in: cluster.states.items).isEmpty
+    let isRejectedByFRR = !ConfigurationState.frrRejections(in: cluster.configurationStates.items)
+      .isEmpty
     return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
       [.degraded, .stalled].contains(MetalLB.ConditionType(rawValue: condition.type))
         && condition.status == .true
@@ -60,12 +62,13 @@ extension ProblemDetector {
   }
 
   func workloadProblems() -> [Problem] {
-    missingOperator() + missingWorkloads() + scaledDownWorkloads() + unreadyPods() + missingPods()
-      + nodesWithoutSpeaker()
+    missingOperatorProblems() + missingWorkloadProblems() + scaledDownWorkloadProblems()
+      + unreadyPodProblems() + missingPodProblems()
+      + speakerCoverageProblems()
   }
 
   /// Reports a MetalLB resource that has no operator. Its conditions are stale in that case.
-  private func missingOperator() -> [Problem] {
+  private func missingOperatorProblems() -> [Problem] {
     guard cluster.metalLB != nil, let components = cluster.components, components.isComplete,
       components["operator"] == nil
     else { return [] }
@@ -78,10 +81,12 @@ extension ProblemDetector {
   }
 
   /// Reports a missing controller or missing speakers when other MetalLB objects exist.
-  private func missingWorkloads() -> [Problem] {
-    guard let components = cluster.components, !components.missing.isEmpty else { return [] }
+  private func missingWorkloadProblems() -> [Problem] {
+    guard let components = cluster.components, !components.missingComponents.isEmpty else {
+      return []
+    }
     let text =
-      "the \(components.missing.formattedList()) \(components.missing.count == 1 ? "is" : "are") not deployed"
+      "the \(components.missingComponents.formattedList()) \(components.missingComponents.count == 1 ? "is" : "are") not deployed"
     func problem(_ cause: String, _ advice: Advice) -> [Problem] {
       [Problem(.failed, .componentNotReady, "MetalLB", text + cause, advice: [advice])]
     }
@@ -92,15 +97,15 @@ extension ProblemDetector {
       return problem(
         ": the operator is waiting for a MetalLB resource",
         .command(
-          commands.metalLBExample(in: namespace), repairs: manager.ready > 0,
+          commands.createMetalLBCommand(in: namespace), repairs: manager.readyCount > 0,
           otherwise: "when the operator is ready, create the resource"))
     }
     return problem("", inspectResourceAdvice)
   }
 
   /// Reports workloads that are scaled to zero Pods.
-  private func scaledDownWorkloads() -> [Problem] {
-    (cluster.components?.all ?? []).filter { $0.desired == 0 }.compactMap { component in
+  private func scaledDownWorkloadProblems() -> [Problem] {
+    (cluster.components?.all ?? []).filter { $0.desiredCount == 0 }.compactMap { component in
       let object = "\(component.kind) \(component.objectName)"
       switch component.name {
       case "controller", "operator":
@@ -112,7 +117,7 @@ extension ProblemDetector {
                 "scale deployment \(component.objectName) --replicas=1", in: namespace))
           ])
       case "speaker":
-        let rejection = rejection(of: component)
+        let rejection = podRejectionMessage(for: component)
         return Problem(
           .failed, .componentNotReady, object,
           "the speaker DaemonSet is not scheduled on any node"
@@ -121,15 +126,16 @@ extension ProblemDetector {
             rejection == nil
               ? .nextStep(
                 "check the speaker's node selector and tolerations",
-                command: editSpeakersCommand(daemonSet: component.objectName)) : inspect(component)
+                command: editSpeakersCommand(daemonSet: component.objectName))
+              : inspectAdvice(for: component)
           ])
       default: return nil
       }
     }
   }
 
-  private func unreadyPods() -> [Problem] {
-    ownPods.filter { !$0.isReady }.sorted { $0.metadata.name < $1.metadata.name }.map { pod in
+  private func unreadyPodProblems() -> [Problem] {
+    componentPods.filter { !$0.isReady }.sorted { $0.metadata.name < $1.metadata.name }.map { pod in
       let node = pod.componentName == "speaker" ? pod.spec?.nodeName : nil
       let state = (pod.readinessTransitionTime ?? pod.metadata.creationTimestamp).map {
         "has not been ready for \(cluster.now.duration(since: $0).ageText)"
@@ -138,36 +144,38 @@ extension ProblemDetector {
         .failed, .componentNotReady, "Pod \(pod.metadata.name)",
         "\(pod.componentName)\(node.map { " on \($0)" } ?? "") \(state ?? "is not ready")\(pod.notReadyReasonSuffix)"
           + (pod.terminationMessage.map { "; last error: \($0)" } ?? ""),
-        advice: [commands.inspect(pod)], nodes: node.map { [$0] } ?? [])
+        advice: [commands.inspectAdvice(for: pod)], nodes: node.map { [$0] } ?? [])
     }
   }
 
   /// Reports workloads that have fewer Pods than they should. Pods that exist but are not ready are reported by
-  /// ``unreadyPods()``.
-  private func missingPods() -> [Problem] {
+  /// ``unreadyPodProblems()``.
+  private func missingPodProblems() -> [Problem] {
     (cluster.components?.all ?? []).compactMap { component in
-      let pods = ownPods.filter { $0.componentName == component.name }
+      let pods = componentPods.filter { $0.componentName == component.name }
       // The status of the DaemonSet lags behind its Pods.
       let ready =
         component.name == "speaker"
-        ? cluster.speakers?.count(where: \.isReady) ?? component.ready : component.ready
-      guard max(pods.count, ready) < component.desired else { return nil }
-      let uncovered = component.name == "speaker" ? uncoveredNodes.map(\.metadata.name) : []
+        ? cluster.speakers?.count(where: \.isReady) ?? component.readyCount : component.readyCount
+      guard max(pods.count, ready) < component.desiredCount else { return nil }
+      let uncovered = component.name == "speaker" ? nodesWithoutSpeakerPod.map(\.metadata.name) : []
       return Problem(
         .failed, .componentNotReady, "\(component.kind) \(component.objectName)",
-        "\(component.kind) \(component.objectName) has \(ready) of \(component.desired.counted("Pod")) ready"
+        "\(component.kind) \(component.objectName) has \(ready) of \(component.desiredCount.counted("Pod")) ready"
           + (uncovered.isEmpty ? "" : ", and no speaker is running on \(uncovered.formattedList())")
-          + (rejection(of: component).map { ": \($0)" } ?? ""), advice: [inspect(component)],
+          + (podRejectionMessage(for: component).map { ": \($0)" } ?? ""),
+        advice: [inspectAdvice(for: component)],
         nodes: uncovered)
     }
   }
 
   /// Reports nodes that the speakers' node selector or tolerations leave out.
-  private func nodesWithoutSpeaker() -> [Problem] {
+  private func speakerCoverageProblems() -> [Problem] {
     guard let nodes = cluster.nodes, let component = cluster.components?["speaker"],
-      0 < component.desired, component.desired < nodes.count, let first = uncoveredNodes.first
+      0 < component.desiredCount, component.desiredCount < nodes.count,
+      let first = nodesWithoutSpeakerPod.first
     else { return [] }
-    let uncovered = uncoveredNodes.map(\.metadata.name)
+    let uncovered = nodesWithoutSpeakerPod.map(\.metadata.name)
     let taint = first.spec?.taints?.first { $0.effect != .preferNoSchedule }
     return [
       Problem(
@@ -183,12 +191,12 @@ extension ProblemDetector {
   }
 
   /// The Pods of MetalLB's components. The namespace may contain other workloads.
-  private var ownPods: [Pod] {
+  private var componentPods: [Pod] {
     (cluster.pods ?? []).filter { $0.isComponent && $0.status?.phase != .succeeded }
   }
 
   /// The nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
-  private var uncoveredNodes: [Node] {
+  private var nodesWithoutSpeakerPod: [Node] {
     guard let speakers = cluster.speakers else { return [] }
     let covered = Set(speakers.compactMap(\.spec?.nodeName))
     return (cluster.nodes ?? []).filter { !covered.contains($0.metadata.name) }
@@ -196,8 +204,8 @@ extension ProblemDetector {
   }
 
   /// Returns the API server's latest reason for rejecting a Pod of the workload.
-  private func rejection(of component: InstalledComponents.Component) -> String? {
-    cluster.failedCreations.filter { event in
+  private func podRejectionMessage(for component: InstalledComponents.Component) -> String? {
+    cluster.failedCreateEvents.filter { event in
       let (kind, name) = (event.involvedObject.kind, event.involvedObject.name ?? "")
       return component.kind == "Deployment"
         ? kind == "ReplicaSet" && name.hasPrefix("\(component.objectName)-")
@@ -205,9 +213,9 @@ extension ProblemDetector {
     }.max { $0.time < $1.time }?.message
   }
 
-  private func inspect(_ component: InstalledComponents.Component) -> Advice {
+  private func inspectAdvice(for component: InstalledComponents.Component) -> Advice {
     // OpenShift rejects the operator Pod from the plain Kubernetes manifest, so the operator cannot report this itself.
-    if rejection(of: component)?.contains("security context constraint") == true {
+    if podRejectionMessage(for: component)?.contains("security context constraint") == true {
       return .nextStep(
         "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
       )

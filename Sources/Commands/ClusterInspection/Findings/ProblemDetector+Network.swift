@@ -9,7 +9,9 @@ extension ProblemDetector {
   func conflictProblems() -> [Problem] {
     var problems: [Problem] = []
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items) { $0.service }
-    for (service, statuses) in statuses.sorted(by: { $0.key ?? .first < $1.key ?? .first }) {
+    for (service, statuses) in statuses.sorted(by: {
+      $0.key ?? .lowestInSortOrder < $1.key ?? .lowestInSortOrder
+    }) {
       let lasting = statuses.filter { status in
         status.metadata.creationTimestamp.map {
           cluster.now.duration(since: $0) > ServiceChecker.convergenceTime
@@ -38,10 +40,10 @@ extension ProblemDetector {
 
   func sessionProblems() -> [Problem] {
     // A rejected BGPPeer is reported as a configuration error.
-    sessions.sessions.filter { !$0.isRejected }.compactMap { session in
+    sessionReport.sessions.filter { !$0.isRejected }.compactMap { session in
       let subject = "the BGP session from \(session.node) to \(session.address)"
       let advice = [
-        session.nextStep.map { Advice.nextStep($0) } ?? commands.inspect(peer: session.peer)
+        session.nextStep.map { Advice.nextStep($0) } ?? commands.inspectAdvice(peer: session.peer)
       ]
       if session.isDown {
         let state = session.age.map { "has been down for \($0.ageText)" } ?? "is down"
@@ -71,15 +73,15 @@ extension ProblemDetector {
   }
 
   /// Reports the nodes that stopped serving traffic within the last ten minutes.
-  func servingProblems() -> [Problem] {
-    let events = Dictionary(grouping: cluster.servingFailures) { $0.involvedObject.name ?? "" }
+  func nodeNotServingProblems() -> [Problem] {
+    let events = Dictionary(grouping: cluster.nodeNotServingEvents) { $0.involvedObject.name ?? "" }
     return events.sorted { $0.key < $1.key }.compactMap { node, events in
       guard let last = events.max(by: { $0.time < $1.time }) else { return nil }
       let age = cluster.now.duration(since: last.time)
       guard age < .seconds(600) else { return nil }
       return Problem(
         .warning, .nodeNotServing, "node \(node)", "\(age.ageText) ago: \(last.message ?? "")",
-        advice: [commands.inspect(node: node)], nodes: [node])
+        advice: [commands.inspectAdvice(node: node)], nodes: [node])
     }
   }
 
@@ -153,7 +155,7 @@ extension ProblemDetector {
     }
     let condition = cluster.metalLB?.condition(.platformSupported)
     // The operator copies the controller's report into the condition, but it may not be running.
-    let contested = cluster.states.items.flatMap(\.contestedServices)
+    let contested = cluster.configurationStates.items.flatMap(\.contestedServices)
     if let first = contested.first, condition?.metalLBReason != .statusOverwritten {
       problems.append(
         Problem(
@@ -185,5 +187,5 @@ extension ProblemDetector {
 
 extension NamespacedName {
   /// A name that sorts before all other names.
-  fileprivate static let first = NamespacedName(name: "")
+  fileprivate static let lowestInSortOrder = NamespacedName(name: "")
 }

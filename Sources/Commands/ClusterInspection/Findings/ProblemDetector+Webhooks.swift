@@ -5,7 +5,7 @@ extension ProblemDetector {
   /// Reports webhooks that have no ready endpoints.
   func webhookProblems() -> [Problem] {
     // Components that are missing entirely are reported as a separate problem.
-    let isPartial = cluster.components?.missing.isEmpty == false
+    let isPartial = cluster.components?.missingComponents.isEmpty == false
     return cluster.unavailableWebhooks.filter { $0.deployment != nil || !isPartial }.map {
       webhook in
       let place = webhook.service.namespace

@@ -11,7 +11,7 @@ struct ProblemDetector {
   let cluster: ClusterSnapshot
   let inventory: ServiceInventory?
   let pools: [StatusReport.Pool]
-  let sessions: SessionReport
+  let sessionReport: SessionReport
   let responses: [String: SpeakerResponse]
   let commands: CommandBuilder
 
@@ -26,7 +26,7 @@ struct ProblemDetector {
       cluster.proxyProblems(commands) + fullPoolProblems() + serviceProblems()
       + ignoredServiceProblems()
     all +=
-      conflictProblems() + sessionProblems() + partitionProblems() + servingProblems()
+      conflictProblems() + sessionProblems() + partitionProblems() + nodeNotServingProblems()
       + platformProblems()
     return all.filter { $0.state == .failed } + all.filter { $0.state != .failed }
   }
@@ -48,7 +48,7 @@ struct ProblemDetector {
         Problem(
           isNeeded ? .failed : .warning, .noPool, "IPAddressPool",
           "no address pool is configured\(isNeeded ? ", so Services cannot get an address" : "")",
-          advice: [commands.poolExample(in: namespace)]))
+          advice: [commands.createPoolAdvice(in: namespace)]))
     }
     // Most warnings are about missing references, and would be false if the referenced objects were only unreadable.
     let isComplete = cluster.canRead(
@@ -65,15 +65,15 @@ struct ProblemDetector {
           advice: [commands.editAdvice(for: reference)]))
     }
     for pool in cluster.configuration.pools {
-      guard let range = pool.ranges.first(where: cluster.isExample) else { continue }
+      guard let range = pool.ranges.first(where: cluster.isExampleRange) else { continue }
       problems.append(
         Problem(
           .warning, .documentationAddress, "pool \(pool.name)",
           "pool \(pool.name) contains \(range.notation), which is reserved for documentation and is probably unreachable",
-          advice: [commands.replaceAddresses(of: pool)]))
+          advice: [commands.replaceAddressesAdvice(for: pool)]))
     }
     return problems
-      + ConfigurationState.frrRejections(in: cluster.states.items).map {
+      + ConfigurationState.frrRejections(in: cluster.configurationStates.items).map {
         Problem(.failed, .rejectedByFRR, "MetalLB metallb", $0)
       }
   }
@@ -87,7 +87,9 @@ struct ProblemDetector {
       + cluster.assessment.warnings.map { "\($0)" }
     var reporters: [String: [ConfigurationState]] = [:]
     var errors: Set<String> = []
-    for state in cluster.states.items.sorted(by: { $0.metadata.name < $1.metadata.name }) {
+    for state in cluster.configurationStates.items.sorted(by: {
+      $0.metadata.name < $1.metadata.name
+    }) {
       let warnings = (state.status?.conditions ?? [])
         .filter { $0.type.hasSuffix("Warnings") && $0.status == .true }
         .flatMap { $0.message.split(separator: "\n").map(String.init) }
@@ -117,11 +119,11 @@ struct ProblemDetector {
     let waiting = inventory?.count(.waiting) ?? 0
     guard waiting == 0 else { return [] }
     return pools.filter { pool in
-      pool.total > 0 && Double(pool.used) / Double(pool.total) >= 0.95
+      pool.totalCount > 0 && Double(pool.assignedCount) / Double(pool.totalCount) >= 0.95
     }.map { pool in
       Problem(
         .warning, .poolNearlyFull, "pool \(pool.name)",
-        "pool \(pool.name) has \(pool.free) of \(pool.total) addresses available",
+        "pool \(pool.name) has \(pool.availableCount) of \(pool.totalCount) addresses available",
         advice: [.nextStep("add addresses to the pool", command: editPoolCommand(for: pool.name))])
     }
   }
@@ -142,7 +144,7 @@ struct ProblemDetector {
         let list = row.addresses.map(\.description).formattedList()
         return Problem(
           .failed, .noOwner, "service \(row.name)",
-          "no node is announcing \(list) for Service \(row.name)\(cause(row))",
+          "no node is announcing \(list) for Service \(row.name)\(unannouncedReasonSuffix(for: row))",
           advice: [explainAdvice(for: row.name)])
       }
   }
@@ -171,7 +173,7 @@ struct ProblemDetector {
     ]
   }
 
-  private func cause(_ row: ServiceInventory.Row) -> String {
+  private func unannouncedReasonSuffix(for row: ServiceInventory.Row) -> String {
     if let reason = row.unannouncedReason { return ": \(reason)" }
     guard let pool = row.configuredPool,
       let message = UnannouncedReason.missingAdvertisementMessage(for: pool),
@@ -199,8 +201,8 @@ struct ProblemDetector {
         }
         let controller = cluster.components?["controller"]
         // A controller that is not running is reported as a separate problem.
-        guard !(isNew && members.count == 1), controller.map({ $0.ready > 0 }) ?? true,
-          cluster.components?.missing.contains("controller") != true
+        guard !(isNew && members.count == 1), controller.map({ $0.readyCount > 0 }) ?? true,
+          cluster.components?.missingComponents.contains("controller") != true
         else { return nil }
         return Problem(
           .failed, .controllerUnresponsive, "service \(first.name)",
@@ -219,12 +221,12 @@ struct ProblemDetector {
           "\(subject) for an address; \(address) in pool \(pool) is \(cluster.text(of: quarantine))",
           advice: [Self.conflictAdvice(pool: pool)])
       }
-      let full = pools.filter { $0.free == 0 && $0.used > 0 }
+      let full = pools.filter { $0.availableCount == 0 && $0.assignedCount > 0 }
       if failure.isPoolExhaustion, full.count == 1, let pool = full.first {
         return Problem(
           .failed, .poolsFull, "pool \(pool.name)",
           "pool \(pool.name) is full, and \(members.count.counted("Service")) \(members.count == 1 ? "is" : "are") waiting for an address",
-          advice: commands.fullPoolAdvice(pool.name, edit: editPoolCommand(for: pool.name)))
+          advice: commands.fullPoolAdvice(pool.name, editCommand: editPoolCommand(for: pool.name)))
       }
       return Problem(
         .failed, .noPoolFits, "service \(first.name)", "\(subject) for an address: \(reason)",
@@ -236,7 +238,7 @@ struct ProblemDetector {
   private var blockingQuarantine: (address: IPAddress, details: ConfigurationState.Quarantine)? {
     cluster.quarantines.first { address, _ in
       let pool = cluster.configuration.pool(containing: address)
-      return pools.contains { $0.name == pool?.name && $0.free == 0 }
+      return pools.contains { $0.name == pool?.name && $0.availableCount == 0 }
     }
   }
 }

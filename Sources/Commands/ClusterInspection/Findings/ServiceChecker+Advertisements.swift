@@ -12,7 +12,7 @@ extension ServiceChecker {
         .advertised, .unknown, .unreadable,
         cluster.readFailureMessage("address pools", IPAddressPool.resource))
     }
-    guard let pool = address.pool else { return Check(.advertised, .skipped, "") }
+    guard let pool = addressChecker.pool else { return Check(.advertised, .skipped, "") }
     let headline = "no node is announcing \(addressList)"
     let advertisements: [any Advertisement] = pool.l2Advertisements + pool.bgpAdvertisements
     guard !advertisements.isEmpty else {
@@ -54,11 +54,12 @@ extension ServiceChecker {
     }
     return Check(
       .advertised, .ok,
-      "by \(suitable.map(\.source.reference.kindAndName).formattedList()), \(scope(of: suitable))")
+      "by \(suitable.map(\.source.reference.kindAndName).formattedList()), \(nodeSelectionText(for: suitable))"
+    )
   }
 
   /// Describes the nodes that the advertisements select.
-  private func scope(of advertisements: [any Advertisement]) -> String {
+  private func nodeSelectionText(for advertisements: [any Advertisement]) -> String {
     guard let nodes = cluster.nodes, !advertisements.contains(where: { $0.nodeSelectors.isEmpty })
     else { return "from all nodes" }
     let selected = nodes.filter { node in
@@ -71,15 +72,15 @@ extension ServiceChecker {
     // Look for an advertisement that would select the pool if it were valid.
     let rejected = cluster.assessment.problems.first { problem in
       ["L2Advertisement", "BGPAdvertisement"].contains(problem.object.reference.kind)
-        && cluster.sources.selects(pool.name, problem.object.reference)
+        && cluster.sources.isPool(pool.name, selectedBy: problem.object.reference)
     }
     if let rejected {
       return Check(
         .advertised, .failed, .advertisementRejected, "\(rejected)",
         advice: [commands.editAdvice(for: rejected.object.reference)], headline: headline)
     }
-    let others = cluster.sources.namedPools
-    let list = others.prefix(3).map { "\($0.name) selects only \($0.pools.formattedList())" }
+    let others = cluster.sources.advertisementPoolLists
+    let list = others.prefix(3).map { "\($0.kindAndName) selects only \($0.pools.formattedList())" }
     return Check(
       .advertised, .failed, .notAdvertised,
       "no L2Advertisement or BGPAdvertisement selects pool \(pool.name)"
@@ -92,21 +93,21 @@ extension ServiceChecker {
     // Clients on the nodes' subnet resolve the address with ARP or NDP, so a route would not reach them.
     let isRouted =
       !cluster.configuration.peers.isEmpty
-      && !address.addresses.contains { address in
+      && !addressChecker.addresses.contains { address in
         cluster.nodeAddresses.contains { $0.probablySharesSubnet(with: address) }
       }
     let kind = isRouted ? "BGPAdvertisement" : "L2Advertisement"
     let invalid = cluster.assessment.problems.map(\.object.reference).filter { $0.kind == kind }
-    let existing = cluster.sources.namedPools.first { advertisement in
+    let existing = cluster.sources.advertisementPoolLists.first { advertisement in
       advertisement.kind == kind && advertisement.isUnrestricted
-        && !invalid.contains { $0.name == advertisement.object }
+        && !invalid.contains { $0.name == advertisement.objectName }
     }
     if let existing {
       let patch: JSONValue = [
         ["op": "add", "path": "/spec/ipAddressPools/-", "value": .string(pool)]
       ]
       return commands.kubectl(
-        "patch \(kind.lowercased()) \(existing.object) --type=json -p '\(patch.jsonText)'",
+        "patch \(kind.lowercased()) \(existing.objectName) --type=json -p '\(patch.jsonText)'",
         in: cluster.location.namespace)
     }
     // Applying an object with the name of an existing advertisement would replace its pools.
@@ -152,37 +153,38 @@ extension ObjectReference {
 
 extension ConfigurationSources {
   /// An advertisement that lists its pools by name.
-  struct NamedPools {
+  struct AdvertisementPoolList {
     var kind: String
-    var object: String
+    var objectName: String
     var pools: [String]
     /// Whether the advertisement sets no field other than its pools, so that any other pool can safely be added to it.
     var isUnrestricted: Bool
-    var name: String { "\(kind) \(object)" }
+    var kindAndName: String { "\(kind) \(objectName)" }
   }
 
   /// The advertisements that list pools by name, sorted by kind and then by name.
-  fileprivate var namedPools: [NamedPools] {
+  fileprivate var advertisementPoolLists: [AdvertisementPoolList] {
     let layer2 = l2Advertisements.map { advertisement in
       var plain = L2Advertisement.Spec()
       plain.ipAddressPools = advertisement.spec?.ipAddressPools
-      return NamedPools(
-        kind: "L2Advertisement", object: advertisement.metadata.name,
+      return AdvertisementPoolList(
+        kind: "L2Advertisement", objectName: advertisement.metadata.name,
         pools: plain.ipAddressPools ?? [], isUnrestricted: advertisement.spec == plain)
     }
     // A BGPAdvertisement has defaulted fields and route attributes that may not suit another pool.
     let bgp = bgpAdvertisements.map {
-      NamedPools(
-        kind: "BGPAdvertisement", object: $0.metadata.name, pools: $0.spec?.ipAddressPools ?? [],
+      AdvertisementPoolList(
+        kind: "BGPAdvertisement", objectName: $0.metadata.name,
+        pools: $0.spec?.ipAddressPools ?? [],
         isUnrestricted: false)
     }
     return [layer2, bgp].flatMap { kind in
-      kind.filter { !$0.pools.isEmpty }.sorted { $0.object < $1.object }
+      kind.filter { !$0.pools.isEmpty }.sorted { $0.objectName < $1.objectName }
     }
   }
 
   /// Whether an advertisement, valid or not, selects a pool: by its name, or because it selects all pools.
-  fileprivate func selects(_ pool: String, _ reference: ObjectReference) -> Bool {
+  fileprivate func isPool(_ pool: String, selectedBy reference: ObjectReference) -> Bool {
     let layer2 = l2Advertisements.first { $0.metadata.name == reference.name }?.spec
     let bgp = bgpAdvertisements.first { $0.metadata.name == reference.name }?.spec
     let isLayer2 = reference.kind == "L2Advertisement"

@@ -12,7 +12,7 @@ extension ServiceChecker {
         "disabled; open connections survive a move only if spec.extensions.connectionHandover is Enabled"
       )
     }
-    if cluster.components?.distribution == .upstream || !cluster.upstreamSpeakers.isEmpty {
+    if cluster.components?.distribution == .upstream || !cluster.upstreamSpeakerNodes.isEmpty {
       return check(for: .upstreamSpeakers, on: "")
     }
     var longestChain: [String]?

@@ -11,8 +11,8 @@ extension ServiceChecker {
   ///
   /// - Parameter earlier: The results of the preceding checks, from which the likely cause of a failure is derived.
   func localConnectionChecks(after earlier: [Check]) -> [Check] {
-    address.addresses.compactMap { address in
-      let attempts = probeReport.attempts.filter { $0.address == address }
+    addressChecker.addresses.compactMap { address in
+      let attempts = probeReport.connectionAttempts.filter { $0.address == address }
       guard !attempts.isEmpty else { return nil }
       let failures = attempts.filter { !$0.isOpen }
       guard let failure = failures.first else { return successCheck(for: attempts) }
@@ -21,7 +21,8 @@ extension ServiceChecker {
       guard !earlier.contains(where: { $0.state == .failed || $0.isInconclusive }) else {
         return Check(.localConnection, .unknown, .unreachableFromLocalHost, text)
       }
-      let cause = likelyCause(of: failure, hasOpenPort: failures.count < attempts.count, earlier)
+      let cause = likelyCause(
+        of: failure, hasOpenPort: failures.count < attempts.count, earlierChecks: earlier)
       return Check(
         .localConnection, .warning, cause.reason, text, advice: cause.advice,
         headline: "this machine cannot connect; \(cause.text)")
@@ -40,21 +41,22 @@ extension ServiceChecker {
 
   /// - Parameter hasOpenPort: Whether another port of the same address accepted a connection.
   private func likelyCause(
-    of attempt: ProbeReport.ConnectionAttempt, hasOpenPort: Bool, _ earlier: [Check]
+    of attempt: ProbeReport.ConnectionAttempt, hasOpenPort: Bool, earlierChecks earlier: [Check]
   ) -> (reason: FindingReason, text: String, advice: [Advice]) {
     let (target, port) = (attempt.address, attempt.port)
     let isConfirmed = earlier.contains { $0.step == .connection && $0.state == .ok }
-    let podAdvice = self.target(of: port).advice + policyAdvice + [testPodsAdvice(port: port)]
+    let podAdvice =
+      self.targetPort(for: port).advice + networkPolicyAdvice + [testPodsAdvice(port: port)]
     let firewall = Advice.nextStep(
       "check the routes and firewalls between this machine and the nodes")
     guard !hasOpenPort else {
       return (
         .unreachableFromLocalHost, "only some ports respond",
-        isConfirmed ? policyAdvice + [firewall] : podAdvice
+        isConfirmed ? networkPolicyAdvice + [firewall] : podAdvice
       )
     }
-    let changePool = address.pool.map { [commands.replaceAddresses(of: $0)] } ?? []
-    if cluster.isExample(AddressRange(CIDRBlock(target))) {
+    let changePool = addressChecker.pool.map { [commands.replaceAddressesAdvice(for: $0)] } ?? []
+    if cluster.isExampleRange(AddressRange(CIDRBlock(target))) {
       return (.documentationAddress, "\(target) is reserved for documentation", changePool)
     }
     let isOnLink = attempt.source?.probablySharesSubnet(with: target) ?? false
@@ -70,7 +72,7 @@ extension ServiceChecker {
       )
     }
     if addressesOutsideSubnets(of: cluster.owners(of: service)).contains(target),
-      !earlier.contains(where: \.isSession)
+      !earlier.contains(where: \.isPeerCheck)
     {
       return (
         .outsideSubnet, "\(target) is outside the subnets of the announcing node",
@@ -83,7 +85,7 @@ extension ServiceChecker {
         podAdvice
       )
     }
-    if earlier.contains(where: \.isSession), !earlier.contains(where: { $0.step == .owner }) {
+    if earlier.contains(where: \.isPeerCheck), !earlier.contains(where: { $0.step == .owner }) {
       guard !isOnLink else {
         return (
           .notAdvertised,
@@ -122,7 +124,7 @@ extension ServiceChecker {
     return (
       .unreachableFromLocalHost,
       "the nodes can connect, so the cause is probably on the path to this machine",
-      (isOnLink ? [flush] : []) + policyAdvice + [firewall]
+      (isOnLink ? [flush] : []) + networkPolicyAdvice + [firewall]
     )
   }
 }
@@ -139,7 +141,7 @@ extension ProbeReport.ConnectionAttempt.Outcome {
 }
 
 extension CommandBuilder {
-  func replaceAddresses(of pool: ConfiguredPool) -> Advice {
+  func replaceAddressesAdvice(for pool: ConfiguredPool) -> Advice {
     .nextStep(
       "replace the addresses of pool \(pool.name) with unused addresses on your network",
       command: edit(pool.source.reference))

@@ -24,7 +24,7 @@ extension ServiceChecker {
       eligibility.order.sorted().map { ($0, "candidate") }
       + eligibility.rejections.sorted { $0.key < $1.key }.map { ($0.key, $0.value.descriptor.code) }
     let groups = Dictionary(grouping: eligibility.rejections.keys) { node in
-      eligibility.rejections[node].map { text(of: $0, node) } ?? ""
+      eligibility.rejections[node].map { message(for: $0, node: node) } ?? ""
     }.map { (nodes: $0.value.sorted(), text: $0.key) }
       .sorted { ($0.nodes.first ?? "") < ($1.nodes.first ?? "") }
     guard eligibility.order.isEmpty else {
@@ -48,8 +48,8 @@ extension ServiceChecker {
           )
         },
         advice: advice(
-          eligibility.rejections.mapValues(\.descriptor),
-          address.pool?.l2Advertisements.first?.source
+          forReasons: eligibility.rejections.mapValues(\.descriptor),
+          advertisement: addressChecker.pool?.l2Advertisements.first?.source
         ) { service, endpoints, view in
           (try? cluster.eligibility(of: service, endpoints, in: view))?.order.isEmpty == false
         },
@@ -57,7 +57,7 @@ extension ServiceChecker {
     )
   }
 
-  private func text(of rejection: NodeRejection, _ node: String) -> String {
+  private func message(for rejection: NodeRejection, node: String) -> String {
     rejection == .noSpeaker ? speakerProblem(on: node) : rejection.descriptor.message
   }
 
@@ -77,7 +77,7 @@ extension ServiceChecker {
   ///   - advertisement: One of the advertisements that apply to the Service.
   ///   - isAnnounced: Returns whether a node would announce a modified Service in a modified cluster.
   func advice(
-    _ reasons: [String: ReasonDescriptor], _ advertisement: ConfigurationObject?,
+    forReasons reasons: [String: ReasonDescriptor], advertisement: ConfigurationObject?,
     isAnnounced: (Service, UsableEndpoints?, ClusterView) -> Bool
   ) -> [Advice] {
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.code ?? "" }
@@ -113,8 +113,8 @@ extension ServiceChecker {
         in: cluster.location.namespace)
       return [.nextStep("find out why the speaker is not running", command: command)]
     case .editPool:
-      return address.pool.map { [commands.editAdvice(for: $0.source.reference)] } ?? []
-    case .repairNode: return [commands.inspect(node: first)]
+      return addressChecker.pool.map { [commands.editAdvice(for: $0.source.reference)] } ?? []
+    case .repairNode: return [commands.inspectAdvice(node: first)]
     }
   }
 
@@ -157,7 +157,7 @@ extension ServiceChecker {
     let reason = state.flatMap { $0.explanation ?? $0.reason } ?? failure
     let lacksInterface = state.map { $0.outcome == .interfacesMissing } ?? (failure != nil)
     let labels = service.service.metadata.labels
-    let restricted = address.pool?.l2Advertisements.first {
+    let restricted = addressChecker.pool?.l2Advertisements.first {
       !$0.interfaces.isEmpty && $0.selectsService(labels: labels)
     }
     let advice: Advice? =
@@ -166,13 +166,13 @@ extension ServiceChecker {
           .nextStep("correct spec.interfaces", command: commands.edit($0.source.reference))
         }
       } else {
-        cluster.speaker(on: expected).map { commands.readLog(of: $0) }
+        cluster.speaker(on: expected).map { commands.readLogAdvice(for: $0) }
       }
     return Check(
       .owner, .failed, .noOwner,
       "\(expected) was elected but is not announcing the Service"
         + (reason.map { ": \($0)" } ?? ""),
-      advice: [advice ?? commands.inspect(node: expected)],
+      advice: [advice ?? commands.inspectAdvice(node: expected)],
       headline: "no node is announcing \(addressList)")
   }
 
@@ -230,7 +230,7 @@ extension ServiceChecker {
       isConverging = true
       return Check(
         .owner, .warning, .otherOwner,
-        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(text(of: rejection, owner.name))",
+        "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(message(for: rejection, node: owner.name))",
         // Without a probe, a status that a stopped speaker left behind does not prove that the address is announced.
         headline: rejection == .noSpeaker && !probeReport.isEnabled
           ? "the speaker on \(owner.name) is not running" : nil)
@@ -252,23 +252,23 @@ extension ServiceChecker {
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(
       of: service.service, service.usableEndpoints)
-    guard let node = cluster.upstreamSpeakers.first, snapshot.recordsOwners else { return "" }
+    guard let node = cluster.upstreamSpeakerNodes.first, snapshot.recordsOwners else { return "" }
     return "; Balanced ownership is inactive because \(node) runs an upstream MetalLB speaker"
   }
 }
 
 extension CommandBuilder {
-  func inspect(node: String) -> Advice {
+  func inspectAdvice(node: String) -> Advice {
     .nextStep("inspect the node", command: kubectl("describe node \(node)"))
   }
 
-  func inspect(_ pod: Pod) -> Advice {
+  func inspectAdvice(for pod: Pod) -> Advice {
     .nextStep(
       "inspect the Pod",
       command: kubectl("describe pod \(pod.metadata.name)", in: pod.metadata.namespace))
   }
 
-  func readLog(of pod: Pod) -> Advice {
+  func readLogAdvice(for pod: Pod) -> Advice {
     .nextStep(
       "read the Pod's log",
       command: kubectl("logs \(pod.metadata.name)", in: pod.metadata.namespace))

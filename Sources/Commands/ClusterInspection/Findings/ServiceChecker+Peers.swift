@@ -28,7 +28,7 @@ extension ServiceChecker {
       return [
         Check(
           .peer, .failed, .noPeer, "no BGPPeer is configured",
-          advice: [commands.peerExample(in: cluster.location.namespace)],
+          advice: [commands.createPeerAdvice(in: cluster.location.namespace)],
           headline: "no router receives a route to \(addressList)")
       ]
     }
@@ -37,7 +37,7 @@ extension ServiceChecker {
     sessions = announcers.sessions(in: report)
     let selectedPeers = peers.filter { peer in advertisements.contains { $0.selectsPeer(peer.name) }
     }
-    let uncarriedAddress = address.addresses.first { address in
+    let uncarriedAddress = addressChecker.addresses.first { address in
       !selectedPeers.contains { $0.families.contains(address.family) }
     }
     var checks = peers.map { peer in
@@ -66,8 +66,8 @@ extension ServiceChecker {
         (checks[index].state, checks[index].headline) = (.warning, nil)
       }
     }
-    return checks + proxyChecks(on: announcers.peers.keys.sorted())
-      + [trafficCheck(by: announcers.peers.keys), routerCheck].compactMap(\.self)
+    return checks + proxyChecks(on: announcers.peersByNode.keys.sorted())
+      + [trafficCheck(ingressNodes: announcers.peersByNode.keys), routerCheck].compactMap(\.self)
   }
 
   /// - Parameter uncarriedAddress: An address whose IP family is not enabled for any selected peer.
@@ -79,7 +79,7 @@ extension ServiceChecker {
     guard let first = advertisements.first else {
       return Check(.peer, .skipped, "no BGPAdvertisement selects this peer")
     }
-    let carried = address.addresses.filter { peer.families.contains($0.family) }
+    let carried = addressChecker.addresses.filter { peer.families.contains($0.family) }
     if let uncarriedAddress {
       return Check(
         .peer, .failed, .familyNotCarried,
@@ -90,8 +90,8 @@ extension ServiceChecker {
     guard !carried.isEmpty else {
       return Check(.peer, .skipped, "the session carries only the other IP family")
     }
-    let reportingNodes = nodesWithStatus(peer)
-    let nodes = announcers.nodes(to: name).union(reportingNodes ?? [])
+    let reportingNodes = nodesReportingRoutes(to: peer)
+    let nodes = announcers.nodes(announcingTo: name).union(reportingNodes ?? [])
     guard !nodes.isEmpty else { return noNodeCheck(peer, announcers) }
     let sessions = report.sessions.filter { $0.peer == name && nodes.contains($0.node) }
     let established = sessions.filter(\.isEstablished).map(\.node).sorted()
@@ -102,7 +102,7 @@ extension ServiceChecker {
         first.communities.isEmpty
           ? nil : "community \(first.communities.map(\.description).formattedList())",
       ].compactMap(\.self)
-      let prefixes = announcers.prefixes(to: name)
+      let prefixes = announcers.prefixes(announcedTo: name)
       let sent = prefixes.isEmpty ? carried.map { "\($0)" } : prefixes
       return Check(
         .peer, .ok,
@@ -113,7 +113,8 @@ extension ServiceChecker {
         .filter { !$0.isEmpty }.joined(separator: "; "))
     }
     guard established.isEmpty else {
-      if let error = sessions.lazy.filter(\.isEstablished).compactMap(\.reported?.error).first {
+      if let error = sessions.lazy.filter(\.isEstablished).compactMap(\.reportedState?.error).first
+      {
         return Check(
           .peer, .failed, .familyNotCarried, error.message,
           headline: "\(name) receives no route to \(addressList)")
@@ -125,24 +126,24 @@ extension ServiceChecker {
     }
     // If the state is unknown, the session may be established.
     guard !sessions.isEmpty,
-      sessions.allSatisfy({ $0.reported != nil || $0.lastError != nil })
+      sessions.allSatisfy({ $0.reportedState != nil || $0.lastError != nil })
     else {
       return Check(.peer, .unknown, .sessionUnknown, unknownSessionReason)
     }
     // Prefer an error that a speaker reported directly, because it is the most precise.
-    let worst = sessions.first { $0.reported?.error != nil } ?? sessions.first
+    let worst = sessions.first { $0.reportedState?.error != nil } ?? sessions.first
     return Check(
       .peer, .failed, .sessionDown,
-      "session not established: \(worst?.lastError ?? worst?.reported?.state.rawValue ?? "down")",
+      "session not established: \(worst?.lastError ?? worst?.reportedState?.state.rawValue ?? "down")",
       advice: [
-        worst?.nextStep.map { .nextStep($0) } ?? commands.inspect(peer: peer.name)
+        worst?.nextStep.map { .nextStep($0) } ?? commands.inspectAdvice(peer: peer.name)
       ],
       headline: "no BGP session with \(peer.name) is established")
   }
 
   /// Returns the nodes whose status object reports that the Service's routes are advertised to the peer, or nil if
   /// there are no such objects.
-  private func nodesWithStatus(_ peer: ConfiguredPeer) -> Set<String>? {
+  private func nodesReportingRoutes(to peer: ConfiguredPeer) -> Set<String>? {
     cluster.bgpStatuses.value.map { statuses in
       let own = statuses.filter { status in
         status.status?.serviceName == service.name.name
@@ -158,8 +159,10 @@ extension ServiceChecker {
       return Check(.peer, .unknown, .unreadable, cluster.readFailureMessage("nodes", Node.resource))
     }
     let reasons = announcers.withholdReasons.mapValues(\.descriptor)
-    let advice = advice(reasons, address.pool?.bgpAdvertisements.first?.source) {
-      !BGPAnnouncers(of: $0, $1, in: cluster, $2).nodes(to: peer.name).isEmpty
+    let advice = advice(
+      forReasons: reasons, advertisement: addressChecker.pool?.bgpAdvertisements.first?.source
+    ) {
+      !BGPAnnouncers(of: $0, $1, in: cluster, $2).nodes(announcingTo: peer.name).isEmpty
     }
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.message ?? "" }
     return Check(
@@ -188,16 +191,16 @@ extension ServiceChecker {
   }
 
   private var routerCheck: Check {
-    let family = address.addresses.first?.family == .ipv6 ? "ipv6" : "ipv4"
+    let family = addressChecker.addresses.first?.family == .ipv6 ? "ipv6" : "ipv4"
     return Check(
       .router, .unknown, .routeUnverified,
-      "to verify that the route is installed, run this command on the router: show bgp \(family) unicast \(address.addresses.first.map { "\($0)" } ?? "")"
+      "to verify that the route is installed, run this command on the router: show bgp \(family) unicast \(addressChecker.addresses.first.map { "\($0)" } ?? "")"
     )
   }
 }
 
 extension CommandBuilder {
-  func inspect(peer: String) -> Advice {
+  func inspectAdvice(peer: String) -> Advice {
     .nextStep("inspect the sessions", command: metallb("peers \(peer.quotedForShell)"))
   }
 }

@@ -12,7 +12,7 @@ extension ServiceChecker {
         "not tested; addresses reply to ping only if spec.extensions.hostRules is Enabled in the MetalLB resource"
       )
     }
-    let failures = ConfigurationState.hostRulesFailures(in: cluster.states.items)
+    let failures = ConfigurationState.hostRulesFailures(in: cluster.configurationStates.items)
     guard failures.isEmpty else {
       return Check(
         .ping, .warning, .withoutHostRules,

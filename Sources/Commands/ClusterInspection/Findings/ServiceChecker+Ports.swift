@@ -6,10 +6,13 @@ import KubernetesAPI
 extension ServiceChecker {
   /// Returns nil if every port maps to a Pod port, or if the endpoints cannot be read.
   func portCheck() -> Check? {
-    guard let slices = service.endpoints else { return nil }
+    guard let slices = service.endpointSlices else { return nil }
     let usable = slices.filter { ($0.endpoints ?? []).contains(where: \.isUsable) }
     let ports = (service.service.spec?.ports ?? []).enumerated()
-    guard let (index, port) = ports.first(where: { _, port in !usable.contains { $0.has(port) } })
+    guard
+      let (index, port) = ports.first(where: { _, port in
+        !usable.contains { $0.hasPort(matching: port) }
+      })
     else { return partialPortCheck(usable) }
     return Check(
       .ports, .failed, .noTargetPort,
@@ -24,11 +27,11 @@ extension ServiceChecker {
       func count(_ slices: [EndpointSlice]) -> Int {
         Set(slices.flatMap { $0.endpoints ?? [] }.filter(\.isUsable).flatMap(\.addresses)).count
       }
-      let (matching, all) = (count(slices.filter { $0.has(port) }), count(slices))
+      let (matching, all) = (count(slices.filter { $0.hasPort(matching: port) }), count(slices))
       guard matching < all else { continue }
       return Check(
         .ports, .warning, .noTargetPort,
-        "port \(port.port) reaches only \(matching) of \(all.counted("endpoint")); the others have no \(port.target)"
+        "port \(port.port) reaches only \(matching) of \(all.counted("endpoint")); the others have no \(port.targetPortText)"
       )
     }
     return nil
@@ -36,7 +39,8 @@ extension ServiceChecker {
 
   private func mismatchReason(for port: Service.Port) -> String {
     guard service.service.spec?.selector?.isEmpty == false else {
-      let known = Set((service.endpoints ?? []).flatMap { $0.ports ?? [] }.map(\.text)).sorted()
+      let known = Set((service.endpointSlices ?? []).flatMap { $0.ports ?? [] }.map(\.text))
+        .sorted()
       return
         "the EndpointSlices do not list port \(port.sliceText)\(known.isEmpty ? "" : "; available ports: \(known.formattedList())")"
     }
@@ -55,7 +59,7 @@ extension ServiceChecker {
 
   private func advice(for port: Service.Port, at index: Int) -> Advice {
     guard service.service.spec?.selector?.isEmpty == false else {
-      let slice = service.endpoints?.first?.metadata.name
+      let slice = service.endpointSlices?.first?.metadata.name
       return .nextStep(
         "make the port names and protocols in the EndpointSlice match those of the Service",
         command: commands.kubectl(
@@ -107,14 +111,14 @@ extension ServiceChecker {
   ///
   /// - Parameter isRefused: Whether the Pods are known not to listen on that port. Otherwise the port is only a
   ///   possible cause, because containers do not have to declare their ports.
-  func target(
-    of port: Int, isRefused: Bool = false
+  func targetPort(
+    for port: Int, isRefused: Bool = false
   ) -> (text: String, isDeclared: Bool, advice: [Advice]) {
     let ports = service.service.spec?.ports ?? []
     guard let index = ports.firstIndex(where: { $0.port == port }) else {
       return ("port \(port)", true, [])
     }
-    let targetPortNumber = (service.endpoints ?? []).flatMap { $0.ports ?? [] }
+    let targetPortNumber = (service.endpointSlices ?? []).flatMap { $0.ports ?? [] }
       .first { $0.matches(ports[index]) }?.port
     let declared = Set(containerPorts.map(\.containerPort))
     let isDeclared = targetPortNumber.map { declared.isEmpty || declared.contains($0) } ?? true
@@ -124,7 +128,7 @@ extension ServiceChecker {
         otherwise: "if the Pods listen on the port that they declare, change targetPort")
     }
     return (
-      targetPortNumber.map { "port \($0)" } ?? ports[index].target, isDeclared,
+      targetPortNumber.map { "port \($0)" } ?? ports[index].targetPortText, isDeclared,
       isDeclared ? [] : [change ?? editTargetPortAdvice]
     )
   }
@@ -132,7 +136,7 @@ extension ServiceChecker {
   /// Returns a hint that the containers declare other ports. This is not conclusive, because declaring ports is
   /// optional.
   func declaredPortsHint(for port: Int) -> String {
-    guard !target(of: port).isDeclared else { return "" }
+    guard !targetPort(for: port).isDeclared else { return "" }
     let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
     return
       " (the containers declare \(names.count == 1 ? "port" : "ports") \(names.formattedList()))"
@@ -140,7 +144,7 @@ extension ServiceChecker {
 }
 
 extension Service.Port {
-  fileprivate var target: String {
+  fileprivate var targetPortText: String {
     switch targetPort {
     case .int(let number)? where number > 0: "port \(number)"
     case .string(let name)?: "port named \"\(name)\""
@@ -155,7 +159,7 @@ extension Service.Port {
 }
 
 extension EndpointSlice {
-  fileprivate func has(_ port: Service.Port) -> Bool {
+  fileprivate func hasPort(matching port: Service.Port) -> Bool {
     (ports ?? []).contains { $0.matches(port) }
   }
 }

@@ -6,7 +6,7 @@ import NetworkAddresses
 /// Checks the owner's network connectivity and the results of network probes.
 extension ServiceChecker {
   /// Returns the state that the owner's speaker reported, if it was queried.
-  private func state(of owners: Layer2Owners) -> SpeakerResponse.State? {
+  private func reportedState(of owners: Layer2Owners) -> SpeakerResponse.State? {
     owners.nodes.first.flatMap { probeReport.responses[$0.name]?.state }
   }
 
@@ -16,10 +16,10 @@ extension ServiceChecker {
     if let failure, (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true {
       return Check(
         .interface, .warning, .interfaceMissing, failure.message ?? "",
-        advice: address.pool?.l2Advertisements.prefix(1)
+        advice: addressChecker.pool?.l2Advertisements.prefix(1)
           .map { commands.editAdvice(for: $0.source.reference) } ?? [])
     }
-    guard let state = state(of: owners) else {
+    guard let state = reportedState(of: owners) else {
       return owners.interfaces.isEmpty
         ? nil : Check(.interface, .ok, Set(owners.interfaces).sorted().formattedList())
     }
@@ -27,7 +27,7 @@ extension ServiceChecker {
     guard !links.isEmpty else {
       return Check(
         .interface, .failed, .interfaceMissing, "\(owner) has no interface to announce on",
-        advice: [commands.inspect(node: owner)],
+        advice: [commands.inspectAdvice(node: owner)],
         headline: "\(owner) cannot announce \(addressList)")
     }
     let outside = addressesOutsideSubnets(of: owners)
@@ -47,15 +47,17 @@ extension ServiceChecker {
 
   /// Returns the addresses that are in none of the subnets that the owner's speaker reported.
   func addressesOutsideSubnets(of owners: Layer2Owners) -> [IPAddress] {
-    let networks = (state(of: owners)?.links ?? []).flatMap(\.networks).compactMap { CIDRBlock($0) }
-    return address.addresses.filter { address in
+    let networks = (reportedState(of: owners)?.links ?? []).flatMap(\.networks).compactMap {
+      CIDRBlock($0)
+    }
+    return addressChecker.addresses.filter { address in
       networks.contains { $0.family == address.family }
         && !networks.contains { $0.contains(address) }
     }
   }
 
   /// Reports UDP flows that a node does not forward to the Service's Pods.
-  func flowChecks() -> [Check] {
+  func untranslatedFlowChecks() -> [Check] {
     probeReport.responses.sorted { $0.key < $1.key }.compactMap { node, response in
       guard let flows = response.untranslated, let first = flows.first else { return nil }
       let others = flows.count > 1 ? " (and \((flows.count - 1).counted("other flow")))" : ""
@@ -77,13 +79,15 @@ extension ServiceChecker {
     let probingNodes = probeReport.responses.filter { $0.value.answer?.isEmpty == false }
     guard !probingNodes.isEmpty else {
       // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.
-      let conflict = address.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
-      return conflict.map { [conflictCheck($0.hardwareAddress, on: $0.interface, $0.address)] }
+      let conflict = addressChecker.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
+      return conflict.map {
+        [conflictCheck(macAddress: $0.hardwareAddress, on: $0.interface, address: $0.address)]
+      }
         ?? notProbedCheck().map { [$0] } ?? []
     }
     var checks: [Check] = []
     let probed = Set(probingNodes.values.flatMap { ($0.answer ?? []).map(\.address) })
-    for address in address.addresses where probed.contains(address.description) {
+    for address in addressChecker.addresses where probed.contains(address.description) {
       let response = neighborCheck(address, probingNodes, owners)
       checks.append(response)
       guard response.state != .failed else { continue }
@@ -95,7 +99,7 @@ extension ServiceChecker {
   }
 
   private func notProbedCheck() -> Check? {
-    let example = address.addresses.first.map { "arping -I INTERFACE \($0)" } ?? "arping"
+    let example = addressChecker.addresses.first.map { "arping -I INTERFACE \($0)" } ?? "arping"
     switch probeReport.queryFailure {
     case .disabled: return nil
     case .forbidden:
@@ -123,12 +127,12 @@ extension ServiceChecker {
     }
   }
 
-  private func conflictCheck(_ macAddress: String, on link: String?, _ address: String) -> Check {
+  private func conflictCheck(macAddress: String, on link: String?, address: String) -> Check {
     let place = link.map { " on \($0)" } ?? ""
     return Check(
       .neighborResolution, .failed, .otherHost,
       "MAC address \(macAddress) replies for \(address)\(place), but does not belong to a node",
-      advice: [ProblemDetector.conflictAdvice(pool: self.address.pool?.name)],
+      advice: [ProblemDetector.conflictAdvice(pool: self.addressChecker.pool?.name)],
       headline: "another host is using \(address)")
   }
 
@@ -137,7 +141,7 @@ extension ServiceChecker {
   ) -> Check {
     // Without gossip, a probing speaker cannot map a MAC address to a node, so use the addresses that the owner
     // reported.
-    let own = (state(of: owners)?.links ?? []).map(\.hardwareAddress)
+    let own = (reportedState(of: owners)?.links ?? []).map(\.hardwareAddress)
     let results = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
       (response.answer ?? []).filter { $0.address == address.description }.map { neighbor in
         var neighbor = neighbor
@@ -153,7 +157,8 @@ extension ServiceChecker {
       neighbor.node == nil && (canIdentifyNodes || neighbor.from == conflict?.hardwareAddress)
     }
     if let conflicting {
-      return conflictCheck(conflicting.from ?? "", on: conflicting.interface, conflicting.address)
+      return conflictCheck(
+        macAddress: conflicting.from ?? "", on: conflicting.interface, address: conflicting.address)
     }
     let recentConflict =
       conflict.map { "; another host (\($0.hardwareAddress)) recently claimed the address" } ?? ""
@@ -264,7 +269,7 @@ extension ServiceChecker {
   }
 
   private func connectionRefusedCheck(port: Int, owner: String) -> Check {
-    let target = target(of: port, isRefused: true)
+    let target = targetPort(for: port, isRefused: true)
     return Check(
       .connection, .failed, .connectionRefused,
       "connection to port \(port) via \(owner) was refused: the Pods are not listening on \(target.text)\(declaredPortsHint(for: port))",
@@ -275,14 +280,14 @@ extension ServiceChecker {
   /// Returns advice that bypasses the load balancer address to test whether the Pods are listening.
   func testPodsAdvice(port: Int) -> Advice {
     .nextStep(
-      "test whether the Pods listen on \(target(of: port).text)",
+      "test whether the Pods listen on \(targetPort(for: port).text)",
       command: commands.kubectl(
         "port-forward service/\(service.name.name) :\(port)", in: namespace))
   }
 
   /// Advice to check the NetworkPolicies that select the Service's Pods. Empty if there are none.
-  var policyAdvice: [Advice] {
-    guard let policies = service.filteringPolicies, !policies.isEmpty else { return [] }
+  var networkPolicyAdvice: [Advice] {
+    guard let policies = service.ingressPolicyNames, !policies.isEmpty else { return [] }
     return [
       .nextStep(
         "check that the NetworkPolicies for the Pods allow the traffic",
@@ -296,7 +301,7 @@ extension ServiceChecker {
   ///
   /// - Parameter allPortsFailed: Whether no other port replies.
   private func connectionTimeoutCheck(port: Int, owner: String, allPortsFailed: Bool) -> Check {
-    var advice = target(of: port).advice + filterAdvice(owner) + policyAdvice
+    var advice = targetPort(for: port).advice + packetFilterAdvice(on: owner) + networkPolicyAdvice
     if !sourceRanges.isEmpty {
       advice.append(
         .nextStep(
@@ -318,7 +323,7 @@ extension ServiceChecker {
   }
 
   /// Returns advice about packet filters that other software installed on the owner's node.
-  private func filterAdvice(_ owner: String) -> [Advice] {
+  private func packetFilterAdvice(on owner: String) -> [Advice] {
     (probeReport.responses[owner]?.filters ?? []).map { filter in
       let what =
         filter.address.map { "has a rule that drops packets to \($0)" }
@@ -331,7 +336,7 @@ extension ServiceChecker {
 
   private var nonTCPCheck: Check? {
     let ports = service.service.spec?.ports ?? []
-    guard !ports.isEmpty, ports.allSatisfy({ $0.transport != .tcp }) else { return nil }
+    guard !ports.isEmpty, ports.allSatisfy({ $0.effectiveProtocol != .tcp }) else { return nil }
     return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
   }
 }

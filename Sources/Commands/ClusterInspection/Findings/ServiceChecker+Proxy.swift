@@ -29,7 +29,7 @@ extension ServiceChecker {
       return Check(
         .dataPlane, .failed, .proxyNotReady,
         "\(name) is not ready on \(owner)\(pod.notReadyReasonSuffix)",
-        advice: [commands.inspect(pod)], headline: "\(name) is not ready on \(owner)")
+        advice: [commands.inspectAdvice(for: pod)], headline: "\(name) is not ready on \(owner)")
     }
     if let failure = proxyChecks(on: owners.nodes.map(\.name)).first { return failure }
     guard let first = found.min(by: { $0.name < $1.name }) else { return nil }
@@ -59,7 +59,8 @@ extension ServiceChecker {
     guard let name = service.service.metadata.labels[Self.proxyNameLabel] else { return nil }
     let connections = probes.filter { $0.step == .connection }.map(\.state)
     let text = "kube-proxy ignores the Service because of the label \(Self.proxyNameLabel)=\(name)"
-    guard !connections.contains(.ok), !probeReport.attempts.contains(where: \.isOpen) else {
+    guard !connections.contains(.ok), !probeReport.connectionAttempts.contains(where: \.isOpen)
+    else {
       return Check(.dataPlane, .ok, "\(text); another proxy forwards the traffic")
     }
     let unlabel = commands.kubectl(
@@ -78,7 +79,7 @@ extension ServiceChecker {
 extension ClusterSnapshot {
   /// Returns a problem for each node that runs a speaker and whose kube-proxy does not work.
   func proxyProblems(_ commands: CommandBuilder) -> [Problem] {
-    let reported = ConfigurationState.kubeProxyFailures(in: states.items)
+    let reported = ConfigurationState.kubeProxyFailures(in: configurationStates.items)
     let pods = Dictionary(grouping: kubeProxyPods) { $0.spec?.nodeName ?? "" }
     return members.union(reported.keys).sorted().compactMap { node in
       func problem(_ text: String, _ advice: Advice, _ state: CheckState = .failed) -> Problem {
@@ -88,7 +89,8 @@ extension ClusterSnapshot {
       }
       let ready = pods[node]?.first(where: \.isReady)
       if ready == nil, let pod = pods[node]?.first {
-        return problem("kube-proxy is not ready\(pod.notReadyReasonSuffix)", commands.inspect(pod))
+        return problem(
+          "kube-proxy is not ready\(pod.notReadyReasonSuffix)", commands.inspectAdvice(for: pod))
       }
       if let failure = reported[node] {
         guard let ready else {

@@ -11,7 +11,8 @@ extension ServiceChecker {
     let type = service.service.spec?.type ?? .clusterIP
     guard type == .loadBalancer else {
       return Check(
-        .serviceClass, .failed, .notLoadBalancer, "spec.type is \(type)", advice: [typeAdvice],
+        .serviceClass, .failed, .notLoadBalancer, "spec.type is \(type)",
+        advice: [serviceTypeAdvice],
         headline: "its type is not LoadBalancer")
     }
     let own = service.service.spec?.loadBalancerClass ?? ""
@@ -28,7 +29,7 @@ extension ServiceChecker {
             "the load balancer class of this installation", Deployment.resource, MetalLB.resource))
     }
     guard own == served else {
-      if let check = otherClassCheck(own, served: served) { return check }
+      if let check = otherClassCheck(own, servedClass: served) { return check }
       let requiredClass =
         served.isEmpty ? "without spec.loadBalancerClass" : "with spec.loadBalancerClass: \(served)"
       return Check(
@@ -45,14 +46,14 @@ extension ServiceChecker {
   }
 
   /// Checks a Service to which another controller has assigned an address. Returns nil if it has no address.
-  private func otherClassCheck(_ name: String, served: String) -> Check? {
+  private func otherClassCheck(_ name: String, servedClass: String) -> Check? {
     let info = ServiceInfo(service.service)
     guard !name.isEmpty, let first = info.addresses.first, cluster.canReadPools else { return nil }
     let headline = "another controller assigned its address, and MetalLB does not announce it"
     if cluster.announcesOtherClass(service.service) {
       let otherServices = (service.otherServices ?? []).map { ServiceInfo($0) }
       let eligible = try? EligibleService(
-        info, loadBalancerClass: served.isEmpty ? nil : served,
+        info, loadBalancerClass: servedClass.isEmpty ? nil : servedClass,
         configuration: cluster.configuration,
         servicesWithAddress: { address in otherServices.filter { $0.addresses.contains(address) } })
       guard eligible == nil else {
@@ -81,7 +82,8 @@ extension ServiceChecker {
         ], headline: headline)
     }
     let classes = pool.extensions.announceForClasses.union([name]).sorted()
-    let patch = commands.patchExtensions(of: pool, ["announceForClasses": .strings(classes)])
+    let patch = commands.patchExtensionsCommand(
+      for: pool, ["announceForClasses": .strings(classes)])
     guard pool.isAvailable(to: service.service.metadata), let patch else {
       return Check(
         .serviceClass, .failed, .otherClass,
@@ -102,7 +104,7 @@ extension ServiceChecker {
       headline: headline)
   }
 
-  private var typeAdvice: Advice {
+  private var serviceTypeAdvice: Advice {
     let spec = service.service.spec
     guard spec?.type != .externalName, spec?.clusterIP != "None" else {
       return .nextStep("create a Service of type LoadBalancer that has a cluster IP")
@@ -119,7 +121,7 @@ extension ServiceChecker {
 
   /// Reports status entries that MetalLB did not write, or a controller that overwrites MetalLB's entries.
   func unmanagedAddressCheck() -> Check? {
-    let contested = cluster.states.items.flatMap(\.contestedServices)
+    let contested = cluster.configurationStates.items.flatMap(\.contestedServices)
       .filter { $0.service == "\(service.name)" }
     guard contested.isEmpty else {
       return Check(
@@ -127,7 +129,7 @@ extension ServiceChecker {
         ConfigurationState.ContestedService.message(for: contested),
         headline: "another controller keeps overwriting its status")
     }
-    let entries = address.view.unmanagedAddresses
+    let entries = addressChecker.statusView.unmanagedAddresses
     guard cluster.canReadPools, !entries.isEmpty else { return nil }
     let competingController = cluster.metalLB?.condition(.platformSupported)
       .flatMap { $0.metalLBReason == .serviceLBPresent ? $0 : nil }
@@ -138,7 +140,7 @@ extension ServiceChecker {
   }
 
   func endpointsCheck() -> Check {
-    guard let slices = service.endpoints else {
+    guard let slices = service.endpointSlices else {
       return Check(
         .endpoints, .unknown, .unreadable,
         cluster.readFailureMessage("EndpointSlices", EndpointSlice.resource))
@@ -165,7 +167,7 @@ extension ServiceChecker {
         .endpoints, .failed, .noneReady,
         "0 of \(count) ready"
           + (pod.map { " (Pod \($0.metadata.name): \($0.notReadyReason))" } ?? ""),
-        advice: pod.map { [commands.inspect($0)] } ?? [],
+        advice: pod.map { [commands.inspectAdvice(for: $0)] } ?? [],
         headline: headline)
     }
     let selector = service.service.spec?.selector ?? [:]

@@ -10,15 +10,16 @@ extension ServiceChecker {
   /// Returns nil if traffic reaches all Pods.
   ///
   /// - Parameter nodes: The nodes on which the packets arrive.
-  func trafficCheck(by nodes: some Collection<String>) -> Check? {
+  func trafficCheck(ingressNodes nodes: some Collection<String>) -> Check? {
     let spec = service.service.spec
     guard !nodes.isEmpty, spec?.externalTrafficPolicy != .local else { return nil }
     // A Pod has an endpoint in the slices of each IP family.
-    let family = Dictionary(grouping: service.endpoints ?? [], by: \.addressType)
+    let family = Dictionary(grouping: service.endpointSlices ?? [], by: \.addressType)
       .min { $0.key < $1.key }
     let endpoints = (family?.value ?? []).flatMap { $0.endpoints ?? [] }
       .filter { $0.conditions?.ready ?? true }
-    let reached = Set(nodes.flatMap { node in endpoints.preferred(on: node, zone(of: node)) })
+    let reached = Set(
+      nodes.flatMap { node in endpoints.preferredAddresses(on: node, zone: zone(of: node)) })
     guard reached.count < endpoints.count else { return nil }
     let entry = nodes.count == 1 ? nodes.first ?? "" : "the announcing nodes"
     let annotations = Self.topologyAnnotations.filter {
@@ -59,7 +60,7 @@ extension ServiceChecker {
 extension [EndpointSlice.Endpoint] {
   /// Returns the addresses of the endpoints that kube-proxy uses on a node. It prefers endpoints with a hint for the
   /// node or its zone, provided that every endpoint has hints of that kind.
-  fileprivate func preferred(on node: String, _ zone: String?) -> [String] {
+  fileprivate func preferredAddresses(on node: String, zone: String?) -> [String] {
     let places: [(EndpointSlice.Endpoint) -> [String]] = [
       { ($0.hints?.forNodes ?? []).map(\.name) }, { ($0.hints?.forZones ?? []).map(\.name) },
     ]

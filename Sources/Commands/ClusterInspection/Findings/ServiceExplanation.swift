@@ -18,16 +18,16 @@ package struct ServiceExplanation: Sendable {
   package var addresses: [IPAddress]
   package var checks: [Check] = []
   /// The outcome for each pool, in the order that the controller tries them: the reason for rejection, or `offers`.
-  package var pools: [(name: String, outcome: String)]
+  package var poolOutcomes: [(name: String, outcome: String)]
   /// The outcome for each node: `candidate`, or a code for the reason why the node is not eligible.
-  package var nodes: [(name: String, outcome: String)] = []
+  package var nodeOutcomes: [(name: String, outcome: String)] = []
   /// The BGP sessions of the nodes that announce the Service.
-  package var peers: [SessionReport.Session] = []
+  package var sessions: [SessionReport.Session] = []
   /// Whether the speakers may be about to resolve the problem, so that it is worth checking again.
   package var isConverging = false
   package var result = InspectionResult.unclear
 
-  /// - Parameter address: An existing address checker for the Service, or nil to create one.
+  /// - Parameter addressChecker: An existing address checker for the Service, or nil to create one.
   package init(
     _ service: ServiceObjects, in cluster: ClusterSnapshot, _ address: AddressChecker? = nil,
     probeReport: ProbeReport = .none, commands: CommandBuilder = CommandBuilder()
@@ -36,13 +36,13 @@ package struct ServiceExplanation: Sendable {
       address ?? AddressChecker(service.service, in: cluster, otherServices: service.otherServices)
     self.service = service.name
     addresses = address.addresses
-    pools = address.poolOutcomes
+    poolOutcomes = address.poolOutcomes
     var checker = ServiceChecker(
-      service: service, cluster: cluster, address: address, probeReport: probeReport,
+      service: service, cluster: cluster, addressChecker: address, probeReport: probeReport,
       commands: commands)
     checks = checker.run()
-    nodes = checker.nodeOutcomes
-    peers = checker.sessions
+    nodeOutcomes = checker.nodeOutcomes
+    sessions = checker.sessions
     isConverging = checker.isConverging
     result = Self.result(of: checks, probeReport, service: service)
   }
@@ -80,7 +80,7 @@ package struct ServiceExplanation: Sendable {
     let isKnown = checks.contains { $0.step == .address && $0.state != .unknown }
     guard isKnown, !checks.contains(where: { $0.reason == .unreadable }) else { return .unclear }
     let hasTCPPort =
-      service.service.spec?.ports?.contains { $0.transport == .tcp } ?? false
+      service.service.spec?.ports?.contains { $0.effectiveProtocol == .tcp } ?? false
     return !probeReport.isEnabled || !hasTCPPort ? .looksHealthy : .unclear
   }
 }
@@ -89,14 +89,14 @@ package struct ServiceExplanation: Sendable {
 struct ServiceChecker {
   let service: ServiceObjects
   let cluster: ClusterSnapshot
-  let address: AddressChecker
+  let addressChecker: AddressChecker
   let probeReport: ProbeReport
   let commands: CommandBuilder
   var nodeOutcomes: [(name: String, outcome: String)] = []
   var sessions: [SessionReport.Session] = []
   var isConverging = false
 
-  var addressList: String { address.addresses.map(\.description).formattedList() }
+  var addressList: String { addressChecker.addresses.map(\.description).formattedList() }
   var namespace: String { service.name.namespace }
 
   /// Runs the checks that do not depend on any node, from the class to the advertisements.
@@ -104,9 +104,9 @@ struct ServiceChecker {
     var checks = [classCheck()]
     guard checks[0].state != .failed else { return checks }
     if let check = unmanagedAddressCheck() { checks.append(check) }
-    checks.append(address.check(commands, events: service.events))
-    guard !address.addresses.isEmpty else { return checks }
-    checks += address.externalIPChecks(commands)
+    checks.append(addressChecker.check(commands, events: service.events))
+    guard !addressChecker.addresses.isEmpty else { return checks }
+    checks += addressChecker.externalIPChecks(commands)
     let endpoints = endpointsCheck()
     let port = [.ok, .warning].contains(endpoints.state) ? portCheck() : nil
     return checks + [endpoints, port, advertisedCheck()].compactMap(\.self)
@@ -117,11 +117,11 @@ struct ServiceChecker {
 
   mutating func run() -> [Check] {
     var checks = nodeIndependentChecks()
-    guard checks[0].state != .failed, !address.addresses.isEmpty else { return checks }
+    guard checks[0].state != .failed, !addressChecker.addresses.isEmpty else { return checks }
     guard !checks.contains(where: { $0.state == .failed }) else {
       return checks + [Check(.owner, .skipped, "")] + localConnectionChecks(after: checks)
     }
-    let pool = address.pool
+    let pool = addressChecker.pool
     if pool?.usesLayer2(service.service) ?? true { checks += layer2Checks() }
     if let pool, pool.usesBGP(service.service) {
       checks += bgpChecks(for: pool)
@@ -140,14 +140,14 @@ struct ServiceChecker {
     let owners = cluster.owners(of: service)
     let owner = ownerCheck(owners, eligibility)
     guard owner.state != .failed else { return [nodes, owner] }
-    let moved = owners.previous.map { Check(.moved, .ok, $0.text(now: cluster.now)) }
+    let moved = owners.previousOwner.map { Check(.moved, .ok, $0.text(now: cluster.now)) }
     let checks =
       [nodes, owner]
       + [
         moved, interfaceCheck(owners), proxyCheck(owners),
-        trafficCheck(by: owners.nodes.map(\.name)),
+        trafficCheck(ingressNodes: owners.nodes.map(\.name)),
       ].compactMap(\.self)
     return checks.contains { $0.state == .failed }
-      ? checks : checks + probeChecks(owners) + flowChecks()
+      ? checks : checks + probeChecks(owners) + untranslatedFlowChecks()
   }
 }

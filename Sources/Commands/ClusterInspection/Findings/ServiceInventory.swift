@@ -25,8 +25,8 @@ package struct ServiceInventory: Sendable {
     var configuredPool: ConfiguredPool?
     /// The nodes that announce the Service.
     package var owners: [String]
-    package var since: Timestamp?
-    var age: Duration?
+    package var announcedSince: Timestamp?
+    var announcementAge: Duration?
     package var isBGP = false
     package var state: State
     /// The reason why no node announces the Service, if the API objects show one.
@@ -66,8 +66,8 @@ package struct ServiceInventory: Sendable {
       return Row(
         service: service, addresses: addresses,
         configuredPool: addresses.first.flatMap { cluster.configuration.pool(containing: $0) },
-        owners: announcement?.nodes.sorted() ?? [], since: announcement?.since,
-        age: announcement?.since.map { cluster.now.duration(since: $0) },
+        owners: announcement?.nodes.sorted() ?? [], announcedSince: announcement?.since,
+        announcementAge: announcement?.since.map { cluster.now.duration(since: $0) },
         isBGP: announcement?.isBGP ?? false,
         state: addresses.isEmpty ? .waiting : announcement == nil ? .notAnnounced : .announced)
     }
@@ -93,7 +93,7 @@ package struct ServiceInventory: Sendable {
     var elections = ElectionCache()
     for index in rows.indices where rows[index].state == .notAnnounced {
       let usable = endpoints[rows[index].name] ?? .none
-      guard usable.exist else {
+      guard usable.hasAny else {
         rows[index].state = .withoutEndpoints
         continue
       }
@@ -103,7 +103,7 @@ package struct ServiceInventory: Sendable {
       {
         rows[index].owners = [expected]
       } else if cluster.bgpStatuses.value == nil {
-        let announcers = BGPAnnouncers(of: service, usable, in: cluster, view).peers
+        let announcers = BGPAnnouncers(of: service, usable, in: cluster, view).peersByNode
           .filter { node, peers in !peers.isSubset(of: downPeers[node] ?? []) }
         rows[index].owners = announcers.keys.sorted()
         rows[index].isBGP = true
@@ -183,12 +183,12 @@ extension ServiceInventory.Row: ReportRow {
     .init(column: "NODE") { .text($0.ownerText) },
     .init(key: "owners") { .list($0.owners) },
     .init(column: "STATE", key: "state") { .text($0.state.rawValue) },
-    .init(column: "PORTS", detail: .wide) {
+    .init(column: "PORTS", minimumDetail: .wide) {
       .list(($0.service.spec?.ports ?? []).map { "\($0.port)/\($0.protocol ?? .tcp)" })
     },
-    .init(column: "ANNOUNCED FOR", detail: .wide) { .text($0.age?.ageText) },
-    .init(key: "since") { .text($0.since?.rfc3339) },
-    .init(column: "ADVERTISEMENT", detail: .wide) { .list($0.advertisements) },
+    .init(column: "ANNOUNCED FOR", minimumDetail: .wide) { .text($0.announcementAge?.ageText) },
+    .init(key: "since") { .text($0.announcedSince?.rfc3339) },
+    .init(column: "ADVERTISEMENT", minimumDetail: .wide) { .list($0.advertisementNames) },
   ]
 
   /// The owners as text. With BGP every node announces the Service, so only the number of nodes is shown.
@@ -196,7 +196,7 @@ extension ServiceInventory.Row: ReportRow {
     isBGP && owners.count > 1 ? owners.count.counted("node") : owners.cell
   }
 
-  private var advertisements: [String] {
+  private var advertisementNames: [String] {
     guard let pool = configuredPool else { return [] }
     return (pool.l2Advertisements.map(\.source) + pool.bgpAdvertisements.map(\.source))
       .compactMap(\.reference.name)
@@ -211,27 +211,27 @@ private struct AnnouncementIndex {
     var isBGP = false
   }
 
-  private var byService: [NamespacedName: Announcement] = [:]
+  private var announcementsByService: [NamespacedName: Announcement] = [:]
 
   init(_ cluster: ClusterSnapshot) {
     for status in cluster.layer2Statuses.items.effective {
       guard let name = status.service, let node = status.status?.node ?? status.node else {
         continue
       }
-      byService[name, default: Announcement()].nodes.insert(node)
-      byService[name]?.since = status.metadata.creationTimestamp
+      announcementsByService[name, default: Announcement()].nodes.insert(node)
+      announcementsByService[name]?.since = status.metadata.creationTimestamp
     }
     for status in cluster.bgpStatuses.items {
       guard let name = status.status?.serviceName, let node = status.status?.node,
         status.status?.peers?.isEmpty == false
       else { continue }
       let key = NamespacedName(namespace: status.status?.serviceNamespace ?? "", name: name)
-      byService[key, default: Announcement()].nodes.insert(node)
-      byService[key]?.isBGP = true
-      let since = byService[key]?.since ?? status.metadata.creationTimestamp
-      byService[key]?.since = since
+      announcementsByService[key, default: Announcement()].nodes.insert(node)
+      announcementsByService[key]?.isBGP = true
+      let since = announcementsByService[key]?.since ?? status.metadata.creationTimestamp
+      announcementsByService[key]?.since = since
     }
   }
 
-  subscript(service: NamespacedName) -> Announcement? { byService[service] }
+  subscript(service: NamespacedName) -> Announcement? { announcementsByService[service] }
 }

@@ -11,7 +11,7 @@ extension SessionReport {
     /// The settings from the BGPPeer.
     let settings: ConfiguredPeer
     /// The speaker's response, or otherwise the state from its status object. Nil if the state is unknown.
-    let reported: SpeakerResponse.Session?
+    let reportedState: SpeakerResponse.Session?
     /// The time since the last state change, or nil if it is unknown.
     let age: Duration?
     /// Whether the speaker rejects the BGPPeer, for example because of its password Secret.
@@ -21,7 +21,7 @@ extension SessionReport {
     package private(set) var nextStep: String?
 
     package var peer: String { settings.name }
-    package var isEstablished: Bool { reported?.state == .established }
+    package var isEstablished: Bool { reportedState?.state == .established }
   }
 }
 
@@ -36,26 +36,27 @@ extension SessionReport.Session: ReportRow {
     .init(key: "port") { .number($0.settings.port) },
     .init(column: "ASN", key: "peerAS", placeholder: "any") { .number($0.peerAS) },
     .init(column: "STATE", key: "state", placeholder: "unknown") {
-      .text($0.reported?.state.rawValue)
+      .text($0.reportedState?.state.rawValue)
     },
     .init(column: "AGE") { .text($0.age?.ageText) },
-    .init(key: "since") { .text($0.reported?.since?.rfc3339) },
-    .init(column: "SENT", key: "sent") { .number($0.reported?.sent) },
-    .init(column: "BFD", key: "bfd") { .text($0.reported?.bfd?.rawValue) },
-    .init(column: "VRF", key: "vrf", detail: .wide) { .text($0.settings.vrf) },
-    .init(column: "LOCAL ASN", key: "localAS", detail: .wide) { .number($0.localAS) },
+    .init(key: "since") { .text($0.reportedState?.since?.rfc3339) },
+    .init(column: "SENT", key: "sent") { .number($0.reportedState?.sent) },
+    .init(column: "BFD", key: "bfd") { .text($0.reportedState?.bfd?.rawValue) },
+    .init(column: "VRF", key: "vrf", minimumDetail: .wide) { .text($0.settings.vrf) },
+    .init(column: "LOCAL ASN", key: "localAS", minimumDetail: .wide) { .number($0.localAS) },
   ]
 
   private static let detailFields = SessionDetail.all.map { detail in
-    ReportField<Self>(column: detail.column, key: detail.isInJSON ? detail.key : nil, detail: .wide)
-    {
-      $0.reported?.details?[detail.key]
+    ReportField<Self>(
+      column: detail.column, key: detail.appearsInJSON ? detail.key : nil, minimumDetail: .wide
+    ) {
+      $0.reportedState?.details?[detail.key]
     }
   }
 
   private static let errorFields: [ReportField<Self>] = [
     .init(column: "LAST ERROR", placeholder: "") { .text($0.lastError) },
-    .init(key: "error") { $0.reported?.error.flatMap { try? JSONValue(encoding: $0) } },
+    .init(key: "error") { $0.reportedState?.error.flatMap { try? JSONValue(encoding: $0) } },
     .init(key: "nextStep") { .text($0.nextStep) },
   ]
 
@@ -90,32 +91,32 @@ extension SessionReport.Session {
     settings = peer
     isRejected = rejection != nil
     let isOutdated = response == nil && staleReason != nil
-    reported =
+    reportedState =
       isOutdated ? nil : response ?? status.flatMap { SpeakerResponse.Session($0, of: peer.name) }
-    age = reported?.since.map { now.duration(since: $0) }
+    age = reportedState?.since.map { now.duration(since: $0) }
     lastError = isOutdated ? staleReason : status?.extensions?.lastError
     if let rejection {
       (lastError, nextStep) = (rejection, "correct BGPPeer \(peer.name) or its password Secret")
       return
     }
     guard isEstablished else {
-      explainFailure(on: node)
+      recordFailureDiagnosis(on: node)
       return
     }
     // An earlier error no longer matters once the session is established. Show only the error that the speaker
     // currently reports.
-    lastError = reported?.error?.message
-    if reported?.bfd == .down, let error = reported?.bfdError {
+    lastError = reportedState?.error?.message
+    if reportedState?.bfd == .down, let error = reportedState?.bfdError {
       lastError = "BFD: \(error)"
-    } else if reported?.bfd == .down {
+    } else if reportedState?.bfd == .down {
       lastError = "BFD: no packets received from the router"
       nextStep = "enable BFD for this neighbor on the router, and allow UDP ports 3784 and 4784"
     }
-    if lastError == nil, let setting = reported?.pendingSettings?.first {
+    if lastError == nil, let setting = reportedState?.pendingSettings?.first {
       lastError = "the new \(setting) takes effect when the session is reestablished"
       nextStep = "set the same \(setting) on the router, which resets the session"
     }
-    if reported?.sent == 0, !advertisements.contains(where: { $0.selectsPeer(peer.name) }) {
+    if reportedState?.sent == 0, !advertisements.contains(where: { $0.selectsPeer(peer.name) }) {
       lastError = "no BGPAdvertisement selects this peer"
     }
   }
@@ -124,24 +125,24 @@ extension SessionReport.Session {
   private static let establishmentTimeout = Duration.seconds(5)
 
   /// Whether the session has not been established for longer than ``establishmentTimeout``.
-  var isDown: Bool { isMissing && age.map { $0 > Self.establishmentTimeout } ?? true }
+  var isDown: Bool { isAwaitingEstablishment && age.map { $0 > Self.establishmentTimeout } ?? true }
 
   /// Whether the session started so recently that it is not yet expected to be established.
-  var isStarting: Bool { isMissing && !isDown }
+  var isStarting: Bool { isAwaitingEstablishment && !isDown }
 
-  private var isMissing: Bool {
-    (reported != nil || isRejected) && !isEstablished && !isAdministrativelyDown
+  private var isAwaitingEstablishment: Bool {
+    (reportedState != nil || isRejected) && !isEstablished && !isAdministrativelyDown
   }
 
   /// Whether the router's administrator closed the session deliberately (Cease with administrative shutdown or reset,
   /// RFC 8203).
   var isAdministrativelyDown: Bool {
-    reported?.error?.code == 6 && [2, 4].contains(reported?.error?.subcode)
+    reportedState?.error?.code == 6 && [2, 4].contains(reportedState?.error?.subcode)
   }
 
   /// Explains what keeps the session down, and which side has to change a setting.
-  private mutating func explainFailure(on node: Node) {
-    guard let error = reported?.error else { return }
+  private mutating func recordFailureDiagnosis(on node: Node) {
+    guard let error = reportedState?.error else { return }
     let object = "BGPPeer \(peer)"
     let age = age.map { " (failing for \($0.ageText))" } ?? ""
     switch (error.code, error.subcode) {

@@ -19,17 +19,17 @@ package struct SessionReport: Sendable {
   /// The reason why there are no sessions, or nil if there are some.
   package private(set) var emptyReason: EmptyReason?
   /// The peers that select no node with a speaker. Empty if there are no sessions at all.
-  package private(set) var idlePeers: [String] = []
+  package private(set) var peersWithoutSessions: [String] = []
   /// The node and peer pairs in which the peer does not select the node.
   package private(set) var unselectedNodes: [(node: String, peer: String)] = []
   /// The errors of the BGPPeers that are invalid, keyed by name.
-  package private(set) var invalidPeers: [String: String] = [:]
+  package private(set) var invalidPeerErrors: [String: String] = [:]
   /// Whether no peer selects any of the nodes that match the filter.
-  private var isFilteredOut = false
+  private var isFilteredNodeUnselected = false
   /// Whether any source reports session states. Upstream's native and FRR modes do not.
   package let hasSessionState: Bool
-  private let nodes: [String]
-  private let peers: [String]
+  private let nodeNames: [String]
+  private let peerNames: [String]
 
   /// - Parameters:
   ///   - responses: The speakers' reports about their sessions, keyed by node name.
@@ -39,12 +39,12 @@ package struct SessionReport: Sendable {
     queryFailures: [String: ProbeReport.QueryFailure] = [:]
   ) {
     let states = cluster.sessions.items
-    nodes = (cluster.nodes ?? []).map(\.metadata.name).sorted()
-    peers = cluster.configuration.peers.map(\.name).sorted()
+    nodeNames = (cluster.nodes ?? []).map(\.metadata.name).sorted()
+    peerNames = cluster.configuration.peers.map(\.name).sorted()
     let advertisements = cluster.configuration.pools.flatMap(\.bgpAdvertisements)
     hasSessionState = !states.isEmpty || responses.values.contains { $0.peers != nil }
     for problem in cluster.invalidPeers {
-      invalidPeers[problem.object.reference.name ?? ""] = "\(problem)"
+      invalidPeerErrors[problem.object.reference.name ?? ""] = "\(problem)"
     }
     let errors = cluster.speakerErrors
     for node in (cluster.nodes ?? []).sorted(by: { $0.metadata.name < $1.metadata.name })
@@ -74,13 +74,13 @@ package struct SessionReport: Sendable {
       }
     }
     guard sessions.isEmpty else {
-      idlePeers = Set(peers).subtracting(sessions.map(\.peer)).sorted()
+      peersWithoutSessions = Set(peerNames).subtracting(sessions.map(\.peer)).sorted()
       return
     }
     emptyReason =
       if !cluster.canRead(BGPPeer.resource) {
         .unreadable(BGPPeer.resource)
-      } else if peers.isEmpty {
+      } else if peerNames.isEmpty {
         .noPeer
       } else if cluster.nodes == nil {
         .unreadable(Node.resource)
@@ -95,17 +95,18 @@ package struct SessionReport: Sendable {
   package mutating func filter(_ name: String) throws(InspectionError) {
     if case .unreadable = emptyReason { return }
     let addresses = Set(sessions.map(\.address)).sorted()
-    guard (nodes + peers + addresses).contains(name) || invalidPeers[name] != nil else {
-      let all = (peers + nodes).formattedList()
+    guard (nodeNames + peerNames + addresses).contains(name) || invalidPeerErrors[name] != nil
+    else {
+      let all = (peerNames + nodeNames).formattedList()
       throw InspectionError(
         "no node, BGPPeer or router address matches \"\(name)\""
           + (all.isEmpty ? "" : "; available: \(all)"))
     }
     sessions.removeAll { ![$0.node, $0.peer, $0.address].contains(name) }
     unselectedNodes.removeAll { ![$0.node, $0.peer].contains(name) }
-    idlePeers.removeAll { $0 != name }
-    invalidPeers = invalidPeers.filter { $0.key == name }
-    isFilteredOut = sessions.isEmpty && nodes.contains(name)
+    peersWithoutSessions.removeAll { $0 != name }
+    invalidPeerErrors = invalidPeerErrors.filter { $0.key == name }
+    isFilteredNodeUnselected = sessions.isEmpty && nodeNames.contains(name)
     if sessions.isEmpty, emptyReason == nil { emptyReason = .notSelected }
   }
 
@@ -116,11 +117,11 @@ package struct SessionReport: Sendable {
   }
 
   package var result: InspectionResult {
-    guard invalidPeers.isEmpty, !sessions.contains(where: \.isRejected) else { return .broken }
+    guard invalidPeerErrors.isEmpty, !sessions.contains(where: \.isRejected) else { return .broken }
     switch emptyReason {
     case .noPeer: return .works
     // A peer without any session is probably a mistake, but a node does not need a session.
-    case .notSelected: return isFilteredOut ? .looksHealthy : .unclear
+    case .notSelected: return isFilteredNodeUnselected ? .looksHealthy : .unclear
     case .unreadable: return .unclear
     case nil: break
     }

@@ -11,13 +11,13 @@ package struct StatusReport: Sendable {
     package var name: String
     /// The address ranges as written in the pool's object.
     package var addresses: [String]
-    package var used: Int64
-    package var free: Int64
+    package var assignedCount: Int64
+    package var availableCount: Int64
     /// The protocols that advertise the pool: `layer2`, `bgp` or both.
-    package var advertisedBy: [String]
+    package var advertisedProtocols: [String]
 
     /// The total number of addresses, capped at `Int64.max` for large IPv6 pools.
-    package var total: Int64 { saturatingSum(used, free) }
+    package var totalCount: Int64 { saturatingSum(assignedCount, availableCount) }
   }
 
   /// The state of a node's speaker Pod.
@@ -42,20 +42,20 @@ package struct StatusReport: Sendable {
     package var name: String
     package var speaker: SpeakerState
     /// The number of addresses that the node announces on layer 2.
-    package var addresses: Int
+    package var addressCount: Int
     /// The number of addresses that the node would announce after rebalancing. Nil if no Service uses Balanced
     /// ownership.
     package var evenShare: Int?
     /// The number of established sessions. Nil if no state is known.
-    package var sessionsUp: Int?
-    package var sessions: Int
+    package var establishedSessionCount: Int?
+    package var sessionCount: Int
     /// The node-level reasons why the node announces nothing.
     var rejections: [NodeRejection] = []
     package var version: String?
     package var macAddresses: [String] = []
     package var interfaces: [String] = []
     /// The number of speakers that the node's speaker sees, or nil if it was not queried.
-    package var members: Int?
+    package var memberCount: Int?
 
     /// The label or condition that prevents the node from announcing, or nil if it is eligible.
     package var excludedBy: String? { rejections.first?.descriptor.nodeMarker?.name }
@@ -88,16 +88,17 @@ package struct StatusReport: Sendable {
     self.readIssues = readIssues
     let timeouts = queryFailures.filter { $0.value == .timedOut }
     unresponsiveNodes = cluster.members.intersection(timeouts.keys).sorted()
-    pools = cluster.configuration.pools.map { pool($0) }
+    pools = cluster.configuration.pools.map { poolRow(for: $0) }
     let sessions = SessionReport(cluster, responses: responses, queryFailures: timeouts)
     nodes = nodeRows(sessions, responses)
-    if let plan, plan.serviceCount > 0 {
+    if let plan, plan.balancedServiceCount > 0 {
       for index in nodes.indices {
-        nodes[index].evenShare = nodes[index].addresses + plan.gain(of: nodes[index].name)
+        nodes[index].evenShare =
+          nodes[index].addressCount + plan.netAddressChange(for: nodes[index].name)
       }
     }
     problems = ProblemDetector(
-      cluster: cluster, inventory: inventory, pools: pools, sessions: sessions,
+      cluster: cluster, inventory: inventory, pools: pools, sessionReport: sessions,
       responses: responses,
       commands: commands
     ).run()
@@ -115,20 +116,24 @@ package struct StatusReport: Sendable {
         BGPPeer.resource, ConfigurationState.resource)
     else { return .unclear }
     guard unresponsiveNodes.isEmpty else { return .unclear }
-    return nodes.contains { $0.sessionsUp == nil } ? .looksHealthy : .works
+    return nodes.contains { $0.establishedSessionCount == nil } ? .looksHealthy : .works
   }
 
   /// Reports the node that would hand over the most addresses, and a node that has rejoined and has no addresses.
   private func imbalanceProblem(_ plan: RebalancePlan, _ commands: CommandBuilder) -> Problem? {
     guard !plan.moves.isEmpty,
       let full = nodes.min(by: {
-        (plan.gain(of: $0.name), $0.name) < (plan.gain(of: $1.name), $1.name)
+        (plan.netAddressChange(for: $0.name), $0.name) < (
+          plan.netAddressChange(for: $1.name), $1.name
+        )
       })
     else { return nil }
-    let total = nodes.map(\.addresses).reduce(0, +)
+    let total = nodes.map(\.addressCount).reduce(0, +)
     var text =
-      "addresses are unevenly distributed: \(full.name) announces \(full.addresses) of \(total) (an even share is \(full.evenShare ?? 0))"
-    if let empty = nodes.first(where: { $0.addresses == 0 && plan.gain(of: $0.name) > 0 }) {
+      "addresses are unevenly distributed: \(full.name) announces \(full.addressCount) of \(total) (an even share is \(full.evenShare ?? 0))"
+    if let empty = nodes.first(where: {
+      $0.addressCount == 0 && plan.netAddressChange(for: $0.name) > 0
+    }) {
       let since = cluster.speaker(on: empty.name)?.readinessTransitionTime.map {
         " (ready for \(cluster.now.duration(since: $0).ageText))"
       }
@@ -145,18 +150,18 @@ package struct StatusReport: Sendable {
       ], nodes: [full.name])
   }
 
-  private func pool(_ pool: ConfiguredPool) -> Pool {
+  private func poolRow(for pool: ConfiguredPool) -> Pool {
     let counters = inventory?.counters(ofPool: pool.name)
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == pool.name }?.status
     return Pool(
       name: pool.name, addresses: pool.ranges.map(\.notation),
-      used: saturatingSum(
+      assignedCount: saturatingSum(
         counters?.ipv4.assigned ?? status?.assignedIPv4,
         counters?.ipv6.assigned ?? status?.assignedIPv6),
-      free: saturatingSum(
+      availableCount: saturatingSum(
         counters?.ipv4.available ?? status?.availableIPv4,
         counters?.ipv6.available ?? status?.availableIPv6),
-      advertisedBy: (pool.l2Advertisements.isEmpty ? [] : ["layer2"])
+      advertisedProtocols: (pool.l2Advertisements.isEmpty ? [] : ["layer2"])
         + (pool.bgpAdvertisements.isEmpty ? [] : ["bgp"]))
   }
 
@@ -178,15 +183,15 @@ package struct StatusReport: Sendable {
         name: name,
         speaker: cluster.speakers == nil
           ? .unknown : pod.map { $0.isReady ? .ready : .notReady($0.notReadyReason) } ?? .missing,
-        addresses: addresses[name]?.count ?? 0,
-        sessionsUp: own.isEmpty || own.contains { $0.reported != nil }
+        addressCount: addresses[name]?.count ?? 0,
+        establishedSessionCount: own.isEmpty || own.contains { $0.reportedState != nil }
           ? own.count(where: \.isEstablished) : nil,
-        sessions: own.count,
+        sessionCount: own.count,
         rejections: view.rejections(
           of: NodeInfo(node), ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel),
         version: responses[name]?.version ?? pod?.imageVersion,
         macAddresses: (state?.links ?? []).map(\.hardwareAddress),
-        interfaces: state?.interfaces ?? [], members: state?.members)
+        interfaces: state?.interfaces ?? [], memberCount: state?.members)
     }
   }
 }
@@ -200,9 +205,9 @@ private func saturatingSum(_ left: Int64?, _ right: Int64?) -> Int64 {
 extension StatusReport.Pool: ReportRow {
   static let fields: [ReportField<Self>] = [
     .init(column: "POOL", key: "name") { .text($0.name) },
-    .init(column: "USED", key: "used") { .number($0.used) },
-    .init(column: "FREE", key: "free") { .number($0.free) },
-    .init(column: "ADVERTISED", key: "advertisedBy") { .list($0.advertisedBy) },
+    .init(column: "USED", key: "used") { .number($0.assignedCount) },
+    .init(column: "FREE", key: "free") { .number($0.availableCount) },
+    .init(column: "ADVERTISED", key: "advertisedBy") { .list($0.advertisedProtocols) },
     .init(column: "ADDRESSES", key: "addresses") { .list($0.addresses) },
   ]
 }
@@ -211,19 +216,19 @@ extension StatusReport.Node: ReportRow {
   static let fields: [ReportField<Self>] = [
     .init(column: "NODE", key: "name") { .text($0.name) },
     .init(column: "SPEAKER", key: "speaker") { .text($0.speaker.text) },
-    .init(column: "ADDRESSES", key: "addresses") { .number($0.addresses) },
+    .init(column: "ADDRESSES", key: "addresses") { .number($0.addressCount) },
     .init(column: "SESSIONS") { .text($0.sessionText) },
-    .init(key: "sessions") { .number($0.sessions) },
-    .init(key: "sessionsUp") { .number($0.sessionsUp) },
-    .init(column: "EVEN SHARE", key: "evenShare", detail: .list) { .number($0.evenShare) },
-    .init(column: "INTERFACES", key: "interfaces", detail: .list) { .list($0.interfaces) },
-    .init(column: "MEMBERS", key: "members", detail: .list) { .number($0.members) },
-    .init(column: "VERSION", key: "version", detail: .wide) { .text($0.version) },
-    .init(column: "MAC", detail: .wide) { .list($0.macAddresses) },
-    .init(column: "EXCLUDED BY", key: "excludedBy", detail: .wide) { .text($0.excludedBy) },
+    .init(key: "sessions") { .number($0.sessionCount) },
+    .init(key: "sessionsUp") { .number($0.establishedSessionCount) },
+    .init(column: "EVEN SHARE", key: "evenShare", minimumDetail: .list) { .number($0.evenShare) },
+    .init(column: "INTERFACES", key: "interfaces", minimumDetail: .list) { .list($0.interfaces) },
+    .init(column: "MEMBERS", key: "members", minimumDetail: .list) { .number($0.memberCount) },
+    .init(column: "VERSION", key: "version", minimumDetail: .wide) { .text($0.version) },
+    .init(column: "MAC", minimumDetail: .wide) { .list($0.macAddresses) },
+    .init(column: "EXCLUDED BY", key: "excludedBy", minimumDetail: .wide) { .text($0.excludedBy) },
   ]
 
   private var sessionText: String {
-    sessions == 0 ? "-" : sessionsUp.map { "\($0)/\(sessions)" } ?? "unknown"
+    sessionCount == 0 ? "-" : establishedSessionCount.map { "\($0)/\(sessionCount)" } ?? "unknown"
   }
 }

@@ -7,12 +7,12 @@ extension Inspector {
   /// Collects the files of a support bundle: the output of the other commands, objects, events, the nodes' rules, and
   /// logs. Secrets are not read.
   ///
-  /// - Parameter limit: The maximum total size of all files, in bytes.
+  /// - Parameter sizeLimit: The maximum total size of all files, in bytes.
   /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
-  package func gather(limit: Int) async throws -> SupportBundle {
-    var bundle = SupportBundle(limit: limit)
+  package func gatherSupportBundle(sizeLimit: Int) async throws -> SupportBundle {
+    var bundle = SupportBundle(sizeLimit: sizeLimit)
     let reader = ClusterReader(client: client)
-    let cluster = try await cluster(reader)
+    let cluster = try await readSnapshot(using: reader)
     let namespace = cluster.location.namespace
 
     let status = try await self.status(queriesSpeakers: true)
@@ -51,7 +51,9 @@ extension Inspector {
     // Without host rules, the speakers lack the capability that is needed to read nftables.
     if cluster.metalLB?.spec?.extensions?.hostRules == .enabled {
       let responses = try await query(.rules, in: cluster, reader).responses
-      for node in SpeakerQueryClient.speakers(cluster.states.items).keys.sorted() {
+      for node in SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items).keys
+        .sorted()
+      {
         if let rules = responses[node]?.rules {
           bundle.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
         } else {

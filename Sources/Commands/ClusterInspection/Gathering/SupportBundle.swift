@@ -11,7 +11,7 @@ package struct SupportBundle: Sendable {
   /// The number of bytes that can still be added.
   private(set) var remainingBytes: Int
 
-  package init(limit: Int) { remainingBytes = limit }
+  package init(sizeLimit: Int) { remainingBytes = sizeLimit }
 
   /// Adds a file. If the file is too long, only its end is kept.
   ///

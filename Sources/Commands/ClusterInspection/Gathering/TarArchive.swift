@@ -13,13 +13,13 @@ package struct TarArchive: Sendable {
     let contents = Array(text.utf8)
     blocks += header(path: path, size: contents.count)
     blocks += contents
-    pad()
+    padToBlockSize()
   }
 
   /// The complete archive, including the end-of-archive marker.
   package var bytes: [UInt8] { blocks + [UInt8](repeating: 0, count: 2 * Self.blockSize) }
 
-  private mutating func pad() {
+  private mutating func padToBlockSize() {
     let rest = blocks.count % Self.blockSize
     if rest > 0 { blocks += [UInt8](repeating: 0, count: Self.blockSize - rest) }
   }

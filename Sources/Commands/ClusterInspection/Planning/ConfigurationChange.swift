@@ -20,7 +20,7 @@ extension ConfigurationChange {
   /// - Throws: `YAMLError`, or ``ConfigurationChangeError/invalidSchema(kind:name:reason:)`` if an object does
   ///   not match the schema of its kind.
   package static func changes(manifest text: String) throws -> [ConfigurationChange] {
-    let objects = try JSONValue.objects(manifest: text).filter(\.mayConfigure)
+    let objects = try JSONValue.objects(manifest: text).filter(\.mayBeMetalLBConfiguration)
     for object in objects {
       // A schema mismatch can be detected without a cluster. All other errors depend on the cluster.
       var sources = ConfigurationSources()
@@ -36,7 +36,7 @@ extension ConfigurationChange {
 
 extension JSONValue {
   /// Whether the object's kind configures MetalLB, or belongs to MetalLB's group.
-  fileprivate var mayConfigure: Bool {
+  fileprivate var mayBeMetalLBConfiguration: Bool {
     let version = self["apiVersion"]?.stringValue ?? ""
     switch self["kind"]?.stringValue {
     case "Namespace": return true
@@ -78,14 +78,14 @@ extension ConfigurationSources {
       guard let kind = Self.changeableKinds.first(where: { $0.resource.kind == name }) else {
         throw .unknownKind(name)
       }
-      try put(object, namespace, kind)
+      try put(object, namespace: namespace, kind: kind)
     case .delete(let kindName, let name):
       let lowercased = kindName.lowercased()
       let kind = Self.changeableKinds.first {
         [$0.resource.kind.lowercased(), $0.resource.plural].contains(lowercased)
       }
       guard let kind else { throw .unknownKind(kindName) }
-      try delete(kindName, name, namespace, kind)
+      try delete(kindName: kindName, name: name, namespace: namespace, kind: kind)
     }
   }
 
@@ -102,7 +102,7 @@ extension ConfigurationSources {
   }
 
   private mutating func put<Kind: AnyConfigurationKind>(
-    _ object: JSONValue, _ namespace: String, _ kind: Kind
+    _ object: JSONValue, namespace: String, kind: Kind
   ) throws(ConfigurationChangeError) {
     typealias R = Kind.Object
     let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
@@ -126,7 +126,7 @@ extension ConfigurationSources {
   }
 
   private mutating func delete<Kind: AnyConfigurationKind>(
-    _ kindName: String, _ name: String, _ namespace: String, _ kind: Kind
+    kindName: String, name: String, namespace: String, kind: Kind
   ) throws(ConfigurationChangeError) {
     let key = NamespacedName(
       namespace: kind.resource.isNamespaced ? namespace : "", name: name)

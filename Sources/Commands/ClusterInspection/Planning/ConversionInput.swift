@@ -36,9 +36,9 @@ package struct ConversionInput: Sendable {
           "skipping \(kind ?? "object") \(name): only ConfigMaps and AddressPools are converted")
       }
     }
-    configMap = try Self.choose(configMaps, hasAddressPools: !addressPools.isEmpty)
+    configMap = try Self.selectConfigMap(from: configMaps, hasAddressPools: !addressPools.isEmpty)
     namespace = (configMap?.metadata ?? addressPools.first?.metadata)?.namespace
-    try checkContent()
+    try requireConvertibleContent()
   }
 
   /// Creates the input from the value of the ConfigMap's data key.
@@ -49,8 +49,8 @@ package struct ConversionInput: Sendable {
   /// Reads the ConfigMap (unless the operator rendered it), the AddressPools, the existing BGPPeers and all Services
   /// from a live cluster.
   package init(reading client: APIClient, namespace: String) async throws {
-    addressPools = try await client.listIfServed(AddressPool.self, namespace)
-    bgpPeers = try await client.listIfServed(BGPPeer.self, namespace)
+    addressPools = try await client.listIfServed(AddressPool.self, in: namespace)
+    bgpPeers = try await client.listIfServed(BGPPeer.self, in: namespace)
     services = try await client.list(Service.self).items
     let configMaps: [ConfigMap]
     do {
@@ -63,9 +63,10 @@ package struct ConversionInput: Sendable {
     }
     let named = configMaps.first { $0.metadata.name == LegacyDocument.configMapName }
     // If the operator rendered the ConfigMap, the AddressPools already contain its entire configuration.
-    configMap = try Self.choose(named.map { [$0] } ?? configMaps, hasAddressPools: true)
+    configMap = try Self.selectConfigMap(
+      from: named.map { [$0] } ?? configMaps, hasAddressPools: true)
     self.namespace = namespace
-    try checkContent()
+    try requireConvertibleContent()
     if let configMap, named == nil { notes.append("using ConfigMap \(configMap.namespacedName)") }
   }
 
@@ -73,8 +74,8 @@ package struct ConversionInput: Sendable {
   ///
   /// - Parameter hasAddressPools: Whether the input includes AddressPools, in which case ConfigMaps that the operator
   ///   rendered from them are ignored.
-  private static func choose(
-    _ configMaps: [ConfigMap], hasAddressPools: Bool
+  private static func selectConfigMap(
+    from configMaps: [ConfigMap], hasAddressPools: Bool
   ) throws(ConversionError) -> ConfigMap? {
     let own = configMaps.filter { !$0.isRendered || !hasAddressPools }
     let documents = own.filter(\.containsLegacyDocument)
@@ -102,7 +103,7 @@ package struct ConversionInput: Sendable {
     }
   }
 
-  private func checkContent() throws(ConversionError) {
+  private func requireConvertibleContent() throws(ConversionError) {
     guard configMap != nil || !addressPools.isEmpty else { throw .nothingToConvert }
   }
 }
@@ -110,7 +111,7 @@ package struct ConversionInput: Sendable {
 extension APIClient {
   /// Lists the objects, or returns an empty array if the API server does not serve the kind.
   fileprivate func listIfServed<R: KubernetesResource>(
-    _ type: R.Type, _ namespace: String
+    _ type: R.Type, in namespace: String
   ) async throws -> [R] {
     do {
       return try await list(type, namespace: namespace).items

@@ -95,14 +95,15 @@ package struct DrainPlan: Sendable {
       // speakers' rules.
       let announcing =
         cluster.bgpStatuses.value == nil
-        ? Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, cluster.view).peers.keys)
+        ? Set(
+          BGPAnnouncers(of: service, endpoints[name], in: cluster, cluster.view).peersByNode.keys)
         : Set((routes[name] ?? []).compactMap { $0.status?.node })
       guard announcing.contains(node) else { continue }
       let bgp = eligible.pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
       var next = announcing.subtracting([node])
       // With `maxNextHops`, a node that does not advertise the address now takes over.
       if next.isEmpty, bgp.contains(where: { $0.maxNextHops != nil }) {
-        next = Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, view).peers.keys)
+        next = Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, view).peersByNode.keys)
       }
       rows.append(
         Row(

@@ -49,8 +49,10 @@ extension Inspector {
   private func heldConnections(
     on node: String, in cluster: ClusterSnapshot
   ) async throws -> HeldConnections {
-    if case .forbidden = cluster.states { return .forbidden }
-    let state = cluster.states.items.first { $0.speakerNode == node && $0.acceptsQueries }
+    if case .forbidden = cluster.configurationStates { return .forbidden }
+    let state = cluster.configurationStates.items.first {
+      $0.speakerNode == node && $0.acceptsQueries
+    }
     guard let state, let key = state.metadata.labels[StatusLabel.nodeName] else {
       return .unknown(reason: "the node has no speaker that responds to queries")
     }
@@ -66,7 +68,7 @@ extension Inspector {
   ///   addresses.
   package func rebalance(if shouldExecute: (RebalancePlan) throws -> Bool) async throws {
     let (cluster, services, endpoints) = try await readPlanInputs()
-    try cluster.require(ServiceL2Status.resource)
+    try cluster.requireReadable(ServiceL2Status.resource)
     guard cluster.layer2Statuses.value != nil else {
       throw InspectionError(
         "this installation does not support rebalancing: the \(ServiceL2Status.resource.plural) CRD is not installed"
@@ -89,17 +91,17 @@ extension Inspector {
   ) {
     let reader = ClusterReader(client: client)
     async let found = reader.loadBalancers()
-    var cluster = try await cluster(reader)
+    var cluster = try await readSnapshot(using: reader)
     let all = try await found.items
     cluster.copyReadFailures(from: reader)
     // Unreadable objects would count as absent, and the plan would be wrong.
-    try cluster.require(
+    try cluster.requireReadable(
       Service.resource, Node.resource, Pod.resource, IPAddressPool.resource,
       L2Advertisement.resource, BGPAdvertisement.resource)
     let ownClass = cluster.loadBalancerClass ?? ""
     let services = all.filter {
       ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesOtherClass($0)
     }
-    return (cluster, services, try await reader.endpoints(ofLocal: services))
+    return (cluster, services, try await reader.endpoints(ofLocalPolicyServices: services))
   }
 }

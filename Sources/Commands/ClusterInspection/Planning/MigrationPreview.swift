@@ -7,7 +7,7 @@ import OperatorRendering
 struct MigrationPreview: Sendable {
   let takeover: WorkloadTakeover
   private let input: RenderingInput
-  private let oldSpeaker: PodSpec?
+  private let existingSpeakerPodSpec: PodSpec?
 
   /// - Parameters:
   ///   - deployments: The Deployments in MetalLB's namespace.
@@ -19,24 +19,24 @@ struct MigrationPreview: Sendable {
   ) throws {
     let namespace = metalLB.metadata.namespace ?? ""
     let environment = try Self.environment(of: deployments, namespace: namespace)
-    let daemonSet = Self.find(ComponentName.speaker, in: daemonSets)
+    let daemonSet = Self.findWorkloadObject(ComponentName.speaker, in: daemonSets)
     let backend = BGPBackend.effective(
       for: metalLB, environment: environment, speaker: try daemonSet?.decode(DaemonSet.self))
     input = RenderingInput(
       metalLB: metalLB, environment: environment, platform: platform, backend: backend)
     let speaker = Self.workload(ComponentName.speaker, in: daemonSets)
     let controller = Self.workload(ComponentName.controller, in: deployments)
-    oldSpeaker = speaker?.template.spec
+    existingSpeakerPodSpec = speaker?.template.spec
     takeover = try WorkloadTakeover(
       of: [speaker, controller].compactMap(\.self), excludedInterfaces: excludedInterfaces,
       by: input)
   }
 
   /// A MetalLB resource that preserves the settings that would otherwise be lost, or `nil` if it cannot preserve any.
-  var preservingResource: JSONValue? {
-    guard takeover.preservingSpec != (input.metalLB.spec ?? MetalLB.Spec()) else { return nil }
+  var suggestedResource: JSONValue? {
+    guard takeover.suggestedSpec != (input.metalLB.spec ?? MetalLB.Spec()) else { return nil }
     let metadata = ObjectMeta(name: MetalLB.singletonName, namespace: input.environment.namespace)
-    return try? MetalLB(metadata: metadata, spec: takeover.preservingSpec).jsonValue()
+    return try? MetalLB(metadata: metadata, spec: takeover.suggestedSpec).jsonValue()
   }
 
   /// Returns the cluster with the settings and the speakers that it would have after the migration.
@@ -65,17 +65,19 @@ struct MigrationPreview: Sendable {
   /// Returns whether a node would run a ready speaker. Affinity is not evaluated, so a node keeps its current state
   /// unless a change of the node selector or the tolerations affects it.
   private func runsSpeaker(_ node: Node, _ new: PodSpec, isMember: Bool) -> Bool {
-    guard let old = oldSpeaker else { return new.admits(node) }
+    guard let old = existingSpeakerPodSpec else { return new.canBeScheduled(on: node) }
     let losesAffinity = old.affinity?["nodeAffinity"] != nil && new.affinity == nil
-    return old.admits(node) == new.admits(node) && !losesAffinity ? isMember : new.admits(node)
+    return old.canBeScheduled(on: node) == new.canBeScheduled(on: node) && !losesAffinity
+      ? isMember : new.canBeScheduled(on: node)
   }
 
   static func workload(_ component: String, in objects: [JSONValue]) -> ExistingWorkload? {
-    find(component, in: objects).flatMap { ExistingWorkload(component, $0) }
+    findWorkloadObject(component, in: objects).flatMap { ExistingWorkload(component, $0) }
   }
 
   /// Finds a component's workload by the labels that either the manifests or the Helm chart set.
-  private static func find(_ component: String, in objects: [JSONValue]) -> JSONValue? {
+  private static func findWorkloadObject(_ component: String, in objects: [JSONValue]) -> JSONValue?
+  {
     objects.first { object in
       let labels = object[path: ["spec", "template", "metadata", "labels"]]
       return [("app", "component"), ("app.kubernetes.io/name", "app.kubernetes.io/component")]
@@ -117,7 +119,7 @@ extension MigrationPreview {
     let daemonSets = try await list(DaemonSet.resource)
     var cluster = cluster
     cluster.copyReadFailures(from: reader)
-    try cluster.require(Deployment.resource, DaemonSet.resource)
+    try cluster.requireReadable(Deployment.resource, DaemonSet.resource)
     var configMap: ConfigMap?
     if let speaker = Self.workload(ComponentName.speaker, in: daemonSets), !speaker.isManaged,
       let name = speaker.excludedInterfacesConfigMap
@@ -136,7 +138,7 @@ extension MigrationPreview {
 }
 
 extension PodSpec {
-  fileprivate func admits(_ node: Node) -> Bool { selects(node) && tolerates(node) }
+  fileprivate func canBeScheduled(on node: Node) -> Bool { selects(node) && tolerates(node) }
 
   private func selects(_ node: Node) -> Bool {
     (nodeSelector ?? [:]).allSatisfy { key, value in

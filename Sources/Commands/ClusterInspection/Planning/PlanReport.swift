@@ -99,8 +99,8 @@ extension AssignmentPlan.Change: ReportRow {
     .init(column: "CHANGE", key: "change") { .text($0.kind.rawValue) },
     .init(column: "ADDRESS", key: "before") { .list($0.before) },
     .init(column: "NEW ADDRESS", key: "after") { .list($0.after) },
-    .init(column: "POOL", key: "poolsBefore", detail: .wide) { .list($0.poolsBefore) },
-    .init(column: "NEW POOL", key: "poolsAfter", detail: .wide) { .list($0.poolsAfter) },
+    .init(column: "POOL", key: "poolsBefore", minimumDetail: .wide) { .list($0.poolsBefore) },
+    .init(column: "NEW POOL", key: "poolsAfter", minimumDetail: .wide) { .list($0.poolsAfter) },
     .init(column: "REASON", key: "reason", placeholder: "") { .text($0.reason) },
   ]
 }

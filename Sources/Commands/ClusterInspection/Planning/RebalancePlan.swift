@@ -9,7 +9,7 @@ import NetworkAddresses
 package struct RebalancePlan: Sendable {
   package private(set) var moves: [AddressOwners.Move] = []
   /// The number of Services that use Balanced ownership.
-  package private(set) var serviceCount = 0
+  package private(set) var balancedServiceCount = 0
   /// The next owner of each address that moves, grouped by the name of the current owner's status object.
   private var successors: [String: [IPAddress: String]] = [:]
 
@@ -21,7 +21,7 @@ package struct RebalancePlan: Sendable {
     in cluster: ClusterSnapshot
   ) {
     let owners = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
-    serviceCount = services.count { owners.recordsOwners($0.namespacedName) }
+    balancedServiceCount = services.count { owners.recordsOwners($0.namespacedName) }
     moves = owners.rebalancingMoves(cluster.view, policy: cluster.layer2Policy)
     for move in moves {
       guard let address = move.addresses.first else { continue }
@@ -34,7 +34,7 @@ package struct RebalancePlan: Sendable {
   }
 
   /// Returns the net change in the number of addresses that a node owns.
-  func gain(of node: String) -> Int {
+  func netAddressChange(for node: String) -> Int {
     moves.reduce(0) { sum, move in
       let count = move.addresses.count
       return sum + (move.to == node ? count : 0) - (move.from == node ? count : 0)
@@ -62,7 +62,7 @@ package struct RebalancePlan: Sendable {
   }
 
   package func text(_ style: TerminalStyle) -> String {
-    guard serviceCount > 0 else {
+    guard balancedServiceCount > 0 else {
       return style.paragraph(
         "No Services use Balanced ownership. To enable it, set spec.extensions.ownership to Balanced in an L2Advertisement."
       )

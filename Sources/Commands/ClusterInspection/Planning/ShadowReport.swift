@@ -12,9 +12,9 @@ package struct ShadowReport: Sendable {
   /// A Service whose layer 2 owner would change.
   package struct Move: Sendable, Hashable {
     package var service: NamespacedName
-    package var node: String
+    package var currentNode: String
     /// The node that this version would elect, or nil if no node is eligible.
-    package var expected: String?
+    package var expectedNode: String?
     /// The reason why no node is eligible.
     package var reason: ReasonDescriptor?
   }
@@ -26,13 +26,13 @@ package struct ShadowReport: Sendable {
   package private(set) var addressChanges: [AssignmentPlan.Change] = []
   package private(set) var moves: [Move] = []
   /// The objects that would be rejected, with the reason.
-  package private(set) var rejected: [String] = []
+  package private(set) var rejectionMessages: [String] = []
   /// The Services that MetalLB would no longer handle, because their class would no longer match.
-  package private(set) var abandoned: [NamespacedName] = []
+  package private(set) var abandonedServices: [NamespacedName] = []
   /// The settings of the existing workloads that the operator would not keep.
   private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
   /// A MetalLB resource that preserves the settings in ``lostSettings`` where possible.
-  private(set) var preservingResource: JSONValue?
+  private(set) var suggestedResource: JSONValue?
   /// The most recent Service address moves observed on a link.
   private var observedMoves: [(service: NamespacedName, move: ObservedMove)] = []
   private var servicesByAddress: [IPAddress: NamespacedName] = [:]
@@ -40,13 +40,13 @@ package struct ShadowReport: Sendable {
   /// - Parameters:
   ///   - services: All LoadBalancer Services, and all Services with external IPs.
   ///   - endpoints: The endpoints of the announced Services.
-  ///   - cluster: The cluster as it is now.
+  ///   - readSnapshot: The cluster as it is now.
   ///   - migrated: The cluster with the settings and the speakers that it would have after the migration.
   init(
     _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot, migrated: ClusterSnapshot
   ) {
-    rejected = cluster.assessment.problems.map(\.description)
+    rejectionMessages = cluster.assessment.problems.map(\.description)
     let plan = AssignmentPlan(
       takingOver: services, by: cluster.assessment,
       loadBalancerClass: migrated.loadBalancerClass ?? "")
@@ -58,21 +58,21 @@ package struct ShadowReport: Sendable {
       serviceCount += 1
       for address in row.addresses { servicesByAddress[address] = row.name }
       guard handled.contains(row.name) else {
-        abandoned.append(row.name)
+        abandonedServices.append(row.name)
         continue
       }
       let nodes = Set((owners[row.name] ?? []).compactMap { $0.status?.node ?? $0.node })
       // While an address is moving, two nodes report it.
       guard nodes.count == 1, let node = nodes.first else { continue }
       announcedCount += 1
-      var move = Move(service: row.name, node: node)
+      var move = Move(service: row.name, currentNode: node)
       do throws(Ineligibility) {
         let eligibility = try migrated.eligibility(of: row.service, endpoints[row.name])
-        move.expected = eligibility.order.first
+        move.expectedNode = eligibility.order.first
       } catch {
         move.reason = error.descriptor
       }
-      if move.expected != node { moves.append(move) }
+      if move.expectedNode != node { moves.append(move) }
     }
   }
 
@@ -84,11 +84,12 @@ package struct ShadowReport: Sendable {
     self.init(
       services, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
     lostSettings = preview.takeover.lostSettings
-    preservingResource = preview.preservingResource
+    suggestedResource = preview.suggestedResource
   }
 
   package var hasDifferences: Bool {
-    !addressChanges.isEmpty || !moves.isEmpty || !rejected.isEmpty || !abandoned.isEmpty
+    !addressChanges.isEmpty || !moves.isEmpty || !rejectionMessages.isEmpty
+      || !abandonedServices.isEmpty
       || !lostSettings.isEmpty
   }
 
@@ -100,24 +101,25 @@ package struct ShadowReport: Sendable {
   }
 
   package func text(_ style: TerminalStyle) -> String {
-    let kept = serviceCount - abandoned.count - addressChanges.count { !$0.before.isEmpty }
+    let kept = serviceCount - abandonedServices.count - addressChanges.count { !$0.before.isEmpty }
     var lines = [
       "\(kept) of \(serviceCount.counted("Service")) would keep the same address.",
       "\(announcedCount - moves.count) of \(announcedCount.counted("layer 2 Service")) would stay on the same node.",
     ]
     lines += addressChanges.map(\.description)
-    lines += abandoned.map {
+    lines += abandonedServices.map {
       "Service \($0) would no longer be handled, because its class differs from spec.loadBalancerClass"
     }
     lines += moves.map { move in
       let what =
-        move.expected.map { "would move from \(move.node) to \($0)" }
-        ?? "is announced by \(move.node), but would no longer be announced\(move.reason.map { ": \($0.message)" } ?? "")"
+        move.expectedNode.map { "would move from \(move.currentNode) to \($0)" }
+        ?? "is announced by \(move.currentNode), but would no longer be announced\(move.reason.map { ": \($0.message)" } ?? "")"
       return "Service \(move.service) \(what)"
     }
-    if !rejected.isEmpty {
-      lines.append("\(rejected.count.counted("object")) would be fully or partially rejected:")
-      lines += rejected.map { "  \($0)" }
+    if !rejectionMessages.isEmpty {
+      lines.append(
+        "\(rejectionMessages.count.counted("object")) would be fully or partially rejected:")
+      lines += rejectionMessages.map { "  \($0)" }
     }
     lines += observedMoves.suffix(20).map { "\($1.time.rfc3339)  Service \($0): \($1)" }
     if !lostSettings.isEmpty {
@@ -125,7 +127,7 @@ package struct ShadowReport: Sendable {
         "\(lostSettings.count.counted("setting")) of the running workloads would be lost:")
       lines += lostSettings.map { "  \($0)" }
     }
-    let manifest = try? preservingResource?.yamlText()
+    let manifest = try? suggestedResource?.yamlText()
     if manifest != nil {
       lines.append("To keep the settings that have a field, use this resource:")
     }
@@ -135,16 +137,17 @@ package struct ShadowReport: Sendable {
   package var json: JSONValue {
     [
       "services": .integer(Int64(serviceCount)), "announced": .integer(Int64(announcedCount)),
-      "addresses": addressChanges.json, "refused": .strings(rejected),
-      "abandoned": .strings(abandoned.map(\.description)),
+      "addresses": addressChanges.json, "refused": .strings(rejectionMessages),
+      "abandoned": .strings(abandonedServices.map(\.description)),
       "lostSettings": .strings(lostSettings.map(\.description)),
-      "metalLB": preservingResource ?? .null,
+      "metalLB": suggestedResource ?? .null,
       "heard": .array(observedMoves.map { $1.json(of: $0) }),
       "nodes": .array(
         moves.map { move in
           [
             "namespace": .string(move.service.namespace), "name": .string(move.service.name),
-            "node": .string(move.node), "expected": move.expected.map { .string($0) } ?? .null,
+            "node": .string(move.currentNode),
+            "expected": move.expectedNode.map { .string($0) } ?? .null,
             "reason": move.reason.map { .string($0.code) } ?? .null,
           ]
         }),
@@ -157,16 +160,16 @@ extension Inspector {
   ///
   /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
   /// - Throws: ``InspectionError`` if the user may not read the objects that determine addresses and nodes.
-  package func shadow(with proposed: MetalLB? = nil) async throws -> ShadowReport {
+  package func shadowReport(with proposed: MetalLB? = nil) async throws -> ShadowReport {
     let reader = ClusterReader(client: client)
     async let found = reader.servicesUsingAddresses()
-    var cluster = try await cluster(reader)
+    var cluster = try await readSnapshot(using: reader)
     let services = try await found.items
     let announced = Set(cluster.layer2Statuses.items.compactMap(\.service))
     let endpoints = try await reader.endpoints(
       of: services.map(\.namespacedName).filter { announced.contains($0) })
     cluster.copyReadFailures(from: reader)
-    try cluster.require(
+    try cluster.requireReadable(
       Service.resource, Node.resource, Namespace.resource, EndpointSlice.resource,
       IPAddressPool.resource, L2Advertisement.resource, ServiceL2Status.resource)
     let preview = try await MigrationPreview(reader, cluster: cluster, proposed: proposed)

@@ -9,7 +9,7 @@ extension ClusterReader {
 
   /// Returns the endpoint nodes of each Service whose `externalTrafficPolicy` is `Local`.
   func endpoints(
-    ofLocal services: [Service]
+    ofLocalPolicyServices services: [Service]
   ) async throws -> [NamespacedName: UsableEndpoints] {
     let local = services.filter { $0.spec?.externalTrafficPolicy == .local }
     return try await endpoints(of: local.map(\.namespacedName))
@@ -19,12 +19,12 @@ extension ClusterReader {
   func endpoints(
     of services: [NamespacedName]
   ) async throws -> [NamespacedName: UsableEndpoints] {
-    let unknown = UsableEndpoints(exist: true, nodes: [])
+    let unknown = UsableEndpoints(hasAny: true, nodes: [])
     guard services.count > Self.maximumIndividualRequests else {
       return try await withThrowingTaskGroup(of: (NamespacedName, UsableEndpoints).self) { group in
         for name in services {
           group.addTask {
-            (name, try await self.endpoints(of: name).map { UsableEndpoints($0) } ?? unknown)
+            (name, try await self.endpointSlices(of: name).map { UsableEndpoints($0) } ?? unknown)
           }
         }
         return try await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
@@ -42,7 +42,7 @@ extension ClusterReader {
         guard wanted.contains(name) else { return }
         let usable = UsableEndpoints([slice])
         var known = found[name] ?? .none
-        known.exist = known.exist || usable.exist
+        known.hasAny = known.hasAny || usable.hasAny
         known.nodes.formUnion(usable.nodes)
         found[name] = known
       }

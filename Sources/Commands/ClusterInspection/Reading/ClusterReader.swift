@@ -46,7 +46,7 @@ package final class ClusterReader: Sendable {
   private static let totalTimeout = Duration.seconds(15)
   private static let minimumTimeout = Duration.milliseconds(200)
 
-  private let server: APIClient
+  private let baseClient: APIClient
   private let time: TimeSource
   private let deadline: ContinuousClock.Instant
   private let state = Mutex(State())
@@ -64,11 +64,11 @@ package final class ClusterReader: Sendable {
   /// What a command could not read.
   package struct ReadIssues: Sendable, Hashable {
     /// The forbidden kinds, for example `nodes` or `ipaddresspools in metallb-system`.
-    package var forbidden: Set<String> = []
+    package var forbiddenResources: Set<String> = []
     /// The kinds whose request failed and the speakers that did not respond, with the reason.
-    package var failed: Set<String> = []
+    package var failedRequests: Set<String> = []
     /// The namespace in which the user is forbidden to query speakers, or nil if no query was forbidden.
-    package var queriesForbiddenIn: String?
+    package var forbiddenQueryNamespace: String?
     /// The namespaces of other installations.
     package var otherInstallations: [String] = []
     /// The user's name, if granting a role would help. Nil if the server does not report the name.
@@ -78,14 +78,14 @@ package final class ClusterReader: Sendable {
   }
 
   package init(client: APIClient, time: TimeSource = .system) {
-    server = client
+    baseClient = client
     self.time = time
     deadline = time.now.advanced(by: Self.totalTimeout)
   }
 
   /// A client whose request timeout respects the overall deadline.
   package var client: APIClient {
-    server.withTimeout(
+    baseClient.withTimeout(
       min(Self.requestTimeout, max(Self.minimumTimeout, time.now.duration(to: deadline))))
   }
 
@@ -97,7 +97,7 @@ package final class ClusterReader: Sendable {
 
   /// - Throws: The first timeout error if no request has received a response so far, because all further requests would
   ///   hang as well.
-  package func checkServer() throws {
+  package func throwIfServerUnresponsive() throws {
     let timeout = state.withLock { $0.hasServerResponded ? nil : $0.timeouts.values.first }
     if let timeout { throw timeout }
   }
@@ -160,10 +160,10 @@ package final class ClusterReader: Sendable {
     state.withLock { state in
       state.unreadableKinds.insert(kind)
       if error.isRBACDenied {
-        state.readIssues.forbidden.insert(kind.plural + place)
+        state.readIssues.forbiddenResources.insert(kind.plural + place)
       } else {
         state.failedKinds.insert(kind)
-        state.readIssues.failed.insert("\(kind.plural)\(place): \(error.summary)")
+        state.readIssues.failedRequests.insert("\(kind.plural)\(place): \(error.summary)")
       }
     }
   }
@@ -174,7 +174,8 @@ package final class ClusterReader: Sendable {
   func identifyUser(isQueryForbidden: Bool = false) async {
     let readIssues = readIssues
     guard readIssues.user == nil,
-      isQueryForbidden || !readIssues.forbidden.isEmpty || readIssues.queriesForbiddenIn != nil
+      isQueryForbidden || !readIssues.forbiddenResources.isEmpty
+        || readIssues.forbiddenQueryNamespace != nil
     else { return }
     let review: JSONValue = [
       "apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview",

@@ -26,16 +26,16 @@ package struct ClusterSnapshot: Sendable {
   package var pods: [Pod]?
   package var layer2Statuses: ReadResult<[ServiceL2Status]>
   package var bgpStatuses: ReadResult<[ServiceBGPStatus]>
-  package var states: ReadResult<[ConfigurationState]>
+  package var configurationStates: ReadResult<[ConfigurationState]>
   package var sessions: ReadResult<[BGPSessionState]>
   /// Webhooks without a ready server, if they were looked up.
   package var unavailableWebhooks: [UnavailableWebhook] = []
   /// The Pods of kube-proxy. Empty if there are none or the user may not read them.
   package var kubeProxyPods: [Pod] = []
   /// The events about Pods that the API server rejected in MetalLB's namespace, if they were looked up.
-  package var failedCreations: [Event] = []
+  package var failedCreateEvents: [Event] = []
   /// The events about nodes that stopped serving traffic while their speaker was down, if they were looked up.
-  package var servingFailures: [Event] = []
+  package var nodeNotServingEvents: [Event] = []
   /// Whether kube-proxy makes every node reply to ARP requests for every address.
   package var isStrictARPMissing = false
   package var now: Timestamp
@@ -45,7 +45,7 @@ package struct ClusterSnapshot: Sendable {
     sources: ConfigurationSources, nodes: [Node]? = nil, pods: [Pod]? = nil,
     layer2Statuses: ReadResult<[ServiceL2Status]> = .notServed,
     bgpStatuses: ReadResult<[ServiceBGPStatus]> = .notServed,
-    states: ReadResult<[ConfigurationState]> = .notServed,
+    configurationStates: ReadResult<[ConfigurationState]> = .notServed,
     sessions: ReadResult<[BGPSessionState]> = .notServed, now: Timestamp
   ) {
     self.location = location
@@ -53,8 +53,9 @@ package struct ClusterSnapshot: Sendable {
     self.metalLB = metalLB
     var sources = sources
     sources.nodes = nodes?.map(\.metadata.labels)
-    sources.occupied.nodes = NodeAddresses(nodes ?? [])
-    sources.occupied.interfaceAddresses = NodeInterfaceAddresses(states.items, nodes: nodes ?? [])
+    sources.occupiedAddresses.nodes = NodeAddresses(nodes ?? [])
+    sources.occupiedAddresses.interfaceAddresses = NodeInterfaceAddresses(
+      configurationStates.items, nodes: nodes ?? [])
     self.sources = sources
     var assembler = ConfigurationAssembler()
     assessment = assembler.assemble(sources)
@@ -62,7 +63,7 @@ package struct ClusterSnapshot: Sendable {
     self.pods = pods
     self.layer2Statuses = layer2Statuses
     self.bgpStatuses = bgpStatuses
-    self.states = states
+    self.configurationStates = configurationStates
     self.sessions = sessions
     self.now = now
   }
@@ -92,7 +93,7 @@ package struct ClusterSnapshot: Sendable {
     try await self.init(
       location: location, components: components, metalLB: metalLB.value ?? nil, sources: sources,
       nodes: nodes.value, pods: pods.value, layer2Statuses: layer2Statuses,
-      bgpStatuses: bgpStatuses, states: states, sessions: sessions, now: now)
+      bgpStatuses: bgpStatuses, configurationStates: states, sessions: sessions, now: now)
     kubeProxyPods = try await proxyPods.items
     copyReadFailures(from: reader)
     if case .found(let configMap?) = try await proxy {
@@ -117,7 +118,7 @@ package struct ClusterSnapshot: Sendable {
   /// ``configurationProblems``, they include errors in Secrets.
   var speakerErrors: [String: [String]] {
     var errors: [String: [String]] = [:]
-    for state in states.items {
+    for state in configurationStates.items {
       guard let node = state.metadata.labels[StatusLabel.nodeName] else { continue }
       errors[node] = state.errors
     }
@@ -132,7 +133,7 @@ package struct ClusterSnapshot: Sendable {
 
   /// The addresses that the controller temporarily does not assign because other hosts use them.
   var quarantines: [(address: IPAddress, details: ConfigurationState.Quarantine)] {
-    let entries = states.items.flatMap { $0.status?.extensions?.quarantined ?? [] }
+    let entries = configurationStates.items.flatMap { $0.status?.extensions?.quarantined ?? [] }
     return entries.filter { $0.until > now }.compactMap { entry in
       IPAddress(entry.address).map { ($0, entry) }
     }
@@ -162,7 +163,7 @@ package struct ClusterSnapshot: Sendable {
 
   /// - Throws: ``InspectionError`` when one of the kinds could not be read, because a plan must not treat its objects as
   ///   absent.
-  func require(_ kinds: ResourceKind...) throws(InspectionError) {
+  func requireReadable(_ kinds: ResourceKind...) throws(InspectionError) {
     let unreadable = kinds.filter { unreadableKinds.contains($0) }
     guard !unreadable.isEmpty else { return }
     throw InspectionError(readFailureMessage(unreadable.map(\.plural).formattedList(), unreadable))
@@ -196,7 +197,7 @@ package struct ClusterSnapshot: Sendable {
   }
 
   /// The nodes that run an upstream speaker while other nodes run this project's speakers, as during a migration.
-  package var upstreamSpeakers: [String] {
+  package var upstreamSpeakerNodes: [String] {
     guard components?.distribution == .ours else { return [] }
     let pods = (speakers ?? []).filter { pod in
       pod.isReady && pod.spec?.containers?.contains(where: \.isUpstreamSpeaker) == true
@@ -216,14 +217,14 @@ package struct ClusterSnapshot: Sendable {
     // member.
     var view = ClusterView(
       nodes: Dictionary(info) { first, _ in first }, members: members,
-      extensions: components?.distribution == .ours && upstreamSpeakers.isEmpty
+      extensions: components?.distribution == .ours && upstreamSpeakerNodes.isEmpty
         ? [
           NodeRejection.capabilities, .draining, .drainConditions, .balancedOwnership,
           .camelCaseValues,
         ] : [])
     if components?.distribution == .ours { view.nodeAddresses = NodeAddresses(nodes ?? []) }
-    let failures = ConfigurationState.kubeProxyFailures(in: states.items)
-    view.kubeProxyFailed = Set(failures.filter(\.value.movesAddresses).keys)
+    let failures = ConfigurationState.kubeProxyFailures(in: configurationStates.items)
+    view.kubeProxyFailedMembers = Set(failures.filter(\.value.movesAddresses).keys)
     return view
   }
 

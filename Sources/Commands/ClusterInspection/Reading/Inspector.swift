@@ -39,7 +39,7 @@ package struct Inspector: Sendable {
   }
 
   /// A copy of the inspector that sends no probes and does not wait for convergence.
-  package var passive: Inspector {
+  package var withoutProbes: Inspector {
     Inspector(
       client: client, commands: commands, sendsProbes: false, waitsForConvergence: false,
       metalLBNamespace: metalLBNamespace, time: time)
@@ -49,9 +49,9 @@ package struct Inspector: Sendable {
   package var namespace: String { client.namespace }
 
   /// - Throws: An error if the API server is unreachable, does not respond, or rejects the user's credentials.
-  func cluster(_ reader: ClusterReader) async throws -> ClusterSnapshot {
+  func readSnapshot(using reader: ClusterReader) async throws -> ClusterSnapshot {
     let location = try await MetalLBLocation(named: metalLBNamespace, reader: reader)
-    try reader.checkServer()
+    try reader.throwIfServerUnresponsive()
     reader.updateReadIssues { $0.otherInstallations = location.otherNamespaces }
     return try await ClusterSnapshot(reader, location: location, now: time.wallClock)
   }
@@ -83,7 +83,8 @@ package struct Inspector: Sendable {
       var commands = commands
       commands.user = reader.readIssues.user
       var explanation = ServiceExplanation(
-        observation.service, in: observation.cluster, observation.address, probeReport: probeReport,
+        observation.service, in: observation.cluster, observation.addressChecker,
+        probeReport: probeReport,
         commands: commands)
       if explanation.hasProbeFailure {
         // Pods and owners may have changed while the speakers were being queried.
@@ -92,9 +93,11 @@ package struct Inspector: Sendable {
           NetworkPolicy.self, in: name.namespace, reportsFailure: false
         ).value
         explanation = ServiceExplanation(
-          later.service, in: later.cluster, later.address, probeReport: probeReport,
+          later.service, in: later.cluster, later.addressChecker, probeReport: probeReport,
           commands: commands)
-        if explanation.hasProbeFailure, later.hasTerminatingPods || later.path != observation.path {
+        if explanation.hasProbeFailure,
+          later.hasTerminatingPods || later.trafficPathNodes != observation.trafficPathNodes
+        {
           explanation.isConverging = true
         }
       }
@@ -113,13 +116,13 @@ package struct Inspector: Sendable {
     var service: ServiceObjects
     var cluster: ClusterSnapshot
     /// The analysis of the address assignment, which is computed once and shared by all later checks.
-    var address: AddressChecker
+    var addressChecker: AddressChecker
 
     /// The nodes on the Service's traffic path: the layer 2 owners and the nodes with endpoints.
-    var path: [Set<String>] {
+    var trafficPathNodes: [Set<String>] {
       [
         Set(cluster.owners(of: service).nodes.map(\.name)),
-        UsableEndpoints(service.endpoints ?? []).nodes,
+        UsableEndpoints(service.endpointSlices ?? []).nodes,
       ]
     }
 
@@ -132,7 +135,7 @@ package struct Inspector: Sendable {
   private func observe(_ name: NamespacedName, _ reader: ClusterReader) async throws -> Observation
   {
     async let found = reader.find(Service.self, name.name, in: name.namespace)
-    var cluster = try await cluster(reader)
+    var cluster = try await readSnapshot(using: reader)
     let service = try await found
     cluster.copyReadFailures(from: reader)
     guard let service = service.value ?? nil else {
@@ -151,7 +154,7 @@ package struct Inspector: Sendable {
       address = AddressChecker(service, in: cluster, otherServices: otherServices)
     }
     cluster.copyReadFailures(from: reader)
-    return Observation(service: objects, cluster: cluster, address: address)
+    return Observation(service: objects, cluster: cluster, addressChecker: address)
   }
 
   private func notFoundMessage(for name: NamespacedName) async throws -> String {
@@ -184,23 +187,27 @@ package struct Inspector: Sendable {
   private static let maximumProbedPorts = 8
 
   private func probe(_ observation: Observation) async throws -> ProbeReport {
-    let addresses = observation.address.addresses
+    let addresses = observation.addressChecker.addresses
     guard sendsProbes else { return .none }
     guard !addresses.isEmpty else { return ProbeReport(queryFailure: .noSpeaker) }
-    let ports = (observation.service.service.spec?.ports ?? []).filter { $0.transport == .tcp }
-      .map(\.port).prefix(Self.maximumProbedPorts)
+    let ports = (observation.service.service.spec?.ports ?? []).filter {
+      $0.effectiveProtocol == .tcp
+    }
+    .map(\.port).prefix(Self.maximumProbedPorts)
     async let attempts = ProbeReport.ConnectionAttempt.connectAll(
       to: addresses, ports: Array(ports))
     // If the API objects already show a problem, there is no need to probe the link.
     let checker = ServiceChecker(
-      service: observation.service, cluster: observation.cluster, address: observation.address,
+      service: observation.service, cluster: observation.cluster,
+      addressChecker: observation.addressChecker,
       probeReport: .none,
       commands: commands)
     guard !checker.hasNodeIndependentFailure else {
-      return await ProbeReport(queryFailure: .noSpeaker, attempts: attempts)
+      return await ProbeReport(queryFailure: .noSpeaker, connectionAttempts: attempts)
     }
     let (responses, queryFailure) = try await querySpeakers(about: observation)
-    return await ProbeReport(queryFailure: queryFailure, responses: responses, attempts: attempts)
+    return await ProbeReport(
+      queryFailure: queryFailure, responses: responses, connectionAttempts: attempts)
   }
 
   /// Queries the speakers that are involved with a Service.
@@ -208,7 +215,7 @@ package struct Inspector: Sendable {
     about observation: Observation
   ) async throws -> (responses: [String: SpeakerResponse], failure: ProbeReport.QueryFailure?) {
     let cluster = observation.cluster
-    let speakers = SpeakerQueryClient.speakers(cluster.states.items)
+    let speakers = SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items)
     guard !speakers.isEmpty else { return ([:], Self.queryFailure(of: cluster)) }
     let topicsByNode = Self.queryTopics(for: observation, speakers: Set(speakers.keys))
     let requests = topicsByNode.compactMap { node, topics in
@@ -225,7 +232,7 @@ package struct Inspector: Sendable {
 
   /// Returns the reason why no speaker in the cluster can be queried.
   private static func queryFailure(of cluster: ClusterSnapshot) -> ProbeReport.QueryFailure {
-    switch cluster.states {
+    switch cluster.configurationStates {
     case .forbidden: .forbidden
     case .failed: .undelivered("failed to list \(ConfigurationState.resource.plural)")
     case .notServed: .upstream
@@ -243,7 +250,7 @@ package struct Inspector: Sendable {
     let (service, cluster) = (observation.service, observation.cluster)
     var topicsByNode: [String: [SpeakerQuery.Topic]] = [:]
     let handover: [SpeakerQuery.Topic] = cluster.hasConnectionHandover ? [.handover] : []
-    if observation.address.pool?.usesLayer2(service.service) ?? true {
+    if observation.addressChecker.pool?.usesLayer2(service.service) ?? true {
       let owner = cluster.owners(of: service).nodes.first?.name
       let order = (try? cluster.eligibility(of: service).order) ?? []
       if let node = owner ?? order.first { topicsByNode[node] = [.state] + handover }
@@ -257,7 +264,7 @@ package struct Inspector: Sendable {
     for node in announcers.nodesWithoutSession(in: cluster).prefix(2) {
       topicsByNode[node, default: []].append(.peers)
     }
-    if !handover.isEmpty, let node = speakers.intersection(announcers.peers.keys).min() {
+    if !handover.isEmpty, let node = speakers.intersection(announcers.peersByNode.keys).min() {
       topicsByNode[node, default: []] += handover
     }
     return topicsByNode
@@ -268,8 +275,8 @@ package struct Inspector: Sendable {
     history: MoveHistory, now: Timestamp
   ) {
     let reader = ClusterReader(client: client, time: time)
-    let cluster = try await cluster(reader)
-    var history = try await moves(of: service, in: cluster)
+    let cluster = try await readSnapshot(using: reader)
+    var history = try await queryMoves(of: service, in: cluster)
     history.recordNodeFailures(
       from: try await reader.list(
         Event.self, in: service.namespace,
@@ -281,18 +288,19 @@ package struct Inspector: Sendable {
     return (history, cluster.now)
   }
 
-  private func moves(
+  private func queryMoves(
     of service: NamespacedName, in cluster: ClusterSnapshot
   ) async throws -> MoveHistory {
     guard sendsProbes else { return MoveHistory([:], queryFailure: .disabled) }
-    let speakers = SpeakerQueryClient.speakers(cluster.states.items).values
+    let speakers = SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items)
+      .values
     guard !speakers.isEmpty else {
       return MoveHistory([:], queryFailure: Self.queryFailure(of: cluster))
     }
     let results = try await queryClient(for: cluster)
       .send(speakers.map { (speaker: $0, topics: [.moves, .frames]) }, about: service)
     guard let results else { return MoveHistory([:], queryFailure: .forbidden) }
-    return MoveHistory(results.responses, failuresByNode: results.queryFailures)
+    return MoveHistory(results.responses, queryFailuresByNode: results.queryFailures)
   }
 
   // MARK: The installation
@@ -312,7 +320,7 @@ package struct Inspector: Sendable {
       Event.self, in: "default",
       options: ListOptions(fieldSelector: "reason=\(EventReason.nodeNotServing.rawValue)"),
       reportsFailure: false)
-    var cluster = try await cluster(reader)
+    var cluster = try await readSnapshot(using: reader)
     let (services, isPartial) = try await found
     var inventory: ServiceInventory?
     if let services = services.value {
@@ -330,10 +338,11 @@ package struct Inspector: Sendable {
     // report is still complete.
     cluster.copyReadFailures(from: reader)
     cluster.unavailableWebhooks = try await webhooks
-    cluster.servingFailures = try await servingFailures.items
+    cluster.nodeNotServingEvents = try await servingFailures.items
     inventory?.markUnknownStates(in: cluster, isPartial: isPartial)
-    if cluster.components?.all.contains(where: { $0.ready < max($0.desired, 1) }) == true {
-      cluster.failedCreations = try await reader.list(
+    if cluster.components?.all.contains(where: { $0.readyCount < max($0.desiredCount, 1) }) == true
+    {
+      cluster.failedCreateEvents = try await reader.list(
         Event.self, in: cluster.location.namespace,
         options: ListOptions(fieldSelector: "reason=FailedCreate"), reportsFailure: false
       ).items
@@ -350,7 +359,7 @@ package struct Inspector: Sendable {
     var plan: RebalancePlan?
     var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
     if queriesSpeakers, let own = inventory?.rows.map(\.service) {
-      localEndpoints = try await reader.endpoints(ofLocal: own)
+      localEndpoints = try await reader.endpoints(ofLocalPolicyServices: own)
       plan = RebalancePlan(services: own, endpoints: localEndpoints, in: cluster)
     }
     await reader.identifyUser()
@@ -368,7 +377,7 @@ package struct Inspector: Sendable {
     report: SessionReport, readIssues: ClusterReader.ReadIssues
   ) {
     let reader = ClusterReader(client: client, time: time)
-    let cluster = try await cluster(reader)
+    let cluster = try await readSnapshot(using: reader)
     let results = sendsProbes ? try await query(.peers, in: cluster, reader) : SpeakerQueryResults()
     await reader.identifyUser()
     let report = SessionReport(
@@ -383,15 +392,17 @@ package struct Inspector: Sendable {
     _ topic: SpeakerQuery.Topic, of nodes: Set<String>? = nil, in cluster: ClusterSnapshot,
     _ reader: ClusterReader
   ) async throws -> SpeakerQueryResults {
-    let speakers = SpeakerQueryClient.speakers(cluster.states.items)
+    let speakers = SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items)
       .filter { nodes?.contains($0.key) ?? true }
     let requests = speakers.values.map { (speaker: $0, topics: [topic]) }
     guard let results = try await queryClient(for: cluster).send(requests) else {
-      reader.updateReadIssues { $0.queriesForbiddenIn = cluster.location.namespace }
+      reader.updateReadIssues { $0.forbiddenQueryNamespace = cluster.location.namespace }
       return SpeakerQueryResults()
     }
     for (node, failure) in results.queryFailures {
-      reader.updateReadIssues { $0.failed.insert("the speaker on \(node): \(failure.text)") }
+      reader.updateReadIssues {
+        $0.failedRequests.insert("the speaker on \(node): \(failure.text)")
+      }
     }
     return results
   }

@@ -10,8 +10,8 @@ package struct InstalledComponents: Sendable, Hashable {
   package struct Component: Sendable, Hashable {
     /// `operator`, `controller`, `speaker` or `frr-k8s`.
     package var name: String
-    package var ready: Int
-    package var desired: Int
+    package var readyCount: Int
+    package var desiredCount: Int
     /// The image tag, or nil if the image has no tag.
     package var version: String?
     /// The workload's kind: `Deployment` or `DaemonSet`.
@@ -23,7 +23,7 @@ package struct InstalledComponents: Sendable, Hashable {
   /// Whether all workloads could be read.
   package private(set) var isComplete = true
   /// The required components (`controller` and `speaker`) for which no workload exists.
-  package private(set) var missing: [String] = []
+  package private(set) var missingComponents: [String] = []
   /// The MetalLB distribution that the speakers belong to, or nil if there are no speakers.
   package private(set) var distribution: Distribution?
   /// The load balancer class that the controller handles, or nil if it is unknown.
@@ -50,8 +50,8 @@ package struct InstalledComponents: Sendable, Hashable {
       }
       all.append(
         Component(
-          name: name, ready: deployment.status?.readyReplicas ?? 0,
-          desired: deployment.spec?.replicas ?? 1, version: containers.first?.imageVersion,
+          name: name, readyCount: deployment.status?.readyReplicas ?? 0,
+          desiredCount: deployment.spec?.replicas ?? 1, version: containers.first?.imageVersion,
           kind: "Deployment", objectName: deployment.metadata.name))
     }
     for daemonSet in (daemonSets ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
@@ -68,14 +68,14 @@ package struct InstalledComponents: Sendable, Hashable {
       }
       all.append(
         Component(
-          name: isSpeaker ? "speaker" : "frr-k8s", ready: daemonSet.status?.numberReady ?? 0,
-          desired: daemonSet.status?.desiredNumberScheduled ?? 0,
+          name: isSpeaker ? "speaker" : "frr-k8s", readyCount: daemonSet.status?.numberReady ?? 0,
+          desiredCount: daemonSet.status?.desiredNumberScheduled ?? 0,
           version: containers.first?.imageVersion, kind: "DaemonSet",
           objectName: daemonSet.metadata.name))
     }
     isComplete = deployments != nil && daemonSets != nil
-    if deployments != nil, self["controller"] == nil { missing.append("controller") }
-    if daemonSets != nil, self["speaker"] == nil { missing.append("speaker") }
+    if deployments != nil, self["controller"] == nil { missingComponents.append("controller") }
+    if daemonSets != nil, self["speaker"] == nil { missingComponents.append("speaker") }
     let order = ["operator", "controller", "speaker", "frr-k8s"]
     all.sort {
       (order.firstIndex(of: $0.name) ?? 0, $0.objectName)
@@ -99,9 +99,9 @@ package struct InstalledComponents: Sendable, Hashable {
 extension InstalledComponents.Component: ReportRow {
   static let fields: [ReportField<Self>] = [
     .init(column: "COMPONENT", key: "name") { .text($0.name) },
-    .init(column: "READY") { .text("\($0.ready)/\($0.desired)") },
-    .init(key: "ready") { .number($0.ready) },
-    .init(key: "desired") { .number($0.desired) },
+    .init(column: "READY") { .text("\($0.readyCount)/\($0.desiredCount)") },
+    .init(key: "ready") { .number($0.readyCount) },
+    .init(key: "desired") { .number($0.desiredCount) },
     .init(column: "VERSION", key: "version") { .text($0.version) },
   ]
 }

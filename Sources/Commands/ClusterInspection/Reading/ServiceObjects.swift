@@ -7,7 +7,7 @@ import MetalLBAPI
 package struct ServiceObjects: Sendable {
   package var service: Service
   /// The Service's EndpointSlices, or nil if the user may not read them.
-  package var endpoints: [EndpointSlice]? = []
+  package var endpointSlices: [EndpointSlice]? = []
   /// The Pods that match the Service's selector, or nil if the user may not read them.
   package var pods: [Pod]? = []
   /// All Pods in the namespace, which are read only if the selector matches no Pod. Nil if the user may not read them.
@@ -25,10 +25,10 @@ package struct ServiceObjects: Sendable {
   package var name: NamespacedName { service.namespacedName }
 
   /// The endpoints that can receive traffic, or nil if the user may not read the EndpointSlices.
-  var usableEndpoints: UsableEndpoints? { endpoints.map { UsableEndpoints($0) } }
+  var usableEndpoints: UsableEndpoints? { endpointSlices.map { UsableEndpoints($0) } }
 
   /// The names of the NetworkPolicies that restrict connections to the Service's Pods.
-  var filteringPolicies: [String]? {
+  var ingressPolicyNames: [String]? {
     networkPolicies?.filter { policy in
       guard let spec = policy.spec, spec.policyTypes?.contains("Ingress") ?? true else {
         return false
@@ -65,14 +65,14 @@ extension ClusterReader {
     of service: Service, in cluster: ClusterSnapshot
   ) async throws -> ServiceObjects {
     let name = service.namespacedName
-    async let endpoints = endpoints(of: name)
+    async let endpoints = endpointSlices(of: name)
     async let pods = pods(selectedBy: service)
     async let events = list(
       Event.self, in: name.namespace,
       options: ListOptions(
         fieldSelector: "involvedObject.kind=Service,involvedObject.name=\(name.name)"))
     var objects = try await ServiceObjects(
-      service: service, endpoints: endpoints, pods: pods,
+      service: service, endpointSlices: endpoints, pods: pods,
       events: events.items.sorted { $0.time < $1.time })
     if objects.pods?.isEmpty == true, service.spec?.selector?.isEmpty == false {
       objects.namespacePods = try await list(Pod.self, in: name.namespace, reportsFailure: false)
@@ -87,7 +87,7 @@ extension ClusterReader {
     return objects
   }
 
-  package func endpoints(of service: NamespacedName) async throws -> [EndpointSlice]? {
+  package func endpointSlices(of service: NamespacedName) async throws -> [EndpointSlice]? {
     try await list(
       EndpointSlice.self, in: service.namespace,
       options: ListOptions(labelSelector: "\(EndpointSlice.serviceNameLabel)=\(service.name)")

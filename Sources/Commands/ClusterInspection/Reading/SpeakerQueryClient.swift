@@ -32,7 +32,7 @@ struct SpeakerQueryClient: Sendable {
   let time: TimeSource
 
   /// Returns the speakers that support queries, keyed by node name.
-  static func speakers(_ states: [ConfigurationState]) -> [String: ConfigurationState] {
+  static func queryableSpeakers(in states: [ConfigurationState]) -> [String: ConfigurationState] {
     let supported = states.filter(\.acceptsQueries)
     return Dictionary(
       supported.compactMap { state in
@@ -43,7 +43,7 @@ struct SpeakerQueryClient: Sendable {
 
   /// Queries several speakers concurrently.
   ///
-  /// - Parameter requests: The state object of each speaker, as returned by ``speakers(_:)``, and the topics to query.
+  /// - Parameter requests: The state object of each speaker, as returned by ``queryableSpeakers(in:)``, and the topics to query.
   /// - Returns: The results, or nil if the user is not allowed to query speakers.
   func send(
     _ requests: [(speaker: ConfigurationState, topics: [SpeakerQuery.Topic])],
@@ -97,7 +97,7 @@ struct SpeakerQueryClient: Sendable {
       // The object is deleted together with the speaker's Pod.
       return .failed(error.isNotFound ? .timedOut : .undelivered(error.summary))
     }
-    try? await withdraw(query, speaker.metadata.name)
+    try? await withdraw(query, from: speaker.metadata.name)
     if let response = response ?? nil { return .responded(response) }
     guard let delivered = delivery.withLock(\.self) else {
       return .failed(
@@ -184,7 +184,7 @@ struct SpeakerQueryClient: Sendable {
   }
 
   /// Removes the query and its response, unless another client has written a query in the meantime.
-  private func withdraw(_ query: SpeakerQuery, _ name: String) async throws {
+  private func withdraw(_ query: SpeakerQuery, from name: String) async throws {
     let speaker: ConfigurationState = try await client.get(
       ConfigurationState.self, name, namespace: namespace)
     let request = speaker.metadata.annotations[SpeakerQuery.annotation]

@@ -10,16 +10,18 @@ final class SpeakerResponseCache: Sendable {
   static let sampleSize = 5
   private static let lifetime = Duration.seconds(10)
 
-  private let last = Mutex<(results: SpeakerQueryResults, at: ContinuousClock.Instant)?>(nil)
+  private let cachedEntry = Mutex<(results: SpeakerQueryResults, at: ContinuousClock.Instant)?>(nil)
 
   /// Returns the last responses if they are recent, and otherwise the result of `query`.
   func results(
     now: ContinuousClock.Instant, query: () async throws -> SpeakerQueryResults
   ) async rethrows -> SpeakerQueryResults {
-    if let last = last.withLock({ $0 }), now - last.at < Self.lifetime { return last.results }
+    if let last = cachedEntry.withLock({ $0 }), now - last.at < Self.lifetime {
+      return last.results
+    }
     let results = try await query()
     // Speakers that are still starting cannot be queried yet.
-    if !results.responses.isEmpty { last.withLock { $0 = (results, now) } }
+    if !results.responses.isEmpty { cachedEntry.withLock { $0 = (results, now) } }
     return results
   }
 }

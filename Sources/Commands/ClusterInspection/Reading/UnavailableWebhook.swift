@@ -17,23 +17,24 @@ package struct UnavailableWebhook: Sendable, Hashable {
 }
 
 extension ClusterReader {
-  private static let registrations = ResourceKind(
+  private static let webhookConfigurationKind = ResourceKind(
     group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
     plural: "validatingwebhookconfigurations", isNamespaced: false)
-  private static let definitions = ResourceKind(
+  private static let crdKind = ResourceKind(
     group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
     plural: "customresourcedefinitions", isNamespaced: false)
 
   /// Returns the MetalLB and frr-k8s webhooks that have no ready endpoints.
   func unavailableWebhooks() async throws -> [UnavailableWebhook] {
     var found: [NamespacedName: UnavailableWebhook] = [:]
-    let registrations = try await read(Self.registrations, in: nil) {
-      try await client.list(Self.registrations).items
+    let registrations = try await read(Self.webhookConfigurationKind, in: nil) {
+      try await client.list(Self.webhookConfigurationKind).items
     }
     for registration in registrations.value ?? [] {
       for webhook in registration["webhooks"]?.arrayValue ?? [] {
         // If the field is absent, the policy is Fail.
-        guard webhook["failurePolicy"] != "Ignore", let service = webhook["clientConfig"]?.service
+        guard webhook["failurePolicy"] != "Ignore",
+          let service = webhook["clientConfig"]?.webhookService
         else { continue }
         let kinds = (webhook["rules"]?.arrayValue ?? []).filter(\.matchesMetalLBGroup).flatMap {
           rule in
@@ -44,26 +45,29 @@ extension ClusterReader {
       }
     }
     for name in WebhookServerNames.controller.convertedCRDs {
-      let definition = try await read(Self.definitions, in: nil, reportsFailure: false) {
-        try await client.get(Self.definitions, name)
+      let definition = try await read(Self.crdKind, in: nil, reportsFailure: false) {
+        try await client.get(Self.crdKind, name)
       }
       let conversion = definition.value?[path: ["spec", "conversion"]]
       guard conversion?["strategy"] == "Webhook",
-        let service = conversion?[path: ["webhook", "clientConfig"]]?.service
+        let service = conversion?[path: ["webhook", "clientConfig"]]?.webhookService
       else { continue }
       found[service, default: UnavailableWebhook(service: service)].unconvertibleKinds.append(
         String(name.prefix { $0 != "." }))
     }
     var unavailable: [UnavailableWebhook] = []
     for webhook in found.values.sorted(by: { $0.service < $1.service }) {
-      guard let slices = try await endpoints(of: webhook.service), !UsableEndpoints(slices).exist
+      guard let slices = try await endpointSlices(of: webhook.service),
+        !UsableEndpoints(slices).hasAny
       else { continue }
-      unavailable.append(try await withDeployment(webhook))
+      unavailable.append(try await addingDeploymentDetails(to: webhook))
     }
     return unavailable
   }
 
-  private func withDeployment(_ webhook: UnavailableWebhook) async throws -> UnavailableWebhook {
+  private func addingDeploymentDetails(to webhook: UnavailableWebhook) async throws
+    -> UnavailableWebhook
+  {
     var webhook = webhook
     webhook.rejectedKinds = Set(webhook.rejectedKinds).sorted()
     let namespace = webhook.service.namespace
@@ -85,7 +89,7 @@ extension ClusterReader {
 
 extension JSONValue {
   /// The Service in a webhook's `clientConfig`, or nil if it specifies a URL instead.
-  fileprivate var service: NamespacedName? {
+  fileprivate var webhookService: NamespacedName? {
     guard let name = self[path: ["service", "name"]]?.stringValue else { return nil }
     return NamespacedName(
       namespace: self[path: ["service", "namespace"]]?.stringValue ?? "", name: name)

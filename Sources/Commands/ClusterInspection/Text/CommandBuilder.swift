@@ -55,7 +55,9 @@ package struct CommandBuilder: Sendable, Hashable {
   }
 
   /// The command that installs the operator.
-  var install: String { "\(programName) render install | \(kubectl("apply --server-side -f -"))" }
+  var installCommand: String {
+    "\(programName) render install | \(kubectl("apply --server-side -f -"))"
+  }
 
   /// Returns a `metallb` command that targets the installation in another namespace.
   package func metallb(_ command: String, installation namespace: String) -> String {

@@ -4,18 +4,18 @@ import MetalLBAPI
 extension MoveHistory {
   /// Formats the moves as a table to be shown below a Service's explanation.
   package func text(_ style: TerminalStyle = .plain, now: Timestamp) -> String {
-    let failures = failures.map { "\($0.time.rfc3339)  \($0.message)\n" }.joined()
+    let failures = nodeFailures.map { "\($0.time.rfc3339)  \($0.message)\n" }.joined()
     if let queryFailure {
       return "\nHISTORY\nNot available: \(queryFailure.historyText).\n\(failures)"
     }
     var text = "\nHISTORY\n"
     if entries.isEmpty {
-      text += failuresByNode.isEmpty ? "No moves were recorded.\n" : ""
+      text += queryFailuresByNode.isEmpty ? "No moves were recorded.\n" : ""
     } else {
       text += TextTable(entries).text(style)
     }
     text += failures
-    for (node, queryFailure) in failuresByNode.sorted(by: { $0.key < $1.key }) {
+    for (node, queryFailure) in queryFailuresByNode.sorted(by: { $0.key < $1.key }) {
       text += "warning: moves to \(node) are not shown: \(queryFailure.text)\n"
     }
     if let (node, since) = latestStart {
@@ -28,7 +28,7 @@ extension MoveHistory {
   package var json: JSONValue {
     .array(
       (entries.json.arrayValue ?? [])
-        + failures.map {
+        + nodeFailures.map {
           [
             "at": .string($0.time.rfc3339Micro), "cause": .string(NodeFailureEvent.reason),
             "message": .string($0.message),

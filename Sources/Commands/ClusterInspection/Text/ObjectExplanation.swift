@@ -61,11 +61,12 @@ extension StatusReport {
         .joined(), json: json(ofObject: name, .broken, rejections))
     }
     let canReadAdvertisements = cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
-    let rest = "has \(pool.free) of \(pool.total) addresses available"
+    let rest = "has \(pool.availableCount) of \(pool.totalCount) addresses available"
     var result = InspectionResult.looksHealthy
     var text: String
-    if !pool.advertisedBy.isEmpty {
-      text = "Pool \(name) \(rest) and is advertised via \(pool.advertisedBy.formattedList())\n\n"
+    if !pool.advertisedProtocols.isEmpty {
+      text =
+        "Pool \(name) \(rest) and is advertised via \(pool.advertisedProtocols.formattedList())\n\n"
     } else if canReadAdvertisements {
       result = .broken
       text =

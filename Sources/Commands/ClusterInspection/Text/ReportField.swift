@@ -28,7 +28,7 @@ struct ReportField<Row>: Sendable {
   /// The JSON key, or nil if the field appears only in tables.
   var key: String?
   /// The lowest level of detail at which the column is shown.
-  var detail = ReportDetail.overview
+  var minimumDetail = ReportDetail.overview
   /// The cell text for a row without a value. In JSON the member is omitted.
   var placeholder = "-"
   let value: @Sendable (Row) -> JSONValue?
@@ -63,7 +63,7 @@ extension TextTable {
   init<Row: ReportRow>(
     _ rows: [Row], _ detail: ReportDetail = .overview, below: (Row) -> String? = { _ in nil }
   ) {
-    let columns = Row.fields.filter { $0.column != nil && $0.detail <= detail }
+    let columns = Row.fields.filter { $0.column != nil && $0.minimumDetail <= detail }
     self.init(header: columns.compactMap(\.column))
     for row in rows {
       let cells = columns.map { ($0.value(row).cell, $0.placeholder) }

@@ -53,9 +53,11 @@ extension ServiceExplanation {
       "service": ["namespace": .string(service.namespace), "name": .string(service.name)],
       "addresses": .strings(addresses.map(\.description)), "result": .string(result.rawValue),
       "checks": checks.json,
-      "pools": .array(pools.map { ["name": .string($0.name), "verdict": .string($0.outcome)] }),
-      "nodes": .array(nodes.map { ["name": .string($0.name), "verdict": .string($0.outcome)] }),
-      "peers": peers.json,
+      "pools": .array(
+        poolOutcomes.map { ["name": .string($0.name), "verdict": .string($0.outcome)] }),
+      "nodes": .array(
+        nodeOutcomes.map { ["name": .string($0.name), "verdict": .string($0.outcome)] }),
+      "peers": sessions.json,
     ]
   }
 }
@@ -92,25 +94,25 @@ extension ClusterReader.ReadIssues {
   package func text(_ commands: CommandBuilder, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
-    var lines = failed.sorted().map { style.paragraph("warning: failed to query \($0)") }
+    var lines = failedRequests.sorted().map { style.paragraph("warning: failed to query \($0)") }
       .joined()
     if !otherInstallations.isEmpty {
-      lines += style.line(
+      lines += style.sentence(
         "MetalLB is also installed in \(otherInstallations.formattedList()). To inspect another installation, run:",
-        commands.metallb("status", installation: otherInstallations[0]))
+        followedBy: commands.metallb("status", installation: otherInstallations[0]))
     }
-    if let namespace = queriesForbiddenIn {
-      lines += style.line(
+    if let namespace = forbiddenQueryNamespace {
+      lines += style.sentence(
         "You do not have permission to query the speakers. An administrator can grant it with:",
-        commands.grant("metallb-tools-probe", in: namespace))
+        followedBy: commands.grant("metallb-tools-probe", in: namespace))
     }
-    if !forbidden.isEmpty {
-      lines += style.line(
-        "You do not have permission to read \(forbidden.sorted().joined(separator: ", ")). An administrator can grant it with:",
-        commands.grant("metallb-tools-view"))
+    if !forbiddenResources.isEmpty {
+      lines += style.sentence(
+        "You do not have permission to read \(forbiddenResources.sorted().joined(separator: ", ")). An administrator can grant it with:",
+        followedBy: commands.grant("metallb-tools-view"))
     }
     return lines
   }
 
-  package var json: JSONValue { .strings(forbidden.sorted() + failed.sorted()) }
+  package var json: JSONValue { .strings(forbiddenResources.sorted() + failedRequests.sorted()) }
 }

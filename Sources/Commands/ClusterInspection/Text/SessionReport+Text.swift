@@ -3,40 +3,40 @@ import MetalLBAPI
 
 extension SessionReport {
   /// The number of sessions above which the table lists the sessions that are not established first.
-  private static let shortListLimit = 20
+  private static let failuresFirstThreshold = 20
 
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
-    if let emptyReason { return text(of: emptyReason, style) + (isWide ? omissionText : "") }
+    if let emptyReason { return text(of: emptyReason, style) + (isWide ? unselectedNodesText : "") }
     let up = sessions.count(where: \.isEstablished)
     let total = sessions.count.counted("BGP session")
-    let unknown = sessions.count { $0.reported == nil && !$0.isRejected }
+    let unknown = sessions.count { $0.reportedState == nil && !$0.isRejected }
     var text =
       hasSessionState
       ? "\(up) of \(total) established\(unknown > 0 ? ", \(unknown) in an unknown state" : "")\n\n"
       : "\(total) configured; no speaker reports session state\n\n"
     let shown =
-      sessions.count > Self.shortListLimit
+      sessions.count > Self.failuresFirstThreshold
       ? sessions.filter { !$0.isEstablished } + sessions.filter(\.isEstablished) : sessions
     let table = TextTable(shown, isWide ? .wide : .overview) { session in
       session.nextStep.map { String([Advice.nextStep($0)].text(style).dropLast()) }
     }
     text += table.text(style) + invalidPeerText(style)
-    for peer in idlePeers {
+    for peer in peersWithoutSessions {
       text +=
         style.paragraph("warning: BGPPeer \(peer) does not select any node that runs a speaker")
     }
-    return text + (isWide ? omissionText : "")
+    return text + (isWide ? unselectedNodesText : "")
   }
 
   private func text(of reason: EmptyReason, _ style: TerminalStyle) -> String {
-    invalidPeers.isEmpty ? reason.text + "\n" : invalidPeerText(style)
+    invalidPeerErrors.isEmpty ? reason.text + "\n" : invalidPeerText(style)
   }
 
   private func invalidPeerText(_ style: TerminalStyle) -> String {
-    invalidPeers.values.sorted().map { style.paragraph("error: \($0)") }.joined()
+    invalidPeerErrors.values.sorted().map { style.paragraph("error: \($0)") }.joined()
   }
 
-  private var omissionText: String {
+  private var unselectedNodesText: String {
     unselectedNodes.map { "BGPPeer \($0.peer) does not select node \($0.node)\n" }.joined()
   }
 
@@ -52,7 +52,7 @@ extension SessionReport {
         "NODE", "PEER", "PREFIX", "NEXT HOP", "LOCALPREF", "COMMUNITIES", "SERVICES",
       ])
     for session in sessions {
-      for route in session.reported?.routes ?? []
+      for route in session.reportedState?.routes ?? []
       where namespace.map({ route.isOfService(in: $0) }) ?? true {
         table.add([
           session.node, session.peer, route.prefix, route.nextHop,
@@ -63,12 +63,12 @@ extension SessionReport {
     }
     // Speakers omit routes if the response would be too long.
     let omissions = sessions.compactMap { session -> String? in
-      let listed = session.reported?.routes?.count ?? 0
-      guard let sent = session.reported?.sent, sent > listed else { return nil }
+      let listed = session.reportedState?.routes?.count ?? 0
+      guard let sent = session.reportedState?.sent, sent > listed else { return nil }
       return
         "Showing \(listed) of \(sent.counted("prefix", "prefixes")) that \(session.node) advertises to \(session.peer).\n"
     }
-    let unknown = Set(sessions.filter { $0.reported == nil }.map(\.node)).sorted()
+    let unknown = Set(sessions.filter { $0.reportedState == nil }.map(\.node)).sorted()
     return table.text(style) + omissions.joined()
       + (unknown.isEmpty ? "" : "The routes of \(unknown.formattedList()) are unknown.\n")
   }
@@ -76,7 +76,7 @@ extension SessionReport {
   package var json: JSONValue {
     [
       "result": .string(result.rawValue), "sessions": sessions.json,
-      "errors": .strings(invalidPeers.values.sorted()),
+      "errors": .strings(invalidPeerErrors.values.sorted()),
     ]
   }
 }

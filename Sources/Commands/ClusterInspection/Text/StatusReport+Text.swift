@@ -21,7 +21,7 @@ extension StatusReport {
       text += TextTable(components).text(style) + "\n"
     }
     if !pools.isEmpty {
-      let fullest = pools.sorted { ($1.usage, $0.name) < ($0.usage, $1.name) }
+      let fullest = pools.sorted { ($1.utilization, $0.name) < ($0.utilization, $1.name) }
       text += TextTable(Array(fullest.prefix(Self.rowLimit))).text(style)
       text += truncationNotice(pools.count, .pools, commands) + "\n"
     }
@@ -143,7 +143,8 @@ extension StatusReport {
   /// Returns the names of the objects in a view, or nil if they cannot be read.
   private func names(in view: StatusView, _ namespace: String?) -> [String]? {
     switch view {
-    case .services: inventory == nil ? nil : rows(nil, namespace).map(\.name.name)
+    case .services:
+      inventory == nil ? nil : serviceRows(name: nil, namespace: namespace).map(\.name.name)
     // Include invalid pools, which appear only in the list of problems.
     case .pools:
       cluster.canReadPools
@@ -188,7 +189,7 @@ extension StatusReport {
     }
   }
 
-  private func rows(_ name: String?, _ namespace: String?) -> [ServiceInventory.Row] {
+  private func serviceRows(name: String?, namespace: String?) -> [ServiceInventory.Row] {
     (inventory?.rows ?? []).filter { row in
       (namespace == nil || row.name.namespace == namespace)
         && (name == nil || row.name.name == name)
@@ -201,7 +202,7 @@ extension StatusReport {
     guard inventory != nil else {
       return cluster.readFailureMessage("Services", Service.resource) + "\n"
     }
-    let table = TextTable(rows(name, namespace), isWide ? .wide : .list)
+    let table = TextTable(serviceRows(name: name, namespace: namespace), isWide ? .wide : .list)
     guard table.isEmpty else { return table.text(style) }
     return "No Services of type LoadBalancer found"
       + (namespace.map { " in namespace \($0). Use -A to list all namespaces" } ?? "") + ".\n"
@@ -225,14 +226,14 @@ extension StatusReport {
           + "Cannot list the available addresses of pool \(pool.name), because not all Services could be read.\n"
       }
       return (table.isEmpty ? "Pool \(pool.name) has no assigned addresses.\n" : table.text(style))
-        + retained(in: pool.name).map {
+        + retainedAddresses(in: pool.name).map {
           "Retained: \($0.address) for \($0.service), for another \($0.until.duration(since: cluster.now).ageText)\n"
         }.joined()
         + "Available: \(availableText(of: pool, assigned: Array(held.keys)))\n"
     }.joined(separator: "\n")
   }
 
-  private func retained(in pool: String) -> [(
+  private func retainedAddresses(in pool: String) -> [(
     address: IPAddress, service: NamespacedName, until: Timestamp
   )] {
     (inventory?.retainedAddresses ?? []).filter {
@@ -246,7 +247,8 @@ extension StatusReport {
     return .array(
       objects.map { object in
         var object = object
-        let entries = retained(in: object["name"]?.stringValue ?? "").map { entry -> JSONValue in
+        let entries = retainedAddresses(in: object["name"]?.stringValue ?? "").map {
+          entry -> JSONValue in
           [
             "address": .string("\(entry.address)"), "service": .string("\(entry.service)"),
             "until": .string(entry.until.rfc3339),
@@ -275,7 +277,7 @@ extension StatusReport {
   package func json(_ view: StatusView?, name: String? = nil, namespace: String? = nil) -> JSONValue
   {
     switch view {
-    case .services: rows(name, namespace).json
+    case .services: serviceRows(name: name, namespace: namespace).json
     case .pools: poolsJSON(name)
     case .nodes: nodes.filter { name == nil || $0.name == name }.json
     case nil: overviewJSON
@@ -307,9 +309,13 @@ extension StatusReport {
 }
 
 extension StatusReport.Pool {
-  fileprivate var usage: Double { Double(used) / Swift.max(1, Double(used) + Double(free)) }
+  fileprivate var utilization: Double {
+    Double(assignedCount) / Swift.max(1, Double(assignedCount) + Double(availableCount))
+  }
 }
 
 extension StatusReport.Node {
-  fileprivate var isUnhealthy: Bool { speaker != .ready || (sessionsUp ?? sessions) < sessions }
+  fileprivate var isUnhealthy: Bool {
+    speaker != .ready || (establishedSessionCount ?? sessionCount) < sessionCount
+  }
 }

@@ -5,7 +5,7 @@ extension TerminalStyle {
 
   /// Returns whether the text fits between the column and the right margin, on several lines if necessary.
   func hasRoom(for text: String, at column: Int) -> Bool {
-    let longest = text.words(maximumWidth: width - column).map(\.visibleCount).max() ?? 0
+    let longest = text.words(maximumWidth: width - column).map(\.visibleWidth).max() ?? 0
     return width - column >= max(Self.minimumWidth, longest)
   }
 
@@ -20,7 +20,7 @@ extension TerminalStyle {
     var lines: [String] = []
     var length = 0
     for word in text.words(maximumWidth: width - column) {
-      let count = word.visibleCount
+      let count = word.visibleWidth
       if let last = lines.last, length + 1 + count <= width - column || last.isEmpty {
         lines[lines.count - 1] += last.isEmpty ? word : " \(word)"
         length += count + 1
@@ -36,7 +36,7 @@ extension TerminalStyle {
   func paragraph(_ text: String) -> String { wrapped(text) + "\n" }
 
   /// Formats a sentence followed by a command. The command is never wrapped, so that it can be copied.
-  func line(_ sentence: String, _ command: String) -> String {
+  func sentence(_ sentence: String, followedBy command: String) -> String {
     isTerminal ? "\(wrapped(sentence))\n  \(command)\n" : "\(sentence) \(command)\n"
   }
 }
@@ -54,7 +54,7 @@ extension String {
   }
 
   /// The number of characters, excluding color escape sequences.
-  fileprivate var visibleCount: Int {
+  fileprivate var visibleWidth: Int {
     contains("\u{1B}") ? replacing(/\u{1B}\[[0-9]*m/, with: "").count : count
   }
 }

@@ -39,7 +39,7 @@ package struct TerminalStyle: Sendable, Hashable {
     "\r\u{1B}[K" + faint(String(text.prefix(width - 1)))
   }
 
-  package var clearLine: String { isTerminal ? "\r\u{1B}[K" : "" }
+  package var clearLineSequence: String { isTerminal ? "\r\u{1B}[K" : "" }
   package func faint(_ text: String) -> String { colored("2", text) }
   package func bold(_ text: String) -> String { colored("1", text) }
   package func error(_ text: String) -> String { colored("31", text) }

@@ -3,16 +3,16 @@ package struct TextTable: Sendable {
   private struct Row {
     var cells: [String]
     /// Lines below the row that do not widen any column.
-    var below: String?
+    var trailingLines: String?
   }
 
   private var rows: [Row]
 
   package init(header: [String]) { rows = [Row(cells: header)] }
 
-  /// - Parameter below: The lines to show below the row, without a trailing newline.
+  /// - Parameter trailingLines: The lines to show below the row, without a trailing newline.
   package mutating func add(_ row: [String], below: String? = nil) {
-    rows.append(Row(cells: row, below: below))
+    rows.append(Row(cells: row, trailingLines: below))
   }
 
   package var isEmpty: Bool { rows.count == 1 }
@@ -27,7 +27,7 @@ package struct TextTable: Sendable {
     }
     let start = widths.dropLast().reduce(0) { $0 + $1 + 2 }
     return rows.map { row in
-      var below = row.below.map { "\($0)\n" } ?? ""
+      var below = row.trailingLines.map { "\($0)\n" } ?? ""
       let cells = row.cells.enumerated().map { index, cell in
         let isTooWide = style.isTerminal && index == columns - 1 && start + cell.count > style.width
         guard !isTooWide else {

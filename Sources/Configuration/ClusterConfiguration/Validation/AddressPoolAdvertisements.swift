@@ -23,7 +23,8 @@ enum AddressPoolAdvertisements {
           "duplicates spec.bgpAdvertisements[\(first)]: remove one of them")
       }
       for (family, shortest) in shortest {
-        try check(entry.length(for: family), family, shortest: shortest, field: field)
+        try check(
+          entry.effectiveAggregationLength(for: family), family, shortest: shortest, field: field)
       }
       try check(communities: entry.communities, field: "\(field).communities")
     }
@@ -69,7 +70,8 @@ enum AddressPoolAdvertisements {
 extension LegacyAdvertisement {
   fileprivate var withDefaults: LegacyAdvertisement {
     LegacyAdvertisement(
-      aggregationLength: length(for: .ipv4), aggregationLengthV6: length(for: .ipv6),
+      aggregationLength: effectiveAggregationLength(for: .ipv4),
+      aggregationLengthV6: effectiveAggregationLength(for: .ipv6),
       localPref: localPref ?? 0, communities: communities)
   }
 }

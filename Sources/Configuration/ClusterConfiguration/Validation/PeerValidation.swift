@@ -203,8 +203,8 @@ extension ConfiguredPeer {
 
 extension ConfiguredPeer.Timers {
   fileprivate init(_ spec: BGPPeer.Spec) throws(FieldError) {
-    hold = try Self.seconds(spec.holdTime, field: "spec.holdTime")
-    keepalive = try Self.seconds(spec.keepaliveTime, field: "spec.keepaliveTime")
+    hold = try Self.parseWholeSeconds(spec.holdTime, field: "spec.holdTime")
+    keepalive = try Self.parseWholeSeconds(spec.keepaliveTime, field: "spec.keepaliveTime")
     // RFC 4271 §4.2: zero or at least three seconds, in 16 bits.
     if let hold, hold != .zero, !(.seconds(3) ... .seconds(65_535) ~= hold) {
       throw FieldError(
@@ -226,10 +226,10 @@ extension ConfiguredPeer.Timers {
       }
       hold = keepalive * 3
     }
-    connect = try Self.connectTime(spec.connectTime)
+    connect = try Self.parseConnectTime(spec.connectTime)
   }
 
-  private static func connectTime(_ text: String?) throws(FieldError) -> Duration? {
+  private static func parseConnectTime(_ text: String?) throws(FieldError) -> Duration? {
     guard let text, !text.isEmpty else { return nil }
     guard let duration = Duration(goDuration: text), .seconds(1) ... .seconds(65_535) ~= duration,
       duration.components.attoseconds == 0
@@ -242,7 +242,7 @@ extension ConfiguredPeer.Timers {
   }
 
   /// Parses a duration and truncates it to whole seconds.
-  private static func seconds(
+  private static func parseWholeSeconds(
     _ text: String?, field: String
   ) throws(FieldError) -> Duration? {
     guard let text, !text.isEmpty else { return nil }

@@ -106,7 +106,7 @@ extension IPAddressPool.ServiceAllocation {
   ) -> ConfiguredPool.ServiceAllocation {
     var names: Set<String>?
     let (named, selectors) = (namespaces ?? [], namespaceSelectors ?? [])
-    if !selectors.isEmpty { names = existing.names(selectors) }
+    if !selectors.isEmpty { names = existing.names(matching: selectors) }
     if !named.isEmpty { names = (names ?? []).union(named) }
     return ConfiguredPool.ServiceAllocation(
       priority: priority ?? 0, namespaces: names, serviceSelectors: serviceSelectors ?? [])

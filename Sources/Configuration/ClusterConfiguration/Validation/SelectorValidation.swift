@@ -76,8 +76,8 @@ enum SelectorValidation {
     let parts = key.split(separator: "/", omittingEmptySubsequences: false)
     let isValid =
       switch parts.count {
-      case 1: isName(parts[0])
-      case 2: isSubdomain(parts[0]) && isName(parts[1])
+      case 1: isValidName(parts[0])
+      case 2: isSubdomain(parts[0]) && isValidName(parts[1])
       default: false
       }
     guard isValid else {
@@ -89,7 +89,7 @@ enum SelectorValidation {
   }
 
   private static func checkValue(_ value: String, field: String) throws(FieldError) {
-    guard value.isEmpty || isName(value[...]) else {
+    guard value.isEmpty || isValidName(value[...]) else {
       throw FieldError(
         .invalidSelector, field: field,
         "\"\(value)\" is not a valid label value: must be at most 63 letters, digits, '-', '_' or '.', starting and ending with a letter or digit"
@@ -97,7 +97,7 @@ enum SelectorValidation {
     }
   }
 
-  private static func isName(_ text: Substring) -> Bool {
+  private static func isValidName(_ text: Substring) -> Bool {
     let bytes = text.utf8
     guard 1...63 ~= bytes.count, let first = bytes.first, let last = bytes.last else {
       return false

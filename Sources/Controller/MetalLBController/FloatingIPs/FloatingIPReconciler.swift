@@ -38,9 +38,9 @@ final class FloatingIPReconciler: Reconciler {
     var configuration = ValidatedConfiguration()
     var hasHooks = false
     var assignments: [IPAddress: Assignment] = [:]
-    var addresses: [NamespacedName: Set<IPAddress>] = [:]
+    var addressesByService: [NamespacedName: Set<IPAddress>] = [:]
     /// The last status written for each address, which may be newer than the store.
-    var lastWritten: [IPAddress: L2Advertisement.FloatingIP] = [:]
+    var lastWrittenStatuses: [IPAddress: L2Advertisement.FloatingIP] = [:]
     var failureCounts: [IPAddress: Int] = [:]
   }
 
@@ -111,15 +111,15 @@ final class FloatingIPReconciler: Reconciler {
       service?.hasClass(loadBalancerClass) ?? false, service?.metadata.labels ?? [:]
     )
     let addresses = state.withLock { state -> Set<IPAddress> in
-      guard state.hasHooks || state.addresses[name] != nil else { return [] }
+      guard state.hasHooks || state.addressesByService[name] != nil else { return [] }
       var found: [IPAddress: Assignment] = [:]
       for address in (service?.ingressIPs ?? []).compactMap({ IPAddress($0) }) {
         guard let pool = state.configuration.pool(containing: address) else { continue }
         if !isOwnClass {
           // Another load balancer may use the same addresses on a different network.
           guard
-            pool.announces(
-              otherClass: service?.spec?.loadBalancerClass, namespace: name.namespace,
+            pool.announcesService(
+              ofOtherClass: service?.spec?.loadBalancerClass, namespace: name.namespace,
               labels: labels),
             state.assignments[address]?.service ?? name == name
           else { continue }
@@ -131,11 +131,11 @@ final class FloatingIPReconciler: Reconciler {
         found[address] = Assignment(
           service: name, advertisement: advertisement.source.reference.namespacedName, hook: hook)
       }
-      let old = state.addresses[name] ?? []
+      let old = state.addressesByService[name] ?? []
       for address in old where found[address] == nil && state.assignments[address]?.service == name
       { state.assignments[address] = nil }
       state.assignments.merge(found) { _, new in new }
-      state.addresses[name] = found.isEmpty ? nil : Set(found.keys)
+      state.addressesByService[name] = found.isEmpty ? nil : Set(found.keys)
       return Set(found.keys)
     }
     for address in addresses { queue.add(address) }
@@ -149,7 +149,7 @@ final class FloatingIPReconciler: Reconciler {
     let stored = informers.configuration.customResources.l2Advertisements.store[
       assignment.advertisement]?
       .status?.extensions?.floatingIPs?.first { $0.address == text }
-    let known = state.withLock { $0.lastWritten[address] } ?? stored
+    let known = state.withLock { $0.lastWrittenStatuses[address] } ?? stored
     let owner = informers.layer2Statuses.store.values.filter {
       $0.announcedService == assignment.service
     }
@@ -158,15 +158,15 @@ final class FloatingIPReconciler: Reconciler {
       known, address: text, owner: owner, milliseconds: time.wallClock.microseconds / 1000)
     guard case .call(let entry) = step else { return .done }
     // Persist the entry before the call so that the next leader continues with a higher request number.
-    try await write(entry, address, assignment)
+    try await writeStatus(entry, for: address, assignment: assignment)
     let response = await hookClient.call(
       FloatingIPRequest(
         address: text, node: entry.node,
         providerID: informers.nodes.store[NamespacedName(name: entry.node)]?.spec?.providerID,
         previousNode: entry.previousNode, number: entry.number),
-      try await target(assignment.hook))
+      try await resolveTarget(for: assignment.hook))
     metrics.countFloatingIPCall(response)
-    try await write(entry.applying(response), address, assignment)
+    try await writeStatus(entry.applying(response), for: address, assignment: assignment)
     report(
       response, entry, assignment, hasChanged: known?.message != entry.applying(response).message)
     guard response != .accepted else {
@@ -181,7 +181,9 @@ final class FloatingIPReconciler: Reconciler {
     return .requeue(after: min(Self.maximumRetryDelay, .seconds(1 << min(failures - 1, 6))))
   }
 
-  private func target(_ hook: L2Advertisement.FloatingIPHook) async throws -> FloatingIPTarget {
+  private func resolveTarget(for hook: L2Advertisement.FloatingIPHook) async throws
+    -> FloatingIPTarget
+  {
     var target = FloatingIPTarget(url: hook.url)
     guard let name = hook.secretName,
       let secret = try await client.find(Secret.self, name, namespace: namespace)
@@ -199,10 +201,10 @@ final class FloatingIPReconciler: Reconciler {
     return target
   }
 
-  private func write(
-    _ entry: L2Advertisement.FloatingIP, _ address: IPAddress, _ assignment: Assignment
+  private func writeStatus(
+    _ entry: L2Advertisement.FloatingIP, for address: IPAddress, assignment: Assignment
   ) async throws {
-    guard state.withLock({ $0.lastWritten[address] }) != entry else { return }
+    guard state.withLock({ $0.lastWrittenStatuses[address] }) != entry else { return }
     do {
       try await retryOnConflict(attempts: 2 * Self.workerCount) {
         guard
@@ -223,7 +225,7 @@ final class FloatingIPReconciler: Reconciler {
       // The call can proceed anyway, because request numbers also increase with time.
       logger.debug("not permitted to update the L2Advertisement status")
     }
-    state.withLock { $0.lastWritten[address] = entry }
+    state.withLock { $0.lastWrittenStatuses[address] = entry }
   }
 
   private func report(

@@ -34,17 +34,17 @@ final class HTTPFloatingIPClient: FloatingIPClient {
   private static let timeout = TimeAmount.seconds(10)
   private static let maximumBodySize = 16 * 1024
 
-  private let http: HTTPClient
+  private let httpClient: HTTPClient
 
   init() {
     var options = HTTPClient.Configuration(
       redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
     options.connectionPool.retryConnectionEstablishment = false
-    http = HTTPClient(
+    httpClient = HTTPClient(
       eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: options)
   }
 
-  deinit { _ = http.shutdown() }
+  deinit { _ = httpClient.shutdown() }
 
   func call(_ call: FloatingIPRequest, _ target: FloatingIPTarget) async -> FloatingIPResponse {
     do {
@@ -61,16 +61,16 @@ final class HTTPFloatingIPClient: FloatingIPClient {
         request.tlsConfiguration = tls
       }
       request.body = .bytes(ByteBuffer(bytes: try JSONEncoder().encode(call)))
-      let response = try await http.execute(request, timeout: Self.timeout)
+      let response = try await httpClient.execute(request, timeout: Self.timeout)
       let body = try await response.body.collect(upTo: Self.maximumBodySize)
-      return Self.response(Int(response.status.code), Array(buffer: body))
+      return Self.parseResponse(statusCode: Int(response.status.code), body: Array(buffer: body))
     } catch {
       return .failed(error.plainText)
     }
   }
 
   /// Interprets a response. The body may contain secrets, so it is never included in a message.
-  static func response(_ code: Int, _ body: [UInt8]) -> FloatingIPResponse {
+  static func parseResponse(statusCode code: Int, body: [UInt8]) -> FloatingIPResponse {
     struct Conflict: Codable { var number: Int64? }
     switch code {
     case 200..<300: return .accepted

@@ -17,7 +17,7 @@ struct DeadEndpoints: Hashable {
   /// The endpoints to remove, sorted by Pod name.
   private(set) var removable: [Endpoint] = []
   /// The number of Pods that are kept because one of their Services has no healthy alternative.
-  private(set) var keptCount = 0
+  private(set) var keptPodCount = 0
 
   /// Selects the Pods to remove.
   ///
@@ -47,7 +47,7 @@ struct DeadEndpoints: Hashable {
         if !hasOthers { kept.insert(endpoint.uid) }
       }
     }
-    keptCount = kept.count
+    keptPodCount = kept.count
     removable = pods.values.filter { !kept.contains($0.uid) }.sorted { $0.pod < $1.pod }
   }
 }
@@ -61,7 +61,7 @@ struct KubeletLivenessTracker: Sendable {
   }
 
   /// The endpoints that were observed as not ready while their node was considered dead.
-  private var unready: Set<Key> = []
+  private var unreadyEndpoints: Set<Key> = []
 
   /// Records the current endpoints, and returns the nodes in `dead` whose kubelet has made a Pod ready again.
   mutating func update(_ slices: some Sequence<EndpointSlice>, dead: Set<String>) -> Set<String> {
@@ -75,12 +75,12 @@ struct KubeletLivenessTracker: Sendable {
         let key = Key(group: group, uid: uid)
         if endpoint.conditions?.ready == false {
           existing.insert(key)
-        } else if unready.contains(key) {
+        } else if unreadyEndpoints.contains(key) {
           alive.insert(node)
         }
       }
     }
-    unready = existing
+    unreadyEndpoints = existing
     return alive
   }
 }

@@ -15,9 +15,9 @@ struct DeadNodeVote: Sendable {
 
   struct Decision: Sendable, Hashable {
     /// The nodes whose Pods are removed from their Services.
-    var dead: Set<String> = []
+    var deadNodes: Set<String> = []
     /// The nodes that at least one speaker reports as dead. Their Pods do not count as replacements for other Pods.
-    var suspected: Set<String> = []
+    var suspectedNodes: Set<String> = []
     /// Whether so many nodes are reported as dead that a network failure is the more likely cause.
     var isWidespread = false
     /// When to reevaluate if no new reports arrive.
@@ -44,9 +44,9 @@ struct DeadNodeVote: Sendable {
   private var claims: [Claim: Instant] = [:]
   /// For each node, the time since which a majority of speakers has reported it as dead.
   private var majoritySince: [String: Instant] = [:]
-  private var dead: Set<String> = []
+  private var deadNodes: Set<String> = []
   /// The nodes that are exempt from being declared dead, each with the start time of its exemption period.
-  private var exempt: [String: Instant] = [:]
+  private var exemptSince: [String: Instant] = [:]
 
   /// - Parameter reports: The reports that exist at startup. Their age is unknown, so their claims are not counted.
   init(_ reports: [String: Set<String>], now: Instant) {
@@ -64,8 +64,10 @@ struct DeadNodeVote: Sendable {
   mutating func update(_ reports: [String: Set<String>], now: Instant) {
     speakerCount = reports.count
     // A node's exemption period starts when the last speaker stops reporting it as dead.
-    for node in Set(claims.keys.map(\.node)) where exempt[node] != nil { exempt[node] = now }
-    exempt = exempt.filter { now - $0.value < Self.exemptionPeriod }
+    for node in Set(claims.keys.map(\.node)) where exemptSince[node] != nil {
+      exemptSince[node] = now
+    }
+    exemptSince = exemptSince.filter { now - $0.value < Self.exemptionPeriod }
     var existing: [Claim: Instant] = [:]
     for (speaker, nodes) in reports {
       // A node without a speaker has left the cluster.
@@ -79,43 +81,44 @@ struct DeadNodeVote: Sendable {
 
   /// Records that a node is alive because its kubelet has written a Pod's status.
   mutating func recordAlive(of node: String, now: Instant) {
-    dead.remove(node)
-    exempt[node] = now
+    deadNodes.remove(node)
+    exemptSince[node] = now
   }
 
   mutating func decide(now: Instant) -> Decision {
     let valid = claims.filter { now - $0.value < Self.claimLifetime }.map(\.key)
     // Ignore the claims of speakers that a majority reports as dead.
-    let reportedDead = majority(valid)
+    let reportedDead = nodesWithMajority(in: valid)
     let credible = valid.filter { !reportedDead.contains($0.speaker) }
-    let (confirmed, suspected) = (majority(credible), Set(credible.map(\.node)))
-    for node in dead.subtracting(confirmed) { exempt[node] = now }
-    dead.formIntersection(confirmed)
-    var decision = Decision(suspected: suspected, isWidespread: 3 * suspected.count > speakerCount)
+    let (confirmed, suspected) = (nodesWithMajority(in: credible), Set(credible.map(\.node)))
+    for node in deadNodes.subtracting(confirmed) { exemptSince[node] = now }
+    deadNodes.formIntersection(confirmed)
+    var decision = Decision(
+      suspectedNodes: suspected, isWidespread: 3 * suspected.count > speakerCount)
     guard !decision.isWidespread else {
       // Nodes that were partitioned together recover one at a time, and the last one must not be declared dead.
-      for node in suspected { exempt[node] = now }
-      (majoritySince, dead) = ([:], [])
+      for node in suspected { exemptSince[node] = now }
+      (majoritySince, deadNodes) = ([:], [])
       return decision
     }
-    let candidates = confirmed.subtracting(dead).filter { exempt[$0] == nil }
+    let candidates = confirmed.subtracting(deadNodes).filter { exemptSince[$0] == nil }
     majoritySince = majoritySince.filter { candidates.contains($0.key) }
     for node in candidates {
       let due = majoritySince[node, default: now] + Self.confirmationDelay
       if due <= now {
         majoritySince[node] = nil
-        dead.insert(node)
+        deadNodes.insert(node)
       } else {
         majoritySince[node] = due - Self.confirmationDelay
         decision.nextDeadline = min(decision.nextDeadline ?? due, due)
       }
     }
-    decision.dead = dead
+    decision.deadNodes = deadNodes
     return decision
   }
 
   /// Returns the nodes that more than half of all speakers report as dead.
-  private func majority(_ claims: [Claim]) -> Set<String> {
+  private func nodesWithMajority(in claims: [Claim]) -> Set<String> {
     var votes: [String: Int] = [:]
     for claim in claims { votes[claim.node, default: 0] += 1 }
     return Set(votes.filter { 2 * $0.value > speakerCount }.keys)

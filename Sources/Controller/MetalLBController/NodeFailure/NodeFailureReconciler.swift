@@ -27,7 +27,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   private static let maximumConcurrentWrites = 16
 
   let trigger: Trigger
-  private let states: Informer<ConfigurationState>
+  private let speakerStates: Informer<ConfigurationState>
   private let endpointSlices: Informer<EndpointSlice>
   private let client: APIClient
   private let recorder: EventRecorder
@@ -56,7 +56,7 @@ final class NodeFailureReconciler: SingletonReconciler {
     trigger = manager.makeTrigger(maximumDelay: .seconds(5))
     recorder = EventRecorder(
       client: client, component: "metallb-controller", time: time, logger: logger)
-    states = Informer(
+    speakerStates = Informer(
       client: client, namespace: namespace,
       labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
       logger: logger
@@ -65,24 +65,26 @@ final class NodeFailureReconciler: SingletonReconciler {
   }
 
   /// The services that must run alongside the reconciler.
-  var services: [any ServiceLifecycle.Service] { [recorder, states, endpointSlices] }
+  var services: [any ServiceLifecycle.Service] { [recorder, speakerStates, endpointSlices] }
 
   var watches: [Watch<Void>] {
     [
-      .changes(of: states) { $0.old?.status != $0.new?.status },
+      .changes(of: speakerStates) { $0.old?.status != $0.new?.status },
       // Endpoint changes are irrelevant while all nodes are healthy.
-      .changes(of: endpointSlices) { _ in self.state.withLock { !$0.decision.suspected.isEmpty } },
+      .changes(of: endpointSlices) { _ in
+        self.state.withLock { !$0.decision.suspectedNodes.isEmpty }
+      },
     ]
   }
 
   func waitUntilReady() {
-    let vote = DeadNodeVote(reports, now: time.now)
+    let vote = DeadNodeVote(deadNodeReports, now: time.now)
     state.withLock { $0.vote = vote }
   }
 
   /// The nodes that each speaker considers dead, keyed by the speaker's node.
-  private var reports: [String: Set<String>] {
-    Dictionary(states.store.values.compactMap(\.report)) { first, _ in first }
+  private var deadNodeReports: [String: Set<String>] {
+    Dictionary(speakerStates.store.values.compactMap(\.deadNodeReport)) { first, _ in first }
   }
 
   func reconcile() async throws -> ReconcileResult {
@@ -90,7 +92,7 @@ final class NodeFailureReconciler: SingletonReconciler {
     if decision.isWidespread, !before.isWidespread {
       logger.warning(
         "speakers report more than a third of the nodes as failed; not removing their Pods from endpoints",
-        metadata: ["nodes": "\(decision.suspected.sorted().joined(separator: ","))"])
+        metadata: ["nodes": "\(decision.suspectedNodes.sorted().joined(separator: ","))"])
     }
     if !removable.isEmpty { try await markNotReady(removable) }
     return decision.nextDeadline.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) }
@@ -100,14 +102,16 @@ final class NodeFailureReconciler: SingletonReconciler {
   private func decide() -> (
     before: DeadNodeVote.Decision, now: DeadNodeVote.Decision, removable: [DeadEndpoints.Endpoint]
   ) {
-    let (reports, now) = (reports, time.now)
+    let (reports, now) = (deadNodeReports, time.now)
     return state.withLock { state in
       let before = state.decision
       guard var vote = state.vote else { return (before, before, []) }
       vote.update(reports, now: now)
       var slices: [EndpointSlice] = []
-      if !before.suspected.isEmpty || !vote.hasNoClaims { slices = endpointSlices.store.values }
-      for node in state.liveness.update(slices, dead: before.suspected) {
+      if !before.suspectedNodes.isEmpty || !vote.hasNoClaims {
+        slices = endpointSlices.store.values
+      }
+      for node in state.liveness.update(slices, dead: before.suspectedNodes) {
         vote.recordAlive(of: node, now: now)
         logger.info(
           "a node is still alive although speakers reported it as failed",
@@ -115,9 +119,10 @@ final class NodeFailureReconciler: SingletonReconciler {
       }
       let decision = vote.decide(now: now)
       (state.vote, state.decision) = (vote, decision)
-      if decision.suspected.isEmpty { state.markedPodUIDs = [] }
-      guard !decision.dead.isEmpty else { return (before, decision, []) }
-      let endpoints = DeadEndpoints(slices, dead: decision.dead, suspected: decision.suspected)
+      if decision.suspectedNodes.isEmpty { state.markedPodUIDs = [] }
+      guard !decision.deadNodes.isEmpty else { return (before, decision, []) }
+      let endpoints = DeadEndpoints(
+        slices, dead: decision.deadNodes, suspected: decision.suspectedNodes)
       return (
         before, decision, endpoints.removable.filter { !state.markedPodUIDs.contains($0.uid) }
       )
@@ -197,7 +202,7 @@ final class NodeFailureReconciler: SingletonReconciler {
 
 extension ConfigurationState {
   /// The speaker's node and the nodes that the speaker considers dead.
-  fileprivate var report: (String, Set<String>)? {
+  fileprivate var deadNodeReport: (String, Set<String>)? {
     speakerNode.map { ($0, Set(status?.extensions?.deadNodes ?? [])) }
   }
 

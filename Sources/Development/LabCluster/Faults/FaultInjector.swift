@@ -88,13 +88,13 @@ struct FaultOutcome: Sendable {
   private(set) var delay = Duration.zero
   private(set) var responseDelay = Duration.zero
   /// The first effect that determines the response. It is never a latency.
-  private(set) var decision: Fault.Effect?
+  private(set) var responseEffect: Fault.Effect?
 
   mutating func add(_ effect: Fault.Effect) {
     switch effect {
     case .latency(let duration, afterProcessing: false): delay += duration
     case .latency(let duration, afterProcessing: true): responseDelay += duration
-    case .status, .conflict, .gone, .reset, .closeWatch: decision = decision ?? effect
+    case .status, .conflict, .gone, .reset, .closeWatch: responseEffect = responseEffect ?? effect
     }
   }
 }

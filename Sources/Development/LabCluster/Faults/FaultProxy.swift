@@ -18,7 +18,7 @@ private import Synchronization
 package final class FaultProxy: Sendable {
   /// A route to one API server.
   package final class Route: Sendable {
-    /// The URL that clients use for the API server: `http://127.0.0.1:PORT/NAME`.
+    /// The URL that clients use for the API server: `httpClient://127.0.0.1:PORT/NAME`.
     package let url: String
     fileprivate let server: String
     fileprivate let faults = FaultInjector()
@@ -44,7 +44,7 @@ package final class FaultProxy: Sendable {
   private static let startTask = Task { try await start() }
 
   private let port: Int
-  private let http: HTTPClient
+  private let httpClient: HTTPClient
   private let routes = Mutex<[String: Route]>([:])
 
   private init(port: Int) {
@@ -56,7 +56,7 @@ package final class FaultProxy: Sendable {
       tlsConfiguration: tls, redirectConfiguration: .disallow)
     configuration.httpVersion = .http1Only
     configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
-    http = HTTPClient(
+    httpClient = HTTPClient(
       eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: configuration)
   }
 
@@ -112,15 +112,16 @@ package final class FaultProxy: Sendable {
     let outcome = route.faults.outcome(for: attributes)
     if outcome.delay > .zero { try await Task.sleep(for: outcome.delay) }
     var limit = Int.max
-    switch outcome.decision {
+    switch outcome.responseEffect {
     case .reset(afterProcessing: false): throw ConnectionAborted()
-    case .conflict: return try await writer.write(Self.status(409), code: 409)
+    case .conflict: return try await writer.write(Self.statusObject(code: 409), code: 409)
     case .status(let code, let seconds):
-      return try await writer.write(Self.status(code), code: code, retryAfter: seconds)
+      return try await writer.write(Self.statusObject(code: code), code: code, retryAfter: seconds)
     case .gone where attributes.verb != "watch":
-      return try await writer.write(Self.status(410), code: 410)
+      return try await writer.write(Self.statusObject(code: 410), code: 410)
     case .gone:
-      return try await writer.write(["type": "ERROR", "object": Self.status(410)], code: 200)
+      return try await writer.write(
+        ["type": "ERROR", "object": Self.statusObject(code: 410)], code: 200)
     case .closeWatch(let events): limit = events
     case .reset(afterProcessing: true), .latency, nil: break
     }
@@ -134,9 +135,9 @@ package final class FaultProxy: Sendable {
       let body = try await request.body.collect(upTo: Self.maximumBodySize)
       if body.readableBytes > 0 { forwarded.body = .bytes(body) }
     }
-    let upstreamResponse = try await http.execute(forwarded, deadline: .distantFuture)
+    let upstreamResponse = try await httpClient.execute(forwarded, deadline: .distantFuture)
     if outcome.responseDelay > .zero { try await Task.sleep(for: outcome.responseDelay) }
-    if outcome.decision == .reset(afterProcessing: true) { throw ConnectionAborted() }
+    if outcome.responseEffect == .reset(afterProcessing: true) { throw ConnectionAborted() }
 
     var head = HTTPResponse(status: .init(code: Int(upstreamResponse.status.code)))
     for (name, value) in upstreamResponse.headers {
@@ -178,7 +179,7 @@ package final class FaultProxy: Sendable {
   ]
 
   /// Returns a `Status` object like the one that the API server would send.
-  private static func status(_ code: Int) -> JSONValue {
+  private static func statusObject(code: Int) -> JSONValue {
     let (reason, message) =
       switch code {
       case 401: ("Unauthorized", "Unauthorized")

@@ -12,7 +12,7 @@ enum BundleCatalog {
   ///
   /// - Parameter version: The bundle's ClusterServiceVersion.
   static func text(for version: JSONValue) throws -> String {
-    let packageName = JSONValue.string(ClusterServiceVersion.package)
+    let packageName = JSONValue.string(ClusterServiceVersion.packageName)
     let name = JSONValue.string(ClusterServiceVersion.name)
     let channel = JSONValue.string(OperatorBundle.channel)
     let images = version[path: ["spec", "relatedImages"]]?.arrayValue ?? []
@@ -35,7 +35,7 @@ enum BundleCatalog {
 
   private static func properties(of version: JSONValue) -> [JSONValue] {
     let identity: JSONValue = [
-      "packageName": .string(ClusterServiceVersion.package),
+      "packageName": .string(ClusterServiceVersion.packageName),
       "version": .string(ProductVersion.current),
     ]
     var properties: [JSONValue] = [["type": "olm.package", "value": identity]]

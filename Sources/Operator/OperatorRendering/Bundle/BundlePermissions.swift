@@ -9,7 +9,7 @@ struct BundlePermissions {
   /// The entries of `clusterPermissions`. OLM creates each service account that is listed here.
   let clusterPermissions: [JSONValue]
   /// The Roles, the RoleBindings, and the ClusterRoles that are not bound.
-  let files: [RenderedObject]
+  let standaloneObjects: [RenderedObject]
 
   init(_ objects: [RenderedObject], namespace: String) {
     let roles = objects.filter { $0.resource == ClusterRole.resource }
@@ -30,7 +30,7 @@ struct BundlePermissions {
     let bindings = objects.filter { $0.resource == RoleBinding.resource }.map {
       Self.withLocalSubjects($0, namespace: namespace)
     }
-    files = unbound + objects.filter { $0.resource == Role.resource } + bindings
+    standaloneObjects = unbound + objects.filter { $0.resource == Role.resource } + bindings
   }
 
   /// Removes the namespace from the installation's own subjects, so that they refer to whichever namespace OLM creates

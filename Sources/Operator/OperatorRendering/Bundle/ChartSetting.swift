@@ -131,13 +131,13 @@ struct ChartSetting {
   }
 
   /// The JSON Schema for this setting, including its members.
-  var completeSchema: JSONValue {
+  var schemaIncludingMembers: JSONValue {
     var result = schema
     result["description"] = .string(description)
     guard !members.isEmpty else { return result }
     result["type"] = "object"
     for member in members {
-      result[path: ["properties", member.name]] = member.completeSchema
+      result[path: ["properties", member.name]] = member.schemaIncludingMembers
     }
     result["required"] = .strings(members.filter(\.isRequired).map(\.name))
     result["additionalProperties"] = false

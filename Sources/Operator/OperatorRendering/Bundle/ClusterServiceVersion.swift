@@ -6,9 +6,9 @@ import MetalLBAPI
 struct ClusterServiceVersion {
   let installation: Installation
 
-  static let package = "metallb-operator"
+  static let packageName = "metallb-operator"
 
-  static var name: String { "\(package).v\(ProductVersion.current)" }
+  static var name: String { "\(packageName).v\(ProductVersion.current)" }
 
   /// The versions that this version can replace: earlier versions of this operator and of upstream's, and upstream
   /// builds that use OpenShift version numbers, such as `4.18.0-202502260503`.
@@ -43,7 +43,7 @@ struct ClusterServiceVersion {
           ["type": "AllNamespaces", "supported": true],
         ],
         "customresourcedefinitions": [
-          "owned": .array(try definitions().flatMap(\.descriptions))
+          "owned": .array(try ownedCRDs().flatMap(\.versionEntries))
         ],
         "install": ["strategy": "deployment", "spec": try installStrategy()],
         "webhookdefinitions": .array(webhookDefinitions()),
@@ -52,12 +52,12 @@ struct ClusterServiceVersion {
     ]
   }
 
-  private func definitions() throws -> [OwnedCRD] {
+  private func ownedCRDs() throws -> [OwnedCRD] {
     try OwnedCRD.all(namespace: installation.namespace)
   }
 
   private func annotations() throws -> [String: String] {
-    let internalKinds = try definitions().filter { !$0.isUserFacing }.map(\.name)
+    let internalKinds = try ownedCRDs().filter { !$0.isUserFacing }.map(\.name)
     let namespace = installation.namespace
     return [
       "alm-examples": BundleExamples.all(namespace: namespace).prettyPrinted(),

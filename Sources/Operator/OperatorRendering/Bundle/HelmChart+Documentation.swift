@@ -68,13 +68,15 @@ extension HelmChart {
   private static func supportedValueRows(for values: [DocumentedValue]) -> [String] {
     values.filter { $0.ignored == nil }.map(\.path).sorted().map { path in
       let effect =
-        fields[path].map { "`spec.\($0)`" } ?? variables[path].map { "`environment.\($0)`" }
-        ?? otherEffect(path)
+        specFieldsByValuePath[path].map { "`spec.\($0)`" } ?? variablesByValuePath[path].map {
+          "`environment.\($0)`"
+        }
+        ?? effectDescription(of: path)
       return "| `\(path)` | \(effect) |"
     }
   }
 
-  private static func otherEffect(_ path: String) -> String {
+  private static func effectDescription(of path: String) -> String {
     switch path.split(separator: ".").last {
     case "logLevel": "`spec.logLevel` (if the two levels differ, the more verbose level)"
     case "repository", "tag": "the image of the corresponding container"

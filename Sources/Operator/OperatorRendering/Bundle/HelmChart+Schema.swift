@@ -31,9 +31,9 @@ extension HelmChart {
         value.ignored.map { ["description": .string("Has no effect: \($0.reason).")] }
         ?? valueSchema(for: value.path, in: object)
     }
-    schema = rejectingUnknownKeys(schema, isOpen: false)
+    schema = rejectingUnknownKeys(schema, allowsUnknownKeys: false)
     for setting in settings {
-      var own = setting.completeSchema
+      var own = setting.schemaIncludingMembers
       // Merge in the members of the upstream chart's group with the same name.
       for (name, member) in schema[path: ["properties", setting.name, "properties"]]?.objectValue
         ?? [:]
@@ -54,8 +54,8 @@ extension HelmChart {
 
   /// Returns the schema of a supported upstream chart value.
   private static func valueSchema(for path: String, in object: JSONValue) -> JSONValue {
-    if let field = fields[path] { return fieldSchema(for: field, in: object) }
-    if let variable = variables[path] {
+    if let field = specFieldsByValuePath[path] { return fieldSchema(for: field, in: object) }
+    if let variable = variablesByValuePath[path] {
       if variable.hasSuffix("_PORT") { return portSchema }
       return variable.hasPrefix("TLS_") ? stringListSchema : booleanSchema
     }
@@ -86,16 +86,18 @@ extension HelmChart {
 
   /// Turns every group into an object that allows only known keys. The frr-k8s subchart's values may still contain
   /// unknown keys, because upstream's chart passes them through and they have no effect here.
-  private static func rejectingUnknownKeys(_ schema: JSONValue, isOpen: Bool) -> JSONValue {
+  private static func rejectingUnknownKeys(_ schema: JSONValue, allowsUnknownKeys: Bool)
+    -> JSONValue
+  {
     guard let members = schema["properties"]?.objectValue, schema["type"] == nil else {
       return schema
     }
     var result = schema
     result["type"] = ["object", "null"]
-    if !isOpen { result["additionalProperties"] = false }
+    if !allowsUnknownKeys { result["additionalProperties"] = false }
     for (name, member) in members {
       result[path: ["properties", name]] = rejectingUnknownKeys(
-        member, isOpen: isOpen || name == "frr-k8s")
+        member, allowsUnknownKeys: allowsUnknownKeys || name == "frr-k8s")
     }
     return result
   }

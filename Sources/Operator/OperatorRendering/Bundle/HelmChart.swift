@@ -30,7 +30,8 @@ package enum HelmChart {
       OperatorBundle.File(path: "templates/operator.yaml", text: try operatorTemplate()),
     ]
     files += templates(substituting: [
-      "@VARIABLES@": templateDict(variables), "@FIELDS@": templateDict(fields),
+      "@VARIABLES@": templateDict(variablesByValuePath),
+      "@FIELDS@": templateDict(specFieldsByValuePath),
       "@DEFAULT_RESOURCES@": Installation.defaultResources.jsonText,
       "@CRD_NAMES@": JSONValue.array(names).jsonText,
     ])
@@ -60,7 +61,7 @@ package enum HelmChart {
   // MARK: Values
 
   /// The upstream chart values that map to environment variables of the operator.
-  static let variables = [
+  static let variablesByValuePath = [
     "tls.cipherSuites": "TLS_CIPHER_SUITES", "tls.curvePreferences": "TLS_CURVE_PREFERENCES",
     "tls.minVersion": "TLS_MIN_VERSION", "prometheus.metricsPort": "METRICS_PORT",
     "prometheus.podMonitor.enabled": "DEPLOY_PODMONITORS",
@@ -76,7 +77,7 @@ package enum HelmChart {
   ]
 
   /// The upstream chart values that map to fields of the MetalLB resource.
-  static let fields: [String: String] = {
+  static let specFieldsByValuePath: [String: String] = {
     var fields = [
       "loadBalancerClass": "loadBalancerClass", "controller.nodeSelector": "controllerNodeSelector",
       "controller.tolerations": "controllerTolerations", "speaker.nodeSelector": "nodeSelector",
@@ -132,7 +133,7 @@ package enum HelmChart {
     installation.createsNamespace = false
     let documents = try installation.objects().map { object in
       let group = object.name.name == OperatorDeployment.name ? "operator" : "webhookServer"
-      let text = try template(object).yamlText()
+      let text = try withPlaceholders(object).yamlText()
         .replacing(namespace, with: "{{ .Release.Namespace }}")
         .replacing(image, with: "{{ include \"metallb.image\" . }}")
         .replacing("replicas: \(replicas)", with: "replicas: {{ .Values.replicas }}")
@@ -150,12 +151,12 @@ package enum HelmChart {
         .replacing(
           "failurePolicy: Fail",
           with: "failurePolicy: {{ (.Values.crds).validationFailurePolicy | default \"Fail\" }}")
-      return wrapped(text, object)
+      return addingConditionalBlocks(to: text, for: object)
     }
     return documents.map { "---\n\($0)" }.joined()
   }
 
-  private static func template(_ object: RenderedObject) -> JSONValue {
+  private static func withPlaceholders(_ object: RenderedObject) -> JSONValue {
     guard object.resource == Deployment.resource else { return object.value }
     let path = ["spec", "template", "spec"]
     var pod = object.value[path: path] ?? [:]
@@ -174,7 +175,8 @@ package enum HelmChart {
   }
 
   /// Adds the conditional template blocks that an object needs if it depends on chart values.
-  private static func wrapped(_ text: String, _ object: RenderedObject) -> String {
+  private static func addingConditionalBlocks(to text: String, for object: RenderedObject) -> String
+  {
     switch object.resource {
     case ServiceAccount.resource:
       return """

@@ -23,7 +23,7 @@ package enum OperatorBundle {
     let version = try ClusterServiceVersion(installation: installation).render()
     var files = [
       File(
-        path: "manifests/\(ClusterServiceVersion.package).clusterserviceversion.yaml",
+        path: "manifests/\(ClusterServiceVersion.packageName).clusterserviceversion.yaml",
         text: try version.yamlText()),
       File(
         path: "metadata/annotations.yaml",
@@ -40,7 +40,7 @@ package enum OperatorBundle {
     let objects = try installation.objects()
     let separate =
       objects.filter { $0.resource == NetworkPolicy.resource }
-      + BundlePermissions(objects, namespace: namespace).files
+      + BundlePermissions(objects, namespace: namespace).standaloneObjects
     files += try separate.map { object in
       var value = object.value
       // OLM chooses the operator's namespace.
@@ -101,7 +101,7 @@ package enum OperatorBundle {
     ("operators.operatorframework.io.bundle.mediatype.v1", "registry+v1"),
     ("operators.operatorframework.io.bundle.manifests.v1", "manifests/"),
     ("operators.operatorframework.io.bundle.metadata.v1", "metadata/"),
-    ("operators.operatorframework.io.bundle.package.v1", ClusterServiceVersion.package),
+    ("operators.operatorframework.io.bundle.package.v1", ClusterServiceVersion.packageName),
     ("operators.operatorframework.io.bundle.channels.v1", channel),
     ("operators.operatorframework.io.bundle.channel.default.v1", channel),
     ("operators.operatorframework.io.test.mediatype.v1", "scorecard+v1"),

@@ -22,7 +22,7 @@ struct OwnedCRD {
   private var versions: [JSONValue] { definition[path: ["spec", "versions"]]?.arrayValue ?? [] }
 
   /// The entries for `customresourcedefinitions.owned`, one for each served version.
-  var descriptions: [JSONValue] {
+  var versionEntries: [JSONValue] {
     versions.filter { $0["served"] == true }.map { version in
       let schema = version[path: ["schema", "openAPIV3Schema"]] ?? [:]
       let name = version["name"]?.stringValue ?? ""
@@ -34,7 +34,7 @@ struct OwnedCRD {
         "description": .string(
           schema["description"]?.stringValue ?? "MetalLB \(displayName) resource."),
       ]
-      if kind == MetalLB.resource.kind { entry["resources"] = Self.resources }
+      if kind == MetalLB.resource.kind { entry["resources"] = Self.managedResources }
       for (part, key) in [("spec", "specDescriptors"), ("status", "statusDescriptors")] {
         var fields = SchemaField.all(in: part, ofSchema: schema)
         if kind == MetalLB.resource.kind, part == "spec" { fields = MetalLBForm.arrange(fields) }
@@ -53,7 +53,7 @@ struct OwnedCRD {
   }
 
   private var displayName: String {
-    kind == MetalLB.resource.kind ? kind : SchemaField.words(kind).joined(separator: " ")
+    kind == MetalLB.resource.kind ? kind : SchemaField.words(in: kind).joined(separator: " ")
   }
 
   private static func descriptor(_ field: SchemaField) -> JSONValue {
@@ -66,7 +66,7 @@ struct OwnedCRD {
   }
 
   /// The kinds of the objects that the operator creates for a MetalLB object.
-  private static let resources: JSONValue = [
+  private static let managedResources: JSONValue = [
     ["kind": "ConfigMap", "name": "", "version": "v1"],
     ["kind": "DaemonSet", "name": "", "version": "v1"],
     ["kind": "Deployment", "name": "", "version": "v1"],

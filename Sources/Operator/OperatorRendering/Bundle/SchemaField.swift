@@ -45,8 +45,8 @@ struct SchemaField: Sendable, Hashable {
   /// The field's name as words. For example, `bgpBackend` becomes `BGP Backend`.
   var displayName: String {
     let name = path.split(separator: ".").last.map(String.init) ?? path
-    return Self.words(name).map { word in
-      Self.spellings[word.lowercased()] ?? word.prefix(1).uppercased() + word.dropFirst()
+    return Self.words(in: name).map { word in
+      Self.acronymSpellings[word.lowercased()] ?? word.prefix(1).uppercased() + word.dropFirst()
     }.joined(separator: " ")
   }
 
@@ -75,7 +75,7 @@ struct SchemaField: Sendable, Hashable {
 
   /// Splits a name before each uppercase letter that follows a lowercase letter or digit, and before the last of
   /// several uppercase letters if it starts a new word.
-  static func words(_ name: String) -> [String] {
+  static func words(in name: String) -> [String] {
     var words: [String] = []
     let letters = Array(name)
     for (index, letter) in letters.enumerated() {
@@ -91,7 +91,7 @@ struct SchemaField: Sendable, Hashable {
     return words
   }
 
-  private static let spellings = [
+  private static let acronymSpellings = [
     "as": "AS", "asn": "ASN", "bfd": "BFD", "bgp": "BGP", "bmp": "BMP", "ebgp": "EBGP",
     "frr": "FRR", "frrk8s": "FRR-K8s", "id": "ID", "ip": "IP", "ips": "IPs", "ipv4": "IPv4",
     "ipv6": "IPv6", "l2": "L2", "med": "MED", "mp": "MP",

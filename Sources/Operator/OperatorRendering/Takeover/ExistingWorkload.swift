@@ -54,7 +54,7 @@ package struct ExistingWorkload: Sendable {
   }
 
   /// The name of the Secret that holds the speakers' gossip key, and the entry within that Secret.
-  package var gossipKey: (secret: String, key: String)? {
+  package var gossipKeySource: (secret: String, key: String)? {
     if let source = options["--ml-secret-key-path"].flatMap({ volume(at: $0) })?.secret,
       let name = source.secretName
     {

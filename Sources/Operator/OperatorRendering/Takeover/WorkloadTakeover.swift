@@ -43,7 +43,7 @@ package struct WorkloadTakeover: Sendable {
 
   package private(set) var lostSettings: [LostSetting] = []
   /// The spec of the MetalLB resource extended with the fields that would preserve the lost settings.
-  package private(set) var preservingSpec: MetalLB.Spec
+  package private(set) var suggestedSpec: MetalLB.Spec
 
   private let input: RenderingInput
 
@@ -54,7 +54,7 @@ package struct WorkloadTakeover: Sendable {
     of workloads: [ExistingWorkload], excludedInterfaces: ConfigMap?, by input: RenderingInput
   ) throws {
     self.input = input
-    preservingSpec = input.spec
+    suggestedSpec = input.spec
     // If the workloads disagree about a shared field, the controller's value is kept, because it assigns the addresses.
     for old in workloads.sorted(by: { $0.isSpeaker && !$1.isSpeaker }) where !old.isManaged {
       let rendered =
@@ -64,10 +64,10 @@ package struct WorkloadTakeover: Sendable {
       guard let new = ExistingWorkload(old.component, rendered) else { continue }
       compareOptions(old, new)
       comparePodSettings(old, new)
-      findUnsupportedFields(old, new)
+      recordUnsupportedFields(old, new)
       guard old.isSpeaker else { continue }
-      findRemovedDefaults(old)
-      if let excludedInterfaces { compare(excludedInterfaces) }
+      recordRemovedDefaults(old)
+      if let excludedInterfaces { compareExcludedInterfaces(in: excludedInterfaces) }
     }
   }
 
@@ -126,33 +126,36 @@ package struct WorkloadTakeover: Sendable {
     }
   }
 
-  /// Adds an option to ``preservingSpec``. Returns `nil` if the MetalLB resource already sets the option.
+  /// Adds an option to ``suggestedSpec``. Returns `nil` if the MetalLB resource already sets the option.
   private mutating func preserve(option name: String, _ value: String) -> LostSetting.Remediation? {
     if let variable = Self.operatorVariables[name] { return .variable(variable, value: value) }
     switch name {
-    case "--lb-class": return set(\.loadBalancerClass, "loadBalancerClass", to: value)
-    case "--log-level": return set(\.logLevel, "logLevel", to: value)
+    case "--lb-class": return suggest(\.loadBalancerClass, "loadBalancerClass", value: value)
+    case "--log-level": return suggest(\.logLevel, "logLevel", value: value)
     case "--gratuitous-arp-interval":
-      return set(\.speakerGratuitousARPInterval, "speakerGratuitousARPInterval", to: "\(value)s")
+      return suggest(
+        \.speakerGratuitousARPInterval, "speakerGratuitousARPInterval", value: "\(value)s")
     case "--ignore-exclude-lb":
       if input.ignoresExclusionLabel { return nil }
-      return set(
-        \.extensions.orEmpty.exclusionLabelPolicy, "extensions.exclusionLabelPolicy", to: .ignore)
+      return suggest(
+        \.extensions.orEmpty.exclusionLabelPolicy, "extensions.exclusionLabelPolicy", value: .ignore
+      )
     case "--ml-profile":
       guard let profile = MetalLB.GossipProfile(anySpelling: value) else { return .unsupported }
-      return set(
-        \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", to: AnySpelling(profile))
+      return suggest(
+        \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", value: AnySpelling(profile))
     case "METALLB_CONNECTION_HANDOVER" where value == FeatureState.enabled.rawValue:
-      return set(
-        \.extensions.orEmpty.connectionHandover, "extensions.connectionHandover", to: .enabled)
+      return suggest(
+        \.extensions.orEmpty.connectionHandover, "extensions.connectionHandover", value: .enabled)
     case "--frrk8s-namespace", "--frrk8s-secret-passthrough":
       let external = BGPBackend.frrK8sExternal.rawValue
       guard ["", external].contains(input.spec.bgpBackend ?? "") else { return nil }
       let remediation =
         name == "--frrk8s-namespace"
-        ? set(\.frrk8sConfig.orEmpty.namespace, "frrk8sConfig.namespace", to: value)
-        : set(\.frrk8sConfig.orEmpty.secretPassthrough, "frrk8sConfig.secretPassthrough", to: true)
-      if remediation != nil { preservingSpec.bgpBackend = external }
+        ? suggest(\.frrk8sConfig.orEmpty.namespace, "frrk8sConfig.namespace", value: value)
+        : suggest(
+          \.frrk8sConfig.orEmpty.secretPassthrough, "frrk8sConfig.secretPassthrough", value: true)
+      if remediation != nil { suggestedSpec.bgpBackend = external }
       return remediation
     default: return .unsupported
     }
@@ -168,16 +171,16 @@ package struct WorkloadTakeover: Sendable {
     if selector.contains(where: { rendered.nodeSelector?[$0.key] != $0.value }) {
       let remediation =
         old.isSpeaker
-        ? set(\.nodeSelector, "nodeSelector", to: selector)
-        : set(\.controllerNodeSelector, "controllerNodeSelector", to: selector)
+        ? suggest(\.nodeSelector, "nodeSelector", value: selector)
+        : suggest(\.controllerNodeSelector, "controllerNodeSelector", value: selector)
       record("nodeSelector", of: old, remediation)
     }
     let tolerations = (pod.tolerations ?? []).filter { rendered.tolerations?.contains($0) != true }
     if !tolerations.isEmpty {
       let remediation =
         old.isSpeaker
-        ? set(\.speakerTolerations, "speakerTolerations", to: tolerations)
-        : set(\.controllerTolerations, "controllerTolerations", to: tolerations)
+        ? suggest(\.speakerTolerations, "speakerTolerations", value: tolerations)
+        : suggest(\.controllerTolerations, "controllerTolerations", value: tolerations)
       record("tolerations", of: old, remediation)
     }
     if let affinity = pod.affinity, !affinity.isEmpty {
@@ -202,7 +205,7 @@ package struct WorkloadTakeover: Sendable {
     if !annotations.isEmpty { preserve(\.annotations, "annotations", annotations, of: old) }
   }
 
-  /// Adds a Pod setting to the `speakerConfig` or the `controllerConfig` of ``preservingSpec``.
+  /// Adds a Pod setting to the `speakerConfig` or the `controllerConfig` of ``suggestedSpec``.
   private mutating func preserve<Value>(
     _ field: WritableKeyPath<MetalLB.ComponentConfig, Value?>, _ name: String, _ value: Value,
     of old: ExistingWorkload
@@ -210,7 +213,7 @@ package struct WorkloadTakeover: Sendable {
     let configuration: WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig> =
       old.isSpeaker ? \.speakerConfig.orEmpty : \.controllerConfig.orEmpty
     let path = "\(old.component)Config.\(name)"
-    let remediation = set(configuration.appending(path: field), path, to: value)
+    let remediation = suggest(configuration.appending(path: field), path, value: value)
     record(name, of: old, remediation)
   }
 
@@ -236,7 +239,7 @@ package struct WorkloadTakeover: Sendable {
     MountPath.metricsCertificates, MountPath.webhookCertificates, "/etc/frr_reloader",
   ]
 
-  private mutating func findUnsupportedFields(_ old: ExistingWorkload, _ new: ExistingWorkload) {
+  private mutating func recordUnsupportedFields(_ old: ExistingWorkload, _ new: ExistingWorkload) {
     let pod = old.template.spec
     var names: [String] = []
     for (name, value) in old.podFields where !Self.knownPodFields.contains(name) && !value.isEmpty {
@@ -259,7 +262,7 @@ package struct WorkloadTakeover: Sendable {
     let paths = Self.knownMounts + [old.options["--ml-secret-key-path"] ?? ""]
     var volumes = paths.compactMap { old.volume(at: $0)?.name }
     if let settings = old.volume(at: MountPath.memberlistSettings),
-      settings.configMap?.name != ObjectName.memberlistSettings
+      settings.configMap?.name != ObjectName.memberlistConfigMap
     {
       volumes.removeAll { $0 == settings.name }
     }
@@ -282,10 +285,10 @@ package struct WorkloadTakeover: Sendable {
   private static let firstVersionWithExcludedInterfaces = SemanticVersion(0, 13, 12)
 
   /// Finds defaults that the user has removed from the speakers, and that the operator would restore.
-  private mutating func findRemovedDefaults(_ old: ExistingWorkload) {
+  private mutating func recordRemovedDefaults(_ old: ExistingWorkload) {
     if old.options["--ml-bindaddr"] == nil || old.options["--ml-labels"] == nil {
       record("gossip disabled", of: old, .unsupported)
-    } else if old.gossipKey == nil {
+    } else if old.gossipKeySource == nil {
       record("no gossip key in a Secret", of: old, .unsupported)
     }
     let tolerations = old.template.spec.tolerations ?? []
@@ -304,7 +307,7 @@ package struct WorkloadTakeover: Sendable {
 
   // MARK: Excluded interfaces
 
-  private mutating func compare(_ configMap: ConfigMap) {
+  private mutating func compareExcludedInterfaces(in configMap: ConfigMap) {
     guard configMap.metadata.labels[Inventory.label] == nil else { return }
     let object = "ConfigMap \(configMap.metadata.name)"
     // A default expression without its anchors still counts as that default.
@@ -313,8 +316,8 @@ package struct WorkloadTakeover: Sendable {
     let defaults = ExcludedInterfaces.patterns
     let added = patterns.filter { !defaults.map(withoutAnchors).contains(withoutAnchors($0)) }
     if !added.isEmpty,
-      let remediation = set(
-        \.extensions.orEmpty.excludedInterfaces, "extensions.excludedInterfaces", to: added)
+      let remediation = suggest(
+        \.extensions.orEmpty.excludedInterfaces, "extensions.excludedInterfaces", value: added)
     {
       lostSettings.append(
         LostSetting(
@@ -331,13 +334,13 @@ package struct WorkloadTakeover: Sendable {
 
   // MARK: Results
 
-  /// Sets a field of ``preservingSpec``. Returns `nil` if the MetalLB resource sets the field, because the user's choice
+  /// Sets a field of ``suggestedSpec``. Returns `nil` if the MetalLB resource sets the field, because the user's choice
   /// takes precedence.
-  private mutating func set<Value>(
-    _ field: WritableKeyPath<MetalLB.Spec, Value?>, _ path: String, to value: Value
+  private mutating func suggest<Value>(
+    _ field: WritableKeyPath<MetalLB.Spec, Value?>, _ path: String, value: Value
   ) -> LostSetting.Remediation? {
     guard case .none = input.spec[keyPath: field] else { return nil }
-    preservingSpec[keyPath: field] = value
+    suggestedSpec[keyPath: field] = value
     return .field("spec.\(path)")
   }
 

@@ -56,11 +56,13 @@ package struct HandoverChain: Sendable, Hashable {
     let tags = Self.tags(of: others.count == members.count ? members + [local] : members)
     guard let tag = tags[local.node] else { return nil }
     var policy = HandoverPolicy(
-      tag: tag, fromClient: Self.action(among: others, after: nil),
-      fromNode: Self.action(among: others, after: local.node))
+      tag: tag, untaggedAction: Self.action(among: others, after: nil),
+      taggedAction: Self.action(among: others, after: local.node))
     for origin in others {
       let action = Self.action(among: others.filter { $0.node != origin.node }, after: local.node)
-      if action != policy.fromNode, let tag = tags[origin.node] { policy.exceptions[tag] = action }
+      if action != policy.taggedAction, let tag = tags[origin.node] {
+        policy.actionsByTag[tag] = action
+      }
     }
     return policy
   }
@@ -120,9 +122,9 @@ package struct HandoverPolicy: Sendable, Hashable {
   /// The TTL that this node sets when it forwards a packet that came directly from a client.
   package var tag: UInt8
   /// The action for a packet without a tag.
-  package var fromClient: Action
+  package var untaggedAction: Action
   /// The action for a tagged packet. The packet keeps its tag when it is forwarded.
-  package var fromNode: Action
-  /// The actions that replace ``fromNode`` for certain tags.
-  package var exceptions: [UInt8: Action] = [:]
+  package var taggedAction: Action
+  /// The actions that replace ``taggedAction`` for certain tags.
+  package var actionsByTag: [UInt8: Action] = [:]
 }

@@ -27,23 +27,23 @@ package struct HandoverPeers: Sendable, Hashable {
   package static let recoveryTime = Duration.seconds(5)
 
   private var records: [String: Record] = [:]
-  private var awaited: Set<String>
+  private var awaitedNodes: Set<String>
   private var firstUpdate: ContinuousClock.Instant?
   /// When a node was last suspected or silent.
   private var lastOutage: ContinuousClock.Instant?
   /// The number of times that a silent node has returned. Such a node has missed the local node's status updates.
-  package private(set) var returnCount: UInt8 = 0
+  package private(set) var rejoinCount: UInt8 = 0
 
   /// Whether the peers' address sets may be stale because of a recent outage. If the local node was the one that was
   /// cut off, the peers have taken over its addresses.
   package var mayBeOutdated: Bool { lastOutage != nil }
 
   /// Whether a node that may hold connections has not published its status since the local speaker started.
-  package var isIncomplete: Bool { !awaited.isEmpty }
+  package var isAwaitingPeers: Bool { !awaitedNodes.isEmpty }
 
-  /// - Parameter awaited: The other nodes that are expected to publish a status. Each is awaited for at most
+  /// - Parameter awaitedNodes: The other nodes that are expected to publish a status. Each is awaited for at most
   ///   ``restartTimeout`` after the first update.
-  package init(awaiting awaited: Set<String> = []) { self.awaited = awaited }
+  package init(awaiting awaitedNodes: Set<String> = []) { self.awaitedNodes = awaitedNodes }
 
   /// The peers, keyed by node name.
   package var all: [String: Peer] { records.mapValues(\.peer) }
@@ -64,7 +64,7 @@ package struct HandoverPeers: Sendable, Hashable {
     for (node, status) in members where !absentees.contains(node) {
       guard let addresses = status.addresses else { continue }
       updated[node] = Record(peer: Peer(links: status.links, addresses: addresses))
-      if records[node]?.lostSince != nil { returnCount &+= 1 }
+      if records[node]?.lostSince != nil { rejoinCount &+= 1 }
     }
     for (node, var record) in records where updated[node] == nil {
       let speakerDownSince = record.speakerDownSince ?? now
@@ -79,7 +79,7 @@ package struct HandoverPeers: Sendable, Hashable {
     records = updated
     let start = firstUpdate ?? now
     firstUpdate = start
-    awaited = awaited.filter {
+    awaitedNodes = awaitedNodes.filter {
       records[$0] == nil && !nonparticipants.contains($0) && now - start < Self.restartTimeout
     }
     if hasSuspects || records.values.contains(where: \.peer.isSilent) { lastOutage = now }

@@ -22,7 +22,7 @@ package struct HandoverPlanner: Sendable, Hashable {
   private let nodes: [String: HandoverPeers.Peer]
   /// The addresses for which every node is in the chain. After an outage in a small cluster, these are the addresses
   /// that the local node holds.
-  private let contested: AddressBitmap?
+  private let contestedAddresses: AddressBitmap?
 
   /// - Parameter held: The addresses that the local node has published.
   package init(node: String, links: [HandoverLink], held: AddressBitmap, peers: HandoverPeers) {
@@ -30,7 +30,7 @@ package struct HandoverPlanner: Sendable, Hashable {
     self.links = links
     nodes = peers.all.merging([node: HandoverPeers.Peer(links: links, addresses: held)]) { $1 }
     let isSmall = nodes.count <= SpeakerResponse.Handover.recommendedChainLength
-    contested = peers.mayBeOutdated && isSmall ? held : nil
+    contestedAddresses = peers.mayBeOutdated && isSmall ? held : nil
   }
 
   /// Returns the nodes that hold an address and are on the local node's subnet.
@@ -69,7 +69,7 @@ package struct HandoverPlanner: Sendable, Hashable {
   }
 
   private func isInChain(_ candidate: Candidate, bit: Int) -> Bool {
-    candidate.addresses.contains(bit: bit) || contested?.contains(bit: bit) == true
+    candidate.addresses.contains(bit: bit) || contestedAddresses?.contains(bit: bit) == true
   }
 
   /// Returns whether the connections of a Service survive a move between any two nodes that may announce it.
@@ -106,17 +106,17 @@ extension ClusterView {
   package func handoverCoversLayer2(_ services: some Sequence<EligibleService>) -> Bool {
     guard extensions.contains(.connectionHandover) else { return false }
     let subnets = Set(handoverLinks.values.joined().map(\.subnet))
-    var checked: Set<Placement> = []
+    var checked: Set<CoverageKey> = []
     return services.allSatisfy { service in
-      service.l2Advertisements.isEmpty || !checked.insert(Placement(service, subnets)).inserted
+      service.l2Advertisements.isEmpty || !checked.insert(CoverageKey(service, subnets)).inserted
         || handoverLimitation(of: service) == nil && service.fitsInChain(nodeCount: members.count)
     }
   }
 
   /// The properties of a Service that its coverage depends on. Most Services share them.
-  private struct Placement: Hashable {
+  private struct CoverageKey: Hashable {
     var pool: String
-    var advertisements: [Bool]
+    var advertisementMatches: [Bool]
     var families: [AddressFamily]
     var subnets: Set<CIDRBlock>
     var hasOnlyTCPPorts: Bool
@@ -124,7 +124,7 @@ extension ClusterView {
     init(_ service: EligibleService, _ nodeSubnets: Set<CIDRBlock>) {
       let labels = service.info.labels
       pool = service.pool.name
-      advertisements =
+      advertisementMatches =
         service.pool.l2Advertisements.map { $0.selectsService(labels: labels) }
         + service.pool.bgpAdvertisements.map { $0.selectsService(labels: labels) }
       families = service.addresses.map(\.family)
@@ -154,7 +154,7 @@ extension ServiceSnapshot {
       service.addresses.flatMap(servicesWithAddress).allSatisfy(\.hasOnlyTCPPorts)
     else { return }
     let ready = endpoints.nodes.subtracting(terminating)
-    let successors = ready.intersection(cluster.members).subtracting(cluster.kubeProxyFailed)
+    let successors = ready.intersection(cluster.members).subtracting(cluster.kubeProxyFailedMembers)
       .subtracting(cluster.restartingMembers.keys).compactMap { cluster.nodes[$0] }
       .filter { cluster.rejections(of: $0, ignoresExclusionLabel: false).isEmpty }
     let offered = Set(successors.flatMap { service.protocols(onNodeWith: $0.labels) })

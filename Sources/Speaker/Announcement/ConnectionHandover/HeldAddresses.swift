@@ -5,22 +5,26 @@ package struct HeldAddresses: Sendable, Hashable {
   /// How long new connections may still arrive after a withdrawal, until routers and neighbor caches have caught up.
   package static let convergenceTime = Duration.seconds(10)
 
-  private var announced: Set<IPAddress> = []
-  private var withdrawn: [IPAddress: ContinuousClock.Instant] = [:]
-  private var connected: Set<IPAddress> = []
+  private var announcedAddresses: Set<IPAddress> = []
+  private var withdrawalTimes: [IPAddress: ContinuousClock.Instant] = [:]
+  private var addressesWithConnections: Set<IPAddress> = []
 
   package init() {}
 
-  package var all: Set<IPAddress> { announced.union(withdrawn.keys).union(connected) }
+  package var all: Set<IPAddress> {
+    announcedAddresses.union(withdrawalTimes.keys).union(addressesWithConnections)
+  }
 
   /// Whether the node holds an address that it does not announce.
-  package var isDraining: Bool { !withdrawn.isEmpty || !connected.isSubset(of: announced) }
+  package var isDraining: Bool {
+    !withdrawalTimes.isEmpty || !addressesWithConnections.isSubset(of: announcedAddresses)
+  }
 
   /// Sets the addresses that the node announces over any protocol.
   package mutating func setAnnounced(_ addresses: Set<IPAddress>, now: ContinuousClock.Instant) {
-    for address in announced.subtracting(addresses) { withdrawn[address] = now }
-    for address in addresses.subtracting(announced) { withdrawn[address] = nil }
-    announced = addresses
+    for address in announcedAddresses.subtracting(addresses) { withdrawalTimes[address] = now }
+    for address in addresses.subtracting(announcedAddresses) { withdrawalTimes[address] = nil }
+    announcedAddresses = addresses
   }
 
   /// Sets the addresses that have open connections.
@@ -28,7 +32,7 @@ package struct HeldAddresses: Sendable, Hashable {
   /// - Parameter time: The time at which the conntrack dump started.
   package mutating func setConnected(_ addresses: Set<IPAddress>, at time: ContinuousClock.Instant)
   {
-    connected = addresses
-    withdrawn = withdrawn.filter { time - $0.value < Self.convergenceTime }
+    addressesWithConnections = addresses
+    withdrawalTimes = withdrawalTimes.filter { time - $0.value < Self.convergenceTime }
   }
 }

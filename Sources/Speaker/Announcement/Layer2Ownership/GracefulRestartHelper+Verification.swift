@@ -45,7 +45,7 @@ extension GracefulRestartHelper {
       assistance[snapshot.key] == nil,
       !verifications.values.contains(where: { $0.owner == owner }),
       let service = try? snapshot.eligibility.get(),
-      followsHelper(for: service, snapshot, cluster)
+      isNextAfterHelper(for: service, snapshot, cluster)
     else { return (commands, hasTimedOut) }
     verifications[service.primaryAddress] = Verification(
       owner: owner, service: snapshot.key, startTime: now)
@@ -58,7 +58,7 @@ extension GracefulRestartHelper {
   }
 
   /// Whether this node follows the assisting node in the election order.
-  private mutating func followsHelper(
+  private mutating func isNextAfterHelper(
     for service: EligibleService, _ snapshot: ServiceSnapshot, _ cluster: ClusterView
   ) -> Bool {
     let election = electHelper(for: service, snapshot.endpoints, cluster)

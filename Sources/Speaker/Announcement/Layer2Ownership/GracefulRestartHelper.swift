@@ -77,7 +77,7 @@ package struct GracefulRestartHelper: Sendable {
         snapshot, cluster: views.present, cachedElection: election),
       own.settings != .routedOnly
     else { return .uninvolved }
-    let usable = interfaces.usable(for: own.addresses, on: own.settings.interfaces)
+    let usable = interfaces.usableNames(for: own.addresses, on: own.settings.interfaces)
     let isRecorded = owners.recordsOwners(snapshot.key)
     let all = elections.result(
       for: service, snapshot.endpoints, cluster, policy, electsLeader: false)
@@ -169,7 +169,7 @@ extension Layer2Ownership.Outcome {
 
 extension LocalInterfaces {
   /// The interfaces of a selection on which this node can answer for any of the addresses.
-  fileprivate func usable(
+  fileprivate func usableNames(
     for addresses: [IPAddress], on selection: NameSelection
   ) -> [String] {
     let families = Set(addresses.map(\.family))

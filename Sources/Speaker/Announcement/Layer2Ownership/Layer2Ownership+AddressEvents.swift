@@ -85,7 +85,7 @@ extension Layer2Ownership {
     _ claim: AddressClaim, of node: String, _ reaction: inout Reaction,
     now: ContinuousClock.Instant
   ) {
-    let duration = splitBrain.recordFrame(from: node, for: claim.address, now: now)
+    let duration = splitBrainResolver.recordFrame(from: node, for: claim.address, now: now)
     let announced = table.services(of: claim.address)
     let yielded = outcomes.compactMap { service, outcome -> NamespacedName? in
       guard case .yielded(let announcement, _) = outcome else { return nil }
@@ -99,7 +99,7 @@ extension Layer2Ownership {
       return
     }
     reaction.commands.append(.defend(claim.address))
-    if splitBrain.markReported(node, for: claim.address) {
+    if splitBrainResolver.markReported(node, for: claim.address) {
       reaction.event = .splitBrain(claim, node: node)
     }
   }

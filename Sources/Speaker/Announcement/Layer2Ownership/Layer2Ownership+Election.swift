@@ -8,7 +8,8 @@ extension Layer2Ownership {
     now: ContinuousClock.Instant
   ) -> Outcome {
     let addresses = snapshot.info?.addresses ?? []
-    let partitioned = splitBrain.partitionedCandidates(for: addresses, in: cluster, now: now)
+    let partitioned = splitBrainResolver.partitionedCandidates(
+      for: addresses, in: cluster, now: now)
     var cached: ElectionCache.Result?
     // The cached election does not include nodes that are seen only on the link.
     if partitioned.isEmpty, let service = try? snapshot.eligibility.get() {
@@ -22,7 +23,8 @@ extension Layer2Ownership {
         cachedElection: cached),
       pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces)
     if let announcement = outcome.announcement,
-      let successor = splitBrain.successor(for: announcement.addresses, in: cluster, now: now)
+      let successor = splitBrainResolver.successor(
+        for: announcement.addresses, in: cluster, now: now)
     {
       return .yielded(announcement, to: successor)
     }
@@ -57,7 +59,8 @@ extension Layer2Ownership {
       let service = try? snapshot.eligibility.get(), cluster.nodesWithAddresses(of: service).isEmpty
     else { return nil }
     if !owners.recordsOwners(key),
-      splitBrain.partitionedCandidates(for: service.info.addresses, in: cluster, now: now).isEmpty,
+      splitBrainResolver.partitionedCandidates(for: service.info.addresses, in: cluster, now: now)
+        .isEmpty,
       let leader = electionCache.leader(for: service, snapshot.endpoints, cluster, policy),
       leader != policy.node
     {

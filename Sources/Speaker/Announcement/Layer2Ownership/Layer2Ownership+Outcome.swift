@@ -18,7 +18,7 @@ extension Layer2Ownership {
     }
 
     /// The reason code for a partitioned cluster, which is also used as an event reason.
-    package static let splitBrain = EventReason.splitBrain.rawValue
+    package static let splitBrainCode = EventReason.splitBrain.rawValue
 
     /// The reason why this node does not announce the Service, or nil if it does.
     package var reason: ReasonDescriptor? {
@@ -28,7 +28,7 @@ extension Layer2Ownership {
       case .interfacesMissing(let missingInterfaces): missingInterfaces.descriptor
       case .yielded(_, let leader):
         ReasonDescriptor(
-          Self.splitBrain, "node \"\(leader)\" also announces the address and takes precedence")
+          Self.splitBrainCode, "node \"\(leader)\" also announces the address and takes precedence")
       }
     }
 
@@ -60,7 +60,7 @@ extension Layer2Ownership {
     package var commands: [Command] = []
     package var outcome: Outcome
     /// The previous outcome, or nil if this is the first decision for the Service.
-    package var previous: Outcome?
+    package var previousOutcome: Outcome?
     /// The addresses that this node answered for before the change.
     package var previousAddresses: [IPAddress]
     /// The addresses that this node answers for now.
@@ -74,7 +74,7 @@ extension Layer2Ownership {
     package var repliesWereLost = false
 
     /// Whether the outcome or the addresses differ from the previous ones.
-    package var hasChanged: Bool { previous != outcome || previousAddresses != addresses }
+    package var hasChanged: Bool { previousOutcome != outcome || previousAddresses != addresses }
   }
 }
 

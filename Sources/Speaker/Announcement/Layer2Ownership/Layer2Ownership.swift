@@ -47,7 +47,7 @@ package struct Layer2Ownership: Sendable {
   package internal(set) var owners: AddressOwners
   /// The Services whose owners were recorded at the last decision.
   var recordedServices: Set<NamespacedName> = []
-  var splitBrain = SplitBrainResolver()
+  var splitBrainResolver = SplitBrainResolver()
   var duplicateDetector = DuplicateAddressDetector()
   var restartHelper: GracefulRestartHelper
   /// The addresses that are waiting for their next owner during shutdown, or nil if shutdown has not begun.
@@ -55,7 +55,7 @@ package struct Layer2Ownership: Sendable {
 
   package init(policy: Layer2Policy) {
     self.policy = policy
-    owners = AddressOwners(node: policy.node)
+    owners = AddressOwners(localNode: policy.node)
     restartHelper = GracefulRestartHelper(policy: policy)
   }
 
@@ -95,7 +95,7 @@ package struct Layer2Ownership: Sendable {
   ) -> Change? {
     guard !isShuttingDown else { return nil }
     let key = snapshot.key
-    splitBrain.updateMembers(cluster.members)
+    splitBrainResolver.updateMembers(cluster.members)
     owners.update(snapshot, extensions: cluster.extensions)
 
     let previous = outcomes[key]
@@ -120,7 +120,7 @@ package struct Layer2Ownership: Sendable {
     for change in table.set(outcome.announcement, for: key) {
       commands.append(command(for: change, outcome, now: now))
     }
-    commands += stopWatching(previous, outcome)
+    commands += commandsToStopWatching(previous, outcome)
     commands += restartHelper.setAssistance(assistance, for: key, cluster: cluster, table: table)
     let verification = restartHelper.verifyReplies(
       for: snapshot, outcome: outcome, cluster: cluster, table: table, now: now)
@@ -132,7 +132,7 @@ package struct Layer2Ownership: Sendable {
     }
     activeAddresses[key] = active.isEmpty ? nil : active
     return Change(
-      commands: commands, outcome: outcome, previous: previous,
+      commands: commands, outcome: outcome, previousOutcome: previous,
       previousAddresses: previousAddresses, addresses: active,
       togglesOwnerRecording: togglesOwnerRecording,
       isVerifyingReplies: restartHelper.isVerifyingReplies(for: key),
@@ -153,7 +153,7 @@ package struct Layer2Ownership: Sendable {
         refreshInterval: settings.refreshInterval)
       duplicateDetector.markAnnounced([address])
       // Other nodes are about to learn of the new owner, so only the frames that they send from now on count.
-      splitBrain.remove(address)
+      splitBrainResolver.remove(address)
       if options.probesFirst { duplicateDetector.beginProbing(address) }
       return .announce(address, settings.interfaces, options)
     case .withdraw(let address):
@@ -179,7 +179,7 @@ package struct Layer2Ownership: Sendable {
   }
 
   /// Returns the commands for the addresses that this node no longer watches and does not announce either.
-  private func stopWatching(_ previous: Outcome?, _ outcome: Outcome) -> [Command] {
+  private func commandsToStopWatching(_ previous: Outcome?, _ outcome: Outcome) -> [Command] {
     guard let previous else { return [] }
     let watched = outcome.watchedAddresses
     return previous.watchedAddresses.filter {

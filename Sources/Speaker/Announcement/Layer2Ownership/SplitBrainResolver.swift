@@ -90,7 +90,7 @@ package struct SplitBrainResolver: Sendable {
   mutating func successor(
     for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
   ) -> String? {
-    guard !cluster.partitioned.isEmpty else { return nil }
-    return nodes(respondingFor: addresses, now: now).intersection(cluster.partitioned).min()
+    guard !cluster.partitionedMembers.isEmpty else { return nil }
+    return nodes(respondingFor: addresses, now: now).intersection(cluster.partitionedMembers).min()
   }
 }

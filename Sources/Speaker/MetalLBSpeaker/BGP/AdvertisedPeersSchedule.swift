@@ -11,16 +11,16 @@ struct AdvertisedPeersSchedule {
   /// messages.
   var hasPeerCaughtUp = false
   /// The Services that have changed since the last check.
-  private var changed: Set<NamespacedName> = []
+  private var changedServices: Set<NamespacedName> = []
   /// The time of each change that may not have reached all peers yet.
-  private var undelivered: [NamespacedName: ContinuousClock.Instant] = [:]
+  private var undeliveredChanges: [NamespacedName: ContinuousClock.Instant] = [:]
   /// The time at which to check all Services.
   private var nextFullCheck: ContinuousClock.Instant?
 
   /// Records that the routes of a Service may have changed.
   mutating func recordChange(of service: NamespacedName, now: ContinuousClock.Instant) {
-    changed.insert(service)
-    undelivered[service] = now
+    changedServices.insert(service)
+    undeliveredChanges[service] = now
   }
 
   /// Records that a session has changed state, which affects all Services.
@@ -28,7 +28,7 @@ struct AdvertisedPeersSchedule {
 
   /// Records that the routes of some Services have reached every peer.
   mutating func recordDelivery(of services: [NamespacedName]) {
-    for service in services { undelivered[service] = nil }
+    for service in services { undeliveredChanges[service] = nil }
   }
 
   /// Schedules a check of all Services unless one is already scheduled, and returns its time.
@@ -40,14 +40,14 @@ struct AdvertisedPeersSchedule {
 
   /// Returns the Services to check now, or nil for all Services.
   mutating func takeDueServices(now: ContinuousClock.Instant) -> Set<NamespacedName>? {
-    defer { (changed, hasPeerCaughtUp) = ([], false) }
+    defer { (changedServices, hasPeerCaughtUp) = ([], false) }
     if hasPeerCaughtUp {
-      undelivered = undelivered.filter { now - $0.value < Self.deliveryTimeout }
+      undeliveredChanges = undeliveredChanges.filter { now - $0.value < Self.deliveryTimeout }
     }
     if let time = nextFullCheck, time <= now {
       nextFullCheck = nil
       return nil
     }
-    return hasPeerCaughtUp ? changed.union(undelivered.keys) : changed
+    return hasPeerCaughtUp ? changedServices.union(undeliveredChanges.keys) : changedServices
   }
 }

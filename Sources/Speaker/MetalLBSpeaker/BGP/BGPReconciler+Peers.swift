@@ -16,9 +16,9 @@ extension BGPReconciler {
     // If the Node does not exist, no Service is announced, but sessions with peers that select all nodes remain.
     let labels = view.cluster.nodes[view.node]?.labels ?? [:]
     let peers = view.configuration.peers.filter { $0.selectsNode(labels: labels) }
-    let addresses = view.addresses[view.node] ?? []
-    backend.setAddressOwnership(
-      AddressOwnership(
+    let addresses = view.nodeAddresses[view.node] ?? []
+    backend.setNodeAndPoolAddresses(
+      NodeAndPoolAddresses(
         nodeAddresses: Set(addresses), poolRanges: view.configuration.pools.flatMap(\.ranges)))
     let previous = state.withLock { state in
       defer { passPeersToBackend(state) }
@@ -54,8 +54,9 @@ extension BGPReconciler {
     reconcileSessions()
     switch report.event {
     case .established, .lost, .failed, .noNextHop:
-      scheduleAdvertisedPeers { $0.recordSessionChange(now: $1) }
-    case .synchronized: scheduleAdvertisedPeers { schedule, _ in schedule.hasPeerCaughtUp = true }
+      scheduleAdvertisedPeersCheck { $0.recordSessionChange(now: $1) }
+    case .synchronized:
+      scheduleAdvertisedPeersCheck { schedule, _ in schedule.hasPeerCaughtUp = true }
     case .cannotAccept: viewStore.scheduleConfigurationCheck()
     }
   }

@@ -19,9 +19,9 @@ extension BGPReconciler {
       // Hold the lock so that no route is announced after shutdown has started.
       if change.isRouteChange { backend.setRoutes(change.routes, of: RouteSource(name)) }
       if change.addresses.isEmpty {
-        state.pendingEvents.remove(name)
+        state.servicesAwaitingEvent.remove(name)
       } else if case .announced = change.outcome, change.addresses != change.previousAddresses {
-        state.pendingEvents.insert(name)
+        state.servicesAwaitingEvent.insert(name)
       }
       return (change, state.announcements.policy)
     }
@@ -32,7 +32,7 @@ extension BGPReconciler {
         policy.isFirstAnnouncer(of: service, cluster: view.cluster)
       }
     }
-    scheduleAdvertisedPeers { $0.recordChange(of: name, now: $1) }
+    scheduleAdvertisedPeersCheck { $0.recordChange(of: name, now: $1) }
     switch change.outcome {
     case .announced: return .announced
     case .draining(_, let reason, let deadline):
@@ -45,11 +45,11 @@ extension BGPReconciler {
   /// Rereads the networks on this node's links, which are needed only if the configuration has aggregates.
   func updateLinkNetworks(from view: SpeakerView) {
     guard view.configuration.hasAggregates else { return }
-    let (addresses, networks) = (view.addresses[view.node] ?? [], Self.readLinkNetworks())
+    let (addresses, networks) = (view.nodeAddresses[view.node] ?? [], Self.readLinkNetworks())
     // Routes must not change just because the node's address is briefly missing.
     guard addresses.contains(where: { address in networks.contains { $0.contains(address) } })
     else { return }
-    state.withLock { $0.announcements.policy.networks = networks }
+    state.withLock { $0.announcements.policy.localNetworks = networks }
   }
 
   /// Returns the networks on this node's links, or an empty array if they cannot be read.

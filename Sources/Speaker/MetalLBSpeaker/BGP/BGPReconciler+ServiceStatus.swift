@@ -17,7 +17,7 @@ extension BGPReconciler {
   /// Records a change, and schedules ``reconcileAdvertisedPeers()``.
   ///
   /// - Parameter record: Updates the schedule. The second argument is the current time.
-  func scheduleAdvertisedPeers(
+  func scheduleAdvertisedPeersCheck(
     _ record: (inout AdvertisedPeersSchedule, ContinuousClock.Instant) -> Void
   ) {
     let now = time.now
@@ -51,9 +51,9 @@ extension BGPReconciler {
       state.advertisedPeersSchedule.recordDelivery(
         of: changed.filter { receivers[$0]?.count == sessions.count })
       let assigned = receivers.filter { !$0.value.isEmpty }.keys
-        .compactMap { state.pendingEvents.remove($0) }
+        .compactMap { state.servicesAwaitingEvent.remove($0) }
       // A slow router may receive a route only after this check.
-      let needsFullCheck = due != nil || state.advertisedPeers.isWaiting(now: now)
+      let needsFullCheck = due != nil || state.advertisedPeers.hasPendingTimeout(now: now)
       let next = needsFullCheck ? state.advertisedPeersSchedule.scheduleFullCheck(now: now) : nil
       return (assigned, changed, next)
     }

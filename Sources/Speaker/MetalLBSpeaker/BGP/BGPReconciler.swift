@@ -50,7 +50,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
 
     var announcements: BGPAnnouncementTracker
     /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
-    var pendingEvents: Set<NamespacedName> = []
+    var servicesAwaitingEvent: Set<NamespacedName> = []
     var advertisedPeers: AdvertisedPeerTracker
     var advertisedPeersSchedule = AdvertisedPeersSchedule()
     var statusLimit = ServiceBGPStatusLimit()
@@ -73,7 +73,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let client: APIClient
   let informers: SpeakerInformers
   let viewStore: SpeakerViewStore
-  let tracker: AnnouncementTracker
+  let coordinator: AnnouncementCoordinator
   let events: BGPEventRecorder
   let pod: CurrentPod
   let time: TimeSource
@@ -82,13 +82,14 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
   private let statusInformers: [any ServiceLifecycle.Service]
   private let takeover: FRRK8sTakeover
-  private let hasPeers = Latch()
+  private let peersLoaded = Latch()
 
   /// - Parameter connections: Returns this node's TCP connections.
   init(
     manager: Manager, backend: any BGPBackend, bfd: BFDDaemon?, options: SpeakerOptions,
     client: APIClient, informers: SpeakerInformers, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, statuses: StatusReconciler, events: AnnouncementEventRecorder,
+    coordinator: AnnouncementCoordinator, statuses: StatusReconciler,
+    events: AnnouncementEventRecorder,
     pod: CurrentPod, connections: @escaping @Sendable () -> KernelConnections
   ) {
     self.backend = backend
@@ -96,14 +97,15 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     self.options = options
     self.client = client
     self.informers = informers
-    self.tracker = tracker
+    self.coordinator = coordinator
     self.events = BGPEventRecorder(base: events, services: informers.services.store)
     self.pod = pod
     viewStore = view
     time = manager.time
     queue = manager.makeQueue()
     takeover = FRRK8sTakeover(
-      options: options, client: client, time: time, logger: manager.logger, connections: connections
+      options: options, client: client, time: time, logger: manager.logger,
+      readConnections: connections
     )
 
     let serviceCache = NodeStatusCache<ServiceBGPStatus>(
@@ -120,7 +122,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
 
     var policy = BGPAnnouncementPolicy(
       node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel)
-    policy.networks = Self.readLinkNetworks()
+    policy.localNetworks = Self.readLinkNetworks()
     state = Mutex(
       State(
         announcements: BGPAnnouncementTracker(policy: policy),
@@ -134,7 +136,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
 
   func reconcile(_ key: Key) async -> ReconcileResult {
     switch key {
-    case .service(let name): tracker.reconcile(name, with: self)
+    case .service(let name): coordinator.reconcile(name, with: self)
     case .sessions: reconcileSessions()
     case .advertisedPeers: await reconcileAdvertisedPeers()
     }
@@ -143,7 +145,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
 
   func apply(_ view: SpeakerView) {
     updatePeers(from: view)
-    hasPeers.open()
+    peersLoaded.open()
     updateLinkNetworks(from: view)
   }
 
@@ -161,7 +163,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
         // The takeover throws only if it is canceled.
         try? await cancelWhenGracefulShutdown { [self] in
           try await takeover.perform {
-            try await hasPeers.wait()
+            try await peersLoaded.wait()
             return peers
           }
           startSessions()

@@ -9,7 +9,7 @@ struct BGPSessionHistory {
   private typealias Instant = ContinuousClock.Instant
 
   private var timestamps: [String: (instant: Instant, timestamp: Timestamp)] = [:]
-  private var passwords: [String: (establishedAt: Instant, password: BGPPassword?)] = [:]
+  private var passwordsInUse: [String: (establishedAt: Instant, password: BGPPassword?)] = [:]
 
   /// Returns the wall-clock time at which a session entered its state or started to fail. The result is cached so that
   /// repeated conversions do not change the status object.
@@ -33,10 +33,10 @@ struct BGPSessionHistory {
   /// A session keeps its password when the Secret changes, because the router may be updated at a different time.
   mutating func pendingSettings(_ status: PeerStatus, of peer: ConfiguredPeer) -> [String]? {
     let isEstablished = status.state == .established
-    guard isEstablished, let initial = passwords[peer.name],
+    guard isEstablished, let initial = passwordsInUse[peer.name],
       initial.establishedAt == status.stateChangedAt
     else {
-      passwords[peer.name] = isEstablished ? (status.stateChangedAt, peer.password) : nil
+      passwordsInUse[peer.name] = isEstablished ? (status.stateChangedAt, peer.password) : nil
       return nil
     }
     return initial.password == peer.password ? nil : ["password"]

@@ -26,7 +26,7 @@ struct FRRK8sTakeover: Sendable {
   let time: TimeSource
   let logger: Logger
   /// Returns this node's TCP connections.
-  let connections: @Sendable () -> KernelConnections
+  let readConnections: @Sendable () -> KernelConnections
 
   /// Returns when this speaker may open its sessions. Throws `CancellationError`.
   ///
@@ -68,7 +68,7 @@ struct FRRK8sTakeover: Sendable {
     _ = try await peers()
     let deadline = time.now + Self.timeout
     while time.now < deadline {
-      let connections = connections()
+      let connections = readConnections()
       let isConnected = try await peers().contains { peer in
         switch peer.endpoint {
         case .address(let address): connections.remotePorts[address]?.contains(peer.port) == true

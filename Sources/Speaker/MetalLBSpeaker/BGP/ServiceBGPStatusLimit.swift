@@ -6,14 +6,14 @@ struct ServiceBGPStatusLimit {
   private static let countLifetime = Duration.seconds(10)
 
   private var count = 0
-  private var expiry: ContinuousClock.Instant?
+  private var countExpiry: ContinuousClock.Instant?
   /// Whether the last call to ``reserve()`` failed.
   private(set) var isReached = false
 
-  func needsCount(now: ContinuousClock.Instant) -> Bool { expiry.map { now >= $0 } ?? true }
+  func needsCount(now: ContinuousClock.Instant) -> Bool { countExpiry.map { now >= $0 } ?? true }
 
   mutating func setCount(_ count: Int, now: ContinuousClock.Instant) {
-    (self.count, expiry) = (count, now + Self.countLifetime)
+    (self.count, countExpiry) = (count, now + Self.countLifetime)
   }
 
   /// Returns whether one more object may be created and, if so, counts it.

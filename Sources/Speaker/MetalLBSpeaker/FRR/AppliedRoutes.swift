@@ -7,25 +7,25 @@ struct AppliedRoutes: Sendable {
 
   private(set) var routes: Routes = [:]
   /// The most recent routes whose rejection window passed without a rejection.
-  private var confirmed: Routes = [:]
+  private var confirmedRoutes: Routes = [:]
   /// The time at which ``routes`` count as accepted.
-  private var deadline: ContinuousClock.Instant?
+  private var confirmationTime: ContinuousClock.Instant?
 
   mutating func apply(_ new: Routes, now: ContinuousClock.Instant, rejectionWindow: Duration) {
     guard new != routes else { return }
     confirmIfDue(now)
     routes = new
-    deadline = now + rejectionWindow
+    confirmationTime = now + rejectionWindow
   }
 
   /// Reverts to the last accepted routes after a rejection.
   mutating func rollBack(now: ContinuousClock.Instant) {
     confirmIfDue(now)
-    routes = confirmed
-    deadline = nil
+    routes = confirmedRoutes
+    confirmationTime = nil
   }
 
   private mutating func confirmIfDue(_ now: ContinuousClock.Instant) {
-    if let deadline, deadline <= now { confirmed = routes }
+    if let confirmationTime, confirmationTime <= now { confirmedRoutes = routes }
   }
 }

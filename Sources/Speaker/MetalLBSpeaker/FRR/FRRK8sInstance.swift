@@ -26,7 +26,7 @@ final class FRRK8sInstance: FRRInstance {
   private struct State {
     /// The last spec as it was sent and as the API server stored it. The server adds defaults and prunes fields that
     /// are not in its schema.
-    var written: (sent: FRRConfiguration.Spec, stored: FRRConfiguration.Spec?)?
+    var lastWrite: (sent: FRRConfiguration.Spec, stored: FRRConfiguration.Spec?)?
     var rollbackPolicy = FRRK8sRollbackPolicy()
   }
 
@@ -39,7 +39,7 @@ final class FRRK8sInstance: FRRInstance {
   let problemObject: ConfigurationObject
   private let name: NamespacedName
   private let node: String
-  private let passwords: FRRK8sPasswordSource
+  private let passwordSource: FRRK8sPasswordSource
   private let client: APIClient
   private let nodes: Store<Node>
   private let configurations: Informer<FRRConfiguration>
@@ -56,7 +56,7 @@ final class FRRK8sInstance: FRRInstance {
     node = options.nodeName
     name = NamespacedName(namespace: namespace, name: "metallb-\(node)")
     let hasSecrets = namespace == options.namespace || options.frr.passesSecretsThrough
-    passwords = hasSecrets ? .secrets(namespace: namespace) : .inline
+    passwordSource = hasSecrets ? .secrets(namespace: namespace) : .inline
     problemObject = ConfigurationObject(
       reference: ObjectReference(
         apiVersion: FRRConfiguration.resource.apiVersion, kind: FRRConfiguration.resource.kind,
@@ -98,7 +98,7 @@ final class FRRK8sInstance: FRRInstance {
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {
     let labels = nodes[NamespacedName(namespace: "", name: node)]?.metadata.labels
     let spec = configuration.frrK8sSpec(
-      hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwords)
+      hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwordSource)
     let live = configurations.store[name]
     let current = live.flatMap { currentSpec(of: $0) }
     // The error may still refer to the previous spec, in which case another update will follow.
@@ -124,7 +124,7 @@ final class FRRK8sInstance: FRRInstance {
 
   /// Returns the last spec that was sent if the live object is unchanged since that write, and the live spec otherwise.
   private func currentSpec(of live: FRRConfiguration) -> FRRConfiguration.Spec? {
-    state.withLock { $0.written.flatMap { $0.stored == live.spec ? $0.sent : nil } } ?? live.spec
+    state.withLock { $0.lastWrite.flatMap { $0.stored == live.spec ? $0.sent : nil } } ?? live.spec
   }
 
   /// Creates the object, or updates an existing object with the same name.
@@ -142,7 +142,7 @@ final class FRRK8sInstance: FRRInstance {
           metadata: ObjectMeta(name: name.name, namespace: name.namespace, labels: labels),
           spec: spec))
     }
-    state.withLock { $0.written = (spec, stored.spec) }
+    state.withLock { $0.lastWrite = (spec, stored.spec) }
   }
 
   /// Converts a failed write to an outcome. The last accepted object remains in place.

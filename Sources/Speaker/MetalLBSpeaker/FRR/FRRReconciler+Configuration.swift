@@ -24,12 +24,12 @@ extension FRRReconciler {
 
   func reconcileConfiguration() async throws -> ReconcileResult {
     let snapshot = state.withLock { $0 }
-    let isShuttingDown = snapshot.shutdown != nil
+    let isShuttingDown = snapshot.shutdownMode != nil
     guard isShuttingDown || snapshot.peers != nil && snapshot.hasAllRoutes, !shutdownComplete.isOpen
     else { return .done }
     let delay = snapshot.lastAttempt.map { $0 + frr.minimumInterval - time.now } ?? .zero
     if delay > .zero, !isShuttingDown { return .requeue(after: delay) }
-    if snapshot.shutdown == .withdraw {
+    if snapshot.shutdownMode == .withdraw {
       try await frr.removeConfiguration()
       shutdownComplete.open()
       return .done
@@ -41,7 +41,7 @@ extension FRRReconciler {
       hostname: options.nodeName, logLevel: options.frr.logLevel, peers: peers,
       identifier: snapshot.identifier, announcements: routes.values.flatMap { $0 }, extras: extras,
       consumer: frr.mode)
-    let isNew = configuration != snapshot.applied
+    let isNew = configuration != snapshot.appliedConfiguration
     let outcome = isNew ? try await frr.apply(configuration) : .applied
     let now = time.now
     state.withLock { $0.lastAttempt = now }
@@ -51,7 +51,9 @@ extension FRRReconciler {
     switch outcome {
     case .applied:
       state.withLock { [window = frr.rejectionWindow] state in
-        (state.applied, state.unresponsiveSince, state.reportedError) = (configuration, nil, nil)
+        (state.appliedConfiguration, state.unresponsiveSince, state.reportedError) = (
+          configuration, nil, nil
+        )
         state.appliedRoutes.apply(routes, now: now, rejectionWindow: window)
       }
       // frr-k8s validates a configuration later, so its result is not known yet.

@@ -36,10 +36,10 @@ final class FRRReconciler: Reconciler, BGPBackend {
     var identifier: IPv4Address?
     var routes: AppliedRoutes.Routes = [:]
     var hasAllRoutes = false
-    var shutdown: BGPShutdownMode?
+    var shutdownMode: BGPShutdownMode?
 
     /// The last configuration that FRR accepted. Nil when FRR may have lost it.
-    var applied: IntegratedConfiguration?
+    var appliedConfiguration: IntegratedConfiguration?
     var appliedRoutes = AppliedRoutes()
     /// The time of the last attempt to apply a configuration.
     var lastAttempt: ContinuousClock.Instant?
@@ -96,7 +96,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
     switch key {
     case .configuration: return try await reconcileConfiguration()
     case .resync:
-      update { $0.applied = nil }
+      update { $0.appliedConfiguration = nil }
       return .done
     case .sessions:
       let sessions = try await frr.readSessions()
@@ -114,10 +114,10 @@ final class FRRReconciler: Reconciler, BGPBackend {
   }
 
   private func reportSessionChanges() {
-    let (now, sinceEpoch) = (time.now, time.sinceEpoch)
+    let (now, sinceEpoch) = (time.now, time.timeSinceEpoch)
     let reports = state.withLock {
       $0.sessionTracker.update(
-        $0.sessions ?? [], of: $0.peers ?? [], now: now, sinceEpoch: sinceEpoch)
+        $0.sessions ?? [], of: $0.peers ?? [], now: now, timeSinceEpoch: sinceEpoch)
     }
     for report in reports { reportContinuation.yield(report) }
   }
@@ -143,7 +143,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   func completeInitialRoutes() { update { $0.hasAllRoutes = true } }
 
   /// Does nothing, because FRR chooses next hops itself.
-  func setAddressOwnership(_ ownership: AddressOwnership) {}
+  func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {}
 
   /// Does nothing, because FRR runs BFD itself.
   func bfdChanged(peer: String, to change: PathChange) {}
@@ -183,7 +183,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) async {
     // On a restart, FRR keeps announcing and the next speaker takes over its configuration.
     guard shutdown != .restart else { return }
-    update { $0.shutdown = shutdown }
+    update { $0.shutdownMode = shutdown }
     _ = try? await time.withTimeout(duration) { [shutdownComplete] in
       try await shutdownComplete.wait()
     }

@@ -26,13 +26,13 @@ struct FRRSidecar: FRRInstance {
     problemObject = ConfigurationObject(
       reference: ObjectReference(apiVersion: "v1", kind: "Node", name: options.nodeName))
     reloader = FRRReloaderClient(
-      configuration: options.frr.configurationFile, pidFile: options.frr.reloaderPIDFile)
+      configurationFile: options.frr.configurationFile, pidFile: options.frr.reloaderPIDFile)
     hostname = options.nodeName
     self.time = time
   }
 
   func readSessions() -> [FRRSessionState]? {
-    FRRSessionStateFile.read(from: reloader.directory, now: time.sinceEpoch.components.seconds)
+    FRRSessionStateFile.read(from: reloader.directory, now: time.timeSinceEpoch.components.seconds)
   }
 
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome {

@@ -15,13 +15,15 @@ struct ConnectionCounter {
   /// The maximum number of clients whose route is looked up. The clients with the most connections are chosen.
   private static let routeLookupLimit = 256
 
-  private var totals: [IPAddress: Int] = [:]
-  private var pairs: [Endpoints: Int] = [:]
+  private var countsByAddress: [IPAddress: Int] = [:]
+  private var countsByPair: [Endpoints: Int] = [:]
 
   mutating func add(from client: IPAddress, to service: IPAddress) {
-    totals[service, default: 0] += 1
+    countsByAddress[service, default: 0] += 1
     let pair = Endpoints(client: client, service: service)
-    if pairs.count < Self.pairLimit || pairs[pair] != nil { pairs[pair, default: 0] += 1 }
+    if countsByPair.count < Self.pairLimit || countsByPair[pair] != nil {
+      countsByPair[pair, default: 0] += 1
+    }
   }
 
   /// Returns the connection count for each address, excluding connections from this node and its Pods, whose packets
@@ -29,7 +31,7 @@ struct ConnectionCounter {
   ///
   /// A Pod is recognized by a route without a gateway through a veth device or bridge that is not in `links`.
   func externalConnections(links: [HandoverLink]) throws(LinuxError) -> [IPAddress: Int] {
-    guard !totals.isEmpty else { return [:] }
+    guard !countsByAddress.isEmpty else { return [:] }
     let podInterfaces = try NetworkInterface.all().filter { interface in
       ["veth", "bridge"].contains(interface.kind)
         && !interface.addresses.contains { own in links.contains { $0.address == own.address } }
@@ -43,13 +45,13 @@ struct ConnectionCounter {
 
   /// Returns the connection count for each address, excluding local clients. Addresses without connections are omitted.
   func connections(excluding isLocal: (IPAddress) -> Bool) -> [IPAddress: Int] {
-    let clients = pairs.reduce(into: [IPAddress: Int]()) {
+    let clients = countsByPair.reduce(into: [IPAddress: Int]()) {
       $0[$1.key.client, default: 0] += $1.value
     }
     let busiest = clients.sorted { $0.value > $1.value }.prefix(Self.routeLookupLimit).map(\.key)
     let local = Set(busiest.filter(isLocal))
-    var counts = totals
-    for (pair, count) in pairs where local.contains(pair.client) {
+    var counts = countsByAddress
+    for (pair, count) in countsByPair where local.contains(pair.client) {
       counts[pair.service, default: 0] -= count
     }
     return counts.filter { $0.value > 0 }

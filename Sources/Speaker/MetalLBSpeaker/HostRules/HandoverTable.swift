@@ -19,7 +19,7 @@ import NetworkAddresses
 struct HandoverTable: Sendable {
   static let name = "metallb-handover"
   private static let renewalInterval = Duration.seconds(15)
-  private static let counter = "forwarded"
+  private static let counterName = "forwarded"
   private static let addressSet = "addresses"
   private static let policyMap = "policies"
   private static let keepTagChain = "keep-tag"
@@ -39,7 +39,7 @@ struct HandoverTable: Sendable {
   }
 
   /// The result of ``update(_:through:now:)``.
-  struct Report {
+  struct UpdateResult {
     /// The number of packets that were forwarded since the last update.
     var forwardedPackets: UInt64 = 0
     /// Whether another process had removed rules.
@@ -79,10 +79,10 @@ struct HandoverTable: Sendable {
   mutating func update(
     _ policies: [IPAddress: HandoverPolicy], through socket: borrowing NetfilterSocket,
     now: ContinuousClock.Instant
-  ) throws(LinuxError) -> Report {
-    var report = Report()
+  ) throws(LinuxError) -> UpdateResult {
+    var report = UpdateResult()
     let generation = try socket.generation()
-    let count = try socket.packetCount(of: Self.counter, in: Self.name, family: netfilterFamily)
+    let count = try socket.packetCount(of: Self.counterName, in: Self.name, family: netfilterFamily)
     if let count, let packetCount, count > packetCount {
       report.forwardedPackets = count - packetCount
     }
@@ -96,7 +96,7 @@ struct HandoverTable: Sendable {
     if contents == nil, count == nil, policies.isEmpty { return report }
     let isNew = contents == nil
     do {
-      try socket.commit(transaction(policies, now: now))
+      try socket.commit(makeTransaction(for: policies, now: now))
     } catch {
       // An element may have expired before it was removed.
       contents = nil
@@ -118,8 +118,8 @@ struct HandoverTable: Sendable {
   // MARK: Transactions
 
   /// Returns the next transaction and assumes that it will be applied.
-  private mutating func transaction(
-    _ policies: [IPAddress: HandoverPolicy], now: ContinuousClock.Instant
+  private mutating func makeTransaction(
+    for policies: [IPAddress: HandoverPolicy], now: ContinuousClock.Instant
   ) -> NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.name, family: netfilterFamily)
     var contents = contents ?? Contents(ruleCount: createTable(in: &transaction), renewalTime: now)
@@ -163,15 +163,17 @@ struct HandoverTable: Sendable {
     transaction.addTable()
     transaction.deleteTable()
     transaction.addTable()
-    transaction.addCounter(Self.counter)
+    transaction.addCounter(Self.counterName)
     let key: [NetfilterSet.KeyField] = [family == .ipv4 ? .ipv4Address : .ipv6Address]
-    transaction.add(NetfilterSet(name: Self.addressSet, key: key, timeout: lifetime))
+    transaction.add(NetfilterSet(name: Self.addressSet, keyFields: key, timeout: lifetime))
     transaction.add(
-      NetfilterSet(name: Self.policyMap, key: key, timeout: lifetime, isVerdictMap: true))
-    let (matches, destination) = (unknownPackets, NetfilterExpression.load(.destination(family)))
+      NetfilterSet(name: Self.policyMap, keyFields: key, timeout: lifetime, isVerdictMap: true))
+    let (matches, destination) = (
+      unknownConnectionMatches, NetfilterExpression.load(.destination(family))
+    )
     // nftables cannot add to a value, and `dup` subtracts one from the TTL.
     let keepTag = HandoverPolicy.tags.map {
-      hasTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
+      matchTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
     }
     let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMap)] }
     // The router would send these packets back, and their TTL has been raised.
@@ -204,7 +206,7 @@ struct HandoverTable: Sendable {
   /// ACK is not forwarded, because it is an out-of-window segment of a known connection, to which another node would
   /// respond with a reset. Invalid ACKs are forwarded only if `nf_conntrack_tcp_loose` is off, because conntrack then
   /// picks up no connections.
-  private var unknownPackets: [Rule] {
+  private var unknownConnectionMatches: [Rule] {
     let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
     func flags(_ mask: UInt8, areClear: Bool) -> Rule {
       [
@@ -232,26 +234,29 @@ struct HandoverTable: Sendable {
     let tagged = HandoverPolicy.expiredTags.lowerBound...HandoverPolicy.tags.upperBound
     var rules: [Rule] = [
       [.verdict(.jump(chain: Self.dropFloodedChain))],
-      [hopLimit, .range(tagged, isContained: false)] + perform(policy.fromClient, tag: policy.tag),
+      [hopLimit, .range(tagged, isContained: false)]
+        + rule(for: policy.untaggedAction, tag: policy.tag),
       [hopLimit, .range(HandoverPolicy.expiredTags), .verdict(.return)],
     ]
-    for (tag, action) in policy.exceptions.sorted(by: { $0.key < $1.key }) {
-      rules.append(hasTag(tag) + perform(action, tag: tag))
+    for (tag, action) in policy.actionsByTag.sorted(by: { $0.key < $1.key }) {
+      rules.append(matchTag(tag) + rule(for: action, tag: tag))
     }
-    if case .forward = policy.fromNode { rules.append([.verdict(.jump(chain: Self.keepTagChain))]) }
-    return rules + [perform(policy.fromNode, tag: nil)]
+    if case .forward = policy.taggedAction {
+      rules.append([.verdict(.jump(chain: Self.keepTagChain))])
+    }
+    return rules + [rule(for: policy.taggedAction, tag: nil)]
   }
 
-  private func hasTag(_ tag: UInt8) -> Rule { [.load(.hopLimit(family)), .compare([tag])] }
+  private func matchTag(_ tag: UInt8) -> Rule { [.load(.hopLimit(family)), .compare([tag])] }
 
   /// - Parameter tag: The TTL with which a forwarded packet leaves, or nil if an earlier rule has already set the TTL.
-  private func perform(_ action: HandoverPolicy.Action, tag: UInt8?) -> Rule {
+  private func rule(for action: HandoverPolicy.Action, tag: UInt8?) -> Rule {
     switch action {
     case .accept: return [.verdict(.return)]
     case .drop: return [.verdict(.drop)]
     case .forward(let address):
       let setTag: Rule = tag.map { [.setHopLimit($0 + 1, family)] } ?? []
-      return setTag + [.count(Self.counter), .duplicate(to: address), .verdict(.drop)]
+      return setTag + [.count(Self.counterName), .duplicate(to: address), .verdict(.drop)]
     }
   }
 }

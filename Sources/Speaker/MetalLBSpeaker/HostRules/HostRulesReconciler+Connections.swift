@@ -30,7 +30,8 @@ extension HostRulesReconciler {
 
   func reconcileConnections() async -> ReconcileResult {
     // The Services have to be loaded, or the node would appear to hold none of their addresses.
-    guard let view = state.withLock({ $0.proxy == .supported ? $0.handover.rules.view : nil })
+    guard
+      let view = state.withLock({ $0.proxySupport == .supported ? $0.handover.rules.view : nil })
     else { return .done }
     let start = time.now
     var counts: [IPAddress: Int]?
@@ -53,10 +54,12 @@ extension HostRulesReconciler {
     let pause = (time.now - start) * Self.scanPauseFactor
     let (isDraining, hasChanged) = state.withLock { state in
       state.handover.scanPause = pause
-      let old = state.handover.held
-      if let counts { state.handover.held.setConnected(Set(counts.keys), at: start) }
+      let old = state.handover.heldAddresses
+      if let counts { state.handover.heldAddresses.setConnected(Set(counts.keys), at: start) }
       let isFirst = !exchange(&state.handover.hasReadConnections, with: true)
-      return (state.handover.held.isDraining, isFirst || state.handover.held != old)
+      return (
+        state.handover.heldAddresses.isDraining, isFirst || state.handover.heldAddresses != old
+      )
     }
     if let counts { handoverMetrics?.connections.record(counts.values.reduce(0, +)) }
     if hasChanged { queue.add(.handoverTables) }
@@ -68,7 +71,7 @@ extension HostRulesReconciler {
   /// connections. Returns nil if the service proxy does not keep connections in the conntrack table.
   func countConnections() async throws -> [IPAddress: Int]? {
     let (proxy, services, links) = state.withLock {
-      ($0.proxy, $0.handover.rules.services, $0.handover.links)
+      ($0.proxySupport, $0.handover.rules.services, $0.handover.links)
     }
     guard proxy == .supported, let links else { return nil }
     return try await onNetfilterThread {

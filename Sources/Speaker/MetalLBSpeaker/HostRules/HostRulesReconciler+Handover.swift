@@ -14,8 +14,8 @@ import Timekeeping
 extension HostRulesReconciler {
   struct HandoverState {
     var changedServices: Set<NamespacedName> = []
-    var held = HeldAddresses()
-    /// Whether ``held`` includes the connections from before this process started.
+    var heldAddresses = HeldAddresses()
+    /// Whether ``heldAddresses`` includes the connections from before this process started.
     var hasReadConnections = false
     /// The minimum time between two scans of the conntrack table.
     var scanPause = Duration.zero
@@ -34,18 +34,18 @@ extension HostRulesReconciler {
   struct HandoverRules {
     /// The Services that this installation may announce from any node.
     var services: [NamespacedName: EligibleService] = [:]
-    var announced: Set<NamespacedName> = []
+    var announcedServices: Set<NamespacedName> = []
     var peers = HandoverPeers()
     var tables = AddressFamily.allCases.map { HandoverTable(family: $0) }
     /// Whether this process or its predecessor may have created the tables.
-    var mayExist = true
+    var tablesMayExist = true
     /// When to try again after the kernel has rejected the rules.
     var retryTime: ContinuousClock.Instant?
     // The inputs of the last pass.
     var view: SpeakerView?
     var planner: HandoverPlanner?
     var addresses: Set<IPAddress> = []
-    var held = HeldAddresses()
+    var heldAddresses = HeldAddresses()
     // The results of the last pass.
     var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
     var coversLayer2 = false
@@ -74,7 +74,7 @@ extension HostRulesReconciler {
   }
 
   func reconcileHandoverTables() async -> ReconcileResult {
-    guard let view = view.current else { return .done }
+    guard let view = viewStore.current else { return .done }
     var rules = state.withLock(\.handover.rules)
     let isFirstPass = rules.view == nil
     let limitation = await update(&rules, view: view)
@@ -99,7 +99,7 @@ extension HostRulesReconciler {
   private func update(_ rules: inout HandoverRules, view: SpeakerView) async -> HandoverLimitation?
   {
     let (proxy, hasReadConnections, links, failure) = state.withLock {
-      ($0.proxy, $0.handover.hasReadConnections, $0.handover.links, $0.handover.failure)
+      ($0.proxySupport, $0.handover.hasReadConnections, $0.handover.links, $0.handover.failure)
     }
     if rules.view == nil { rules.peers = HandoverPeers(awaiting: expectedPeers(in: view)) }
     let limitation = updatePeers(&rules.peers)
@@ -115,8 +115,10 @@ extension HostRulesReconciler {
       return limitation
     }
 
-    let held = state.withLock(\.handover.held)
-    if held != rules.held { (rules.held, rules.heldBitmap) = (held, AddressBitmap(held.all)) }
+    let held = state.withLock(\.handover.heldAddresses)
+    if held != rules.heldAddresses {
+      (rules.heldAddresses, rules.heldBitmap) = (held, AddressBitmap(held.all))
+    }
     let planner = HandoverPlanner(
       node: view.node, links: links, held: rules.heldBitmap, peers: rules.peers)
     if planner != rules.planner {
@@ -135,7 +137,7 @@ extension HostRulesReconciler {
     guard hasReadConnections else { return .starting }
     // Other nodes may forward packets through this node from now on.
     let status = HandoverStatus(
-      links: links, addresses: rules.heldBitmap, revision: rules.peers.returnCount)
+      links: links, addresses: rules.heldBitmap, revision: rules.peers.rejoinCount)
     publish(status, &rules)
     return nil
   }
@@ -148,8 +150,9 @@ extension HostRulesReconciler {
   /// Returns the other nodes whose speaker is running or about to start.
   private func expectedPeers(in view: SpeakerView) -> Set<String> {
     let startup = StartupGracePeriod(
-      nodes: informers.nodes.store.values, speakers: informers.speakers?.all ?? [], now: time.now)
-    return view.cluster.members.union(startup.starting).subtracting([view.node])
+      nodes: informers.nodes.store.values, speakers: informers.speakerPods?.all ?? [], now: time.now
+    )
+    return view.cluster.members.union(startup.startingNodes).subtracting([view.node])
   }
 
   /// Applies the gossip state. Returns the limitation that affects the whole cluster, if there is one.
@@ -175,13 +178,18 @@ extension HostRulesReconciler {
     var hasChanges = view != rules.view
     for key in keys {
       let service = try? informers.snapshot(of: key, in: view).eligibility.get()
-      let isAnnounced = service != nil && tracker.isAnnounced(key)
-      guard rules.services[key] != service || rules.announced.contains(key) != isAnnounced else {
+      let isAnnounced = service != nil && coordinator.isAnnounced(key)
+      guard rules.services[key] != service || rules.announcedServices.contains(key) != isAnnounced
+      else {
         continue
       }
       hasChanges = true
       rules.services[key] = service
-      if isAnnounced { rules.announced.insert(key) } else { rules.announced.remove(key) }
+      if isAnnounced {
+        rules.announcedServices.insert(key)
+      } else {
+        rules.announcedServices.remove(key)
+      }
     }
     guard hasChanges else { return }
     let services = rules.services
@@ -191,25 +199,25 @@ extension HostRulesReconciler {
     rules.addresses = Set(services.values.flatMap(\.addresses))
       .filter { view.cluster.nodeAddresses[$0] == nil }
     rules.coversLayer2 = view.cluster.handoverCoversLayer2(services.values)
-    let addresses = Set(rules.announced.flatMap { services[$0]?.addresses ?? [] })
+    let addresses = Set(rules.announcedServices.flatMap { services[$0]?.addresses ?? [] })
     let (isDraining, pause) = state.withLock { state in
-      state.handover.held.setAnnounced(addresses, now: time.now)
-      return (state.handover.held.isDraining, state.handover.scanPause)
+      state.handover.heldAddresses.setAnnounced(addresses, now: time.now)
+      return (state.handover.heldAddresses.isDraining, state.handover.scanPause)
     }
     if isDraining { queue.add(.connections, after: max(Self.drainingScanInterval, pause)) }
   }
 
   private func writeHandoverTables(_ rules: inout HandoverRules) async throws {
-    rules.mayExist = true
-    let (now, policies, awaitsPeers) = (time.now, rules.policies, rules.peers.isIncomplete)
+    rules.tablesMayExist = true
+    let (now, policies, awaitsPeers) = (time.now, rules.policies, rules.peers.isAwaitingPeers)
     let bridges = state.withLock(\.handover.bridges)
     let (tables, reports) = try await onNetfilterThread { [old = rules.tables] in
       let socket = try NetfilterSocket()
-      var (tables, reports) = (old, [HandoverTable.Report]())
+      var (tables, reports) = (old, [HandoverTable.UpdateResult]())
       for index in tables.indices {
         // If other speakers are restarting too, only the previous speaker's rules still include their nodes.
         if awaitsPeers, tables[index].hasInheritedRules(socket) {
-          reports.append(HandoverTable.Report())
+          reports.append(HandoverTable.UpdateResult())
           continue
         }
         tables[index].bridges = bridges
@@ -236,7 +244,7 @@ extension HostRulesReconciler {
   }
 
   func removeHandoverTables(_ rules: inout HandoverRules) async {
-    guard exchange(&rules.mayExist, with: false) else { return }
+    guard exchange(&rules.tablesMayExist, with: false) else { return }
     rules.tables = HandoverRules().tables
     for table in rules.tables {
       try? await onNetfilterThread { try NetfilterSocket().commit(table.removalTransaction) }
@@ -247,7 +255,7 @@ extension HostRulesReconciler {
     guard state.withLock({ exchange(&$0.handover.failure, with: failure) }) != failure else {
       return
     }
-    view.scheduleConfigurationCheck()
+    viewStore.scheduleConfigurationCheck()
   }
 
   /// Returns this node's part of the response to a user's query, or nil if connection handover is disabled.

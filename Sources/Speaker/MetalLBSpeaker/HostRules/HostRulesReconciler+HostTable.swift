@@ -18,7 +18,7 @@ extension HostRulesReconciler {
     /// The nftables ruleset generation after this process's last transaction, or nil before its first transaction.
     var generation: UInt32?
     /// Whether this process or its predecessor may have created the table.
-    var mayExist = true
+    var tableMayExist = true
     var failure: HostRulesFailure?
   }
 
@@ -27,25 +27,25 @@ extension HostRulesReconciler {
   private static let initialSyncTimeout = Duration.seconds(20)
 
   func updateHostRules(of key: NamespacedName) {
-    guard let view = view.current else { return }
+    guard let view = viewStore.current else { return }
     let service = informers.services.store[key].flatMap { service in
       HostedService(
-        service, informers.snapshot(of: key, in: view), isAnnounced: tracker.isAnnounced(key),
+        service, informers.snapshot(of: key, in: view), isAnnounced: coordinator.isAnnounced(key),
         node: options.nodeName)
     }
-    state.withLock { $0.host.rules.update(service, of: key, now: time.now) }
-    if tracker.hasSynced { queue.add(.hostTable) }
+    state.withLock { $0.hostTable.rules.update(service, of: key, now: time.now) }
+    if coordinator.hasSynced { queue.add(.hostTable) }
   }
 
   func reconcileHostTable() async throws -> ReconcileResult {
-    if !state.withLock(\.host.isLoaded) {
-      _ = try await time.withTimeout(Self.initialSyncTimeout) { [tracker] in
-        try await cancelWhenGracefulShutdown { try await tracker.waitForInitialSync() }
+    if !state.withLock(\.hostTable.isLoaded) {
+      _ = try await time.withTimeout(Self.initialSyncTimeout) { [coordinator] in
+        try await cancelWhenGracefulShutdown { try await coordinator.waitForInitialSync() }
       }
       for key in informers.services.store.keys { updateHostRules(of: key) }
-      state.withLock { $0.host.isLoaded = true }
+      state.withLock { $0.hostTable.isLoaded = true }
     }
-    switch state.withLock(\.proxy) {
+    switch state.withLock(\.proxySupport) {
     case .unknown: return .done
     case .unsupported(let failure):
       await removeHostTable()
@@ -55,7 +55,7 @@ extension HostRulesReconciler {
     }
     do {
       try await onNetfilterThread { [self] in try writeHostTable() }
-      report(state.withLock(\.host.table.rejectsClosedPorts) ? nil : .pingOnly)
+      report(state.withLock(\.hostTable.table.rejectsClosedPorts) ? nil : .pingOnly)
       return .requeue(after: HostRules.updateInterval)
     } catch let error as LinuxError {
       return recover(from: error)
@@ -66,9 +66,9 @@ extension HostRulesReconciler {
 
   func removeHostTable() async {
     let mayExist = state.withLock { state in
-      defer { (state.host.mayExist, state.host.generation) = (false, nil) }
-      state.host.rules.invalidate()
-      return state.host.mayExist
+      defer { (state.hostTable.tableMayExist, state.hostTable.generation) = (false, nil) }
+      state.hostTable.rules.invalidate()
+      return state.hostTable.tableMayExist
     }
     guard mayExist else { return }
     try? await onNetfilterThread { try NetfilterSocket().commit(HostTable.removalTransaction) }
@@ -78,33 +78,33 @@ extension HostRulesReconciler {
     let socket = try NetfilterSocket()
     let generation = try socket.generation()
     let (table, lastGeneration) = state.withLock { state in
-      state.host.mayExist = true
-      return (state.host.table, state.host.generation)
+      state.hostTable.tableMayExist = true
+      return (state.hostTable.table, state.hostTable.generation)
     }
     if lastGeneration == nil {
-      let addresses = HostTable.addresses(socket)
-      state.withLock { $0.host.rules.adopt(addresses) }
+      let addresses = HostTable.readAddresses(from: socket)
+      state.withLock { $0.hostTable.rules.adopt(addresses) }
     } else if generation != lastGeneration,
       try socket.ruleCount(in: HostTable.name) != table.ruleCount
     {
-      state.withLock { $0.host.rules.invalidate() }
+      state.withLock { $0.hostTable.rules.invalidate() }
       recordRemoval(of: "inet \(HostTable.name)")
     }
-    let change = state.withLock { $0.host.rules.nextChange(now: time.now) }
+    let change = state.withLock { $0.hostTable.rules.nextChange(now: time.now) }
     if !change.isEmpty { try socket.commit(table.transaction(change)) }
     // If another process wrote between reading the generation and committing, the next check detects it.
-    state.withLock { $0.host.generation = change.isEmpty ? generation : generation &+ 1 }
+    state.withLock { $0.hostTable.generation = change.isEmpty ? generation : generation &+ 1 }
     deleteStaleConnections(socket)
   }
 
   /// Deletes stale conntrack entries. Otherwise, clients that started before the rules existed and keep sending would
   /// never get a reply.
   private func deleteStaleConnections(_ socket: borrowing NetfilterSocket) {
-    guard state.withLock({ $0.host.rules.takeDueConntrackScan(now: time.now) }) else { return }
+    guard state.withLock({ $0.hostTable.rules.takeDueConntrackScan(now: time.now) }) else { return }
     do {
       let connections = try socket.unrepliedConnections()
       let stale = state.withLock { state in
-        connections.filter { HostRuleElement($0).map(state.host.rules.contains) ?? false }
+        connections.filter { HostRuleElement($0).map(state.hostTable.rules.contains) ?? false }
       }
       try socket.deleteConnections(stale)
     } catch {
@@ -117,11 +117,11 @@ extension HostRulesReconciler {
   private func recover(from error: LinuxError) -> ReconcileResult {
     let (isFirstWrite, couldReject) = state.withLock { state in
       defer {
-        state.host.rules.invalidate()
-        state.host.generation = nil
-        if error.isUnsupported { state.host.table.rejectsClosedPorts = false }
+        state.hostTable.rules.invalidate()
+        state.hostTable.generation = nil
+        if error.isUnsupported { state.hostTable.table.rejectsClosedPorts = false }
       }
-      return (state.host.generation == nil, state.host.table.rejectsClosedPorts)
+      return (state.hostTable.generation == nil, state.hostTable.table.rejectsClosedPorts)
     }
     // An element may have expired before it was renewed, in which case the whole table is rewritten.
     if !isFirstWrite || error.isUnsupported && couldReject { return .requeue(after: .zero) }
@@ -130,7 +130,7 @@ extension HostRulesReconciler {
   }
 
   private func report(_ failure: HostRulesFailure?) {
-    guard state.withLock({ exchange(&$0.host.failure, with: failure) }) != failure else {
+    guard state.withLock({ exchange(&$0.hostTable.failure, with: failure) }) != failure else {
       return
     }
     if let failure {
@@ -141,7 +141,7 @@ extension HostRulesReconciler {
         "host rules are active: announced addresses respond to ping and reject connections to closed ports"
       )
     }
-    view.scheduleConfigurationCheck()
+    viewStore.scheduleConfigurationCheck()
   }
 }
 

@@ -38,8 +38,8 @@ final class HostRulesReconciler: Reconciler {
   }
 
   struct State {
-    var proxy = ProxySupport.unknown
-    var host = HostTableState()
+    var proxySupport = ProxySupport.unknown
+    var hostTable = HostTableState()
     var handover = HandoverState()
   }
 
@@ -53,8 +53,8 @@ final class HostRulesReconciler: Reconciler {
   let options: SpeakerOptions
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
-  let view: SpeakerViewStore
-  let tracker: AnnouncementTracker
+  let viewStore: SpeakerViewStore
+  let coordinator: AnnouncementCoordinator
   let time: TimeSource
   let logger: Logger
   let state = Mutex(State())
@@ -63,13 +63,14 @@ final class HostRulesReconciler: Reconciler {
   /// Opens once the first handover rules have been installed or it is clear that they cannot be.
   let handoverStarted = Latch()
   private let recorder: EventRecorder
-  private let shutdown: ShutdownInspector
+  private let shutdownInspector: ShutdownInspector
   private let startTime: ContinuousClock.Instant
 
   init(
     manager: Manager, options: SpeakerOptions, informers: SpeakerInformers, gossip: SpeakerGossip,
-    view: SpeakerViewStore,
-    tracker: AnnouncementTracker, recorder: EventRecorder, shutdown: ShutdownInspector,
+    viewStore: SpeakerViewStore,
+    coordinator: AnnouncementCoordinator, recorder: EventRecorder,
+    shutdownInspector: ShutdownInspector,
     metrics factory: any MetricsFactory
   ) {
     queue = manager.makeQueue()
@@ -78,17 +79,17 @@ final class HostRulesReconciler: Reconciler {
     self.options = options
     self.informers = informers
     self.gossip = gossip
-    self.view = view
-    self.tracker = tracker
+    self.viewStore = viewStore
+    self.coordinator = coordinator
     self.recorder = recorder
-    self.shutdown = shutdown
+    self.shutdownInspector = shutdownInspector
     startTime = time.now
     handoverMetrics = options.hasConnectionHandover ? HandoverMetrics(factory: factory) : nil
-    if options.hasHostRules { tracker.onChange { [self] in updateHostRules(of: $0) } }
+    if options.hasHostRules { coordinator.onChange { [self] in updateHostRules(of: $0) } }
     guard options.hasConnectionHandover else { return }
     // The other nodes keep using the previous speaker's status until this one has published its addresses.
     gossip.updateMetadata { $0.handover = HandoverStatus() }
-    tracker.onChange { [self] in scheduleHandoverUpdate(of: $0) }
+    coordinator.onChange { [self] in scheduleHandoverUpdate(of: $0) }
     gossip.onChange { [queue] in queue.add(.handoverTables) }
   }
 
@@ -111,7 +112,7 @@ final class HostRulesReconciler: Reconciler {
 
   /// Polls kube-proxy for its mode. If kube-proxy stops responding, the last known mode stays in effect.
   private func reconcileProxyMode() async -> ReconcileResult {
-    let previous = state.withLock(\.proxy)
+    let previous = state.withLock(\.proxySupport)
     let support: ProxySupport
     switch await KubeProxyClient().mode() {
     case "nftables", "iptables": support = .supported
@@ -120,7 +121,7 @@ final class HostRulesReconciler: Reconciler {
     case nil where time.now - startTime < Self.proxyModeTimeout: return .requeue(after: .seconds(1))
     default: support = .unsupported(.unknownProxy)
     }
-    state.withLock { $0.proxy = support }
+    state.withLock { $0.proxySupport = support }
     if support != previous, options.hasHostRules { queue.add(.hostTable) }
     if support != previous, options.hasConnectionHandover {
       queue.add(.connections)
@@ -140,7 +141,7 @@ final class HostRulesReconciler: Reconciler {
 
   /// Warnings about the features that are unavailable on this node.
   var warnings: [ConfigurationWarning] {
-    let (host, handover) = state.withLock { ($0.host.failure, $0.handover.failure) }
+    let (host, handover) = state.withLock { ($0.hostTable.failure, $0.handover.failure) }
     let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
     return [
       ("hostRules", host?.description), ("connectionHandover", handover?.handoverDescription),
@@ -183,14 +184,14 @@ final class HostRulesReconciler: Reconciler {
 
   private func removeUnneededTables() async {
     var rules = state.withLock(\.handover.rules)
-    let hasHostTable = options.hasHostRules && state.withLock(\.host.mayExist)
-    let hasHandoverTables = options.hasConnectionHandover && rules.mayExist
+    let hasHostTable = options.hasHostRules && state.withLock(\.hostTable.tableMayExist)
+    let hasHandoverTables = options.hasConnectionHandover && rules.tablesMayExist
     guard hasHostTable || hasHandoverTables else { return }
-    let cause = await shutdown.cause(view.current)
+    let cause = await shutdownInspector.determineCause(viewStore.current)
     func isKept(variable: String, onDeparture: Bool) async -> Bool {
       switch cause {
       case .uninstalled: false
-      case .departure(.restart): await shutdown.successorHas(variable: variable)
+      case .departure(.restart): await shutdownInspector.successorHas(environmentVariable: variable)
       case .departure: onDeparture
       }
     }

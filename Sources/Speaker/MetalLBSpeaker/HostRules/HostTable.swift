@@ -38,8 +38,8 @@ package struct HostTable: Sendable {
       for chain in chains { transaction.add(chain) }
       for rule in rules { transaction.addRule(rule.expressions, to: rule.chain) }
     }
-    for (set, elements) in grouped(change.removed) { transaction.remove(elements, from: set) }
-    for (set, elements) in grouped(change.added) { transaction.add(elements, to: set) }
+    for (set, elements) in groupedBySet(change.removed) { transaction.remove(elements, from: set) }
+    for (set, elements) in groupedBySet(change.added) { transaction.add(elements, to: set) }
     return transaction
   }
 
@@ -52,7 +52,7 @@ package struct HostTable: Sendable {
   }
 
   /// Returns the addresses in the kernel's table, which a previous speaker process may have left behind.
-  static func addresses(_ socket: borrowing NetfilterSocket) -> Set<IPAddress> {
+  static func readAddresses(from socket: borrowing NetfilterSocket) -> Set<IPAddress> {
     var addresses: Set<IPAddress> = []
     for family in AddressFamily.allCases {
       let keys = (try? socket.keys(of: SetKind.addresses.name(family), in: name)) ?? []
@@ -62,7 +62,7 @@ package struct HostTable: Sendable {
   }
 
   /// Returns one line for each element in the kernel, such as `ports4: 192.0.2.1 protocol 6 port 80`.
-  static func listing(_ socket: borrowing NetfilterSocket) -> [String] {
+  static func listElements(from socket: borrowing NetfilterSocket) -> [String] {
     var lines: [String] = []
     for family in AddressFamily.allCases {
       for kind in SetKind.allCases {
@@ -98,12 +98,12 @@ package struct HostTable: Sendable {
     }
   }
 
-  private var kinds: [SetKind] {
+  private var setKinds: [SetKind] {
     SetKind.allCases.filter { rejectsClosedPorts || ($0 != .ports && $0 != .sources) }
   }
 
   private var sets: [NetfilterSet] {
-    kinds.flatMap { kind in
+    setKinds.flatMap { kind in
       AddressFamily.allCases.map { family in
         let address: NetfilterSet.KeyField = family == .ipv4 ? .ipv4Address : .ipv6Address
         let key: [NetfilterSet.KeyField] =
@@ -113,12 +113,13 @@ package struct HostTable: Sendable {
           case .restricted, .echo, .addresses: [address]
           }
         return NetfilterSet(
-          name: kind.name(family), key: key, timeout: kind.timeout, hasIntervals: kind == .sources)
+          name: kind.name(family), keyFields: key, timeout: kind.timeout,
+          hasIntervals: kind == .sources)
       }
     }
   }
 
-  private func grouped(
+  private func groupedBySet(
     _ elements: Set<HostRuleElement>
   ) -> [(set: String, elements: [NetfilterElement])] {
     var groups: [String: [NetfilterElement]] = [:]
@@ -126,7 +127,7 @@ package struct HostTable: Sendable {
       let (kind, address, value) = Self.setElement(for: element)
       groups[kind.name(address.family), default: []].append(value)
     }
-    return kinds.flatMap { kind in
+    return setKinds.flatMap { kind in
       AddressFamily.allCases.compactMap { family in
         groups[kind.name(family)].map { (kind.name(family), $0) }
       }
@@ -202,16 +203,21 @@ package struct HostTable: Sendable {
         rules.append(
           (
             Self.name(.filterEcho, hookPoint),
-            echo + contains(.addresses, family) + [.verdict(.jump(chain: Chain.dropEcho.rawValue))]
+            echo + matchDestination(in: .addresses, family) + [
+              .verdict(.jump(chain: Chain.dropEcho.rawValue))
+            ]
           ))
         rules.append(
-          (Self.name(.redirectEcho, hookPoint), echo + contains(.echo, family) + [.redirect]))
+          (
+            Self.name(.redirectEcho, hookPoint),
+            echo + matchDestination(in: .echo, family) + [.redirect]
+          ))
         guard rejectsClosedPorts else { continue }
         rules.append(
           (
             Self.name(.filterPorts, hookPoint),
             NetfilterExpression.isNewConnection + NetfilterExpression.matchFamily(family)
-              + contains(.addresses, family)
+              + matchDestination(in: .addresses, family)
               + [
                 .load(.destination(family)),
                 .load(.transportProtocol, at: family.byteWidth),
@@ -232,8 +238,11 @@ package struct HostTable: Sendable {
       + AddressFamily.allCases.flatMap { family in
         let isFamily = NetfilterExpression.matchFamily(family)
         return [
-          (chain, isFamily + contains(.echo, family, false) + [.verdict(.drop)]),
-          (chain, isFamily + isExcluded(family) + [.verdict(.drop)]),
+          (
+            chain,
+            isFamily + matchDestination(in: .echo, family, isContained: false) + [.verdict(.drop)]
+          ),
+          (chain, isFamily + matchExcludedSource(family) + [.verdict(.drop)]),
         ]
       }
   }
@@ -242,7 +251,12 @@ package struct HostTable: Sendable {
     let chain = Chain.reject.rawValue
     return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
       + AddressFamily.allCases.map { family in
-        (chain, NetfilterExpression.matchFamily(family) + isExcluded(family) + [.verdict(.return)])
+        (
+          chain,
+          NetfilterExpression.matchFamily(family) + matchExcludedSource(family) + [
+            .verdict(.return)
+          ]
+        )
       } + [
         (chain, NetfilterExpression.isSYN + [.reject(.tcpReset)]),
         (chain, [.load(.transportProtocol), .compare([17]), .reject(.portUnreachable)]),
@@ -250,8 +264,8 @@ package struct HostTable: Sendable {
   }
 
   /// Matches packets whose destination is in a set, or is not in it if `isContained` is false.
-  private func contains(
-    _ kind: SetKind, _ family: AddressFamily, _ isContained: Bool = true
+  private func matchDestination(
+    in kind: SetKind, _ family: AddressFamily, isContained: Bool = true
   ) -> [NetfilterExpression] {
     [
       .load(.destination(family)), .lookup(set: kind.name(family), isContained: isContained),
@@ -259,8 +273,8 @@ package struct HostTable: Sendable {
   }
 
   /// Matches packets whose source is not allowed by any Service at the destination.
-  private func isExcluded(_ family: AddressFamily) -> [NetfilterExpression] {
-    contains(.restricted, family)
+  private func matchExcludedSource(_ family: AddressFamily) -> [NetfilterExpression] {
+    matchDestination(in: .restricted, family)
       + (rejectsClosedPorts
         ? [
           .load(.destination(family)), .load(.source(family), at: family.byteWidth),

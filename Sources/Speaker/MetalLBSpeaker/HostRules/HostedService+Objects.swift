@@ -17,7 +17,7 @@ extension HostedService {
     let addresses = Set(info.addresses + external)
     guard !addresses.isEmpty else { return nil }
     let ports = (spec.ports ?? []).compactMap { port in
-      HostPort.Transport(port.transport).flatMap { transport in
+      HostPort.Transport(port.effectiveProtocol).flatMap { transport in
         UInt16(exactly: port.port).map { HostPort(transport, $0) }
       }
     }
@@ -27,10 +27,11 @@ extension HostedService {
     let endpoints = snapshot.endpoints
     self.init(
       addresses: addresses,
-      announced: isAnnounced ? Set((try? snapshot.eligibility.get())?.addresses ?? []) : [],
-      ports: Set(ports), sourceRanges: sources, hasEndpoints: endpoints.exist,
+      announcedAddresses: isAnnounced
+        ? Set((try? snapshot.eligibility.get())?.addresses ?? []) : [],
+      ports: Set(ports), sourceRanges: sources, hasEndpoints: endpoints.hasAny,
       hasUsableEndpoint: info.hasLocalTrafficPolicy
-        ? endpoints.count(on: node) > 0 : endpoints.exist)
+        ? endpoints.count(on: node) > 0 : endpoints.hasAny)
   }
 
   private static let unmatchableRange = CIDRBlock(.v4(IPv4Address(rawValue: 0)))

@@ -24,7 +24,7 @@ enum ThirdPartyFilters {
     try? await NetworkThread.run(name: "nftables") {
       let socket = try NetfilterSocket()
       let chains = Set(try socket.droppingChains().map { "chain \($0) drops packets" })
-      return chains.sorted() + HostTable.listing(socket)
+      return chains.sorted() + HostTable.listElements(from: socket)
     }
   }
 
@@ -32,7 +32,7 @@ enum ThirdPartyFilters {
     _ chains: [DroppingChain], on addresses: [IPAddress]
   ) -> [SpeakerResponse.Filter] {
     var filters: [SpeakerResponse.Filter] = []
-    for chain in chains where !isKnown(chain) {
+    for chain in chains where !belongsToMetalLBOrKubeProxy(chain) {
       var filter = SpeakerResponse.Filter(chain: chain.description)
       if let matchedValues = chain.matchedValues {
         guard let address = addresses.first(where: { matchedValues.contains($0.bytes) }) else {
@@ -47,7 +47,7 @@ enum ThirdPartyFilters {
 
   /// Whether the chain belongs to MetalLB or kube-proxy. kube-proxy drops the traffic that `loadBalancerSourceRanges`
   /// excludes.
-  private static func isKnown(_ chain: DroppingChain) -> Bool {
+  private static func belongsToMetalLBOrKubeProxy(_ chain: DroppingChain) -> Bool {
     [HostTable.name, HandoverTable.name, "kube-proxy"].contains(chain.table)
       || chain.name.hasPrefix("KUBE-")
   }

@@ -81,7 +81,7 @@ extension LocalInterfaces {
       }
     }
     self.init(Dictionary(supportByName) { first, _ in first })
-    requiringExplicitSelection = Set(
+    explicitOnlyNames = Set(
       statuses.filter { $0.responderInterface?.requiresExplicitSelection == true }.map(\.name))
   }
 }

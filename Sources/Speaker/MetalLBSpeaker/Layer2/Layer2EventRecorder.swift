@@ -50,13 +50,13 @@ struct Layer2EventRecorder: Sendable {
     switch change.outcome {
     case .announced(let announcement):
       if let missingInterfaces = announcement.missingInterfaces,
-        missingInterfaces != change.previous?.announcement?.missingInterfaces
+        missingInterfaces != change.previousOutcome?.announcement?.missingInterfaces
       {
         record(missingInterfaces, on: service)
       }
       let ignored = announcement.ignoredEntries
-      if !ignored.isEmpty, ignored != change.previous?.announcement?.ignoredEntries {
-        base.recordIgnored(ignored, of: key, service)
+      if !ignored.isEmpty, ignored != change.previousOutcome?.announcement?.ignoredEntries {
+        base.recordIgnoredIngress(ignored, of: key, service)
       }
       let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
       if !lost.isEmpty {
@@ -93,7 +93,7 @@ struct Layer2EventRecorder: Sendable {
       }
     case .yielded:
       base.logWithdrawal(
-        key, change.previousAddresses, reason: Layer2Ownership.Outcome.splitBrain)
+        key, change.previousAddresses, reason: Layer2Ownership.Outcome.splitBrainCode)
     }
   }
 

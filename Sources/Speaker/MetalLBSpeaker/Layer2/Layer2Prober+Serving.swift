@@ -12,7 +12,7 @@ import Timekeeping
 extension Layer2Prober {
   func updateAbsences() {
     let absences = gossip.servingSummary?.absences ?? [:]
-    enqueue(updateServing { $0.setAbsences(absences) }, isUrgent: true)
+    enqueue(updateServingProbes { $0.setAbsences(absences) }, isUrgent: true)
   }
 
   /// Adds probes to the backlog and wakes the workers that send them.
@@ -27,15 +27,15 @@ extension Layer2Prober {
 
   /// Sends the next probe of a kind and records its result. Returns false if no such probe is waiting.
   func sendNextProbe(_ kind: Probe.Kind) async -> Bool {
-    guard let probe = state.withLock({ $0.backlog.next(kind) }) else { return false }
+    guard let probe = state.withLock({ $0.backlog.takeNext(kind) }) else { return false }
     defer { state.withLock { $0.backlog.finish(probe) } }
-    guard state.withLock({ $0.servingProbes.contains(probe) }) else { return true }
+    guard state.withLock({ $0.servingProbes.isNeeded(probe) }) else { return true }
     var result = await send(probe)
     // Targets are updated with a delay, and a Service that has just changed is expected to fail.
     if !isCurrent(probe.target) { result = .notSent }
     let now = time.now
     let owner = probe.target.owner
-    let (delay, hasFailed) = updateServing { probes in
+    let (delay, hasFailed) = updateServingProbes { probes in
       let hadFailed = probes.failedOwners.contains(owner)
       let delay = probes.record(result, of: probe, now: now)
       return (delay, !hadFailed && probes.failedOwners.contains(owner))
@@ -48,7 +48,7 @@ extension Layer2Prober {
   }
 
   /// Changes the state, and publishes the failed owners if they have changed.
-  private func updateServing<Value: Sendable>(_ change: (inout ServingProbePolicy) -> Value)
+  private func updateServingProbes<Value: Sendable>(_ change: (inout ServingProbePolicy) -> Value)
     -> Value
   {
     state.withLock { state in
@@ -62,7 +62,7 @@ extension Layer2Prober {
   }
 
   private func isCurrent(_ target: ServingProbePolicy.Target) -> Bool {
-    guard let view = view.current else { return false }
+    guard let view = viewStore.current else { return false }
     let snapshot = informers.snapshot(of: target.service, in: view)
     return ServingProbePolicy.Target(snapshot, owner: target.owner) == target
   }
@@ -71,7 +71,7 @@ extension Layer2Prober {
     let target = probe.target
     switch probe.kind {
     case .healthCheck:
-      let addresses = view.current?.cluster.nodes[target.owner]?.addresses ?? []
+      let addresses = viewStore.current?.cluster.nodes[target.owner]?.addresses ?? []
       guard let address = addresses.first(where: { $0.family == target.address.family }) else {
         return .notSent
       }
@@ -82,7 +82,7 @@ extension Layer2Prober {
       }
       var request = LinkProbeRequest(
         addresses: [target.address], ports: [probe.port], interfaces: target.interfaces)
-      request.node = links
+      request.targetNode = links
       let results = await backend.probeLinks(request).connections.map { connection -> ProbeResult in
         switch connection.outcome {
         case .open: .success
@@ -98,31 +98,33 @@ extension Layer2Prober {
 
 /// The TCP probes that are due. Urgent probes are sent first, and a probe is never sent concurrently with itself.
 struct ProbeBacklog {
-  private var urgent: [ServingProbePolicy.Probe] = []
-  private var routine: [ServingProbePolicy.Probe] = []
-  private var inFlight: [ServingProbePolicy.Probe] = []
+  private var urgentProbes: [ServingProbePolicy.Probe] = []
+  private var routineProbes: [ServingProbePolicy.Probe] = []
+  private var inFlightProbes: [ServingProbePolicy.Probe] = []
 
   mutating func add(_ probe: ServingProbePolicy.Probe, isUrgent: Bool) {
-    guard !urgent.contains(probe) else { return }
+    guard !urgentProbes.contains(probe) else { return }
     if isUrgent {
-      routine.removeAll { $0 == probe }
-      urgent.append(probe)
-    } else if !routine.contains(probe) {
-      routine.append(probe)
+      routineProbes.removeAll { $0 == probe }
+      urgentProbes.append(probe)
+    } else if !routineProbes.contains(probe) {
+      routineProbes.append(probe)
     }
   }
 
   /// Removes and returns the next probe of a kind. Call ``finish(_:)`` once its result has been recorded.
-  mutating func next(_ kind: ServingProbePolicy.Probe.Kind) -> ServingProbePolicy.Probe? {
-    let isReady = { [inFlight] (probe: ServingProbePolicy.Probe) in
-      probe.kind == kind && !inFlight.contains(probe)
+  mutating func takeNext(_ kind: ServingProbePolicy.Probe.Kind) -> ServingProbePolicy.Probe? {
+    let isReady = { [inFlightProbes] (probe: ServingProbePolicy.Probe) in
+      probe.kind == kind && !inFlightProbes.contains(probe)
     }
     let probe =
-      urgent.firstIndex(where: isReady).map { urgent.remove(at: $0) }
-      ?? routine.firstIndex(where: isReady).map { routine.remove(at: $0) }
-    if let probe { inFlight.append(probe) }
+      urgentProbes.firstIndex(where: isReady).map { urgentProbes.remove(at: $0) }
+      ?? routineProbes.firstIndex(where: isReady).map { routineProbes.remove(at: $0) }
+    if let probe { inFlightProbes.append(probe) }
     return probe
   }
 
-  mutating func finish(_ probe: ServingProbePolicy.Probe) { inFlight.removeAll { $0 == probe } }
+  mutating func finish(_ probe: ServingProbePolicy.Probe) {
+    inFlightProbes.removeAll { $0 == probe }
+  }
 }

@@ -51,7 +51,7 @@ final class Layer2Prober: Reconciler {
   let backend: any Layer2Backend
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
-  let view: SpeakerViewStore
+  let viewStore: SpeakerViewStore
   let events: Layer2EventRecorder
   let runProbe: TCPProbe.Runner
   let time: TimeSource
@@ -62,14 +62,14 @@ final class Layer2Prober: Reconciler {
 
   init(
     manager: Manager, backend: any Layer2Backend, interfacesLoaded: Latch, options: SpeakerOptions,
-    informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
+    informers: SpeakerInformers, gossip: SpeakerGossip, viewStore: SpeakerViewStore,
     events: Layer2EventRecorder, runProbe: @escaping TCPProbe.Runner
   ) {
     self.backend = backend
     self.interfacesLoaded = interfacesLoaded
     self.informers = informers
     self.gossip = gossip
-    self.view = view
+    self.viewStore = viewStore
     self.events = events
     self.runProbe = runProbe
     queue = manager.makeQueue()
@@ -128,7 +128,7 @@ final class Layer2Prober: Reconciler {
       var request = LinkProbeRequest(
         addresses: due.flatMap { $0.target.addresses }, ports: [], interfaces: interfaces)
       request.stopsAtFirstReply = true
-      request.hosts = due.reduce(into: [:]) { $0.merge($1.hosts) { first, _ in first } }
+      request.knownMACAddresses = due.reduce(into: [:]) { $0.merge($1.hosts) { first, _ in first } }
       let result = await backend.probeLinks(request)
       let hosts = Dictionary(result.replies.map { ($0.address, $0.macAddress) }) {
         first, _ in first
@@ -169,7 +169,7 @@ final class Layer2Prober: Reconciler {
 
   /// Updates the ``AnnouncedLinks`` in this node's gossip metadata.
   private func publishLinkAddresses() throws -> ReconcileResult {
-    guard let gossipAddress, let view = view.current else { return .done }
+    guard let gossipAddress, let view = viewStore.current else { return .done }
     // The addresses of a VRRP interface move between hosts, so they do not show that this node is alive.
     let usable = Set(
       backend.interfaces.filter { $0.responderInterface?.requiresExplicitSelection == false }.map(

@@ -57,7 +57,7 @@ extension Layer2Reconciler {
   }
 
   private func handleInterfaceChange() {
-    view.update(backend.kernelAddresses)
+    viewStore.update(backend.kernelAddresses)
     interfacesLoaded.open()
     publishInterfaces()
     for (name, outcome) in state.withLock({ Array($0.ownership.outcomes) }) {
@@ -77,7 +77,7 @@ extension Layer2Reconciler {
     // Hold the lock so that changes are published in order.
     state.withLock { state in
       let interfaces = backend.interfaces
-      if let delay = state.carrierLoss.delay(
+      if let delay = state.carrierLossDebouncer.delay(
         for: interfaces, gossipAddress: gossipAddress, kernel: backend.kernelAddresses,
         now: time.now)
       {

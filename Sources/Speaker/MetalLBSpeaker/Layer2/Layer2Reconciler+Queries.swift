@@ -52,7 +52,7 @@ extension Layer2Reconciler {
     }
     // A node that is partitioned or whose speaker is down keeps its addresses, but gossip does not reach it.
     let members = view.cluster.members.subtracting(view.cluster.restartingMembers.keys)
-      .subtracting(view.cluster.partitioned)
+      .subtracting(view.cluster.partitionedMembers)
     var status = SpeakerResponse.State(
       outcome: outcome?.apiValue, reason: outcome?.reason?.code, links: links,
       members: members.count)
@@ -61,7 +61,7 @@ extension Layer2Reconciler {
     status.unseen = unseen.isEmpty ? nil : Array(unseen.prefix(50))
     if let target {
       let sent = backend.sentFrames(for: target.service.addresses)
-      (status.gratuitousSent, status.requestsAnswered) = (sent.gratuitous, sent.replies)
+      (status.gratuitousSent, status.requestsAnswered) = (sent.gratuitousFrames, sent.replies)
     }
     return status
   }
@@ -101,7 +101,7 @@ extension SpeakerResponse.Neighbor {
   fileprivate init(_ reply: LinkProbeResult.Reply) {
     self.init(
       address: "\(reply.address)", interface: reply.interface, from: "\(reply.macAddress)",
-      node: reply.peer, microseconds: reply.delay.microseconds)
+      node: reply.peerName, microseconds: reply.delay.microseconds)
   }
 }
 

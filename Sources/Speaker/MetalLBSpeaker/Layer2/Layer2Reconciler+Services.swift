@@ -27,9 +27,9 @@ extension Layer2Reconciler {
     let name = service.key
     record(change, of: service, in: view.cluster)
     // The first decision also updates any existing status objects. Most Services have none.
-    if change.previous?.announcement != change.outcome.announcement
+    if change.previousOutcome?.announcement != change.outcome.announcement
       || change.previousAddresses != change.addresses || change.togglesOwnerRecording
-      || change.previous == nil && !statusCache.objects(about: name).isEmpty
+      || change.previousOutcome == nil && !statusCache.objects(about: name).isEmpty
     {
       statusWriter.schedule(name)
     }
@@ -95,13 +95,13 @@ extension Layer2Reconciler {
   /// Returns how a previous owner left, or nil if it is still a working member.
   private func departure(of node: String, from cluster: ClusterView) -> Takeover.Departure? {
     // A node without kube-proxy's rules counts as failed, although its speaker is running.
-    if cluster.kubeProxyFailed.contains(node) { return Takeover.Departure() }
+    if cluster.kubeProxyFailedMembers.contains(node) { return Takeover.Departure() }
     // A member that is temporarily down may hand its addresses to other nodes. See `onRestart`.
     return cluster.members.contains(node) && cluster.restartingMembers[node] == nil
       ? nil : gossip.departure(of: node)
   }
 
-  func review(_ service: ServiceSnapshot, in view: SpeakerView) {
+  func performDeferredChecks(for service: ServiceSnapshot, in view: SpeakerView) {
     let now = time.now
     let owner = state.withLock {
       $0.ownership.ownerToMonitor(of: service, cluster: view.cluster, now: now)
@@ -131,12 +131,12 @@ extension Layer2Reconciler.State {
     of service: NamespacedName, _ outcome: Layer2Ownership.Outcome, now: ContinuousClock.Instant
   ) -> String? {
     guard case .yielded(_, let winner) = outcome else {
-      if !yielded.isEmpty { yielded[service] = nil }
+      if !yieldedServices.isEmpty { yieldedServices[service] = nil }
       return nil
     }
-    let (since, isReported) = yielded[service] ?? (now, false)
+    let (since, isReported) = yieldedServices[service] ?? (now, false)
     let isDue = now - since >= SplitBrainResolver.observationLifetime
-    yielded[service] = (since, isReported || isDue)
+    yieldedServices[service] = (since, isReported || isDue)
     return isDue && !isReported ? winner : nil
   }
 }

@@ -33,7 +33,7 @@ extension Layer2Reconciler {
       return announced
     }
     events.recordShutdown(
-      withdrawing: announced, isLastSpeaker: view.current?.hasOtherMembers != true)
+      withdrawing: announced, isLastSpeaker: viewStore.current?.hasOtherMembers != true)
     _ = try? await time.withTimeout(Self.statusCleanupTimeout) {
       for name in announced.keys.sorted() {
         _ = try await self.statusWriter.reconcile(name, source: self)
@@ -43,7 +43,7 @@ extension Layer2Reconciler {
 
   /// Whether this node keeps its addresses while its speaker restarts.
   private func isGracefulRestart(_ cause: ShutdownCause) -> Bool {
-    guard cause == .departure(.restart), let view = view.current else { return false }
+    guard cause == .departure(.restart), let view = viewStore.current else { return false }
     return view.hasOtherMembers && view.cluster.extensions.contains(.gracefulRestart)
   }
 }

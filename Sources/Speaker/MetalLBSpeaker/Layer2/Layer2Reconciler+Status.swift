@@ -10,12 +10,12 @@ extension Layer2Reconciler: NodeStatusSource {
   /// Handles a change to any node's status object.
   func handleStatusChange(_ change: Change<ServiceL2Status>) {
     if let name = change.new?.subject ?? change.old?.subject,
-      state.withLock({ $0.ownership.owners.tracks(name) })
+      state.withLock({ $0.ownership.owners.isConfiguredForRecording(name) })
     {
       queue.add(.service(name))
     }
     if let new = change.new, new.status != change.old?.status, let node = new.node {
-      view.recordStatusWrite(by: node)
+      viewStore.recordStatusWrite(by: node)
     }
   }
 

@@ -39,9 +39,9 @@ final class Layer2Reconciler: Advertiser {
   struct State {
     var ownership: Layer2Ownership
     var moveHistory: TakeoverHistory
-    var carrierLoss = CarrierLossDebouncer()
+    var carrierLossDebouncer = CarrierLossDebouncer()
     /// When each Service was yielded to a node that is missing from gossip, and whether that has been reported.
-    var yielded: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
+    var yieldedServices: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
     /// The backend's interfaces, cached in the form that every decision needs.
     var interfaces = (statuses: [InterfaceStatus](), local: LocalInterfaces([:]))
   }
@@ -51,7 +51,7 @@ final class Layer2Reconciler: Advertiser {
   private static let gracefulRestartPauseDuration = Duration.seconds(600)
 
   let queue: WorkQueue<Key>
-  let tracker: AnnouncementTracker
+  let coordinator: AnnouncementCoordinator
   /// The reconciler that runs the probes. The caller must add it to the manager separately.
   let prober: Layer2Prober
   let backend: any Layer2Backend
@@ -59,7 +59,7 @@ final class Layer2Reconciler: Advertiser {
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
   let gossipAddress: IPAddress?
-  let view: SpeakerViewStore
+  let viewStore: SpeakerViewStore
   /// The status objects of all nodes, which contain the recorded owners.
   let statusCache: NodeStatusCache<ServiceL2Status>
   let statusWriter: NodeStatusWriter<ServiceL2Status>
@@ -73,15 +73,16 @@ final class Layer2Reconciler: Advertiser {
 
   init(
     manager: Manager, backend: any Layer2Backend, options: SpeakerOptions, client: APIClient,
-    informers: SpeakerInformers, gossip: SpeakerGossip, view: SpeakerViewStore,
-    tracker: AnnouncementTracker, statuses: StatusReconciler, events: AnnouncementEventRecorder,
+    informers: SpeakerInformers, gossip: SpeakerGossip, viewStore: SpeakerViewStore,
+    coordinator: AnnouncementCoordinator, statuses: StatusReconciler,
+    events: AnnouncementEventRecorder,
     metrics: any MetricsFactory, runProbe: @escaping TCPProbe.Runner
   ) {
     self.backend = backend
     self.informers = informers
     self.gossip = gossip
-    self.view = view
-    self.tracker = tracker
+    self.viewStore = viewStore
+    self.coordinator = coordinator
     self.events = Layer2EventRecorder(events, informers: informers, metrics: metrics)
     queue = manager.makeQueue()
     time = manager.time
@@ -94,7 +95,8 @@ final class Layer2Reconciler: Advertiser {
     statusWriter = statuses.makeWriter(for: statusCache)
     prober = Layer2Prober(
       manager: manager, backend: backend, interfacesLoaded: interfacesLoaded, options: options,
-      informers: informers, gossip: gossip, view: view, events: self.events, runProbe: runProbe)
+      informers: informers, gossip: gossip, viewStore: viewStore, events: self.events,
+      runProbe: runProbe)
     state = Mutex(
       State(
         ownership: Layer2Ownership(policy: policy),
@@ -128,16 +130,16 @@ final class Layer2Reconciler: Advertiser {
     prober.queue.add(.linkAddresses)
     // Assign owners before the Services are queued, so that each Service is reconciled only once.
     assignOwners(in: view.cluster)
-    let nodes = view.addresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }
+    let nodes = view.nodeAddresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }
     backend.setPeers(view.peerMetadata.peers(of: view.node, nodes: nodes))
   }
 
   func reconcile(_ key: Key) -> ReconcileResult {
     switch key {
     case .service(let name):
-      tracker.reconcile(name, with: self)
+      coordinator.reconcile(name, with: self)
     case .assignOwners:
-      if let cluster = view.current?.cluster { assignOwners(in: cluster) }
+      if let cluster = viewStore.current?.cluster { assignOwners(in: cluster) }
     case .reannounce:
       for address in state.withLock(\.ownership.announcedAddresses) { backend.defend(address) }
     case .publishInterfaces:

@@ -5,7 +5,7 @@ import KubernetesAPI
 import Logging
 import Timekeeping
 
-extension ClusterViewReconciler {
+extension SpeakerViewReconciler {
   /// The inputs and the state of ``Key/configurationCheck``.
   struct ConfigurationCheck {
     /// Returns the warnings from components other than advertisers. Those components log their warnings themselves.
@@ -15,12 +15,12 @@ extension ClusterViewReconciler {
     var isEnabled = false
     var delayedWarnings = DelayedWarnings()
     /// The advertiser problems that were last reported.
-    var problems: [ConfigurationProblem] = []
+    var reportedProblems: [ConfigurationProblem] = []
   }
 
   /// Starts checking the configuration. Call this once the advertisers have read this node's interfaces.
   func enableConfigurationCheck() {
-    check.isEnabled = true
+    configurationCheck.isEnabled = true
     store.scheduleConfigurationCheck()
   }
 
@@ -30,8 +30,8 @@ extension ClusterViewReconciler {
   /// that a peer needs, or if a peer's password Secret is empty. A single missing interface is not an error, because
   /// nodes differ. The controller reports other likely mistakes once for all nodes.
   func checkConfiguration() {
-    guard check.isEnabled, var assessment = configuration.current else { return }
-    let advertisers = tracker.advertisers
+    guard configurationCheck.isEnabled, var assessment = configuration.current else { return }
+    let advertisers = coordinator.advertisers
     let warnings =
       informers.node(named: options.nodeName).map { node in
         advertisers.flatMap {
@@ -39,13 +39,17 @@ extension ClusterViewReconciler {
         }
       } ?? []
     let problems = advertisers.flatMap { $0.problems }
-    assessment.warnings = warnings + check.otherWarnings()
+    assessment.warnings = warnings + configurationCheck.otherWarnings()
     assessment.problems += problems
-    check.stateWriter.report(assessment)
-    for problem in problems where !check.problems.contains(problem) { record(problem) }
-    check.problems = problems
-    for warning in check.delayedWarnings.takeDue(warnings, now: time.now) { record(warning) }
-    if check.delayedWarnings.hasPendingReports {
+    configurationCheck.stateWriter.report(assessment)
+    for problem in problems where !configurationCheck.reportedProblems.contains(problem) {
+      record(problem)
+    }
+    configurationCheck.reportedProblems = problems
+    for warning in configurationCheck.delayedWarnings.takeDue(warnings, now: time.now) {
+      record(warning)
+    }
+    if configurationCheck.delayedWarnings.hasPendingReports {
       queue.add(.configurationCheck, after: DelayedWarnings.delay)
     }
   }

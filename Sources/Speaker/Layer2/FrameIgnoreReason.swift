@@ -1,5 +1,5 @@
 /// The reason why a frame gets no reply.
-package enum IgnoredFrame: String, Error, Hashable, Sendable, CaseIterable {
+package enum FrameIgnoreReason: String, Error, Hashable, Sendable, CaseIterable {
   /// The frame arrived on an interface that the responder does not use, or does not use for this address family.
   case unusedInterface
   /// The frame is too short for its type.
@@ -35,7 +35,7 @@ package enum IgnoredFrame: String, Error, Hashable, Sendable, CaseIterable {
   case rateLimited
 }
 
-extension IgnoredFrame {
+extension FrameIgnoreReason {
   init(_ error: ARPPacket.DecodingError) {
     switch error {
     case .truncated: self = .truncated

@@ -2,7 +2,7 @@ import NetworkAddresses
 
 /// An ARP request or neighbor solicitation that asks which host owns an address. By default, the ARP request is a
 /// probe, which updates no neighbor cache (RFC 5227 §1.1).
-struct AddressRequest {
+struct AddressProbeFrame {
   /// The complete Ethernet frame.
   let frame: [UInt8]
 

@@ -9,7 +9,7 @@ import Timekeeping
 ///
 /// This is the part of reconciling a Service that is the same for all protocols: mapping changes to Services, the
 /// initial sync, and waiting for kube-proxy's rules.
-final class AnnouncementTracker: Sendable {
+final class AnnouncementCoordinator: Sendable {
   private struct State {
     var advertisers: [any Advertiser] = []
     /// The advertisers whose initial sync has started. Changes are queued only for these advertisers.
@@ -20,35 +20,35 @@ final class AnnouncementTracker: Sendable {
     var results: [String: [NamespacedName: AnnouncementResult]] = [:]
     var burst = AnnouncementBurst()
     var isStopped = false
-    var handlers: [@Sendable (NamespacedName) -> Void] = []
+    var changeHandlers: [@Sendable (NamespacedName) -> Void] = []
   }
 
   private let informers: SpeakerInformers
-  private let view: SpeakerViewStore
+  private let viewStore: SpeakerViewStore
   private let kubeProxy: KubeProxyProber
   private let metrics: SpeakerMetrics
   private let time: TimeSource
-  private let started = Latch()
-  private let synced = Latch()
+  private let startLatch = Latch()
+  private let initialSyncLatch = Latch()
   private let state = Mutex(State())
 
   init(
-    informers: SpeakerInformers, view: SpeakerViewStore, kubeProxy: KubeProxyProber,
+    informers: SpeakerInformers, viewStore: SpeakerViewStore, kubeProxy: KubeProxyProber,
     metrics: SpeakerMetrics, time: TimeSource
   ) {
     self.informers = informers
-    self.view = view
+    self.viewStore = viewStore
     self.kubeProxy = kubeProxy
     self.metrics = metrics
     self.time = time
     // The first view covers all Services, so earlier changes are not queued.
     informers.services.onChange { [self] change in
       for advertiser in advertisers { advertiser.prepare(for: change) }
-      guard view.current != nil else { return }
+      guard viewStore.current != nil else { return }
       informers.services(affectedBy: change).forEach(handleChange)
     }
     informers.endpointSlices.onChange { [self] change in
-      guard view.current != nil else { return }
+      guard viewStore.current != nil else { return }
       let (old, new) = (change.old?.service, change.new?.service)
       if let old, old != new { handleChange(of: old) }
       if let new { handleChange(of: new) }
@@ -62,7 +62,7 @@ final class AnnouncementTracker: Sendable {
   }
 
   /// Lets the advertisers start their initial sync. The view must be complete.
-  func start() { started.open() }
+  func start() { startLatch.open() }
 
   /// Stops reconciling Services because the process is shutting down.
   func stop() { state.withLock { $0.isStopped = true } }
@@ -71,7 +71,7 @@ final class AnnouncementTracker: Sendable {
 
   /// Registers a handler that is called when a Service, its endpoints or an advertiser's result for it changes.
   func onChange(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
-    state.withLock { $0.handlers.append(handler) }
+    state.withLock { $0.changeHandlers.append(handler) }
   }
 
   /// Returns whether this node announces a Service over any protocol.
@@ -80,10 +80,10 @@ final class AnnouncementTracker: Sendable {
   }
 
   /// Whether every advertiser has reconciled every Service in the initial list.
-  var hasSynced: Bool { synced.isOpen }
+  var hasSynced: Bool { initialSyncLatch.isOpen }
 
   /// Returns once ``hasSynced`` is true. Throws `CancellationError`.
-  func waitForInitialSync() async throws { try await synced.wait() }
+  func waitForInitialSync() async throws { try await initialSyncLatch.wait() }
 
   /// Whether Services are waiting to be reconciled.
   var isBusy: Bool {
@@ -113,15 +113,15 @@ final class AnnouncementTracker: Sendable {
 
   private func handleChange(of service: NamespacedName) {
     enqueue(service)
-    view.scheduleReview(of: service)
-    for handler in state.withLock(\.handlers) { handler(service) }
+    viewStore.scheduleDeferredChecks(for: service)
+    for handler in state.withLock(\.changeHandlers) { handler(service) }
   }
 
   // MARK: Reconciling
 
   /// Waits for the view and the advertiser's backend, and then reconciles every Service in the initial list.
   func performInitialSync(of advertiser: some Advertiser) async throws {
-    try await started.wait()
+    try await startLatch.wait()
     try await advertiser.waitUntilBackendIsReady()
     state.withLock { $0.activeAdvertisers.append(advertiser) }
     for service in informers.services.store.keys {
@@ -137,7 +137,7 @@ final class AnnouncementTracker: Sendable {
       state.syncedProtocols.insert(name)
       return state.syncedProtocols.count == state.advertisers.count
     }
-    if isLast { synced.open() }
+    if isLast { initialSyncLatch.open() }
   }
 
   /// Reconciles a Service for one advertiser. Does nothing after ``stop()``.
@@ -146,7 +146,7 @@ final class AnnouncementTracker: Sendable {
   func reconcile(
     _ service: NamespacedName, with advertiser: some Advertiser, isInitial: Bool = false
   ) {
-    guard !state.withLock(\.isStopped), let view = view.current else { return }
+    guard !state.withLock(\.isStopped), let view = viewStore.current else { return }
     metrics.updates.increment()
     var snapshot = informers.snapshot(of: service, in: view)
     snapshot.pendingAddresses = kubeProxy.addressesWithoutRules(of: snapshot, isInitial: isInitial)
@@ -157,7 +157,7 @@ final class AnnouncementTracker: Sendable {
       if !isInitial, (old == .announced) != (result == .announced) {
         state.burst.recordChange(now: time.now)
       }
-      return new == old ? [] : state.handlers
+      return new == old ? [] : state.changeHandlers
     }
     for handler in handlers { handler(service) }
   }

@@ -5,14 +5,14 @@ import Logging
 import MetalLBAPI
 import Timekeeping
 
-extension ClusterViewReconciler {
-  /// The state of ``Key/review(_:)``.
-  struct ServiceReviews {
+extension SpeakerViewReconciler {
+  /// The state of ``Key/deferredChecks(_:)``.
+  struct DeferredCheckState {
     fileprivate var electionCache = ElectionCache()
     fileprivate var states: [NamespacedName: ServiceAnnouncementState] = [:]
-    fileprivate var counts: [ServiceAnnouncementState: Int] = [:]
+    fileprivate var countsByState: [ServiceAnnouncementState: Int] = [:]
     /// The Services that no node announces, with the time at which each is reported next.
-    fileprivate var unannounced:
+    fileprivate var unannouncedServices:
       [NamespacedName: (reason: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
   }
 
@@ -24,32 +24,38 @@ extension ClusterViewReconciler {
 
   /// Does the low-priority work for a Service shortly after a change. It counts the cluster's Services by state,
   /// reports those that no node announces, and lets advertisers check the Services of other nodes.
-  func review(_ service: NamespacedName) {
+  func performDeferredChecks(for service: NamespacedName) {
     guard let view = store.current else { return }
     let snapshot = informers.snapshot(of: service, in: view)
     let reason = UnannouncedReason(
       snapshot, cluster: view.cluster, ignoresExclusionLabel: options.ignoresExclusionLabel,
-      cache: &reviews.electionCache)
+      cache: &deferredCheckState.electionCache)
     let announcementState = snapshot.announcementState(reason: reason)
-    let old = exchange(&reviews.states[service], with: announcementState)
+    let old = exchange(&deferredCheckState.states[service], with: announcementState)
     if old != announcementState {
-      if let old { reviews.counts[old, default: 0] -= 1 }
-      if let announcementState { reviews.counts[announcementState, default: 0] += 1 }
-      metrics.recordServiceCounts(reviews.counts)
+      if let old { deferredCheckState.countsByState[old, default: 0] -= 1 }
+      if let announcementState {
+        deferredCheckState.countsByState[announcementState, default: 0] += 1
+      }
+      metrics.recordServiceCounts(deferredCheckState.countsByState)
     }
-    for advertiser in tracker.advertisers { advertiser.review(snapshot, in: view) }
+    for advertiser in coordinator.advertisers {
+      advertiser.performDeferredChecks(for: snapshot, in: view)
+    }
     // The first member in alphabetical order reports for the whole cluster.
-    if let reason, view.cluster.members.min() == view.node, !tracker.isAnnounced(service) {
+    if let reason, view.cluster.members.min() == view.node, !coordinator.isAnnounced(service) {
       reportWhenDue(reason, of: service)
     } else {
-      reviews.unannounced[service] = nil
+      deferredCheckState.unannouncedServices[service] = nil
     }
   }
 
   /// Reports why no node announces a Service if the report is due, and schedules the next check.
   private func reportWhenDue(_ reason: UnannouncedReason, of key: NamespacedName) {
     let now = time.now
-    let scheduled = reviews.unannounced[key].flatMap { $0.reason == reason ? $0.due : nil }
+    let scheduled = deferredCheckState.unannouncedServices[key].flatMap {
+      $0.reason == reason ? $0.due : nil
+    }
     var due = scheduled ?? now + Self.reportDelay
     if due <= now {
       due = now + Self.reportInterval
@@ -62,7 +68,7 @@ extension ClusterViewReconciler {
           "no node is announcing the Service: \(reason)", on: service)
       }
     }
-    reviews.unannounced[key] = (reason, due)
-    store.scheduleReview(of: key, after: due - now)
+    deferredCheckState.unannouncedServices[key] = (reason, due)
+    store.scheduleDeferredChecks(for: key, after: due - now)
   }
 }

@@ -17,7 +17,7 @@ import Timekeeping
 /// again. While the API server is unreachable, the informers' caches and all announcements stay unchanged.
 ///
 /// Failover depends on this reconciler, so it never performs I/O while reconciling.
-actor ClusterViewReconciler: Reconciler {
+actor SpeakerViewReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     /// Rebuilds the configuration.
     case configuration
@@ -26,40 +26,40 @@ actor ClusterViewReconciler: Reconciler {
     /// Reports the parts of the configuration that this node cannot satisfy.
     case configurationCheck
     /// Updates the Service count metrics, and reports the Service if no node announces it.
-    case review(NamespacedName)
+    case deferredChecks(NamespacedName)
   }
 
   nonisolated let store: SpeakerViewStore
   nonisolated let informers: SpeakerInformers
   let options: SpeakerOptions
-  let tracker: AnnouncementTracker
+  let coordinator: AnnouncementCoordinator
   let configuration: ConfigurationTracker
   let recorder: EventRecorder
   let metrics: SpeakerMetrics
   let time: TimeSource
   let logger: Logger
-  var check: ConfigurationCheck
-  var reviews = ServiceReviews()
+  var configurationCheck: ConfigurationCheck
+  var deferredCheckState = DeferredCheckState()
   private nonisolated let gossip: SpeakerGossip
   private var cluster: ClusterView?
   private var peerMetadata = PeerMetadataCache()
   /// The startup grace period, or nil until the first attempt to join the gossip cluster has finished.
   private var startupGracePeriod: StartupGracePeriod?
-  private var addresses: [String: [IPAddress]] = [:]
+  private var addressesByNode: [String: [IPAddress]] = [:]
   private var nodesWithoutSpeaker: Set<String> = []
   private var configuredAddresses: Set<IPAddress>?
 
   init(
     manager: Manager, options: SpeakerOptions, store: SpeakerViewStore,
-    informers: SpeakerInformers, gossip: SpeakerGossip, tracker: AnnouncementTracker,
-    check: ConfigurationCheck, recorder: EventRecorder, metrics: SpeakerMetrics
+    informers: SpeakerInformers, gossip: SpeakerGossip, coordinator: AnnouncementCoordinator,
+    configurationCheck: ConfigurationCheck, recorder: EventRecorder, metrics: SpeakerMetrics
   ) {
     self.options = options
     self.store = store
     self.informers = informers
     self.gossip = gossip
-    self.tracker = tracker
-    self.check = check
+    self.coordinator = coordinator
+    self.configurationCheck = configurationCheck
     self.recorder = recorder
     self.metrics = metrics
     time = manager.time
@@ -83,7 +83,7 @@ actor ClusterViewReconciler: Reconciler {
       },
       Watch(waitForSync: informers.waitForSync) { [informers, gossip] enqueue in
         informers.configuration.onChange { enqueue(.configuration) }
-        informers.speakers?.onChange { enqueue(.cluster) }
+        informers.speakerPods?.onChange { enqueue(.cluster) }
         gossip.onChange { enqueue(.cluster) }
       },
     ]
@@ -100,7 +100,7 @@ actor ClusterViewReconciler: Reconciler {
     case .configuration: publishView(hasChanged: loadConfiguration())
     case .cluster: publishView(hasChanged: loadCluster())
     case .configurationCheck: checkConfiguration()
-    case .review(let service): review(service)
+    case .deferredChecks(let service): performDeferredChecks(for: service)
     }
     return .done
   }
@@ -112,11 +112,11 @@ actor ClusterViewReconciler: Reconciler {
     let view = SpeakerView(
       node: options.nodeName, configuration: configuration, cluster: cluster,
       peerMetadata: peerMetadata,
-      addresses: addresses, nodesWithoutSpeaker: nodesWithoutSpeaker,
+      nodeAddresses: addressesByNode, nodesWithoutSpeaker: nodesWithoutSpeaker,
       configuredAddresses: configuredAddresses)
     store.publish(view)
-    tracker.apply(view)
-    for service in informers.services.store.keys { store.scheduleReview(of: service) }
+    coordinator.apply(view)
+    for service in informers.services.store.keys { store.scheduleDeferredChecks(for: service) }
   }
 
   /// Reloads the configuration and reports its problems. Returns whether the configuration has changed.
@@ -150,8 +150,8 @@ actor ClusterViewReconciler: Reconciler {
   /// Rebuilds every part of the view except the configuration. Returns whether any of them has changed.
   private func loadCluster() -> Bool {
     let nodes = informers.nodes.store.values
-    let speakers = informers.speakers?.all
-    let (old, oldPeerMetadata, oldAddresses) = (cluster, peerMetadata, addresses)
+    let speakers = informers.speakerPods?.all
+    let (old, oldPeerMetadata, oldAddresses) = (cluster, peerMetadata, addressesByNode)
     let now = time.now
     guard var view = makeClusterView(nodes: nodes, speakers: speakers, now: now) else {
       return false
@@ -160,7 +160,7 @@ actor ClusterViewReconciler: Reconciler {
     // Without `ownership: Balanced`, tenures have no effect and must not trigger a new view.
     if configuration.current?.configuration.balancesOwners != true { view.tenures = [:] }
     cluster = view
-    addresses = Dictionary(
+    addressesByNode = Dictionary(
       nodes.map { node in
         let addresses = node.status?.addresses ?? []
         return (node.metadata.name, addresses.compactMap { IPAddress($0.address) })
@@ -175,12 +175,12 @@ actor ClusterViewReconciler: Reconciler {
     logChange(from: old, to: view)
     return applyKernelAddresses(speakers: speakers) || old != view
       || oldPeerMetadata != peerMetadata
-      || oldAddresses != addresses
+      || oldAddresses != addressesByNode
   }
 
   /// Combines the Nodes with the members. Returns nil while this speaker is joining the gossip cluster.
   ///
-  /// - Parameter speakers: All speaker Pods, or nil to assume that every Node has one.
+  /// - Parameter speakerPods: All speaker Pods, or nil to assume that every Node has one.
   private func makeClusterView(
     nodes: [Node], speakers: [Pod]?, now: ContinuousClock.Instant
   ) -> ClusterView? {
@@ -201,21 +201,23 @@ actor ClusterViewReconciler: Reconciler {
       peerMetadata.update(metadata, nodes: Set(info.keys), running: running, absentees: absentees)
       let aliveNonMembers = store.withMissingSpeakers { missing in
         missing.update(running: running, members: metadata.keys, now: now)
-        return missing.confirmedAlive(now: now)
+        return missing.nodesConfirmedAlive(now: now)
       }
       let startup =
         self.startupGracePeriod
         ?? StartupGracePeriod(nodes: nodes, speakers: speakers ?? [], now: now)
       self.startupGracePeriod = startup
       let node = options.nodeName
-      let restarting = startup.restarting(
+      let restarting = startup.restartingSpeakers(
         among: gossip.earlierDepartures, members: metadata, now: now)
-      metadata = startup.members(metadata, localNode: node, now: now).merging(restarting) { $1 }
+      metadata = startup.addingAwaitedSpeakers(to: metadata, localNode: node, now: now).merging(
+        restarting
+      ) { $1 }
       var view = ClusterView(
         nodes: info, metadata: metadata, cache: peerMetadata,
         absentees: absentees.union(restarting.keys), suspects: gossip.suspects)
       view.aliveNonMembers = aliveNonMembers.subtracting([node])
-      view.partitioned = partitioned.intersection(view.members)
+      view.partitionedMembers = partitioned.intersection(view.members)
       return view
     }
   }
@@ -224,11 +226,11 @@ actor ClusterViewReconciler: Reconciler {
   private func applyKernelAddresses(speakers: [Pod]?) -> Bool {
     let old = (nodesWithoutSpeaker, configuredAddresses)
     let kernel = store.kernelAddresses
-    configuredAddresses = kernel?.configured
+    configuredAddresses = kernel?.configuredAddresses
     nodesWithoutSpeaker = []
     // If this kernel replies for every Service, the kernels of other nodes probably do, too.
     if let speakers, kernel?.repliesForServices != true {
-      nodesWithoutSpeaker = Set(addresses.keys.filter { !peerMetadata.contains($0) })
+      nodesWithoutSpeaker = Set(addressesByNode.keys.filter { !peerMetadata.contains($0) })
         .subtracting(cluster?.members ?? [])
         .subtracting(speakers.filter(\.isReady).compactMap { $0.spec?.nodeName })
     }
