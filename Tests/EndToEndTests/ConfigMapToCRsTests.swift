@@ -103,6 +103,14 @@ struct ConfigMapToCRsTests {
     #expect(outcome.files.keys.sorted() == ["old.yaml"])
   }
 
+  @Test(arguments: [("0", true), ("False", true), ("maybe", false)])
+  func `Boolean flags accept the same values as in Go`(value: String, isValid: Bool) async throws {
+    let outcome = try await run(
+      ["config.yaml": Self.legacyConfiguration], ["-only-data=1", "-stdout=\(value)"])
+    #expect(outcome.isSuccess == isValid, "\(outcome.errors)")
+    #expect((outcome.files["resources.yaml"] != nil) == isValid)
+  }
+
   struct Failure: CustomTestStringConvertible {
     var testDescription: String
     var text: String

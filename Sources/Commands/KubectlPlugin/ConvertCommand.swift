@@ -94,11 +94,10 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
     abstract: "Convert a ConfigMap in /var/input. Compatible with upstream's configmaptocrs tool.",
     shouldDisplay: false)
 
-  // Go's flag parser accepts one dash or two.
-
   /// The directory in which upstream's tool expects its files inside the container.
   static let directory = URL(filePath: "/var/input", directoryHint: .isDirectory)
 
+  // Like Go's flag parser, accept each option with one dash or two.
   @Option(
     name: [.customLong("source", withSingleDash: true), .customLong("source")],
     help: ArgumentHelp("Input file, relative to /var/input.", valueName: "file"))

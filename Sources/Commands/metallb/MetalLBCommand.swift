@@ -89,10 +89,16 @@ struct MetalLBCommand: AsyncParsableCommand {
   }
 
   /// Rewrites a Go-style `--flag=true` as `--flag`, and returns nil for `--flag=false`. Existing manifests use both.
+  ///
+  /// Accepts the values of Go's `strconv.ParseBool`. Any other value is left for the argument parser to reject.
   private static func normalizeBooleanFlag(_ argument: String) -> String? {
     for flag in booleanFlags
     where argument.hasPrefix("--\(flag)=") || argument.hasPrefix("-\(flag)=") {
-      return argument.hasSuffix("=false") ? nil : "--\(flag)"
+      switch argument.drop(while: { $0 != "=" }).dropFirst() {
+      case "1", "t", "T", "true", "True", "TRUE": return "--\(flag)"
+      case "0", "f", "F", "false", "False", "FALSE": return nil
+      default: return argument
+      }
     }
     return argument
   }
