@@ -1,5 +1,6 @@
 internal import KubernetesAPI
 package import MetalLBAPI
+import NetworkAddresses
 
 /// The bgpd and bfdd sessions, parsed from the JSON output of `vtysh`.
 package struct FRRSessions: Sendable, Hashable {
@@ -70,7 +71,7 @@ package struct FRRSessions: Sendable, Hashable {
     // FRR reports port -1 while there is no connection.
     let port = neighbor["portForeign"]?.integerValue.flatMap { $0 > 0 ? $0 : nil } ?? 179
     // The name of an unnumbered neighbor is its interface, without a port.
-    let isAddress = name.contains(".") || name.contains(":")
+    let isAddress = IPAddress(name) != nil
     let text = name.contains(":") ? "[\(name)]" : name
     let address = neighbor["hostForeign"]?.stringValue
     return BGPSession(

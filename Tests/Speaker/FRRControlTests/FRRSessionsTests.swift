@@ -14,7 +14,7 @@ import Testing
         "addressFamilyInfo": {"ipv4Unicast": {"sentPrefixCounter": 2},
           "ipv6Unicast": {"sentPrefixCounter": 3}}},
       "2001:db8::1": {"bgpState": "Active"}},
-     "red": {"vrfId": 7, "eth1": {"bgpState": "Idle"}}}
+     "red": {"vrfId": 7, "eth1.100": {"bgpState": "Idle"}}}
     """
   private static let bfd = """
     [{"multihop": false, "peer": "192.0.2.254", "vrf": "default", "status": "up"},
@@ -27,7 +27,7 @@ import Testing
   @Test func `Parses the sessions of every VRF`() throws {
     let sessions = try FRRSessions(bgp: Self.bgp, bfd: Self.bfd, bfdCounters: Self.counters)
     let bgp = sessions.bgp.sorted { $0.peer < $1.peer }
-    #expect(bgp.map(\.peer) == ["192.0.2.254:1179", "[2001:db8::1]:179", "eth1"])
+    #expect(bgp.map(\.peer) == ["192.0.2.254:1179", "[2001:db8::1]:179", "eth1.100"])
     #expect(bgp.map(\.vrf) == ["default", "default", "red"])
     #expect(bgp.map(\.isUp) == [true, false, false])
     #expect(bgp[0].announcedPrefixes == 5)
