@@ -76,8 +76,9 @@ package enum AESGCM {
     key: [UInt8], nonce: [UInt8], header: [UInt8], isEncrypting: Bool,
     _ body: (OpaquePointer) -> [UInt8]?
   ) -> [UInt8]? {
-    guard let cipher = cipher(keyLength: key.count), let context = EVP_CIPHER_CTX_new(),
-      let headerLength = Int32(exactly: header.count)
+    guard let cipher = cipher(keyLength: key.count),
+      let headerLength = Int32(exactly: header.count),
+      let context = EVP_CIPHER_CTX_new()
     else { return nil }
     defer { EVP_CIPHER_CTX_free(context) }
     var written: Int32 = 0

@@ -30,8 +30,8 @@
 /// If a node announces addresses on links other than the one that carries gossip, it is also probed on those links. A
 /// node that responds on all of them is considered partitioned rather than dead.
 ///
-/// Members do not have to agree on whether kernel probes are enabled. A member that receives no heartbeats probes the
-/// kernel instead.
+/// Members do not have to enable kernel probes at the same moment. A member that receives no heartbeats probes the kernel
+/// instead.
 struct NodeFailureDetector: Sendable {
   /// One kernel probe, which may consist of several connection attempts.
   struct KernelProbeState: Sendable {

@@ -148,6 +148,6 @@ import Testing
       _ = try? PrivateKey(pem: text)
     }
     #expect(throws: CryptographyError.self) { try Certificate(der: []) }
-    #expect((try? Certificate.all(inPEM: [])) ?? [] == [])
+    #expect(try Certificate.all(inPEM: []).isEmpty)
   }
 }

@@ -90,14 +90,14 @@ import Testing
       correlator.decide(makeContent("and more"), now: later, wallTime: wallClockTime) == .drop)
   }
 
-  @Test func `memory is bounded`() {
+  @Test func `memory is bounded`() throws {
     var correlator = EventCorrelator(component: "c", host: nil)
     for index in 0..<(EventCorrelator.capacity * 2 + 10) {
       _ = correlator.decide(makeContent(object: "o\(index)"), now: start, wallTime: wallClockTime)
     }
-    let mirror = Mirror(reflecting: correlator)
-    for child in mirror.children where child.label == "known" || child.label == "budgets" {
-      #expect(Mirror(reflecting: child.value).children.count <= EventCorrelator.capacity)
+    for name in ["entries", "budgets"] {
+      let dictionary = try #require(Mirror(reflecting: correlator).descendant(name))
+      #expect(Mirror(reflecting: dictionary).children.count <= EventCorrelator.capacity)
     }
   }
 

@@ -389,7 +389,10 @@ extension ConfiguredBGPAdvertisement {
     let scenario = BGPScenario("", .announce([])) {
       $0.advertisements = [.with { $0.attributes.linkBandwidth = .endpoints }]
     }
-    guard case .announce(let announcement) = scenario.decision else { return }
+    guard case .announce(let announcement) = scenario.decision else {
+      Issue.record("expected an announcement, got \(scenario.decision)")
+      return
+    }
     #expect(announcement.routes.map(\.attributes.linkBandwidth) == [nil])
   }
 }

@@ -68,11 +68,12 @@ struct BFDStateMachineTests {
   @Test func `The first packet is matched by address and later ones by discriminator`() throws {
     var harness = Harness()
     _ = harness.setSessions(Self.settings)
-    let localAddress = try #require(harness.advance().sentPackets.first?.myDiscr)
+    let localDiscriminator = try #require(harness.advance().sentPackets.first?.myDiscr)
     #expect(harness.receive(.down).sentPackets.map(\.yourDiscr) == [77])
-    #expect(harness.receive(.initialize, yourDiscr: localAddress).sentPackets.map(\.state) == [.up])
-    #expect(harness.receive(.up, yourDiscr: localAddress &+ 1) == [])
-    #expect(harness.receive(.up, from: Harness.localAddress, yourDiscr: localAddress) == [])
+    #expect(
+      harness.receive(.initialize, yourDiscr: localDiscriminator).sentPackets.map(\.state) == [.up])
+    #expect(harness.receive(.up, yourDiscr: localDiscriminator &+ 1) == [])
+    #expect(harness.receive(.up, from: Harness.localAddress, yourDiscr: localDiscriminator) == [])
     #expect(harness.receive(.down, from: Harness.localAddress) == [])
     #expect(harness.stateMachine.dropCounts == [.noSession: 3])
   }
@@ -132,8 +133,9 @@ struct BFDStateMachineTests {
     _ = harness.setSessions(Self.settings)
     #expect(harness.advance().kinds == [.singleHop])
     #expect(harness.receive(.down, kind: .multihop, timeToLive: 64).kinds == [.multihop])
-    let localAddress = try #require(harness.advance(by: .seconds(1)).sentPackets.first?.myDiscr)
-    _ = harness.receive(.up, kind: .multihop, timeToLive: 64, yourDiscr: localAddress)
+    let localDiscriminator = try #require(
+      harness.advance(by: .seconds(1)).sentPackets.first?.myDiscr)
+    _ = harness.receive(.up, kind: .multihop, timeToLive: 64, yourDiscr: localDiscriminator)
     #expect(harness.stateMachine.statuses.map(\.state) == [.up])
     #expect(harness.stateMachine.statuses.map(\.kind) == [.multihop])
     // A session that is up ignores packets of the other kind.
@@ -164,8 +166,9 @@ struct BFDStateMachineTests {
     _ = harness.setSessions(Self.settings)
     _ = harness.advance()
     _ = harness.receive(.down)
-    let localAddress = try #require(harness.advance(by: .seconds(1)).sentPackets.first?.myDiscr)
-    _ = harness.receive(.up, yourDiscr: localAddress)
+    let localDiscriminator = try #require(
+      harness.advance(by: .seconds(1)).sentPackets.first?.myDiscr)
+    _ = harness.receive(.up, yourDiscr: localDiscriminator)
     var settings = Self.settings
     settings.transmitInterval = .milliseconds(100)
     #expect(harness.setSessions(settings).sentPackets.map(\.isPoll) == [true])
@@ -215,7 +218,7 @@ struct BFDStateMachineTests {
   @Test func `Random packets cause no crash and at most two packets in response`() {
     var harness = Harness()
     _ = harness.setSessions(Self.settings)
-    let localAddress = harness.advance().sentPackets.first?.myDiscr ?? 0
+    let localDiscriminator = harness.advance().sentPackets.first?.myDiscr ?? 0
     var generator = SeededGenerator(seed: 2)
     for _ in 0..<50_000 {
       var bytes = (0..<Int.random(in: 0...30, using: &generator)).map { _ in
@@ -224,7 +227,9 @@ struct BFDStateMachineTests {
       if bytes.count >= 24 {
         (bytes[0], bytes[1], bytes[3]) = (0x20, bytes[1] & 0xfa, 24)
         if Bool.random(using: &generator) {
-          withUnsafeBytes(of: localAddress.bigEndian) { bytes.replaceSubrange(8..<12, with: $0) }
+          withUnsafeBytes(of: localDiscriminator.bigEndian) {
+            bytes.replaceSubrange(8..<12, with: $0)
+          }
         }
       }
       var actions: [Action] = []
