@@ -24,37 +24,37 @@ import Testing
 
   static let errorCases = [
     ErrorCase(
-      name: "plan without the file", arguments: ["plan", "-f", "/nonexistent"],
+      name: "plan with a missing file", arguments: ["plan", "-f", "/nonexistent"],
       expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
-      name: "convert without the file", arguments: ["convert", "-f", "/nonexistent"],
+      name: "convert with a missing file", arguments: ["convert", "-f", "/nonexistent"],
       expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
-      name: "convert of a directory", arguments: ["convert", "-f", "/proc"],
+      name: "convert with a directory", arguments: ["convert", "-f", "/proc"],
       expectedTexts: ["/proc"]),
     ErrorCase(
-      name: "render without the values",
+      name: "render with a missing values file",
       arguments: ["render", "install", "--values", "/nonexistent"],
       expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
-      name: "render of another MetalLB", arguments: ["render", "workloads", "-f", "FILE"],
+      name: "render with a wrong field type", arguments: ["render", "workloads", "-f", "FILE"],
       text: """
         {apiVersion: metallb.io/v1beta1, kind: MetalLB, metadata: {name: metallb}, spec: {logLevel: 5}}
         """, expectedTexts: ["spec.logLevel"]),
     ErrorCase(
-      name: "plan of a field of another type", arguments: ["plan", "-f", "FILE"],
+      name: "plan with a wrong field type", arguments: ["plan", "-f", "FILE"],
       text: """
         {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: gold}, spec: {addresses: 10.0.0.0/24}}
         """, expectedTexts: ["gold", "spec.addresses"]),
     ErrorCase(
-      name: "convert of broken YAML", arguments: ["convert", "-f", "FILE"],
+      name: "convert with invalid YAML", arguments: ["convert", "-f", "FILE"],
       text: "kind: ConfigMap\n\tdata: {", expectedTexts: ["line 2"]),
     ErrorCase(
-      name: "a cluster that does not answer",
+      name: "an unreachable cluster",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
       text: kubeconfig, expectedTexts: ["127.0.0.1", "refused"]),
     ErrorCase(
-      name: "a kubeconfig of another kind",
+      name: "an invalid kubeconfig",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
       text: "{kind: Config, clusters: 5}", expectedTexts: ["clusters"]),
     ErrorCase(

@@ -120,21 +120,21 @@ struct ConfigMapToCRsTests {
 
   static let failures = [
     Failure(
-      testDescription: "no YAML", text: "address-pools: [", arguments: ["-only-data"],
+      testDescription: "invalid YAML", text: "address-pools: [", arguments: ["-only-data"],
       expectedMessage: "error: "),
     Failure(
-      testDescription: "no addresses",
+      testDescription: "invalid addresses",
       text: manifest(legacyConfiguration.replacing("10.0.0.0/24", with: "ten")),
       expectedMessage: "ten"),
     Failure(
-      testDescription: "no ConfigMap", text: "apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n",
+      testDescription: "not a ConfigMap", text: "apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n",
       expectedMessage: "ConfigMap"),
     Failure(
       testDescription: "no such file", text: manifest(legacyConfiguration),
       arguments: ["-source", "none.yaml"],
       expectedMessage: "none.yaml"),
     Failure(
-      testDescription: "a file elsewhere", text: manifest(legacyConfiguration),
+      testDescription: "a path outside the directory", text: manifest(legacyConfiguration),
       arguments: ["-source", "../../etc/hostname"], expectedMessage: "--source ../../etc/hostname"),
   ]
 

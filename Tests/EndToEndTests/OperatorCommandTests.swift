@@ -122,7 +122,7 @@ import Testing
     }
   }
 
-  @Test func `Its log is JSON, and debugging says more`() async throws {
+  @Test func `Logs are JSON and include debug lines only at the debug level`() async throws {
     try await withCluster { cluster, kubeconfig in
       for (level, saysMore) in [("info", false), ("debug", true)] {
         let levels = Mutex<Set<String>>([])

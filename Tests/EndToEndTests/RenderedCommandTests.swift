@@ -106,7 +106,7 @@ import Testing
   }
 
   @Test(arguments: allCommandLines.filter { $0.name != "cp-tool" })
-  func `It is understood`(line: CommandLine) async throws {
+  func `The binary accepts every rendered command line`(line: CommandLine) async throws {
     // Without a cluster, the process exits after parsing its arguments.
     let outcome = try await MetalLBBinary.run(
       as: line.name, line.arguments + ["--kubeconfig", "/nonexistent"],

@@ -42,7 +42,7 @@ import Testing
     ) {
       try Data().write(to: URL(filePath: "/nonexistent/b.yaml"), options: .atomic)
     },
-    ErrorCase(testDescription: "a taken port", expectedText: "address already in use") {
+    ErrorCase(testDescription: "a port in use", expectedText: "address already in use") {
       let first = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .bind(host: "127.0.0.1", port: 0).get()
       do {
@@ -58,10 +58,10 @@ import Testing
       _ = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .connect(host: "127.0.0.1", port: 1).get()
     },
-    ErrorCase(testDescription: "a cancelled task", expectedText: "the operation was canceled") {
+    ErrorCase(testDescription: "a canceled task", expectedText: "the operation was canceled") {
       throw CancellationError()
     },
-    ErrorCase(testDescription: "a case", expectedText: "no such pool") {
+    ErrorCase(testDescription: "an enum case", expectedText: "no such pool") {
       throw SampleError.noSuchPool
     },
     ErrorCase(
@@ -72,7 +72,7 @@ import Testing
     ErrorCase(testDescription: "a case with a cause", expectedText: "wrapped: no such pool") {
       throw SampleError.wrapped(SampleError.noSuchPool)
     },
-    ErrorCase(testDescription: "no words at all", expectedText: "unknown error") {
+    ErrorCase(testDescription: "no description", expectedText: "unknown error") {
       throw ErrorWithoutText()
     },
   ]

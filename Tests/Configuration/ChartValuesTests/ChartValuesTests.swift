@@ -137,7 +137,7 @@ import Testing
     Row(values: "charts: {metallb: {loadBalancerClass: a/b}}", spec: "loadBalancerClass: a/b"),
   ]
 
-  @Test(arguments: rows) func `Reads what has a counterpart`(row: Row) throws {
+  @Test(arguments: rows) func `Converts values that have an equivalent setting`(row: Row) throws {
     let values = try Self.read(row.values)
     #expect(try JSONValue(encoding: values.metalLB.spec) == JSONValue(yaml: row.spec))
     #expect(values.options.environment == row.environment)

@@ -91,7 +91,7 @@ import Testing
             parameters: [{name: speaker.logLevel, value: debug}]
       """),
     Row(
-      "Argo CD, a text in one of several sources",
+      "Argo CD, a string in one of several sources",
       """
       apiVersion: argoproj.io/v1alpha1
       kind: Application
@@ -182,7 +182,7 @@ import Testing
       "Flux's other Kustomization",
       "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization}"),
     Row(
-      "values in an object that is not there",
+      "values in a missing object",
       """
       apiVersion: helm.toolkit.fluxcd.io/v2
       kind: HelmRelease

@@ -35,61 +35,76 @@ struct BGPAdvertisementTests {
   ]
 
   static let rows: [Row] = [
-    Row("A1", .duplicatePool, "spec.ipAddressPools[1]", "\"a\"") {
+    Row("duplicate pool", .duplicatePool, "spec.ipAddressPools[1]", "\"a\"") {
       $0.ipAddressPools = ["a", "a"]
     },
-    Row("A1", .duplicateEntry, "spec.communities[1]", "duplicate definition of community") {
+    Row(
+      "duplicate community", .duplicateEntry, "spec.communities[1]",
+      "duplicate definition of community"
+    ) {
       $0.communities = ["1:2", "1:2"]
     },
-    Row("A1", .duplicateEntry, "spec.peers[2]", "peer \"p\"") { $0.peers = ["p", "q", "p"] },
-    Row("A2", .duplicateSelector, "spec.ipAddressPoolSelectors[1]", "duplicate") {
+    Row("duplicate peer", .duplicateEntry, "spec.peers[2]", "peer \"p\"") {
+      $0.peers = ["p", "q", "p"]
+    },
+    Row("duplicate", .duplicateSelector, "spec.ipAddressPoolSelectors[1]", "duplicate") {
       $0.ipAddressPoolSelectors = duplicateSelectors
     },
-    Row("A2", .duplicateSelector, "spec.nodeSelectors[1]", "duplicate") {
+    Row("duplicate", .duplicateSelector, "spec.nodeSelectors[1]", "duplicate") {
       $0.nodeSelectors = duplicateSelectors
     },
-    Row("A2", .duplicateSelector, "spec.serviceSelectors[1]", "duplicate") {
+    Row("duplicate", .duplicateSelector, "spec.serviceSelectors[1]", "duplicate") {
       $0.serviceSelectors = duplicateSelectors
     },
     Row(
-      "A2", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchExpressions[0].values", "In"
+      "malformed", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchExpressions[0].values",
+      "In"
     ) { $0.ipAddressPoolSelectors = malformedSelectors },
-    Row("A2", .invalidSelector, "spec.nodeSelectors[0].matchExpressions[0].values", "In") {
+    Row("malformed", .invalidSelector, "spec.nodeSelectors[0].matchExpressions[0].values", "In") {
       $0.nodeSelectors = malformedSelectors
     },
-    Row("A2", .invalidSelector, "spec.serviceSelectors[0].matchExpressions[0].values", "In") {
+    Row(
+      "malformed", .invalidSelector, "spec.serviceSelectors[0].matchExpressions[0].values", "In"
+    ) {
       $0.serviceSelectors = malformedSelectors
     },
     Row(
-      "A3", .invalidAggregationLength, "spec.serviceSelectors",
+      "IPv4 aggregate", .invalidAggregationLength, "spec.serviceSelectors",
       "serviceSelectors and aggregationLength are mutually exclusive"
     ) {
       $0.serviceSelectors = [LabelSelector()]
       $0.aggregationLength = 24
     },
-    Row("A3", .invalidAggregationLength, "spec.serviceSelectors", "mutually exclusive") {
+    Row(
+      "IPv6 aggregate", .invalidAggregationLength, "spec.serviceSelectors", "mutually exclusive"
+    ) {
       $0.serviceSelectors = [LabelSelector()]
       $0.aggregationLengthV6 = 64
     },
-    Row("A4", .invalidAggregationLength, "spec.aggregationLength", "33") {
+    Row("too long", .invalidAggregationLength, "spec.aggregationLength", "33") {
       $0.aggregationLength = 33
     },
-    Row("A4", .invalidAggregationLength, "spec.aggregationLength", "0") {
+    Row("zero", .invalidAggregationLength, "spec.aggregationLength", "0") {
       $0.aggregationLength = 0
     },
-    Row("A4", .invalidAggregationLength, "spec.aggregationLengthV6", "129") {
+    Row("too long", .invalidAggregationLength, "spec.aggregationLengthV6", "129") {
       $0.aggregationLengthV6 = 129
     },
-    Row("A6", .unknownCommunity, "spec.communities[0]", "\"vpn\"") { $0.communities = ["vpn"] },
-    Row("A6", .invalidCommunity, "spec.communities[0]", "invalid community value: invalid section")
-    { $0.communities = ["1:65536"] },
-    Row("A6", .invalidCommunity, "spec.communities[0]", "invalid section") {
+    Row("unknown alias", .unknownCommunity, "spec.communities[0]", "\"vpn\"") {
+      $0.communities = ["vpn"]
+    },
+    Row(
+      "out of range", .invalidCommunity, "spec.communities[0]",
+      "invalid community value: invalid section"
+    ) { $0.communities = ["1:65536"] },
+    Row("large value out of range", .invalidCommunity, "spec.communities[0]", "invalid section") {
       $0.communities = ["large:1:2:4294967296"]
     },
     Row(
-      "A6", .invalidCommunity, "spec.communities[0]", "expected community to be of format large"
+      "wrong prefix", .invalidCommunity, "spec.communities[0]",
+      "expected community to be of format large"
     ) { $0.communities = ["small:1:2:3"] },
-    Row("A6", .invalidCommunity, "spec.communities[0]", "invalid community format") {
+    Row("three parts", .invalidCommunity, "spec.communities[0]", "invalid community format") {
       $0.communities = ["1:2:3"]
     },
     Row("prepend", .invalidExtension, "spec.extensions.asPathPrepend", "11") {
@@ -224,7 +239,7 @@ struct BGPAdvertisementTests {
     ConflictCase(testDescription: "another value", nodes: racks, expectsConflict: true) {
       $0.localPref = 200
     },
-    ConflictCase(testDescription: "none at all", nodes: racks, expectsConflict: true) {
+    ConflictCase(testDescription: "no value", nodes: racks, expectsConflict: true) {
       $0.localPref = nil
     },
     ConflictCase(testDescription: "another length", nodes: racks, expectsConflict: false) {
@@ -265,13 +280,13 @@ struct BGPAdvertisementTests {
       $0.nodeSelectors = rack2
     },
     ConflictCase(
-      testDescription: "selectors that meet", nodes: [["rack": "1", "row": "1"]],
+      testDescription: "overlapping selectors", nodes: [["rack": "1", "row": "1"]],
       expectsConflict: true
     ) {
       $0.localPref = 200
       $0.nodeSelectors = [LabelSelector(matchLabels: ["row": "1"])]
     },
-    ConflictCase(testDescription: "nodes not known", nodes: nil, expectsConflict: false) {
+    ConflictCase(testDescription: "unknown nodes", nodes: nil, expectsConflict: false) {
       $0.localPref = 200
       $0.nodeSelectors = rack2
     },

@@ -270,13 +270,13 @@ struct ConfigMapMigrationTests {
     Row("more addresses", "spec.addresses") {
       $0.ipAddressPools = [silverPool(["10.0.1.0/24", "10.0.9.1"])]
     },
-    Row("another choice of autoAssign", "spec.autoAssign") {
+    Row("different autoAssign", "spec.autoAssign") {
       $0.ipAddressPools = [silverPool(autoAssign: nil)]
     },
     Row("addresses left out", "spec.avoidBuggyIPs") {
       $0.ipAddressPools = [silverPool { $0.avoidBuggyIPs = true }]
     },
-    Row("a pool for some", "spec.serviceAllocation") {
+    Row("a restricted pool", "spec.serviceAllocation") {
       $0.ipAddressPools = [silverPool { $0.serviceAllocation = .init(priority: 1) }]
     },
     Row("an AddressPool", nil) { $0.addressPools = [legacyPool()] },
@@ -315,7 +315,7 @@ struct ConfigMapMigrationTests {
     Row("another BFD profile", "spec.transmitInterval") {
       $0.bfdProfiles = [profile("slow") { $0.transmitInterval = 901 }]
     },
-    Row("a BFD profile with more", "spec.passiveMode") {
+    Row("an extra BFD profile field", "spec.passiveMode") {
       $0.bfdProfiles = [
         profile("slow") {
           $0.transmitInterval = 900; $0.passiveMode = true
@@ -339,7 +339,7 @@ struct ConfigMapMigrationTests {
     Row("other nodes", "spec.nodeSelectors") {
       $0.bgpPeers = [secondPeer("peer2") { $0.nodeSelectors = nil }]
     },
-    Row("a password more", "spec.password") {
+    Row("an added password", "spec.password") {
       $0.bgpPeers = [secondPeer("peer2") { $0.password = "y" }]
     },
     Row("another router", "spec.peerAddress") {

@@ -244,26 +244,26 @@ struct ConfigurationAssemblerTests {
   }
 
   static let invalidAdvertisements: [InvalidAdvertisementCase] = [
-    InvalidAdvertisementCase("A1", .duplicatePool, "spec.ipAddressPools[1]") {
+    InvalidAdvertisementCase("duplicate pool", .duplicatePool, "spec.ipAddressPools[1]") {
       $0.ipAddressPools = ["a", "a"]
     },
-    InvalidAdvertisementCase("A2 twice", .duplicateSelector, "spec.nodeSelectors[1]") {
+    InvalidAdvertisementCase("duplicate selector", .duplicateSelector, "spec.nodeSelectors[1]") {
       $0.nodeSelectors = [
         LabelSelector(matchLabels: ["a": "b"]), LabelSelector(matchLabels: ["a": "b"]),
       ]
     },
     InvalidAdvertisementCase(
-      "A2 key", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchLabels"
+      "invalid key", .invalidSelector, "spec.ipAddressPoolSelectors[0].matchLabels"
     ) {
       $0.ipAddressPoolSelectors = [LabelSelector(matchLabels: ["-": "b"])]
     },
     InvalidAdvertisementCase(
-      "A2 value", .invalidSelector, "spec.serviceSelectors[0].matchLabels[a]"
+      "invalid value", .invalidSelector, "spec.serviceSelectors[0].matchLabels[a]"
     ) {
       $0.serviceSelectors = [LabelSelector(matchLabels: ["a": " "])]
     },
     InvalidAdvertisementCase(
-      "A2 preference", .invalidSelector,
+      "invalid preference", .invalidSelector,
       "spec.preferredNodeSelectors[0].preference.matchExpressions[0].operator"
     ) {
       let selector = LabelSelector(matchExpressions: [.init(key: "a", operator: "?")])

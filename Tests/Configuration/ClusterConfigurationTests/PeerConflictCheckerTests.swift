@@ -81,10 +81,10 @@ struct PeerConflictCheckerTests {
       "another port", invalidFieldWithFRR: "spec.peerAddress", { _ in }, { $0.peerPort = 1179 }),
     ConflictCase("another VRF", both: nil) { $0.vrf = "red" },
     ConflictCase(
-      "two addresses of the node", invalidFieldWithFRR: "spec.peerAddress",
+      "different source addresses", invalidFieldWithFRR: "spec.peerAddress",
       { $0.sourceAddress = "192.0.2.8" },
       { $0.sourceAddress = "192.0.2.9" }),
-    ConflictCase("one may have the other's address", both: "spec.peerAddress") {
+    ConflictCase("only one source address", both: "spec.peerAddress") {
       $0.sourceAddress = "192.0.2.8"
     },
     ConflictCase(
@@ -101,27 +101,27 @@ struct PeerConflictCheckerTests {
       $0.vrf = "red"
     },
     // Nodes
-    ConflictCase("nodes that meet nowhere", both: nil, nodes: [["rack": "1"], ["rack": "2"]]) {
+    ConflictCase("disjoint node sets", both: nil, nodes: [["rack": "1"], ["rack": "2"]]) {
       $0.nodeSelectors = rack1
     } _: {
       $0.nodeSelectors = rack2
     },
     ConflictCase("no node", both: nil, nodes: [["rack": "1"]]) { $0.nodeSelectors = rack2 },
     ConflictCase(
-      "another local AS, one of them for no node", invalidFieldWithFRR: nil, nodes: [["rack": "1"]],
+      "another local AS, one peer without nodes", invalidFieldWithFRR: nil, nodes: [["rack": "1"]],
       { _ in },
       {
         $0.peerAddress = "192.0.2.2"
         $0.myASN = 9
         $0.nodeSelectors = rack2
       }),
-    ConflictCase("a node of both", both: "spec.peerAddress", nodes: [["rack": "1", "row": "2"]]) {
+    ConflictCase("a shared node", both: "spec.peerAddress", nodes: [["rack": "1", "row": "2"]]) {
       $0.nodeSelectors = rack1
     } _: {
       $0.nodeSelectors = row2
     },
     ConflictCase(
-      "a node of both, and one more", both: "spec.peerAddress", unsharedNodeLabels: ["row": "2"],
+      "a shared and an unshared node", both: "spec.peerAddress", unsharedNodeLabels: ["row": "2"],
       nodes: [["rack": "1", "row": "2"], ["row": "2"]]
     ) {
       $0.nodeSelectors = rack1
@@ -129,14 +129,14 @@ struct PeerConflictCheckerTests {
       $0.nodeSelectors = row2
     },
     ConflictCase(
-      "all nodes beside some", both: "spec.peerAddress", unsharedNodeLabels: ["rack": "2"],
+      "all nodes and a subset", both: "spec.peerAddress", unsharedNodeLabels: ["rack": "2"],
       nodes: [["rack": "1"], ["rack": "2"]]
     ) {
       $0.nodeSelectors = rack1
     } _: {
       $0.nodeSelectors = nil
     },
-    ConflictCase("nodes that are not known", both: nil, nodes: nil) {
+    ConflictCase("unknown nodes", both: nil, nodes: nil) {
       $0.nodeSelectors = rack1
     } _: {
       $0.nodeSelectors = rack2

@@ -35,36 +35,44 @@ struct PeerValidationTests {
   ]
 
   static let rows: [Row] = [
-    Row("B1", .invalidASN, "spec.myASN", "ASN") { $0.myASN = 0 },
-    Row("B2", .invalidASN, "spec.peerASN", "dynamicASN") { $0.peerASN = nil },
-    Row("B2 zero", .invalidASN, "spec.peerASN", "dynamicASN") { $0.peerASN = 0 },
-    Row("B3", .invalidASN, "spec.dynamicASN", "\"external\"") { $0.dynamicASN = "external" },
-    Row("B4", .invalidASN, "spec.dynamicASN", "\"other\"") {
+    Row("zero local ASN", .invalidASN, "spec.myASN", "ASN") { $0.myASN = 0 },
+    Row("no peer ASN", .invalidASN, "spec.peerASN", "dynamicASN") { $0.peerASN = nil },
+    Row("zero peer ASN", .invalidASN, "spec.peerASN", "dynamicASN") { $0.peerASN = 0 },
+    Row("static and dynamic ASN", .invalidASN, "spec.dynamicASN", "\"external\"") {
+      $0.dynamicASN = "external"
+    },
+    Row("unknown dynamic ASN", .invalidASN, "spec.dynamicASN", "\"other\"") {
       $0.peerASN = nil
       $0.dynamicASN = "other"
     },
-    Row("B5", .invalidASN, "spec.ebgpMultiHop", "ebgpMultiHop") {
+    Row("multihop", .invalidASN, "spec.ebgpMultiHop", "ebgpMultiHop") {
       $0.peerASN = 64_512
       $0.ebgpMultiHop = true
     },
-    Row("B6", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address") {
+    Row("no address", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address") {
       $0.peerAddress = nil
     },
-    Row("B7", .invalidPeerAddress, "spec.interface", "peerAddress") { $0.interface = "eth0" },
-    Row("B8", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address \"router.lan\"") {
+    Row("address and interface", .invalidPeerAddress, "spec.interface", "peerAddress") {
+      $0.interface = "eth0"
+    },
+    Row(
+      "hostname", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address \"router.lan\""
+    ) {
       $0.peerAddress = "router.lan"
     },
-    Row("B8 prefix", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address") {
+    Row("prefix", .invalidPeerAddress, "spec.peerAddress", "invalid BGPPeer address") {
       $0.peerAddress = "192.0.2.0/24"
     },
-    Row("B9", .invalidRouterID, "spec.routerID", "\"x\"") { $0.routerID = "x" },
-    Row("B9 IPv6", .invalidRouterID, "spec.routerID", "IPv4") { $0.routerID = "fd00::1" },
-    Row("B10", .invalidPeerAddress, "spec.sourceAddress", "\"x\"") { $0.sourceAddress = "x" },
-    Row("B11", .invalidTimer, "spec.holdTime", "2s") { $0.holdTime = "2.9s" },
-    Row("B11 text", .invalidTimer, "spec.holdTime", "\"90\"") { $0.holdTime = "90" },
-    Row("B11 sign", .invalidTimer, "spec.holdTime", "\"-9s\"") { $0.holdTime = "-9s" },
-    Row("B11 16 bits", .invalidTimer, "spec.holdTime", "65535s") { $0.holdTime = "24h" },
-    Row("B12", .invalidTimer, "spec.keepaliveTime", "9s") {
+    Row("malformed", .invalidRouterID, "spec.routerID", "\"x\"") { $0.routerID = "x" },
+    Row("IPv6", .invalidRouterID, "spec.routerID", "IPv4") { $0.routerID = "fd00::1" },
+    Row("malformed source", .invalidPeerAddress, "spec.sourceAddress", "\"x\"") {
+      $0.sourceAddress = "x"
+    },
+    Row("short hold time", .invalidTimer, "spec.holdTime", "2s") { $0.holdTime = "2.9s" },
+    Row("no unit", .invalidTimer, "spec.holdTime", "\"90\"") { $0.holdTime = "90" },
+    Row("negative", .invalidTimer, "spec.holdTime", "\"-9s\"") { $0.holdTime = "-9s" },
+    Row("long hold time", .invalidTimer, "spec.holdTime", "65535s") { $0.holdTime = "24h" },
+    Row("long keepalive", .invalidTimer, "spec.keepaliveTime", "9s") {
       $0.holdTime = "9s"
       $0.keepaliveTime = "10s"
     },
@@ -72,30 +80,31 @@ struct PeerValidationTests {
       $0.connectTime = "1500ms"
     },
     Row("connect time", .invalidTimer, "spec.connectTime", "65535s") { $0.connectTime = "0s" },
-    Row("B13", .duplicateSelector, "spec.nodeSelectors[1]", "duplicate definition") {
+    Row("node selector", .duplicateSelector, "spec.nodeSelectors[1]", "duplicate definition") {
       $0.nodeSelectors = [
         LabelSelector(matchLabels: ["a": "b"]), LabelSelector(matchLabels: ["a": "b"]),
       ]
     },
     Row(
-      "B13", .invalidSelector, "spec.nodeSelectors[0].matchExpressions[0].operator", "In, NotIn"
+      "unknown operator", .invalidSelector, "spec.nodeSelectors[0].matchExpressions[0].operator",
+      "In, NotIn"
     ) {
       $0.nodeSelectors = [LabelSelector(matchExpressions: [.init(key: "a", operator: "Near")])]
     },
-    Row("B14", .invalidPassword, "spec.passwordSecret", "passwordSecret") {
+    Row("password and Secret", .invalidPassword, "spec.passwordSecret", "passwordSecret") {
       $0.password = "x"
       $0.passwordSecret = SecretReference(name: "good")
     },
-    Row("B15", .secretNotFound, "spec.passwordSecret", "\"gone\"") {
+    Row("missing Secret", .secretNotFound, "spec.passwordSecret", "\"gone\"") {
       $0.passwordSecret = SecretReference(name: "gone")
     },
-    Row("B16", .invalidSecret, "spec.passwordSecret", "kubernetes.io/basic-auth") {
+    Row("wrong type", .invalidSecret, "spec.passwordSecret", "kubernetes.io/basic-auth") {
       $0.passwordSecret = SecretReference(name: "opaque")
     },
-    Row("B17", .invalidSecret, "spec.passwordSecret", "\"empty\"") {
+    Row("no password", .invalidSecret, "spec.passwordSecret", "\"empty\"") {
       $0.passwordSecret = SecretReference(name: "empty")
     },
-    Row("no text", .invalidPassword, "spec.passwordSecret", "password") {
+    Row("binary password", .invalidPassword, "spec.passwordSecret", "password") {
       $0.passwordSecret = SecretReference(name: "binary")
     },
     Row("two words", .invalidPassword, "spec.password", "password") { $0.password = "a b" },
@@ -115,7 +124,9 @@ struct PeerValidationTests {
     Row("source of another family", .invalidPeerAddress, "spec.sourceAddress", "2001:db8::9") {
       $0.sourceAddress = "2001:db8::9"
     },
-    Row("B18", .unknownBFDProfile, "spec.bfdProfile", "\"gone\"") { $0.bfdProfile = "gone" },
+    Row("missing profile", .unknownBFDProfile, "spec.bfdProfile", "\"gone\"") {
+      $0.bfdProfile = "gone"
+    },
     Row("hops", .invalidExtension, "spec.extensions.ttlSecurityHops", "254") {
       $0.extensions = .init(ttlSecurityHops: 255)
     },

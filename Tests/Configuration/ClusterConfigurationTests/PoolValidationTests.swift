@@ -38,35 +38,44 @@ struct PoolValidationTests {
   }
 
   static let rows: [Row] = [
-    Row("P1", pool("", ["10.0.0.0/24"]), .missingName, "metadata.name", "name"),
-    Row("P2", pool("a", []), .noAddresses, "spec.addresses", "CIDR"),
-    Row("P3", pool("a", ["10.0.0.0/24", "x"]), .invalidAddress, "spec.addresses[1]", "\"x\""),
-    Row("P3", pool("a", ["10.0.0.0/33"]), .invalidAddress, "spec.addresses[0]", "\"33\""),
+    Row("no name", pool("", ["10.0.0.0/24"]), .missingName, "metadata.name", "name"),
+    Row("empty list", pool("a", []), .noAddresses, "spec.addresses", "CIDR"),
     Row(
-      "P3", pool("a", ["10.0.0.9-10.0.0.1"]), .invalidAddress, "spec.addresses[0]",
+      "malformed", pool("a", ["10.0.0.0/24", "x"]), .invalidAddress, "spec.addresses[1]", "\"x\""),
+    Row("long prefix", pool("a", ["10.0.0.0/33"]), .invalidAddress, "spec.addresses[0]", "\"33\""),
+    Row(
+      "reversed range", pool("a", ["10.0.0.9-10.0.0.1"]), .invalidAddress, "spec.addresses[0]",
       "10.0.0.9-10.0.0.1"),
-    Row("P3", pool("a", ["10.0.0.1-fd00::1"]), .invalidAddress, "spec.addresses[0]", "fd00::1"),
-    Row("P3", pool("a", ["::ffff:10.0.0.0/120"]), .invalidAddress, "spec.addresses[0]", "mapped"),
     Row(
-      "P3", pool("a", ["010.0.0.0/24"]), .invalidAddress, "spec.addresses[0]", "\"010.0.0.0\""),
+      "mixed families", pool("a", ["10.0.0.1-fd00::1"]), .invalidAddress, "spec.addresses[0]",
+      "fd00::1"),
     Row(
-      "P3", pool("a", ["fe80::1%eth0/64"]), .invalidAddress, "spec.addresses[0]", "\"fe80::1%eth0\""
+      "IPv4-mapped", pool("a", ["::ffff:10.0.0.0/120"]), .invalidAddress, "spec.addresses[0]",
+      "mapped"),
+    Row(
+      "leading zero", pool("a", ["010.0.0.0/24"]), .invalidAddress, "spec.addresses[0]",
+      "\"010.0.0.0\""),
+    Row(
+      "zone", pool("a", ["fe80::1%eth0/64"]), .invalidAddress, "spec.addresses[0]",
+      "\"fe80::1%eth0\""
     ),
     Row(
-      "P3", pool("a", [" 10.0.0.0/24"]), .invalidAddress, "spec.addresses[0]", "\" 10.0.0.0/24\""),
-    Row("P3", pool("a", [""]), .invalidAddress, "spec.addresses[0]", "\"\""),
+      "leading space", pool("a", [" 10.0.0.0/24"]), .invalidAddress, "spec.addresses[0]",
+      "\" 10.0.0.0/24\""),
+    Row("empty string", pool("a", [""]), .invalidAddress, "spec.addresses[0]", "\"\""),
     Row(
-      "P5", pool("a", ["10.0.0.0/24", "10.0.0.5-10.0.0.9"]), .overlappingAddresses,
+      "CIDR and range", pool("a", ["10.0.0.0/24", "10.0.0.5-10.0.0.9"]), .overlappingAddresses,
       "spec.addresses[1]",
       "CIDR \"10.0.0.5-10.0.0.9\" in pool \"a\" overlaps with already defined CIDR \"10.0.0.0/24\""),
     Row(
-      "P5", pool("a", ["fd00::1", "fd00::1"]), .overlappingAddresses, "spec.addresses[1]",
+      "same address", pool("a", ["fd00::1", "fd00::1"]), .overlappingAddresses, "spec.addresses[1]",
       "overlaps"),
     Row(
-      "P6", pool("a", ["10.0.0.0/24"], allocation: Allocation(namespaces: ["x", "y", "x"])),
+      "repeated namespace",
+      pool("a", ["10.0.0.0/24"], allocation: Allocation(namespaces: ["x", "y", "x"])),
       .duplicateNamespace, "spec.serviceAllocation.namespaces[2]", "\"x\""),
     Row(
-      "P7",
+      "repeated selector",
       pool(
         "a", ["10.0.0.0/24"],
         allocation: Allocation(namespaceSelectors: [
@@ -74,7 +83,7 @@ struct PoolValidationTests {
         ])), .duplicateSelector, "spec.serviceAllocation.namespaceSelectors[1]",
       "duplicate definition"),
     Row(
-      "P7 in another order",
+      "reordered selector",
       pool(
         "a", ["10.0.0.0/24"],
         allocation: Allocation(serviceSelectors: [
@@ -87,7 +96,7 @@ struct PoolValidationTests {
         ])), .duplicateSelector, "spec.serviceAllocation.serviceSelectors[1]",
       "duplicate definition"),
     Row(
-      "P7 expression twice",
+      "repeated expression",
       pool(
         "a", ["10.0.0.0/24"],
         allocation: Allocation(serviceSelectors: [
@@ -97,28 +106,30 @@ struct PoolValidationTests {
         ])), .duplicateSelector,
       "spec.serviceAllocation.serviceSelectors[0].matchExpressions[1]", "\"a\""),
     Row(
-      "P7 value twice",
+      "repeated value",
       poolWithRequirement(Requirement(key: "a", operator: "In", values: ["1", "1"])),
       .duplicateSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "\"a\""),
     Row(
-      "P8 operator", poolWithRequirement(Requirement(key: "a", operator: "Equals", values: ["1"])),
+      "unknown operator",
+      poolWithRequirement(Requirement(key: "a", operator: "Equals", values: ["1"])),
       .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].operator", "In, NotIn"),
     Row(
-      "P8 key", poolWithRequirement(Requirement(key: "", operator: "Exists")), .invalidSelector,
+      "empty key", poolWithRequirement(Requirement(key: "", operator: "Exists")), .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].key", "label key"),
     Row(
-      "P8 In without values", poolWithRequirement(Requirement(key: "a", operator: "In")),
+      "In without values", poolWithRequirement(Requirement(key: "a", operator: "In")),
       .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "In"),
     Row(
-      "P8 Exists with values",
+      "Exists with values",
       poolWithRequirement(Requirement(key: "a", operator: "Exists", values: ["1"])),
       .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values", "Exists"),
     Row(
-      "P8 label value", poolWithRequirement(Requirement(key: "a", operator: "In", values: ["-x"])),
+      "invalid label value",
+      poolWithRequirement(Requirement(key: "a", operator: "In", values: ["-x"])),
       .invalidSelector,
       "spec.serviceAllocation.namespaceSelectors[0].matchExpressions[0].values[0]", "label value"),
   ]

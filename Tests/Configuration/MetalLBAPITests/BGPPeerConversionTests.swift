@@ -52,11 +52,11 @@ import Testing
         ],
       ], extras: nil),
     Row(
-      testDescription: "timers that are not set",
+      testDescription: "unset timers",
       v1beta2: ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"],
       v1beta1: ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"], extras: unsetTimers),
     Row(
-      testDescription: "timers that are off",
+      testDescription: "disabled timers",
       v1beta2: [
         "myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "holdTime": "0s",
         "keepaliveTime": "0s",
@@ -83,7 +83,7 @@ import Testing
         "extensions": ["ttlSecurityHops": 2, "acceptConnections": true],
       ]),
     Row(
-      testDescription: "fields that come later",
+      testDescription: "future fields",
       v1beta2: [
         "myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "holdTime": "9s",
         "keepaliveTime": "3s", "extensions": ["new": [1, 2]],

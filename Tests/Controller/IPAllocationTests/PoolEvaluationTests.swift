@@ -26,7 +26,7 @@ struct EvaluationCase: CustomTestStringConvertible {
 
   static let cases = [
     EvaluationCase(
-      "pools that are tried come first",
+      "candidate pools are listed first",
       [
         pool("a-manual", "10.0.0.1", autoAssign: false), pool("b", "10.0.0.2"),
         pool("c-other", "10.0.0.3", allocation: ServiceAllocation(namespaces: ["office", "it"])),

@@ -67,29 +67,29 @@ import Testing
       testDescription: "half of the speakers are not enough"),
     .init(
       nodes: "abcd", reports: ["a": ["d"], "b": ["d"], "c": ["d"]], expectedDeadNodes: ["d"],
-      testDescription: "three of four are"),
+      testDescription: "three of four speakers are enough"),
     .init(
       nodes: "ab", reports: ["a": ["b"]], expectedDeadNodes: [], isWidespread: true,
       testDescription: "with two nodes, the isolated node cannot be identified"),
     .init(
       nodes: "a", reports: ["a": ["a"]], expectedDeadNodes: [],
-      testDescription: "a speaker does not know that its own node is dead"),
+      testDescription: "a speaker's report about its own node is ignored"),
     .init(
       nodes: "abc", reports: ["a": ["c"], "b": ["c"], "c": ["a", "b"]], expectedDeadNodes: ["c"],
-      testDescription: "a node that is cut off accuses the others in vain"),
+      testDescription: "reports from an isolated node do not mark other nodes dead"),
     .init(
       nodes: "abcdef",
       reports: ["a": ["e", "f"], "b": ["e", "f"], "c": ["e", "f"], "d": ["e", "f"]],
-      expectedDeadNodes: ["e", "f"], testDescription: "two of six may die at once"),
+      expectedDeadNodes: ["e", "f"], testDescription: "two of six nodes can fail at the same time"),
     .init(
       nodes: "abcde", reports: ["a": ["d", "e"], "b": ["d", "e"], "c": ["d", "e"]],
       expectedDeadNodes: [],
-      isWidespread: true, testDescription: "two of five are probably cut off"),
+      isWidespread: true, testDescription: "losing two of five nodes is treated as a partition"),
     .init(
       nodes: "abcd",
       reports: ["a": ["c", "d"], "b": ["c", "d"], "c": ["a", "b"], "d": ["a", "b"]],
       expectedDeadNodes: [],
-      isWidespread: true, testDescription: "of two halves none is dead"),
+      isWidespread: true, testDescription: "no node is dead after an even split"),
     .init(
       nodes: "abc", reports: ["a": ["x"], "b": ["x"], "c": ["x"]], expectedDeadNodes: [],
       testDescription: "a node without a speaker has left the cluster"),

@@ -52,25 +52,25 @@ private final class RecordingEndpoint: FloatingIPClient {
   }
 
   @Test(arguments: [
-    Row(testDescription: "nobody has it", owner: nil, expected: .done),
+    Row(testDescription: "no owner", owner: nil, expected: .done),
     Row(
       testDescription: "the first owner", owner: "a", expected: .call(entry("a", 1000, "Calling"))),
     Row(
-      testDescription: "the endpoint knows", lastStatus: entry("a", 5, "Accepted"), owner: "a",
+      testDescription: "already accepted", lastStatus: entry("a", 5, "Accepted"), owner: "a",
       expected: .done),
     Row(
-      testDescription: "nobody knows whether the call arrived",
+      testDescription: "an unconfirmed call is repeated",
       lastStatus: entry("a", 5, "Calling"),
       owner: "a", expected: .call(entry("a", 5, "Calling"))),
     Row(
-      testDescription: "the next owner", lastStatus: entry("a", 5, "Accepted"), owner: "b",
+      testDescription: "the owner changes", lastStatus: entry("a", 5, "Accepted"), owner: "b",
       expected: .call(entry("b", 1000, "Calling", after: "a"))),
     Row(
-      testDescription: "a clock that went back", lastStatus: entry("a", 7000, "Accepted"),
+      testDescription: "the clock moved backward", lastStatus: entry("a", 7000, "Accepted"),
       owner: "b",
       expected: .call(entry("b", 7001, "Calling", after: "a"))),
     Row(
-      testDescription: "a newer owner takes the place of a call that waits",
+      testDescription: "a new owner supersedes a pending call",
       lastStatus: entry("b", 5, "Calling", after: "a"), owner: "c",
       expected: .call(entry("c", 1000, "Calling", after: "a"))),
   ])

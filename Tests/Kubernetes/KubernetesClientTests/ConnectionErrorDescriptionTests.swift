@@ -14,7 +14,7 @@ import Testing
 
   static let errorCases = [
     ErrorCase(
-      testDescription: "a certificate that is none", text: "cannot load the certificate"
+      testDescription: "an invalid certificate", text: "cannot load the certificate"
     ) {
       _ = try NIOSSLCertificate.fromPEMBytes(Array("nothing".utf8))
     },
@@ -22,12 +22,12 @@ import Testing
       throw NIOSSLError.noSuchFilesystemObject
     },
     ErrorCase(
-      testDescription: "a handshake that broke off",
+      testDescription: "an interrupted handshake",
       text: "the TLS handshake failed: the peer closed the connection"
     ) {
       throw NIOSSLError.handshakeFailed(.zeroReturn)
     },
-    ErrorCase(testDescription: "a deadline", text: "deadline exceeded") {
+    ErrorCase(testDescription: "a timeout", text: "deadline exceeded") {
       throw HTTPClientError.deadlineExceeded
     },
   ]

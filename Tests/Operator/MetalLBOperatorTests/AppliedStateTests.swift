@@ -143,7 +143,7 @@ import Testing
         ]
       ]
     },
-    Edit(testDescription: "all items gone") { $0[path: containersPath] = [] },
+    Edit(testDescription: "all items removed") { $0[path: containersPath] = [] },
   ])
   func `A manual edit is a difference`(edit: Edit) {
     #expect(!isCurrent(Self.live(edit.change)))

@@ -338,13 +338,13 @@ import Testing
 
   @Test(arguments: [
     OwnershipCase(
-      testDescription: "a speaker's", name: "metallb-n1", node: "n1", isWrittenBySpeaker: true),
+      testDescription: "own node", name: "metallb-n1", node: "n1", isWrittenBySpeaker: true),
     OwnershipCase(
-      testDescription: "of another node", name: "metallb-n1", node: "n2", isWrittenBySpeaker: false),
+      testDescription: "another node", name: "metallb-n1", node: "n2", isWrittenBySpeaker: false),
     OwnershipCase(
-      testDescription: "of all nodes", name: "metallb-n1", node: nil, isWrittenBySpeaker: false),
+      testDescription: "all nodes", name: "metallb-n1", node: nil, isWrittenBySpeaker: false),
     OwnershipCase(
-      testDescription: "of another name", name: "n1", node: "n1", isWrittenBySpeaker: false),
+      testDescription: "another name", name: "n1", node: "n1", isWrittenBySpeaker: false),
   ])
   func `Recognizes FRRConfigurations that a speaker wrote`(row: OwnershipCase) {
     let selector = row.node.map { LabelSelector(matchLabels: ["kubernetes.io/hostname": $0]) }

@@ -9,7 +9,7 @@ import Testing
 
 /// Tests the lifecycle of a MetalLB resource.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct InstallationTests {
-  @Test func `A MetalLB object becomes a running MetalLB`() async throws {
+  @Test func `Creating a MetalLB object installs MetalLB`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -44,7 +44,7 @@ import Testing
     }
   }
 
-  @Test func `Available drops when Pods fail`() async throws {
+  @Test func `The status returns to Progressing when Pods fail`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.installMetalLB()
@@ -214,7 +214,7 @@ import Testing
     }
   }
 
-  @Test func `A change of the object rolls out`() async throws {
+  @Test func `A change to the MetalLB object is rolled out`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB { $0.logLevel = "debug" }

@@ -50,7 +50,7 @@ import MetalLBAPI
         Degraded=True/IncorrectMetalLBResourceName
         """),
     Row(
-      testDescription: "monitors that are missing, everything else runs",
+      testDescription: "monitors are missing, but the workloads are ready",
       conditions: .init(
         rollout: .ready, problem: .init(reason: .monitorsUnavailable, message: "x")),
       summary: """
@@ -99,7 +99,7 @@ import MetalLBAPI
     #expect(KubernetesVersion(["major": "1"]) == nil)
   }
 
-  @Test func `Reasons fit the schema`() throws {
+  @Test func `Condition reasons match the schema's pattern`() throws {
     let pattern = try Regex("^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$")
     for reason in MetalLBReason.allCases.map(\.rawValue)
       + AddressPoolReason.allCases.map(\.rawValue)

@@ -52,18 +52,18 @@ import Testing
   private static let ownNamespace = "metallb-system"
 
   static let rows: [Row] = [
-    Row(testDescription: "nothing known", status: .supported, reason: .supported) { _ in },
+    Row(testDescription: "no information", status: .supported, reason: .supported) { _ in },
     Row(testDescription: "the oldest version", status: .supported, reason: .supported) {
       $0.version = KubernetesVersion(major: 1, minor: 26)
     },
-    Row(testDescription: "a version to come", status: .supported, reason: .supported) {
+    Row(testDescription: "a future version", status: .supported, reason: .supported) {
       $0.version = KubernetesVersion(major: 2, minor: 0)
     },
     Row(
       testDescription: "too old", status: .unsupported, reason: .kubernetesTooOld,
       expectedSubstrings: ["1.25", "1.26"]
     ) { $0.version = KubernetesVersion(major: 1, minor: 25) },
-    Row(testDescription: "own machines", status: .supported, reason: .supported) {
+    Row(testDescription: "on-premises nodes", status: .supported, reason: .supported) {
       $0.add(node())
       $0.add(node("kind://docker/kind/kind-worker"))
       $0.add(node("vsphere://4211"))
@@ -95,7 +95,7 @@ import Testing
       $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs"))
     },
     Row(
-      testDescription: "IP failover of OpenShift", status: .unsupported, reason: .ipFailoverPresent,
+      testDescription: "OpenShift IP failover", status: .unsupported, reason: .ipFailoverPresent,
       expectedSubstrings: ["Deployment other/ipfailover"]
     ) {
       let variable = "OPENSHIFT_HA_VIRTUAL_IPS"
@@ -114,7 +114,7 @@ import Testing
       }
     },
     Row(
-      testDescription: "ServiceLB at work", status: .unsupported, reason: .serviceLBPresent,
+      testDescription: "ServiceLB running", status: .unsupported, reason: .serviceLBPresent,
       expectedSubstrings: ["DaemonSet kube-system/svclb-web-1", "--disable=servicelb"]
     ) {
       let labels = ["svccontroller.k3s.cattle.io/svcname": "web"]
@@ -127,7 +127,7 @@ import Testing
       expectedSubstrings: ["Node n1"]
     ) { $0.add(node("k3s://n1", arguments: #"["server","--disable","traefik"]"#)) },
     Row(
-      testDescription: "ServiceLB beside a class", status: .supported, reason: .supported,
+      testDescription: "ServiceLB and a class", status: .supported, reason: .supported,
       loadBalancerClass: "example.com/metallb"
     ) { $0.add(node("k3s://n1", arguments: #"["server"]"#)) },
     Row(testDescription: "ServiceLB disabled", status: .supported, reason: .supported) {
@@ -147,7 +147,7 @@ import Testing
         ownNamespace: ownNamespace)
     },
     Row(
-      testDescription: "a MetalLB of the chart in the same namespace", status: .unsupported,
+      testDescription: "a Helm release of MetalLB in the same namespace", status: .unsupported,
       reason: .otherMetalLBPresent,
       expectedSubstrings: ["DaemonSet metallb-system/metallb-speaker"],
       loadBalancerClass: "x"
@@ -180,7 +180,7 @@ import Testing
       testDescription: "IPVS without strict ARP", status: .unsupported, reason: .strictARPRequired,
       expectedSubstrings: ["kube-system/kube-proxy", "nftables", "ipvs.strictARP"]
     ) { $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs\nipvs:\n  strictARP: false\n")) },
-    Row(testDescription: "kube-proxy as it should be", status: .supported, reason: .supported) {
+    Row(testDescription: "valid kube-proxy settings", status: .supported, reason: .supported) {
       for text in [
         "mode: ipvs\nipvs:\n  strictARP: true\n", "mode: iptables\nipvs:\n  strictARP: false\n",
         "mode: \"\"", "", "{", "kind: x",

@@ -43,7 +43,7 @@ import Testing
   }
 
   @Test(arguments: Combination.all.filter { [.frr, .frrK8s].contains($0.backend) })
-  func `Renders the monitors of`(combination: Combination) throws {
+  func `The monitors match the golden file`(combination: Combination) throws {
     var input = try Self.input(combination.backend, combination.platform)
     input.environment.createsPrometheusRules = combination.platform == .kubernetes
     var monitors: [JSONValue] = []
@@ -108,7 +108,7 @@ import Testing
   }
 
   @Test(arguments: Combination.all)
-  func `The security constraints admit the speaker's containers`(combination: Combination) throws {
+  func `The SCC admits the speaker's containers`(combination: Combination) throws {
     let input = try Self.input(combination.backend, combination.platform)
     let objects = try Workloads.render(input)
     let constraints = objects.first { $0.resource == SecurityContextConstraints.resource }

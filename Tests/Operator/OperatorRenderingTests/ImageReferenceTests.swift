@@ -27,7 +27,7 @@ import Testing
     ValidReference(
       text: "r:5000/a/b:v1@\(digest)", repository: "r:5000/a/b", tag: "v1", digest: digest),
   ])
-  func `Takes references apart and keeps them whole`(fixture: ValidReference) throws {
+  func `Parses a reference and preserves its text`(fixture: ValidReference) throws {
     let reference = try ImageReference(fixture.text)
     #expect(reference.description == fixture.text)
     #expect(reference.repository == fixture.repository)

@@ -248,7 +248,7 @@ import Testing
     #expect(throws: error) { try OperatorEnvironment(variables: variables) }
   }
 
-  @Test func `Pods of the namespace may have the privileges that speakers need`() throws {
+  @Test func `The namespace has the privileged Pod Security labels`() throws {
     let namespace = try #require(try Self.installation(.kubernetes).objects().first)
     for mode in ["enforce", "audit", "warn"] {
       #expect(

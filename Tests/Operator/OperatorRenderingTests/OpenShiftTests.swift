@@ -120,7 +120,9 @@ import Testing
       ("4.17.0", true), ("4.17.0-0", true), ("4.17.0-0.nightly-2024-07-01", true), ("4.18.1", true),
       ("5.0.0", true), ("4.16.9", false), ("4.17.0-", nil), ("", nil), ("next", nil),
     ] as [(String, Bool?)])
-  func `The network operator is asked from a version on`(version: String, isCapable: Bool?) throws {
+  func `frr-k8s requires a minimum network operator version`(
+    version: String, isCapable: Bool?
+  ) throws {
     let minimum = try #require(SemanticVersion("4.17.0-0"))
     switch NetworkOperator.frrK8sSupport(of: Self.clusterOperator(version), minimumVersion: minimum)
     {

@@ -266,7 +266,7 @@ import Testing
 
   // MARK: Workloads
 
-  @Test func `Every image is related, so that it can be mirrored`() throws {
+  @Test func `Every image is listed in relatedImages for mirroring`() throws {
     let related = clusterServiceVersion[path: ["spec", "relatedImages"]]?.arrayValue ?? []
     let images = Set(related.compactMap { $0["image"]?.stringValue })
     #expect(Set(related.compactMap { $0["name"]?.stringValue }).count == related.count)

@@ -8,7 +8,7 @@ import Testing
     "SPEAKER_IMAGE": "example.org/metallb:1",
   ]
 
-  @Test func `Fills in what is not set`() throws {
+  @Test func `Uses defaults for unset variables`() throws {
     let environment = try OperatorEnvironment(variables: Self.minimalVariables)
     #expect(environment.namespace == "metallb-system")
     #expect(environment.images.speaker.description == "example.org/metallb:1")
@@ -139,7 +139,7 @@ import Testing
       variables: ["CNO_MIN_FRRK8S_VERSION": "4.17"],
       problem: .invalidVersion(name: "CNO_MIN_FRRK8S_VERSION", value: "4.17")),
   ])
-  func `Names the variable and the fix`(fixture: InvalidCase) {
+  func `An invalid variable is reported by name`(fixture: InvalidCase) {
     #expect(throws: OperatorEnvironmentError(problems: [fixture.problem])) {
       try OperatorEnvironment(variables: Self.minimalVariables.merging(fixture.variables) { $1 })
     }

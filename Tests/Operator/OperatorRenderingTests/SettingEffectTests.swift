@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test(arguments: specSettings + configSettings + environmentSettings)
-  func `Changes exactly what it says`(setting: Setting) throws {
+  func `A setting changes only the expected fields`(setting: Setting) throws {
     var before = try BackendRenderingTests.input(setting.backend, setting.platform)
     // The default priority classes are tested elsewhere.
     for name in ["speaker", "controller", "frr-k8s", "statuscleaner"] {
@@ -361,7 +361,7 @@ import Testing
       $0.createsPrometheusRules = true
     },
     Setting(
-      "the port of the API server",
+      "the API server's port",
       expectedChanges: [
         "NetworkPolicy controller.spec.egress: [{\"ports\":[{\"protocol\":\"TCP\",\"port\":6443}]},{\"ports\":[{\"protocol\":\"UDP\",\"port\":53},{\"protocol\":\"TCP\",\"port\":53}]}] > [{\"ports\":[{\"protocol\":\"TCP\",\"port\":443},{\"protocol\":\"TCP\",\"port\":16443}]},{\"ports\":[{\"protocol\":\"UDP\",\"port\":53},{\"protocol\":\"TCP\",\"port\":53}]}]"
       ]

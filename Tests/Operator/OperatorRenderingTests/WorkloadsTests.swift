@@ -177,7 +177,7 @@ import Testing
   }
 
   @Test(arguments: BGPBackend.allCases)
-  func `Every certificate that a Pod on OpenShift mounts is asked for by a Service`(
+  func `On OpenShift, a Service requests every certificate that a Pod mounts`(
     backend: BGPBackend
   ) throws {
     var input = try Self.input(.openshift)
@@ -208,7 +208,9 @@ import Testing
     arguments: [
       (BGPBackend.native, nil), (.frr, "frr"), (.frrK8s, "frr-k8s"), (.frrK8sExternal, "frr-k8s"),
     ] as [(BGPBackend, String?)])
-  func `Tells both processes the backend`(backend: BGPBackend, value: String?) throws {
+  func `Passes the backend to the controller and the speaker`(
+    backend: BGPBackend, value: String?
+  ) throws {
     var input = try Self.input()
     input.backend = backend
     for (kind, name) in [("Deployment", "controller"), ("DaemonSet", "speaker")] {
@@ -219,7 +221,7 @@ import Testing
     }
   }
 
-  @Test func `Tells the speaker where an external frr-k8s is`() throws {
+  @Test func `Passes the namespace of an external frr-k8s to the speaker`() throws {
     var input = try Self.input { spec in
       spec.frrk8sConfig = .init()
       spec.frrk8sConfig?.secretPassthrough = true

@@ -101,7 +101,7 @@ extension ConfiguredBGPAdvertisement {
     BGPScenario("every selected node announces", .announce(hostRoutes)) {
       $0.policy.node = "node3"
     },
-    BGPScenario("service is gone", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
+    BGPScenario("Service is deleted", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
     BGPScenario("pool is not advertised", .withhold(.notOwner)) { $0.advertisements = [] },
     BGPScenario("no advertisement selects this node", .withhold(.notOwner)) {
       $0.advertisements = [.zone("b")]
@@ -112,10 +112,10 @@ extension ConfiguredBGPAdvertisement {
         .with { $0.serviceSelectors = [LabelSelector(matchLabels: ["app": "db"])] }
       ]
     },
-    BGPScenario("two values of localPref", .withhold(.conflictingAdvertisements)) {
+    BGPScenario("conflicting localPref values", .withhold(.conflictingAdvertisements)) {
       $0.advertisements = [.localPref(1), .localPref(2)]
     },
-    BGPScenario("two values, for different prefixes", .announce(hostRoutes + ["192.168.1.0/24"])) {
+    BGPScenario("localPref differs by prefix", .announce(hostRoutes + ["192.168.1.0/24"])) {
       $0.advertisements = [
         .localPref(1),
         .with {
@@ -131,24 +131,24 @@ extension ConfiguredBGPAdvertisement {
       $0.service?.hasLocalTrafficPolicy = true
       $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("the same beside single addresses", .announce(hostRoutes + ["192.168.1.192/26"])) {
+    BGPScenario("Local, aggregate and host routes", .announce(hostRoutes + ["192.168.1.192/26"])) {
       $0.service?.hasLocalTrafficPolicy = true
       $0.advertisements = [ConfiguredBGPAdvertisement(source: .testObject), .aggregationLength(26)]
     },
-    BGPScenario("the same, with single addresses for one peer", .announce(hostRoutes + hostRoutes))
+    BGPScenario("Local, an aggregate, host routes for one peer", .announce(hostRoutes + hostRoutes))
     {
       $0.service?.hasLocalTrafficPolicy = true
       $0.advertisements = [.with { $0.peers = ["a"] }, .aggregationLength(26)]
     },
-    BGPScenario("an aggregate that holds a node of the link", .announce(hostRoutes)) {
+    BGPScenario("an aggregate that covers an on-link node", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("the same beside single addresses", .announce(hostRoutes)) {
+    BGPScenario("host routes and an aggregate that covers a node", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
       $0.advertisements = [ConfiguredBGPAdvertisement(source: .testObject), .aggregationLength(26)]
     },
-    BGPScenario("an aggregate beside the nodes", .announce(["192.168.1.192/26"])) {
+    BGPScenario("an aggregate that covers no node", .announce(["192.168.1.192/26"])) {
       $0.placeNodes("192.168.1.100", on: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(26)]
     },
@@ -156,27 +156,27 @@ extension ConfiguredBGPAdvertisement {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(24)]
     },
-    BGPScenario("an aggregate that holds many links", .announce(["192.168.0.0/16"])) {
+    BGPScenario("an aggregate that covers many subnets", .announce(["192.168.0.0/16"])) {
       $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(16)]
     },
-    BGPScenario("nodes of another link, which is like ours", .announce(hostRoutes)) {
+    BGPScenario("an aggregate within another node's subnet", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
       $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("the same, and the aggregate is shorter", .announce(["192.168.0.0/20"])) {
+    BGPScenario("an aggregate of remote subnets", .announce(["192.168.0.0/20"])) {
       $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
       $0.advertisements = [.aggregationLength(20)]
     },
-    BGPScenario("a cloud where each node is a network", .announce(["192.168.1.192/26"])) {
+    BGPScenario("nodes with /32 addresses", .announce(["192.168.1.192/26"])) {
       $0.placeNodes("192.168.1.200", on: "192.168.9.1/32")
       $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("unknown links", .announce(hostRoutes)) {
+    BGPScenario("unknown local subnets", .announce(hostRoutes)) {
       $0.placeNodes("192.168.1.200", on: nil)
       $0.advertisements = [.aggregationLength(26)]
     },
-    BGPScenario("two values, for different peers", .announce(hostRoutes + hostRoutes)) {
+    BGPScenario("localPref differs by peer", .announce(hostRoutes + hostRoutes)) {
       $0.advertisements = [
         .with {
           $0.attributes.localPref = 1
@@ -188,7 +188,7 @@ extension ConfiguredBGPAdvertisement {
         },
       ]
     },
-    BGPScenario("a conflict comes before the node's state", .withhold(.conflictingAdvertisements)) {
+    BGPScenario("a conflict overrides the node's state", .withhold(.conflictingAdvertisements)) {
       $0.advertisements = [.localPref(1), .localPref(2)]
       $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"]
     },
@@ -198,10 +198,10 @@ extension ConfiguredBGPAdvertisement {
     BGPScenario("node is excluded", .withhold(.node(.excluded))) {
       $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
     },
-    BGPScenario("the address is that of another node", .withhold(.node(.addressOfOtherNode))) {
+    BGPScenario("another node has the address", .withhold(.node(.addressOfOtherNode))) {
       $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
     },
-    BGPScenario("the address is that of this node", .announce(hostRoutes)) {
+    BGPScenario("this node has the address", .announce(hostRoutes)) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
     BGPScenario("the address is configured on another node", .withhold(.node(.addressOfOtherNode)))
@@ -249,10 +249,10 @@ extension ConfiguredBGPAdvertisement {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
     },
-    BGPScenario("node is drained, and no advertisement asks for it", .announce(hostRoutes)) {
+    BGPScenario("node is drained, and no advertisement enables drains", .announce(hostRoutes)) {
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
     },
-    BGPScenario("node is drained, and one of two advertisements asks for it", .announce(hostRoutes))
+    BGPScenario("node is drained, and only one advertisement enables drains", .announce(hostRoutes))
     {
       $0.advertisements = [.draining, ConfiguredBGPAdvertisement(source: .testObject)]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]

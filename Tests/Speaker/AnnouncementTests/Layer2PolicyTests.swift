@@ -143,33 +143,33 @@ extension ServiceInfo {
 
 @Suite struct Layer2PolicyTests {
   static let scenarios = [
-    Scenario("leads", Scenario.announced()),
-    Scenario("is not this node's turn", .withhold(.ownedByOtherNode("node3"))) {
+    Scenario("this node is the leader", Scenario.announced()),
+    Scenario("another node is the leader", .withhold(.ownedByOtherNode("node3"))) {
       $0.policy.node = "node1"
     },
-    Scenario("service is gone", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
-    Scenario("is no load balancer", .withhold(.ineligible(.notLoadBalancer))) {
+    Scenario("Service is deleted", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
+    Scenario("not a LoadBalancer", .withhold(.ineligible(.notLoadBalancer))) {
       $0.service?.isLoadBalancer = false
     },
-    Scenario("has a class, and none is ours", .withhold(.ineligible(.otherLoadBalancerClass))) {
+    Scenario("an unexpected class", .withhold(.ineligible(.otherLoadBalancerClass))) {
       $0.service?.loadBalancerClass = "other"
     },
-    Scenario("has no class, and one is ours", .withhold(.ineligible(.otherLoadBalancerClass))) {
+    Scenario("a missing class", .withhold(.ineligible(.otherLoadBalancerClass))) {
       $0.loadBalancerClass = "ours"
     },
-    Scenario("has our class", Scenario.announced()) {
+    Scenario("the classes match", Scenario.announced()) {
       $0.loadBalancerClass = "ours"
       $0.service?.loadBalancerClass = "ours"
     },
     Scenario("has no address", .withhold(.ineligible(.noIPAllocated))) {
       $0.service?.addresses = []
     },
-    Scenario("has no entry that is an address", .withhold(.ineligible(.invalidIP))) {
+    Scenario("no ingress entry is an IP address", .withhold(.ineligible(.invalidIP))) {
       $0.service?.addresses = []
       $0.service?.entriesWithoutAddress = ["lb.example"]
     },
     Scenario(
-      "has entries of others, too", Scenario.announced(ignoring: ["10.9.9.9", "lb.example"])
+      "has unrelated ingress entries", Scenario.announced(ignoring: ["10.9.9.9", "lb.example"])
     ) {
       $0.service?.addresses = ["10.9.9.9", "192.168.1.240"].compactMap { IPAddress($0) }
       $0.service?.entriesWithoutAddress = ["lb.example"]
@@ -204,13 +204,13 @@ extension ServiceInfo {
       $0.cluster.nodes["node3"] = nil
     },
     Scenario(
-      "shares, and an advertisement selects services",
+      "shared IP with a matching Service selector",
       .withhold(.sharedIPWithServiceSelector(leader: "node3"))
     ) {
       $0.service?.hasSharingAnnotation = true
       $0.advertisements = [.everywhere, .on(services: LabelSelector(matchLabels: ["app": "web"]))]
     },
-    Scenario("shares, and the selecting advertisement is for others", Scenario.announced()) {
+    Scenario("shared IP with a selector for other Services", Scenario.announced()) {
       $0.service?.hasSharingAnnotation = true
       $0.advertisements = [.everywhere, .on(services: LabelSelector(matchLabels: ["app": "db"]))]
     },
@@ -218,17 +218,17 @@ extension ServiceInfo {
       $0.advertisements = [.on(services: LabelSelector(matchLabels: ["app": "web"]))]
     },
     Scenario(
-      "first address decides for both",
+      "the first address determines the leader",
       Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
     ) {
       $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"]
         .compactMap { IPAddress($0) }
     },
-    Scenario("the other first address decides otherwise", .withhold(.ownedByOtherNode("node2"))) {
+    Scenario("address order changes the leader", .withhold(.ownedByOtherNode("node2"))) {
       $0.service?.addresses = ["fc00:f853:ccd:e799::1", "192.168.1.240"]
         .compactMap { IPAddress($0) }
     },
-    Scenario("nodes outside all advertisements do not stand", Scenario.announced()) {
+    Scenario("unselected nodes are not candidates", Scenario.announced()) {
       // Without the selectors, node2 would lead this address.
       $0.service?.addresses = [IPAddress("fc00:f853:ccd:e799::1")].compactMap(\.self)
       $0.advertisements = [.on(zone: "b")]
@@ -238,7 +238,7 @@ extension ServiceInfo {
     Scenario("only others are alive", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.members = ["node1", "node2"]
     },
-    Scenario("a member without a Node does not stand", Scenario.announced()) {
+    Scenario("a member without a Node is not a candidate", Scenario.announced()) {
       $0.cluster.members = ["node3", "node9"]
     },
     Scenario("network of this node is unavailable", .withhold(.ownedByOtherNode("node1"))) {
@@ -247,7 +247,7 @@ extension ServiceInfo {
     Scenario("this node is excluded", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = ""
     },
-    Scenario("this node is excluded, and that is ignored", Scenario.announced()) {
+    Scenario("the exclusion label is ignored", Scenario.announced()) {
       $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = "true"
       $0.policy.ignoresExclusionLabel = true
     },
@@ -274,7 +274,7 @@ extension ServiceInfo {
     Scenario("a preference for a node that is not selected does not count", Scenario.announced()) {
       $0.advertisements = [.everywhere, .on(zone: "b", preferring: [(50, zone: "a")])]
     },
-    Scenario("interfaces add up", Scenario.announced(on: .named(["eth0", "eth1"]))) {
+    Scenario("interfaces are merged", Scenario.announced(on: .named(["eth0", "eth1"]))) {
       $0.advertisements = [.on(interfaces: ["eth0"]), .on(zone: "b", interfaces: ["eth1"])]
     },
     Scenario("interfaces of other nodes do not count", Scenario.announced(on: .named(["eth0"]))) {
@@ -286,35 +286,34 @@ extension ServiceInfo {
     ) {
       $0.advertisements = [.on(interfaces: ["eth0"]), .everywhere]
     },
-    Scenario("a node that answers on the link is alive", .withhold(.ownedByOtherNode("node3"))) {
+    Scenario("a node that replies on the link is alive", .withhold(.ownedByOtherNode("node3"))) {
       $0.policy.node = "node1"
       $0.cluster.members = ["node1", "node2"]
       $0.observedOwners = ["node3"]
     },
-    Scenario("a node that answers and comes later changes nothing", Scenario.announced()) {
+    Scenario("a replying node with a lower rank has no effect", Scenario.announced()) {
       $0.cluster.members = ["node3"]
       $0.observedOwners = ["node1"]
     },
-    Scenario("a node that answers and may not announce does not stand", Scenario.announced()) {
+    Scenario("an ineligible replying node is not a candidate", Scenario.announced()) {
       $0.policy.node = "node1"
       $0.cluster.members = ["node1"]
       $0.advertisements = [.on(zone: "a")]
       $0.observedOwners = ["node3", "stranger"]
     },
-    Scenario("the address is that of another node", .withhold(.ownedByOtherNode("node1"))) {
+    Scenario("another node has the address", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
-    Scenario("the address is that of this node", Scenario.announced()) {
+    Scenario("this node has the address", Scenario.announced()) {
       $0.policy.node = "node1"
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
-    Scenario("the address is that of a node without a speaker", .withhold(.addressOfNode("node1")))
-    {
+    Scenario("a node that runs no speaker has the address", .withhold(.addressOfNode("node1"))) {
       $0.cluster.members.remove("node1")
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
     Scenario(
-      "several nodes report the address, so that it is none of theirs", Scenario.announced()
+      "an address that several nodes report is not a node address", Scenario.announced()
     ) {
       $0.cluster.nodeAddresses = NodeAddresses(
         ["node1", "node2"].map { .node($0, "192.168.1.240") })
@@ -349,12 +348,12 @@ extension ServiceInfo {
       $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned, .outOfService]
       $0.advertisements = [.draining, .everywhere]
     },
-    Scenario("drained for a reason that nobody asked for", Scenario.announced()) {
+    Scenario("the drain trigger is not configured", Scenario.announced()) {
       $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.outOfService]
       $0.advertisements = [.draining]
     },
-    Scenario("drained, but not all members know that", Scenario.announced()) {
+    Scenario("not all members support draining", Scenario.announced()) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": .eth0]
       $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned]
@@ -365,19 +364,19 @@ extension ServiceInfo {
       $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
       $0.advertisements = [.draining]
     },
-    Scenario("a condition that not all members know as a reason", Scenario.announced()) {
+    Scenario("not all members support drain conditions", Scenario.announced()) {
       $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
       $0.advertisements = [.draining]
     },
-    Scenario("the last one goes on announcing while it is drained", Scenario.announced()) {
+    Scenario("the leader keeps announcing if all nodes are drained", Scenario.announced()) {
       $0.cluster.extensions = .draining
       for node in ["node1", "node2", "node3"] {
         $0.cluster.nodes[node]?.drainTriggers = [.cordoned]
       }
       $0.advertisements = [.draining]
     },
-    Scenario("this node has no interface that works", .withhold(.ownedByOtherNode("node1"))) {
+    Scenario("this node has no usable interface", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
     },
@@ -386,35 +385,35 @@ extension ServiceInfo {
       $0.cluster.interfaces = ["node1": .eth0, "node2": ["eth1": .both], "node3": .eth0]
       $0.advertisements = [.on(interfaces: ["eth1", "eth2"])]
     },
-    Scenario("who answers on the link has an interface", .withhold(.ownedByOtherNode("node3"))) {
+    Scenario("a replying node has a usable interface", .withhold(.ownedByOtherNode("node3"))) {
       $0.policy.node = "node1"
       $0.cluster.members = ["node1", "node2"]
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
       $0.observedOwners = ["node3"]
     },
-    Scenario("nobody has the interfaces", Scenario.announced(on: .named(["eth1"]))) {
+    Scenario("no node has the interfaces", Scenario.announced(on: .named(["eth1"]))) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node3": .eth0]
       $0.advertisements = [.on(interfaces: ["eth1"])]
     },
-    Scenario("this node cannot answer for the family", .withhold(.ownedByOtherNode("node1"))) {
+    Scenario("this node cannot serve the family", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.extensions = .families
       $0.cluster.interfaces = [
         "node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6], "eth1": [.ipv4]],
       ]
       $0.advertisements = [.on(interfaces: ["eth0"])]
     },
-    Scenario("not all members tell families", Scenario.announced(on: .named(["eth0"]))) {
+    Scenario("not all members report families", Scenario.announced(on: .named(["eth0"]))) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6]]]
       $0.advertisements = [.on(interfaces: ["eth0"])]
     },
-    Scenario("nobody can answer for the family", Scenario.announced()) {
+    Scenario("no node can serve the family", Scenario.announced()) {
       $0.cluster.extensions = .families
       $0.cluster.interfaces = ["node1": ["eth0": [.ipv6]], "node3": ["eth0": [.ipv6]]]
     },
-    Scenario("one node can answer for both families", .withhold(.ownedByOtherNode("node2"))) {
+    Scenario("one node can serve both families", .withhold(.ownedByOtherNode("node2"))) {
       $0.cluster.extensions = .families
       $0.cluster.interfaces = [
         "node1": ["eth0": [.ipv4]], "node2": ["eth0": [.ipv4], "eth1": [.ipv6]],
@@ -425,7 +424,7 @@ extension ServiceInfo {
       }
     },
     Scenario(
-      "no node can answer for both families",
+      "no node can serve both families",
       Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
     ) {
       $0.cluster.extensions = .families
@@ -434,7 +433,7 @@ extension ServiceInfo {
         IPAddress($0)
       }
     },
-    Scenario("not all members tell their interfaces", Scenario.announced()) {
+    Scenario("not all members report their interfaces", Scenario.announced()) {
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
     },
   ]

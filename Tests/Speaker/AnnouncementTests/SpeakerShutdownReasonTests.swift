@@ -44,23 +44,23 @@ import Testing
   }
 
   @Test(arguments: [
-    Update(testDescription: "the newest", expected: false),
-    Update(testDescription: "the first of an update", pod: ("2", "b"), expected: true),
+    Update(testDescription: "current revision", expected: false),
+    Update(testDescription: "first Pod of an update", pod: ("2", "b"), expected: true),
     Update(
-      testDescription: "one of the last of an update", pod: ("2", "b"), otherPods: [("3", "c")],
+      testDescription: "a later Pod of an update", pod: ("2", "b"), otherPods: [("3", "c")],
       expected: true),
     Update(
       testDescription: "kept by a rollback", pod: ("1", "a"), otherPods: [("3", "a"), ("2", "b")],
       expected: false),
     Update(
-      testDescription: "kept by a rollback that had nothing to do", pod: ("1", "a"),
+      testDescription: "kept by a rollback that replaced no Pods", pod: ("1", "a"),
       isRolloutComplete: true,
       expected: false),
     Update(
-      testDescription: "of a DaemonSet that may not be read", isDaemonSetReadable: false,
+      testDescription: "unreadable DaemonSet", isDaemonSetReadable: false,
       expected: true),
     Update(
-      testDescription: "the same, and nobody has deleted the Pod", isDaemonSetReadable: false,
+      testDescription: "unreadable DaemonSet, Pod not deleted", isDaemonSetReadable: false,
       isPodDeleted: false, expected: false),
   ])
   func `An update replaces Pods of older revisions`(update: Update) {

@@ -30,9 +30,9 @@ struct ReasonCase: CustomTestStringConvertible {
 
   static let rows = [
     ReasonCase("announced on layer 2", nil),
-    ReasonCase("not ours", nil) { $0.service.loadBalancerClass = "other" },
+    ReasonCase("another class", nil) { $0.service.loadBalancerClass = "other" },
     ReasonCase("without an address", nil) { $0.service.addresses = [] },
-    ReasonCase("with an address of no pool", Ineligibility.ipNotAllowed.descriptor.message) {
+    ReasonCase("address outside all pools", Ineligibility.ipNotAllowed.descriptor.message) {
       $0.service.addresses = ["198.51.100.1"].compactMap { IPAddress($0) }
     },
     ReasonCase("no advertisement", "L2Advertisement") {
@@ -46,10 +46,10 @@ struct ReasonCase: CustomTestStringConvertible {
       $0.endpoints = .none
     },
     ReasonCase(
-      "a label on all nodes", NodeRejection.excluded.descriptor.message
+      "all nodes are excluded", NodeRejection.excluded.descriptor.message
     ) { $0.cluster.nodes = ["node1": Self.excludedNode, "node2": Self.excludedNode] },
     ReasonCase(
-      "a label here, no speaker there",
+      "one node is excluded, the other has no speaker",
       NodeRejection.noSpeaker.descriptor.message
     ) {
       $0.cluster.nodes["node1"] = Self.excludedNode

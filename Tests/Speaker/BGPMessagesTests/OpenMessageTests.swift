@@ -22,7 +22,7 @@ struct OpenMessageTests {
         ]),
       body: hex("04 fc00 0009 0a62000e 14 02 12 0104 0001 0001 0104 0002 0001 4104 0000fc00")),
     Fixture(
-      testDescription: "a number that needs four octets",
+      testDescription: "a four-octet ASN",
       open: OpenMessage(
         asNumber: 4_200_000_001, holdTime: 0, identifier: identifier, capabilities: []),
       body: hex("04 5ba0 0000 0a62000e 08 02 06 4104 fa56ea01")),

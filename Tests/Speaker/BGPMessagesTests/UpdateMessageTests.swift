@@ -52,7 +52,7 @@ struct UpdateMessageTests {
         $0.announced = PrefixList(.ipv4, [ipv4[2]])
       }),
     Fixture(
-      testDescription: "a peer that knows AS numbers of two octets",
+      testDescription: "a peer that supports only two-octet ASNs",
       format: MessageFormat(hasFourOctetASNumbers: false),
       body: hex(
         """
@@ -81,7 +81,7 @@ struct UpdateMessageTests {
           nextHop: .ipv6(global, linkLocal: linkLocal), prefixes: PrefixList(.ipv6, ipv6))
       }),
     Fixture(
-      testDescription: "IPv4 with a next hop of IPv6",
+      testDescription: "IPv4 with an IPv6 next hop",
       body: hex(
         """
         0000 002a 800e1a 0001 01 10 20010db800090000000000000000000e 00 20 cb007101

@@ -35,7 +35,7 @@ struct NextHopSelectorTests {
 
   @Test(arguments: [
     Row(
-      testDescription: "the usual", addresses: ["10.0.0.5/24", "fd00::5/64", "fe80::5/64"],
+      testDescription: "dual stack", addresses: ["10.0.0.5/24", "fd00::5/64", "fe80::5/64"],
       ipv4: "10.0.0.5", ipv6: "fd00::5", linkLocal: "fe80::5"),
     Row(testDescription: "no IPv6", addresses: ["10.0.0.5/24"], ipv4: "10.0.0.5"),
     Row(
@@ -51,50 +51,50 @@ struct NextHopSelectorTests {
       distance: .remote, addresses: ["lo 10.255.0.5/32", "lo fd00:255::5/128", "fd00::5/64"],
       nodeAddresses: ["fd00:255::5"], ipv4: "10.255.0.5", ipv6: "fd00:255::5"),
     Row(
-      testDescription: "nothing but ::1", local: "10.255.0.5", distance: .remote,
+      testDescription: "no IPv6 address except ::1", local: "10.255.0.5", distance: .remote,
       addresses: ["lo 10.255.0.5/32", "10.0.0.5/24"], ipv4: "10.255.0.5"),
     Row(
-      testDescription: "a router on the link takes addresses of the link", local: "10.255.0.5",
+      testDescription: "an on-link router gets an on-link next hop", local: "10.255.0.5",
       addresses: ["lo 10.255.0.5/32", "lo fd00:255::5/128", "fd00::5/64"],
       ipv4: "10.255.0.5", ipv6: "fd00::5"),
     Row(
-      testDescription: "an address that moves between nodes",
+      testDescription: "a floating address is skipped",
       addresses: ["10.0.0.5/24", "fd00::1/128", "fd00::5/64"],
       ipv4: "10.0.0.5", ipv6: "fd00::5"),
     Row(
-      testDescription: "only such a one", addresses: ["10.0.0.5/24", "fd00::1/128"],
+      testDescription: "only a floating address", addresses: ["10.0.0.5/24", "fd00::1/128"],
       ipv4: "10.0.0.5"),
     Row(
-      testDescription: "a single address of the node", addresses: ["10.0.0.5/32", "fd00::1/128"],
+      testDescription: "a /128 node address", addresses: ["10.0.0.5/32", "fd00::1/128"],
       nodeAddresses: ["10.0.0.5", "fd00::1"], ipv4: "10.0.0.5", ipv6: "fd00::1"),
     Row(
-      testDescription: "a single address from a server",
+      testDescription: "a leased /128 address",
       addresses: ["10.0.0.5/24", "fd00::1/128 leased"],
       ipv4: "10.0.0.5", ipv6: "fd00::1"),
     Row(
-      testDescription: "addresses of Services",
+      testDescription: "Service addresses are skipped",
       addresses: ["10.0.0.5/24", "fd99::1/64", "fdaa::5/64"],
       ipv4: "10.0.0.5", ipv6: "fdaa::5"),
     Row(
-      testDescription: "tentative and deprecated ones, and those in use elsewhere",
+      testDescription: "tentative, deprecated and duplicate addresses are skipped",
       addresses: ["10.0.0.5/24", "fd00::1/64 unusable", "fd00::5/64"], ipv4: "10.0.0.5",
       ipv6: "fd00::5"),
     Row(
-      testDescription: "temporary ones",
+      testDescription: "temporary addresses are skipped",
       addresses: ["10.0.0.5/24", "fd00::1/64 secondary", "fd00::5/64 leased"],
       ipv4: "10.0.0.5", ipv6: "fd00::5"),
     Row(
-      testDescription: "the kernel took a moving address for the session", local: "fd00::2",
+      testDescription: "the kernel chose a floating source address", local: "fd00::2",
       addresses: ["fd00::2/128", "fd00::5/64", "10.0.0.5/24"], ipv4: "10.0.0.5", ipv6: "fd00::5"),
     Row(
-      testDescription: "a user did", local: "10.0.0.6",
+      testDescription: "a configured source address", local: "10.0.0.6",
       addresses: ["10.0.0.5/24", "10.0.0.6/24 secondary"], isSourceAddressConfigured: true,
       ipv4: "10.0.0.6"),
     Row(
-      testDescription: "the peer's network comes first", local: "fd00::2",
+      testDescription: "the peer's subnet is preferred", local: "fd00::2",
       addresses: ["fd00::2/128", "fa00::5/64", "fd00::5/64"], ipv6: "fd00::5"),
     Row(
-      testDescription: "the last choice stays",
+      testDescription: "the current next hop is kept",
       addresses: ["10.0.0.5/24", "fd00::3/64", "fd00::5/64"],
       currentNextHop: "fd00::5", ipv4: "10.0.0.5", ipv6: "fd00::5"),
     Row(

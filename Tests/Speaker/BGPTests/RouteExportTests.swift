@@ -58,7 +58,7 @@ struct RouteExportTests {
         linkLocal: linkLocal),
       ipv4: .ipv4(TestSession.localAddress), ipv6: .ipv6(global, linkLocal: linkLocal)),
     Row(
-      testDescription: "over IPv6, with next hops of IPv6 for IPv4",
+      testDescription: "over IPv6, with IPv6 next hops for IPv4",
       addresses: ConnectionAddresses(
         local: .v6(global), remote: router, ipv4: TestSession.localAddress),
       capabilities: [.extendedNextHop], ipv4: .ipv6(global), ipv6: .ipv6(global)),

@@ -117,24 +117,24 @@ struct StreamDecoderTests {
 
   static let rejections: [Rejection] = [
     Rejection(
-      testDescription: "type of datagrams", bytes: bytes("04 80"), error: .unexpectedType(4)),
+      testDescription: "datagram-only type", bytes: bytes("04 80"), error: .unexpectedType(4)),
     Rejection(testDescription: "unknown type", bytes: [77], error: .unexpectedType(77)),
     Rejection(
       testDescription: "second label", bytes: bytes("f40162 f40162"),
       error: .unexpectedType(244), label: "b"),
     Rejection(testDescription: "no label", bytes: [6], error: .labelMismatch, label: "b"),
-    Rejection(testDescription: "other label", bytes: bytes("f40163 06"), error: .labelMismatch),
+    Rejection(testDescription: "wrong label", bytes: bytes("f40163 06"), error: .labelMismatch),
     Rejection(testDescription: "empty label", bytes: bytes("f400 06"), error: .malformed),
     Rejection(testDescription: "encrypted", bytes: bytes("0a 00000020"), error: .noKey),
-    Rejection(testDescription: "in clear", bytes: [6], error: .notEncrypted, hasKey: true),
+    Rejection(testDescription: "unencrypted", bytes: [6], error: .notEncrypted, hasKey: true),
     Rejection(
       testDescription: "too long", bytes: bytes("0a 00400000"),
       error: .tooLarge(limit: Limits.maximumStreamMessageSize), hasKey: true),
     Rejection(
-      testDescription: "other key", bytes: bytes("0a 0000001e") + Array(repeating: 1, count: 30),
+      testDescription: "wrong key", bytes: bytes("0a 0000001e") + Array(repeating: 1, count: 30),
       error: .notDecryptable, hasKey: true),
     Rejection(
-      testDescription: "too short to be sealed", bytes: bytes("0a 00000001 01"),
+      testDescription: "truncated ciphertext", bytes: bytes("0a 00000001 01"),
       error: .notDecryptable, hasKey: true),
     Rejection(
       testDescription: "negative number of rows",
@@ -151,13 +151,13 @@ struct StreamDecoderTests {
       bytes: CompressedMessage.encode(CompressedMessage.encode(bytes("0d 80"))),
       error: .nestedTooDeep),
     Rejection(
-      testDescription: "cut message in a compressed one",
+      testDescription: "truncated message in a compressed payload",
       bytes: CompressedMessage.encode(bytes("06 83 a44a6f696e")), error: .malformed),
     Rejection(
-      testDescription: "nothing in a compressed one", bytes: CompressedMessage.encode([]),
+      testDescription: "empty compressed payload", bytes: CompressedMessage.encode([]),
       error: .malformed),
     Rejection(
-      testDescription: "bomb",
+      testDescription: "decompression bomb",
       bytes: CompressedMessage.encode(
         [UInt8](repeating: 6, count: Limits.maximumStreamMessageSize + 1)),
       error: .tooLarge(limit: Limits.maximumStreamMessageSize)),
