@@ -34,7 +34,7 @@ package struct CertificateTemplate: Sendable {
     try makeCertificate(for: key, issuer: nil, signer: key)
   }
 
-  /// Issues a certificate for `issuerKey`, signed by a CA.
+  /// Issues a certificate for a key, signed by the CA `issuer`.
   package func issue(
     for issuerKey: PrivateKey, issuer: Certificate, issuerKey signer: PrivateKey
   ) throws(CryptographyError) -> Certificate {
@@ -85,7 +85,7 @@ package struct CertificateTemplate: Sendable {
       [
         (NID_basic_constraints, "critical,CA:TRUE,pathlen:0"),
         (NID_key_usage, "critical,digitalSignature,keyCertSign"),
-        // This distinguishes CAs that have the same name.
+        // The key identifier distinguishes CAs that have the same name.
         (NID_subject_key_identifier, "hash"),
       ]
     case .server, .client:

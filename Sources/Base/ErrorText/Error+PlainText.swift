@@ -49,14 +49,15 @@ extension Error {
   }
 }
 
-/// An error from a package that `Base` does not depend on. The target that uses the package provides the description.
+/// An error that supplies its own ``plainText``. Targets add this conformance to errors from packages that `Base` does
+/// not depend on.
 package protocol PlainTextError: Error {
   var plainDescription: String { get }
 }
 
 /// Returns the description of an errno, such as `address already in use`.
 ///
-/// - Parameter code: a positive errno.
+/// - Parameter code: A positive errno.
 private func errnoDescription(_ code: Int32) -> String {
   strerror(code).map { String(cString: $0).lowercasedFirst } ?? "system error \(code)"
 }

@@ -1,8 +1,8 @@
 import CLinuxNetwork
 import NetworkAddresses
 
-/// A non-blocking UDP socket in the network namespace in which it was created. Packets are sent with TTL 255 and marked
-/// as network control traffic.
+/// A non-blocking UDP socket that stays in the network namespace where it was created. Packets are sent with TTL 255
+/// and marked as network control traffic.
 package struct DatagramSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
@@ -13,7 +13,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
   ///     chooses the source address for each packet.
   ///   - device: The interface or VRF to use for both sending and receiving.
   ///   - others: The descriptors of sockets that are bound to the same port in other VRFs. The kernel allows this only
-  ///     while all of them have `SO_REUSEADDR`. The option is set only during this call, so that no other process can
+  ///     while all of them have `SO_REUSEADDR`. The option is cleared again after binding, so that no other process can
   ///     bind the port.
   package init(
     on address: TransportAddress, device: String? = nil, sharingPortWith others: [Int32] = []
@@ -51,7 +51,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
   }
 }
 
-/// Operations on sockets that are read by another component, such as an event loop.
+/// Operations on raw descriptors that another component, such as an event loop, owns and reads from.
 extension DatagramSocket {
   /// Opens and binds a UDP socket with the kernel's default options. The caller must close it.
   package static func open(on address: TransportAddress) throws(LinuxError) -> Int32 {

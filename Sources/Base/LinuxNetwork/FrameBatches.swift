@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// A buffer for the frames that one system call receives.
+/// A buffer for a batch of frames received in a single system call.
 package struct ReceivedFrames: ~Copyable {
   /// The maximum frame length in bytes. Longer frames are truncated. An ARP frame has 60 bytes, and a neighbor
   /// solicitation has 86 plus a few options.

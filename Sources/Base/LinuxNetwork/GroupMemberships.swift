@@ -1,8 +1,8 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// The IPv6 multicast groups that this host has joined, so that MLD-snooping switches (RFC 4541) and the interface's
-/// own filter pass their frames. Use from a single thread, in that thread's network namespace.
+/// Manages this host's IPv6 multicast group memberships. Joining a group makes MLD-snooping switches (RFC 4541) and the
+/// interface's multicast filter pass the group's frames. Use from a single thread, in that thread's network namespace.
 ///
 /// A socket's memory quota (net.core.optmem_max) allows a few hundred memberships, so more sockets are opened as
 /// needed. All groups are left when this value is destroyed.
@@ -15,7 +15,7 @@ package struct GroupMemberships: ~Copyable {
     }
   }
 
-  /// The socket on which the next group is joined. Full sockets are kept open by `memberships`.
+  /// The socket to use for the next join. Full sockets are kept open by `memberships`.
   private var currentSocket: Socket?
   private var memberships: [MulticastMembership: Socket] = [:]
 

@@ -3,8 +3,8 @@ import CLinuxNetwork
 /// Tracks the interfaces in the network namespace of the creating thread. It reads a full dump, then applies
 /// notifications, and reads another dump if the kernel drops notifications.
 ///
-/// Use from a single thread, which waits until ``descriptor`` is readable and then calls ``processNotifications()``. The kernel
-/// generates a dump synchronously, so no method blocks.
+/// Use from a single thread, which waits until ``descriptor`` is readable and then calls ``processNotifications()``.
+/// The kernel generates a dump synchronously, so no method blocks.
 package struct InterfaceMonitor: ~Copyable {
   private var socket: OwnedDescriptor
   private var buffer: [UInt8]
@@ -24,7 +24,7 @@ package struct InterfaceMonitor: ~Copyable {
     return try OwnedDescriptor(cln_route_socket(UInt32(groups)), "open route socket")
   }
 
-  /// Replaces a failed socket. Call ``resynchronize()`` afterward to get the missed changes.
+  /// Replaces a failed socket. Call ``resynchronize()`` afterward to catch up on missed changes.
   package mutating func reopen() throws(LinuxError) { socket = try Self.subscribe() }
 
   /// The file descriptor, which is readable when notifications are pending.

@@ -12,14 +12,14 @@ package struct InterfaceTable: Sendable {
     case removed(index: Int32)
   }
 
-  /// The links without their addresses, which ``interface(_:)`` adds.
+  /// The links, keyed by interface index. Their addresses are stored separately and merged in by ``interface(_:)``.
   private var links: [Int32: NetworkInterface] = [:]
   /// The addresses, keyed by interface index. They are stored separately because they may arrive before their link.
   private var addresses: [Int32: [AddressKey: InterfaceAddress]] = [:]
   private var unseenLinks: Set<Int32>?
   private var unseenAddresses: [Int32: Set<AddressKey>] = [:]
 
-  /// The kernel keeps one entry per address and prefix length.
+  /// Identifies an address entry. The kernel keeps one entry for each pair of address and prefix length.
   private struct AddressKey: Hashable, Comparable {
     var address: IPAddress
     var prefixLength: Int

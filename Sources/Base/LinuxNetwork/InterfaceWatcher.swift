@@ -4,7 +4,8 @@ import Synchronization
 ///
 /// A dedicated thread reads the kernel's notifications and starts over after an error.
 package final class InterfaceWatcher: Sendable {
-  /// The latest state, for a single consumer. The stream finishes when ``run()`` returns.
+  /// A stream of interface lists for a single consumer. Only the latest list is buffered. The stream finishes when
+  /// ``run()`` returns.
   package let changes: AsyncStream<[NetworkInterface]>
   private let continuation: AsyncStream<[NetworkInterface]>.Continuation
   private let namespace: NetworkNamespace?

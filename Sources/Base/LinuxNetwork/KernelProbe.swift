@@ -2,11 +2,11 @@ package import Glibc
 
 /// A TCP connection that only checks whether the kernel of another node responds.
 ///
-/// The connection is closed with a reset, so that it leaves nothing in the queues of that node.
+/// The connection is closed with a reset, so that it does not linger in that node's socket queues.
 ///
-/// This is not a NIO channel, because an event loop that is starved of CPU time runs timers before it connects or reads
-/// events, which would look like a timeout. Here, the SYN has been sent when the initializer returns, and ``outcome``
-/// polls the socket directly.
+/// The probe does not use a NIO channel, because a CPU-starved event loop may fire the timer before it connects or
+/// reads the result, which would cause a false timeout. Here, the SYN has been sent when the initializer returns, and
+/// ``outcome`` polls the socket directly.
 package final class KernelProbe {
   package enum Outcome: Hashable, Sendable {
     case pending

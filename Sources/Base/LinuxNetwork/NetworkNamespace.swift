@@ -8,7 +8,7 @@ import CLinuxNetwork
 package struct NetworkNamespace: Hashable, Sendable {
   package let path: String
 
-  /// The namespace that the file at `path` refers to.
+  /// Creates a reference to the namespace whose file is at `path`.
   package init(path: String) {
     self.path = path
   }

@@ -2,7 +2,7 @@ import CLinuxNetwork
 
 /// Runs work on a dedicated thread, which can block, wait in a ``Poller`` and enter another network namespace.
 ///
-/// Use it for time-critical work, because tasks on Swift's cooperative pool cannot delay the thread. The work is
+/// Use it for time-critical work, because tasks on Swift's cooperative pool cannot delay the thread. The closure is
 /// synchronous.
 package enum NetworkThread {
   /// Runs `body` on a new thread, and returns its result or rethrows its error.

@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// A file descriptor that is closed when its owner goes away.
+/// A file descriptor that is closed when this value is destroyed.
 package struct OwnedDescriptor: ~Copyable, Sendable {
   package let rawValue: Int32
 

@@ -12,19 +12,19 @@ package import NetworkAddresses
 /// They also drop frames that the kernel classified as addressed to another host, which are received when the interface
 /// is in promiscuous mode.
 package struct PacketFilter: Sendable {
-  /// The EtherType of the socket's frames, in host byte order.
+  /// The EtherType that the socket is bound to, in host byte order.
   package let etherType: UInt16
   package let instructions: [sock_filter]
 
-  /// ARP requests and replies (RFC 826).
+  /// A filter that matches ARP requests and replies (RFC 826).
   package static let arp = PacketFilter(
     etherType: 0x0806,
     checks: [
-      // ar$op, which follows 14 bytes of Ethernet and 6 of ARP.
+      // The ARP opcode (ar$op), which follows the 14-byte Ethernet header and 6 bytes of the ARP header.
       Check(load: .halfWord(20), allowedValues: [1, 2])
     ])
 
-  /// ARP requests and replies, including those that this host sends (ETH_P_ALL).
+  /// A filter that matches ARP requests and replies, including those that this host sends (ETH_P_ALL).
   package static let arpIncludingOutgoing = PacketFilter(
     etherType: 0x0003,
     checks: [
@@ -32,7 +32,7 @@ package struct PacketFilter: Sendable {
       Check(load: .halfWord(20), allowedValues: [1, 2]),
     ])
 
-  /// Neighbor solicitations and advertisements (RFC 4861 §4.3, §4.4).
+  /// A filter that matches neighbor solicitations and advertisements (RFC 4861 §4.3, §4.4).
   ///
   /// Messages that follow an extension header are not matched. RFC 6980 §5 forbids fragmenting them, and other
   /// extension headers are not used in practice.
@@ -41,11 +41,11 @@ package struct PacketFilter: Sendable {
     checks: [
       // Next header: ICMPv6.
       Check(load: .byte(20), allowedValues: [58]),
-      // The ICMPv6 type, which follows 14 bytes of Ethernet and 40 of IPv6.
+      // The ICMPv6 type, which follows the 14-byte Ethernet header and the 40-byte IPv6 header.
       Check(load: .byte(54), allowedValues: [135, 136]),
     ])
 
-  /// Single-hop BFD control and echo packets (RFC 5881) whose IP header has no options.
+  /// Returns a filter that matches single-hop BFD control and echo packets (RFC 5881) whose IP header has no options.
   package static func bfd(isIPv6: Bool) -> PacketFilter {
     isIPv6
       ? PacketFilter(
@@ -63,7 +63,8 @@ package struct PacketFilter: Sendable {
         ])
   }
 
-  /// TCP segments to one port of this host. IPv6 packets with extension headers are not matched.
+  /// Returns a filter that matches TCP segments sent to the given port on this host. IPv6 packets with extension
+  /// headers are not matched.
   package static func tcp(_ family: AddressFamily, toPort port: UInt16) -> PacketFilter {
     switch family {
     case .ipv4:
@@ -83,8 +84,8 @@ package struct PacketFilter: Sendable {
     }
   }
 
-  /// Every frame of an EtherType, regardless of VLAN tag and destination. 0x0003 (ETH_P_ALL) matches all EtherTypes and
-  /// includes outgoing frames.
+  /// Returns a filter that matches every frame of an EtherType, regardless of VLAN tag and destination. 0x0003
+  /// (ETH_P_ALL) matches all EtherTypes and includes outgoing frames.
   package static func allFrames(etherType: UInt16) -> PacketFilter {
     PacketFilter(
       etherType: etherType, instructions: [statement(BPF_RET | BPF_K, 0xffff_ffff)])

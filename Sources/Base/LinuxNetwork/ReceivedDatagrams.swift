@@ -1,7 +1,7 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// A buffer for the datagrams that one system call receives.
+/// A buffer for a batch of datagrams received in a single system call.
 package struct ReceivedDatagrams: ~Copyable {
   /// The maximum datagram length in bytes. Longer datagrams are truncated.
   private static let maximumDatagramLength = 256

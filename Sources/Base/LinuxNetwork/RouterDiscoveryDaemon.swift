@@ -2,8 +2,8 @@ package import NetworkAddresses
 import Synchronization
 
 /// Discovers the router on links that have no configured neighbor address (BGP unnumbered), and lets the router
-/// discover this host. Both sides send router advertisements. Ours have a lifetime of 0, so that no host uses this node
-/// as its gateway.
+/// discover this host. Both sides send router advertisements. This node's advertisements have a router lifetime of 0,
+/// so that no host uses this node as its gateway.
 ///
 /// A dedicated thread tracks the interfaces, which may appear and disappear. Requires NET_RAW.
 package final class RouterDiscoveryDaemon: Sendable {
@@ -16,7 +16,7 @@ package final class RouterDiscoveryDaemon: Sendable {
     case searching
     /// A router was found. The payload is its link-local address and the interface index.
     case found(IPv6Address, interface: Int32)
-    /// The socket could not be opened. This is retried every ten seconds.
+    /// The socket could not be opened. The daemon retries every ten seconds.
     case failed(LinuxError)
   }
 

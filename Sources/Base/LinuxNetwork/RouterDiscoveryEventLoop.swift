@@ -108,7 +108,7 @@ final class RouterDiscoveryEventLoop {
         $0.interface.index == Int32(truncatingIfNeeded: token)
       })
     else { return }
-    // An error means that the link went down, which netlink reports, too.
+    // Errors are ignored: they mean that the link went down, which the interface monitor also reports.
     try? search.socket.receive { message, source in
       switch (message, source) {
       case (.advertisement, .v6(let router)): search.stateMachine.handleAdvertisement(from: router)

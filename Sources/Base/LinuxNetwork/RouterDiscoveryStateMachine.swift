@@ -24,8 +24,8 @@ struct RouterDiscoveryStateMachine: Hashable, Sendable {
     nextAdvertisementTime = now
   }
 
-  /// Handles an advertisement. A different router replaces the current router only after three advertisements with none
-  /// from the current router, which prevents flapping between two routers on one link.
+  /// Handles an advertisement. The current router is replaced only after three consecutive advertisements from other
+  /// routers, which prevents flapping between two routers on one link.
   mutating func handleAdvertisement(from source: IPv6Address) {
     if source == router {
       (isRouterInferred, otherRouterAdvertisementCount) = (false, 0)

@@ -20,7 +20,8 @@ package final class ThreadSignal: Sendable {
 
   /// Wakes the thread. Multiple calls before ``clear()`` are coalesced.
   package func wake() {
-    // Thousands of calls may come while the thread is busy, and each system call is expensive.
+    // Skip the expensive system call if a wake-up is already pending. Thousands of calls may arrive while the thread is
+    // busy.
     guard !isWakeUpPending.exchange(true, ordering: .sequentiallyConsistent) else { return }
     _ = cln_event_signal(eventFD.rawValue)
   }
@@ -34,7 +35,8 @@ package final class ThreadSignal: Sendable {
   /// Resets the signal. The thread must call this before it checks for new work.
   package func clear() {
     _ = cln_event_clear(eventFD.rawValue)
-    // This must come last. Otherwise, the event of a new call could be cleared, and further calls would not wake the thread.
+    // Reset the flag last. Otherwise, a concurrent `wake()` could set the flag and then have its eventfd signal
+    // cleared, so that later calls to `wake()` would do nothing.
     isWakeUpPending.store(false, ordering: .sequentiallyConsistent)
   }
 }

@@ -30,7 +30,7 @@ package struct TransportAddress: Hashable, Sendable {
       : .v4(IPv4Address(rawValue: UInt32(truncatingIfNeeded: lowBits)))
   }
 
-  /// Converts a C address, turning an IPv4-mapped address into IPv4. Returns nil if it is neither IPv4 nor IPv6.
+  /// Converts a C socket address, turning an IPv4-mapped address into IPv4. Returns nil if it is neither IPv4 nor IPv6.
   init?(_ cAddress: cln_address) {
     let address: IPAddress? = withUnsafeBytes(of: cAddress.bytes) { bytes in
       switch cAddress.length {

@@ -78,7 +78,8 @@ extension BGPExtendedCommunity {
 
   /// Returns a link bandwidth community, which gives the relative capacity of a next hop in bytes per second.
   ///
-  /// This is the transitive form, because several router releases ignore the non-transitive form from another AS.
+  /// The transitive form is used because several router releases ignore the non-transitive form when it comes from
+  /// another AS.
   package static func linkBandwidth(_ bandwidth: Float, of number: ASNumber) -> Self {
     Self(
       rawValue: 0x0004 << 48 | UInt64(number.twoOctetValue) << 32 | UInt64(bandwidth.bitPattern))

@@ -1,4 +1,4 @@
-/// The checksum of IP, ICMPv6, TCP and UDP: the one's complement of the sum of all 16-bit words (RFC 1071).
+/// The checksum used by IP, ICMPv6, TCP and UDP: the one's complement of the sum of all 16-bit words (RFC 1071).
 ///
 /// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is the value to
 /// store in that field.
@@ -18,7 +18,7 @@ package enum InternetChecksum {
     return foldAndComplement(total)
   }
 
-  /// A message is at most 65,535 bytes, so 32 bits hold the sum of all words.
+  /// Adds up the 16-bit words. The sum fits in 32 bits because a message is at most 65,535 bytes long.
   private static func sumOfWords(_ bytes: RawSpan) -> UInt32 {
     var sum: UInt32 = 0
     for offset in 0..<bytes.byteCount {

@@ -1,8 +1,9 @@
-/// A selection by name of the interfaces on which an address is announced, or of the peers that receive a route.
+/// Selects interfaces or peers by name: the interfaces that announce an address, or the peers that receive a route.
 package enum NameSelection: Hashable, Sendable {
   case all
   case named(Set<String>)
-  /// The union of ``all`` and a list of names. The names are kept because some interfaces are used only if named.
+  /// The union of ``all`` and a list of names. The names are kept because some interfaces are used only if they are
+  /// listed explicitly.
   case allIncluding(Set<String>)
 
   package func contains(_ name: String) -> Bool {

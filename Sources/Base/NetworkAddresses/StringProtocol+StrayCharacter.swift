@@ -1,6 +1,7 @@
 extension StringProtocol {
-  /// A suffix for an invalid-address error that describes the first invalid character that is easy to overlook, or an
-  /// empty string if there is none. For example, `: "–" (U+2013) is not allowed in an address: use - instead`.
+  /// A hint to append to an invalid-address error. It describes the first non-ASCII character, newline or tab, which is
+  /// easy to overlook, and is empty if there is none. For example,
+  /// `: "–" (U+2013) is not allowed in an address: use - instead`.
   ///
   /// Word processors and web pages often replace hyphens with dashes and spaces with non-breaking spaces.
   package var strayCharacterHint: String {

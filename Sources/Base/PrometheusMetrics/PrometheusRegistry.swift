@@ -57,13 +57,13 @@ package final class PrometheusRegistry: Sendable {
     return output
   }
 
-  /// The `Content-Type` of ``render()``.
+  /// The `Content-Type` of the output of ``render()``.
   package static let contentType = "text/plain; version=0.0.4; charset=utf-8"
 
   /// Returns the series with this name and these labels, creating it on first use.
   ///
-  /// A name can have only one kind. A series of a different kind works but is not exported, because two TYPE lines for
-  /// one name would make the entire output unparsable.
+  /// All series of a metric must have the same kind. A series of a different kind works but is not exported, because
+  /// two TYPE lines for one name would make the entire output unparsable.
   private func series<Series: RenderableSeries>(
     _ label: String, _ dimensions: [(String, String)], kind: Kind,
     make: (SeriesKey, _ buckets: [Double]) -> Series

@@ -16,7 +16,7 @@ protocol RenderableSeries: AnyObject, Sendable {
 /// A series with a single value: a counter or a gauge.
 final class ScalarSeries: RenderableSeries {
   let key: SeriesKey
-  /// The bit pattern of a `Double`, which is what Prometheus stores.
+  /// The value as the bit pattern of a `Double`, because Prometheus samples are 64-bit floats.
   private let valueBitPattern = Atomic<UInt64>(0)
 
   init(key: SeriesKey) {

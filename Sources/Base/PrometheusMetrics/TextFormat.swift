@@ -22,7 +22,7 @@ struct LabelSet: Hashable, Sendable {
     labels.sort()
   }
 
-  /// Returns these labels with one more appended, which is how histograms add `le`.
+  /// Returns a copy with one more label appended. Histograms use this to add the `le` label.
   func adding(_ name: String, _ value: String) -> LabelSet {
     var copy = self
     copy.labels.append(Label(name: name, value: value))

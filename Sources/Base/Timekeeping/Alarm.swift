@@ -1,6 +1,7 @@
 internal import Synchronization
 
-/// A deadline that covers several steps of one task; see ``TimeSource/withAlarm(after:_:)``.
+/// A single deadline shared by several consecutive operations (steps) of a task; see
+/// ``TimeSource/withAlarm(after:_:)``.
 package final class Alarm: Sendable {
   private struct State {
     var hasFired = false
@@ -14,8 +15,8 @@ package final class Alarm: Sendable {
 
   package var hasFired: Bool { state.withLock(\.hasFired) }
 
-  /// Waits for one step. `interrupt` must abort the step, and is called when the deadline passes or the task is
-  /// canceled.
+  /// Runs one step in the calling task. `interrupt` is called when the deadline passes or the task is canceled, and
+  /// must abort the step.
   package func wait<Value>(
     for step: () async throws -> Value, interrupt: @escaping @Sendable () -> Void
   ) async rethrows -> Value {

@@ -5,7 +5,7 @@
 package struct Backoff: Sendable, Hashable {
   /// The delay after the first failure, before jitter.
   package var initial: Duration
-  /// The ratio of each delay to the one before. Values below 1 count as 1.
+  /// The multiplier applied to the delay after each failure. Values below 1 count as 1.
   package var factor: Double
   /// The maximum delay.
   package var cap: Duration

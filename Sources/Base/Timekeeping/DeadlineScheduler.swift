@@ -41,7 +41,7 @@ final class DeadlineScheduler: Sendable {
   private func fireExpiredDeadlines(wakeUpTime deadline: ContinuousClock.Instant) {
     let now = ContinuousClock.now
     let (expired, next) = state.withLock { state in
-      // An earlier deadline was added, and its task has taken over.
+      // Do nothing if this wake-up was superseded by the task for an earlier deadline.
       guard state.nextWakeUp == deadline else {
         return ([@Sendable () -> Void](), nil as ContinuousClock.Instant?)
       }

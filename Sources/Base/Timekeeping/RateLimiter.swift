@@ -3,7 +3,7 @@
 /// It uses the generic cell rate algorithm, so it needs no timer. The caller passes in the current time.
 package struct RateLimiter: Sendable {
   private let interval: Duration
-  /// How far events may run ahead of the steady rate.
+  /// The burst tolerance: how much earlier an event may occur than the steady rate would allow.
   private let tolerance: Duration
   /// The time at which the bucket is full again, or nil before the first event.
   private var refillTime: ContinuousClock.Instant?

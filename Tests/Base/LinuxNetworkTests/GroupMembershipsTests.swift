@@ -6,7 +6,7 @@ import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct GroupMembershipsNamespaceTests {
-  /// The groups ff02::1:ffXX:XXXX that the kernel lists for an interface.
+  /// Returns the solicited-node groups (ff02::1:ffXX:XXXX) that the kernel lists for an interface.
   private static func joinedGroups(on interface: String) throws -> Set<String> {
     let file = try #require(FileHandle(forReadingAtPath: "/proc/thread-self/net/igmp6"))
     let text = String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self)

@@ -2,7 +2,7 @@ import NamespaceTesting
 import Testing
 
 extension Tag {
-  /// Requires root and creates network namespaces.
+  /// Marks tests that require root and create network namespaces.
   @Tag static var namespaces: Self
 }
 

@@ -187,7 +187,7 @@ struct NetfilterSocketTests {
     }
   }
 
-  /// A script that starts five connections. The node replies only to the second.
+  /// A script that starts five connections, of which only the second gets a reply from the node.
   private static let connectionScript = """
     import socket
     def send(kind, protocol, address, message=None):

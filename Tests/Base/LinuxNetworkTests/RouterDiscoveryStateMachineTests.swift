@@ -32,7 +32,7 @@ struct RouterDiscoveryStateMachineTests {
     #expect(search.nextAdvertisementTime == start + .seconds(9))
   }
 
-  @Test func `The choice does not flap between two routers, but a silent router is replaced`() {
+  @Test func `Selection does not flap between two routers, but a silent router is replaced`() {
     var search = RouterDiscoveryStateMachine(now: start)
     for _ in 0..<10 {
       search.handleAdvertisement(from: firstRouter)

@@ -5,7 +5,7 @@ import Timekeeping
 @Suite struct TimeLimitTests {
   private struct TestError: Error {}
 
-  /// The system clock shares one timer among all timeouts, whereas other clocks do not.
+  /// Covers both code paths: the system clock shares one timer among all timeouts, whereas other clocks do not.
   @Test func `A body that finishes in time returns its value or throws its error`() async throws {
     for time in [TimeSource.system, TimeSource(clock: ManualClock())] {
       #expect(try await time.withTimeout(.seconds(60)) { 7 } == 7)

@@ -15,7 +15,7 @@ import Testing
     return source.value != nil
   }
 
-  @Test func `A kind that hangs times out only once`() async throws {
+  @Test func `A kind whose request timed out is not requested again`() async throws {
     #expect(try await !readSucceeds(Pod.resource, injecting: Self.timeoutError))
     #expect(try await !readSucceeds(Pod.resource, injecting: nil))
     #expect(reader.readIssues.failedRequests == ["pods: no answer within 5 s"])

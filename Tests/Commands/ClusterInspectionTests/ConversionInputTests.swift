@@ -56,7 +56,7 @@ struct ConversionInputTests {
         "shop/web", "Gold_Pool", "metallb.universe.tf/address-pool", "gold-pool") == true)
   }
 
-  @Test func `An AddressPool that equals its entry is converted once, and a mismatch is an error`()
+  @Test func `An AddressPool that duplicates a legacy pool is converted once, unless they differ`()
     throws
   {
     func input(_ addresses: String) throws -> ConversionInput {

@@ -10,14 +10,14 @@ struct ExplainCase: CustomTestStringConvertible {
   var testDescription: String
   var cluster: ShopCluster
   var probes = ProbeReport.none
-  /// The name of the first check that fails.
+  /// The name of the first check that is expected to fail.
   var expectedCheck: String
   var expectedReason: FindingReason
   /// The objects and values that the failed check must name.
   var mentions: [String]
   /// The commands that the next steps must contain.
   var commands: [String]
-  /// The commands that are labeled as fixes. No other command may have that label.
+  /// The exact list of commands that must be labeled as fixes.
   var fixes: [String]
 
   init(

@@ -39,7 +39,7 @@ import Testing
     #expect(shop.explain().cause?.reason == .addressHeld)
   }
 
-  @Test func `A request by a Service of another class does not occupy an address`() {
+  @Test func `An address requested by a Service of another class stays available`() {
     var shop = ShopCluster { $0.service = ShopCluster.service("web", []) }
     shop.service.spec?.loadBalancerIP = "192.0.2.7"
     var other = ShopCluster.service("other", [], age: .seconds(900))

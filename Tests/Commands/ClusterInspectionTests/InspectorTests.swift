@@ -11,8 +11,7 @@ import Testing
 /// Tests of the commands against an API server, including users with few permissions. Nothing is announced, and a stub
 /// responds in place of the speakers.
 @Suite(.timeLimit(.minutes(2))) struct InspectorTests {
-  /// A cluster with two Nodes, one pool, and a Service `serviceName` whose address from that pool is announced by the first
-  /// Node.
+  /// A cluster with two Nodes, one pool and one Service. The first Node announces the Service's address.
   struct Fixture {
     let cluster: TestCluster
     let serviceName: NamespacedName
@@ -27,7 +26,7 @@ import Testing
         metalLBNamespace: cluster.namespace)
     }
 
-    /// Returns a client for an account that has the rules of a shipped role in the whole cluster.
+    /// Creates an account with the given cluster-wide RBAC rules, and returns a client for it.
     func makeAccountClient(_ name: String, rules: [PolicyRule]) async throws -> APIClient {
       try await cluster.createAccount(name, rules)
     }
@@ -209,7 +208,7 @@ import Testing
     }
   }
 
-  /// A hook that runs before a speaker responds.
+  /// A hook that can modify a fake speaker's response before it is sent.
   private typealias ResponseHook = @Sendable (inout SpeakerResponse) async throws -> Void
 
   /// Responds to the queries for one speaker until the task is canceled.
@@ -273,7 +272,7 @@ import Testing
     }
   }
 
-  @Test func `A speaker's probe is reported, and the query is cleaned up`()
+  @Test func `A speaker's probe result is reported, and the query is cleaned up`()
     async throws
   {
     try await withFixture { fixture in
@@ -393,7 +392,7 @@ import Testing
         #expect(
           history.queryFailuresByNode
             == Dictionary(uniqueKeysWithValues: fixture.nodes.map { ($0, busy) }))
-        // There is one line for each speaker below the heading, and none that claims an empty history.
+        // Below the heading, expect one warning per speaker and no line claiming that the history is empty.
         let lines = history.text(now: now).split(separator: "\n").dropFirst()
         #expect(lines.count == fixture.nodes.count)
         for node in fixture.nodes { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
@@ -475,7 +474,7 @@ import Testing
     }
   }
 
-  @Test func `A read-only user is shown that probes are forbidden`() async throws {
+  @Test func `Probes are reported as forbidden for a read-only user`() async throws {
     try await withFixture { fixture in
       let read = ["get", "list", "watch"]
       let user = try await fixture.makeAccountClient(
@@ -557,7 +556,7 @@ import Testing
     }
   }
 
-  /// Neither 429, 5xx nor a webhook that rejects the query indicates missing permissions.
+  /// HTTP 429 and 5xx responses, like webhook rejections, do not mean that the user lacks permissions.
   @Test(
     .faultInjection, arguments: [(429, "list"), (500, "list"), (503, "patch"), (500, "watch")])
   func `Server errors are not reported as missing permissions`(

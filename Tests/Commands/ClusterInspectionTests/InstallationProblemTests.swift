@@ -152,7 +152,7 @@ import Testing
     },
   ]
 
-  @Test(arguments: scenarios) func `The problem is reported once`(scenario: Scenario) {
+  @Test(arguments: scenarios) func `Each problem is reported exactly once`(scenario: Scenario) {
     let report = scenario.report
     #expect(report.problems.map(\.reason) == [scenario.expectedReason])
     #expect(report.problems.first?.message.contains(scenario.expectedSubstring) == true)

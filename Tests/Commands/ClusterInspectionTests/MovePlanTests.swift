@@ -135,7 +135,7 @@ import Testing
   }
 
   @Test func `The even share is reported before any address moves`() throws {
-    // Two Services are on worker-2. `ShopCluster` provides the status object for one, and this test adds the other.
+    // worker-2 announces two Services. `ShopCluster` provides the status object for one, and this test adds the other.
     let shop = ShopCluster { $0.l2Advertisements = [Self.balancedAdvertisement()] }
     var cluster = shop.snapshot
     let second = ShopCluster.service("api", ["192.0.2.9"])

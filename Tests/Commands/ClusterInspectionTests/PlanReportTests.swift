@@ -70,7 +70,7 @@ struct PlanReportTests {
           """))
   }
 
-  @Test func `A ConfigMap can be deleted once objects cover all of its entries`() async throws {
+  @Test func `The ConfigMap can be deleted once all of its entries are migrated`() async throws {
     try await withCluster { cluster in
       var configMap = ConfigMap(
         metadata: ObjectMeta(name: "config", namespace: cluster.namespace),

@@ -289,7 +289,7 @@ import Testing
     }
   }
 
-  /// A session shows only that the route was advertised to a router. Nothing has reached the address.
+  /// An established session shows only that the route was advertised, not that clients can reach the address.
   @Test func `A BGP session does not prove connectivity`() throws {
     let address = try #require(IPAddress("192.0.2.8"))
     let cluster = ShopCluster {
@@ -437,7 +437,7 @@ import Testing
     #expect(explanation.result != .broken)
   }
 
-  @Test func `Every reason in JSON output comes from the fixed list`() throws {
+  @Test func `Every reason in JSON output is a known FindingReason`() throws {
     for testCase in ExplainCase.all {
       let json = testCase.cluster.explain(testCase.probes).json
       for check in json["checks"]?.arrayValue ?? [] {

@@ -106,7 +106,7 @@ import Testing
     #expect(moves.map(\.expectedNode) == [shop.nodes[index].metadata.name])
   }
 
-  @Test func `A different owner is reported`() throws {
+  @Test func `A Service that would move to another node is reported`() throws {
     let agreed = try upstreamCluster().owners?.first?.node
     let other = agreed == "worker-1" ? "worker-2" : "worker-1"
     let report = report(try upstreamCluster { $0.owners = [(other, 3)] })

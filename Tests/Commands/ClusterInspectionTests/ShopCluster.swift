@@ -5,7 +5,7 @@ import MetalLBAPI
 
 @testable import ClusterInspection
 
-/// A cluster in which `shop/web` works. Tests can break any part of it.
+/// A fixture that describes a healthy cluster with the Service `shop/web`. Tests can break any part of it.
 struct ShopCluster {
   static let now = Timestamp(seconds: 1_800_000_000)
   static let namespace = "metallb-system"
@@ -31,7 +31,7 @@ struct ShopCluster {
   /// The hints of the endpoints, in endpoint order.
   var hints: [EndpointSlice.Hints?] = []
   var pods: [Pod] = []
-  /// The Pods in the namespace, for when the selector matches none.
+  /// All Pods in the Service's namespace, which are used if the selector matches no Pod.
   var namespacePods: [Pod]?
   var events: [Event] = []
   var ownerNodePods: [Pod]?

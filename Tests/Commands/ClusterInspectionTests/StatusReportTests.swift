@@ -287,7 +287,7 @@ import Testing
       })
   }
 
-  @Test func `A speaker that sees few others is reported even if its list of nodes is partial`() {
+  @Test func `A partitioned speaker is reported even if its unseen node list is truncated`() {
     let names = (0..<50).map { "apart-\($0)" }
     let responses = [("worker-1", 1), ("worker-2", 2), ("worker-3", 3)].map { node, members in
       var response = SpeakerResponse(id: "1")
@@ -306,7 +306,7 @@ import Testing
     #expect(counts == [[1, 3], [2, 3]])
   }
 
-  @Test func `A pool is not reported as broken because advertisements are unreadable`() throws {
+  @Test func `Unreadable advertisements do not cause a pool to be reported as broken`() throws {
     var cluster = ShopCluster { $0.l2Advertisements = [] }.snapshot
     for (missing, result) in [
       ([], .broken), ([L2Advertisement.resource], InspectionResult.unclear),
@@ -413,7 +413,7 @@ import Testing
     try expectGolden(pools, "status-pools-full.txt")
   }
 
-  @Test func `A pool whose address count overflows is explained`() throws {
+  @Test func `Explaining a pool does not trap if its address count overflows`() throws {
     let report = report(ShopCluster { $0.pools[0].spec.addresses += ["2001:db8::/64"] })
     let explanation = try report.explanation(ofPool: "gold", .plain, CommandBuilder())
     #expect(explanation.result != .broken)
@@ -468,7 +468,7 @@ import Testing
     #expect(text.hasSuffix(" more: kubectl metallb status --problems\n"), "\(text)")
   }
 
-  @Test func `JSON output has the same content, with reasons from the fixed list`() {
+  @Test func `JSON output reports problems with known reason codes`() {
     let json = report(
       ShopCluster {
         $0.owners = []

@@ -6,11 +6,11 @@ package struct DroppingChain: Hashable, Sendable {
   package var description: String
   package var table: String
   package var name: String
-  /// For a rule that drops or rejects packets, the values that it matches against, such as an address, in network byte
-  /// order. Nil if it is the chain's policy that drops packets.
+  /// The values, such as addresses, that a drop or reject rule matches against, in network byte order. Nil if packets
+  /// are dropped by the chain's policy instead of a rule.
   package var matchedValues: [[UInt8]]?
 
-  /// Returns nil for families that do not forward IP packets.
+  /// Decodes the table and chain names. Returns nil unless the table's family is `inet`, `ip` or `ip6`.
   private init?(
     _ payload: RawSpan, table: any RawRepresentable<UInt32>, chain: any RawRepresentable<UInt32>
   ) {

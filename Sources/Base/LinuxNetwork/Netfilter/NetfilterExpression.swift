@@ -66,7 +66,7 @@ package enum NetfilterExpression: Hashable, Sendable {
 }
 
 extension NetfilterExpression {
-  /// Returns expressions that match packets of one family.
+  /// Returns expressions that match packets of the given IP family.
   package static func matchFamily(_ family: AddressFamily) -> [NetfilterExpression] {
     [.load(.networkProtocol), .compare([family == .ipv4 ? 2 : 10])]
   }

@@ -20,7 +20,7 @@ struct NetfilterMessage: Hashable, Sendable {
     case elements([[UInt8]])
     case connection(UnrepliedConnection)
     case translatedConnection(TranslatedConnection)
-    /// The number of packets in a named counter.
+    /// The packet count of a named counter.
     case counter(packets: UInt64)
     case other(type: UInt16)
   }

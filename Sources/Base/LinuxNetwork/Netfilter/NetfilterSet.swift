@@ -33,7 +33,7 @@ package struct NetfilterSet: Hashable, Sendable {
   package var keyFields: [KeyField]
   /// How long an element remains in the set.
   package var timeout: Duration
-  /// Whether elements are ranges in each field of a concatenated key. Requires Linux 5.6.
+  /// Whether each element specifies a range for every field of a concatenated key. Requires Linux 5.6.
   package var hasIntervals: Bool
   /// Whether each element has a verdict, for ``NetfilterExpression/dispatch(map:)``.
   package var isVerdictMap: Bool
@@ -50,12 +50,12 @@ package struct NetfilterSet: Hashable, Sendable {
   }
 }
 
-/// The key of an element in network byte order, with each field padded to a multiple of 4 bytes.
+/// An element of an nftables set. Its key is in network byte order, with each field padded to a multiple of 4 bytes.
 package struct NetfilterElement: Hashable, Sendable {
   package var key: [UInt8]
-  /// The last key of a range.
+  /// The inclusive upper bound if the element is a range, or nil for a single key.
   package var keyEnd: [UInt8]?
-  /// The value in a verdict map.
+  /// The element's verdict if the set is a verdict map.
   package var verdict: NetfilterExpression.Verdict?
 
   package init(

@@ -1,6 +1,7 @@
 import CLinuxNetwork
 
-/// A connection to nftables in the network namespace of the thread that opens it. Other threads may use it, one at a time.
+/// A connection to nftables in the network namespace of the thread that opens it. Other threads may use it, one at a
+/// time.
 ///
 /// The kernel processes each request synchronously. A change takes microseconds, and ten thousand elements take a few
 /// milliseconds, but listing a large conntrack table can take seconds. All operations require NET_ADMIN.
@@ -57,7 +58,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Returns the number of packets in a named counter, or nil if the counter does not exist.
+  /// Returns the packet count of a named counter, or nil if the counter does not exist.
   package func packetCount(
     of counter: String, in table: String, family: NetfilterFamily
   ) throws(LinuxError) -> UInt64? {
@@ -113,7 +114,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   package func unrepliedConnections() throws(LinuxError) -> [UnrepliedConnection] {
     var writer = NetfilterWriter()
     writer.writeMessage(IPCTNL_MSG_CT_GET, flags: NLM_F_DUMP, sequence: 1, family: 0) {
-      // Kernels before 5.18 list all connections.
+      // Kernels before 5.18 ignore this filter and list all connections.
       $0.writeInteger(CTA_STATUS, UInt32(0))
       $0.writeInteger(CTA_STATUS_MASK, UnrepliedConnection.excludedStatus)
     }
@@ -123,8 +124,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     }
   }
 
-  /// Calls `body` for each open TCP connection that has destination NAT. The kernel walks its whole conntrack table for
-  /// this, and there may be too many connections to keep in memory.
+  /// Calls `body` for each open TCP connection that has destination NAT. The connections are streamed because there may
+  /// be too many to keep in memory. Each call makes the kernel walk its whole conntrack table.
   package func forEachTranslatedConnection(
     _ body: (TranslatedConnection) -> Void
   ) throws(LinuxError) {

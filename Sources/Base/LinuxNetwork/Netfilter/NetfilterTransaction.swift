@@ -2,8 +2,8 @@ import CLinuxNetwork
 
 /// A batch of commands for one nftables table. The kernel applies them atomically.
 package struct NetfilterTransaction: Sendable {
-  /// The maximum number of elements per message. The list has a 16-bit length, and an element takes up to 84 bytes if
-  /// its chain name is at most 23 bytes long.
+  /// The maximum number of elements per message. The element list attribute has a 16-bit length field, and an element
+  /// takes up to 84 bytes if its chain name is at most 23 bytes long.
   private static let maximumElementsPerMessage = 700
 
   private let table: String

@@ -5,7 +5,7 @@ import CLinuxNetwork
 /// The kernel makes the NAT decision on the first packet. If a client started sending before the NAT rule existed and
 /// keeps using the same port, its packets are not translated until it pauses for at least 30 s.
 package struct UnrepliedConnection: Hashable, Sendable {
-  /// The status bits that exclude an entry: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
+  /// The status bits that an entry must not have: destination NAT (IPS_DST_NAT) and a reply (IPS_SEEN_REPLY).
   static let excludedStatus: UInt32 = 1 << 5 | 1 << 1
   /// TCP_CONNTRACK_SYN_SENT
   private static let synSentState: UInt8 = 1

@@ -20,11 +20,11 @@ package struct AddressChecker: Sendable {
   /// The Service's status, split into addresses from MetalLB's pools and entries written by other controllers.
   let statusView: ServiceStatusView
 
-  /// - Parameter otherServices: The other Services. If nil, all addresses are treated as free.
+  /// - Parameter otherServices: The cluster's other Services. If nil, all addresses are treated as free.
   package init(_ service: Service, in cluster: ClusterSnapshot, otherServices: [Service]?) {
     self.cluster = cluster
     self.service = service
-    // Whether this MetalLB serves the Service's class is checked elsewhere.
+    // Pass the Service's class so that it always matches, because the class is checked separately.
     var convergence = ServiceConvergence(loadBalancerClass: service.spec?.loadBalancerClass)
     _ = convergence.configure(cluster.assessment)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
@@ -127,7 +127,8 @@ package struct AddressChecker: Sendable {
     }
   }
 
-  /// Why this pool was chosen, if that can still be determined.
+  /// Returns a parenthetical note on why the pool was chosen, or an empty string if the reason can no longer be
+  /// determined.
   private func poolChoiceNote(for pool: String) -> String {
     guard let request else { return "" }
     if !request.requestedAddresses.isEmpty { return " (address requested by the Service)" }
@@ -135,7 +136,7 @@ package struct AddressChecker: Sendable {
     return evaluations.first { $0.rejection == nil }?.pool == pool ? " (first matching pool)" : ""
   }
 
-  /// Lists the pools that were tried before the pool that the address came from.
+  /// Lists the pools that the controller tries before `pool`, each with the reason why it was skipped.
   private func skippedPools(before pool: String) -> [Check.Detail] {
     guard request?.requestedAddresses.isEmpty == true else { return [] }
     return evaluations.prefix { $0.pool != pool }.compactMap(\.rejectionDetail)

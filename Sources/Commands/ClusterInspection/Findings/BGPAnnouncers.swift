@@ -65,12 +65,13 @@ struct BGPAnnouncers {
       cluster.view)
   }
 
-  /// Returns the sessions in the report over which the nodes announce the Service.
+  /// Returns the report's sessions that should carry the Service's routes.
   func sessions(in report: SessionReport) -> [SessionReport.Session] {
     report.sessions.filter { peersByNode[$0.node]?.contains($0.peer) == true }
   }
 
-  /// Returns the announcing nodes of every peer that has no session known to be established.
+  /// Returns the nodes that should announce to a peer with which no announcing node is known to have an established
+  /// session.
   func nodesWithoutSession(in cluster: ClusterSnapshot) -> [String] {
     let sessions = sessions(in: SessionReport(cluster))
     let reached = Set(sessions.filter(\.isEstablished).map(\.peer))

@@ -97,7 +97,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case foreignAddress = "ForeignAddress"
   /// Another controller keeps overwriting the Service's status.
   case statusOverwritten = "StatusOverwritten"
-  /// The Service of a Gateway does not have an address that the Gateway requests.
+  /// A Gateway's Service does not have an address that the Gateway requests.
   case gatewayAddressMissing = "GatewayAddressMissing"
   /// An address in `spec.externalIPs` is not announced.
   case externalIPNotAnnounced = "ExternalIPNotAnnounced"
@@ -119,7 +119,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case endpointWithoutNode = "EndpointWithoutNode"
   /// No endpoint exposes one of the Service's ports.
   case noTargetPort = "NoTargetPort"
-  /// Clients outside the cluster reach only some of the Pods.
+  /// External traffic reaches only some of the Service's Pods.
   case unevenTraffic = "UnevenTraffic"
   // The announcement
   case notAdvertised = "NotAdvertised"
@@ -156,7 +156,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   /// The command runs on a node or in a Pod, so its connections do not use the announcement.
   case insideCluster = "InsideCluster"
   case onlyTCP = "OnlyTCP"
-  /// The address does not behave like a host, although `hostRules` are enabled.
+  /// `hostRules` is enabled, but the rules that make the address behave like a host are inactive on some nodes.
   case withoutHostRules = "WithoutHostRules"
   /// Connection handover is enabled, but does not cover all connections of the Service.
   case handoverLimited = "HandoverLimited"
@@ -184,7 +184,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case likelyMistake = "LikelyMistake"
   /// The API server rejects changes to objects because their webhook does not respond.
   case webhookUnavailable = "WebhookUnserved"
-  /// Configuration changes do not reach the routers.
+  /// FRR rejected the configuration, so changes do not reach the routers.
   case rejectedByFRR = "RefusedByFRR"
   /// A node recently lost its addresses because it was up but did not forward traffic.
   case nodeNotServing = "NodeNotServing"
@@ -194,7 +194,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case poolNearlyFull = "PoolNearlyFull"
   case unreadable = "Unreadable"
 
-  /// Creates the reason that corresponds to a rejection by the controller.
+  /// Converts the controller's reason for leaving a Service pending.
   init(_ reason: PendingReason) {
     switch reason {
     case .noPool: self = .noPool

@@ -45,8 +45,8 @@ extension IPAddress {
 }
 
 extension ClusterSnapshot {
-  /// Returns whether the Service has a different load balancer class that its address pool lists in
-  /// `announceForClasses`.
+  /// Returns whether MetalLB announces a Service of another load balancer class because the Service's pool lists that
+  /// class in `announceForClasses`.
   func announcesOtherClass(_ service: Service) -> Bool {
     service.spec?.loadBalancerClass != loadBalancerClass
       && configuration.announcesOtherClassService(service)

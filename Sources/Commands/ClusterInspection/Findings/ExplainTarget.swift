@@ -9,7 +9,8 @@ package enum ExplainTarget: Sendable, Hashable {
   case node(String)
   case gateway(NamespacedName)
 
-  /// Parses an argument such as `web`, `shop/web`, `svc/web`, an IP address, `pool/gold`, `node/worker-1` or `gateway/public`.
+  /// Parses an argument such as `web`, `shop/web`, `svc/web`, an IP address, `pool/gold`, `node/worker-1` or
+  /// `gateway/public`.
   ///
   /// - Parameter namespace: The namespace to use for a Service name that does not include one.
   package init(_ text: String, namespace: String) {

@@ -3,7 +3,7 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// Checks that the Service of a Gateway has the addresses in the Gateway's `spec.addresses`.
+/// Checks that a Gateway's Service has the addresses in the Gateway's `spec.addresses`.
 ///
 /// The advice depends on which Service field the Gateway implementation wrote the address to, not on the
 /// implementation's name. It therefore also applies to unknown implementations that use the same fields.

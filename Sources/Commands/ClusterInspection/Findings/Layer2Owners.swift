@@ -8,7 +8,7 @@ package struct Layer2Owners: Sendable, Hashable {
   package enum Evidence: Sendable, Hashable {
     /// The status objects written by the announcing nodes.
     case status
-    /// The last event that named a node.
+    /// The Service's most recent event that names an announcing node.
     case event
     /// The owner is computed from the election rules, because neither a status nor an event names a node.
     case election
@@ -32,7 +32,8 @@ package struct Layer2Owners: Sendable, Hashable {
   package var isContested = false
   /// Whether the first node has just taken over and the previous node's status still exists.
   package var isTakeover = false
-  /// Whether an owner keeps its addresses until it fails, instead of being chosen by a hash.
+  /// Whether the Service uses Balanced ownership, in which a node keeps its addresses until it fails instead of being
+  /// chosen by a hash.
   package var isBalanced = false
 
   /// Returns the conflict with another host that uses the address, if any.
@@ -61,7 +62,7 @@ extension ClusterSnapshot {
     var owners = Layer2Owners(evidence: .status, nodes: [])
     if sorted.hasConflictingOwners {
       let age = sorted.last?.metadata.creationTimestamp.map { now.duration(since: $0) }
-      // The local clock may be behind.
+      // Use the absolute age, because the local clock may be behind the API server's.
       owners.isTakeover =
         age.map { max($0, .zero - $0) < ServiceChecker.convergenceTime } ?? false
       owners.isContested = !owners.isTakeover
@@ -101,7 +102,7 @@ extension ClusterSnapshot {
   /// - Parameter endpoints: The Service's endpoints, or nil if the user may not read them.
   func snapshot(of service: Service, _ endpoints: UsableEndpoints?) -> ServiceSnapshot {
     var info = ServiceInfo(service)
-    // Unreadable endpoints do not mean that there are none.
+    // If the endpoints are unreadable, ignore the Local policy, which would otherwise make every node ineligible.
     if endpoints == nil { info.hasLocalTrafficPolicy = false }
     // Pass the Service's class so that it always matches, because the class is checked separately.
     return ServiceSnapshot(
@@ -109,7 +110,8 @@ extension ClusterSnapshot {
       loadBalancerClass: info.loadBalancerClass)
   }
 
-  /// Returns the owners that the speakers have recorded, and the next owners of addresses that have no owner.
+  /// Returns the owners that the speakers have recorded. Addresses without an owner are assigned to the node that would
+  /// take them over.
   ///
   /// - Parameters:
   ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.

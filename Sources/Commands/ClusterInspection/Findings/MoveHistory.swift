@@ -19,7 +19,7 @@ package struct MoveHistory: Sendable {
   package private(set) var entries: [Entry] = []
   /// The node failures in chronological order, limited to the events that the API server still retains.
   package private(set) var nodeFailures: [NodeFailure] = []
-  /// The speaker with the shortest history, and the time at which that history starts. Earlier moves may be missing.
+  /// The node whose speaker has the shortest history, and the start time of that history. Earlier moves may be missing.
   package private(set) var latestStart: (node: String, since: Timestamp)?
   /// The frames captured around the last move.
   package private(set) var capture: PacketCapture?

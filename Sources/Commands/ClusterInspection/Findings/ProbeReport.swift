@@ -32,12 +32,12 @@ package struct ProbeReport: Sendable, Hashable {
       case nil: return nil
       case .busy: self = .busy
       case .notServed: self = .notServed
-      // This version does not recognize the failure, which a newer speaker reported.
+      // A newer speaker reported a failure that this version does not recognize.
       case .some(nil): self = .timedOut
       }
     }
 
-    /// The reason as a clause for messages.
+    /// The reason as a lowercase clause that can be embedded in a message.
     package var text: String {
       switch self {
       case .disabled: "the speakers were not queried"

@@ -169,7 +169,7 @@ extension ProblemDetector {
     }
   }
 
-  /// Reports nodes that the speakers' node selector or tolerations leave out.
+  /// Reports nodes that have no speaker because of the DaemonSet's node selector or tolerations.
   private func speakerCoverageProblems() -> [Problem] {
     guard let nodes = cluster.nodes, let component = cluster.components?["speaker"],
       0 < component.desiredCount, component.desiredCount < nodes.count,

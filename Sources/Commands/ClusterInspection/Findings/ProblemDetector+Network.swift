@@ -107,7 +107,8 @@ extension ProblemDetector {
         pairs[other, default: []].insert(node)
       }
     }
-    // A speaker lists at most 50 unseen nodes, including nodes without a speaker.
+    // Also compare member counts, because a speaker lists at most 50 unreachable nodes, and nodes without a speaker can
+    // fill that list.
     var problems = responses.filter { node, response in
       pairs[node] == nil && (response.state?.members ?? .max) < speakers.count
     }.sorted { $0.key < $1.key }.map { node, response in
@@ -146,7 +147,7 @@ extension ProblemDetector {
 
   func platformProblems() -> [Problem] {
     var problems: [Problem] = []
-    // The operator also checks this periodically, but its advice contains no commands.
+    // The operator also checks strict ARP periodically, but its advice contains no commands.
     if cluster.isStrictARPMissing {
       problems.append(
         Problem(
@@ -154,7 +155,8 @@ extension ProblemDetector {
           Self.strictARPWarning, advice: [commands.enableStrictARPAdvice]))
     }
     let condition = cluster.metalLB?.condition(.platformSupported)
-    // The operator copies the controller's report into the condition, but it may not be running.
+    // Read the controller's report directly, because the operator, which copies it into the condition, may not be
+    // running.
     let contested = cluster.configurationStates.items.flatMap(\.contestedServices)
     if let first = contested.first, condition?.metalLBReason != .statusOverwritten {
       problems.append(

@@ -50,7 +50,7 @@ struct ProblemDetector {
           "no address pool is configured\(isNeeded ? ", so Services cannot get an address" : "")",
           advice: [commands.createPoolAdvice(in: namespace)]))
     }
-    // Most warnings are about missing references, and would be false if the referenced objects were only unreadable.
+    // Most warnings are about missing references, so they may be false positives if some kinds could not be read.
     let isComplete = cluster.canRead(
       IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource, BGPPeer.resource)
     for warning in cluster.assessment.warnings
@@ -81,7 +81,8 @@ struct ProblemDetector {
   /// Returns the errors and warnings in the ConfigurationStates that the API objects alone do not reveal, such as an
   /// invalid password in a Secret or a port that another process uses.
   private func componentReportedProblems() -> [Problem] {
-    // Compare only the start of each message, because the end depends on the component's history.
+    // Compare only the start of each message, because the rest depends on which configurations the component has loaded
+    // before.
     let known =
       cluster.configurationProblems.map { "\($0.object): \($0.error)" }
       + cluster.assessment.warnings.map { "\($0)" }

@@ -129,7 +129,7 @@ extension ServiceChecker {
 }
 
 extension CommandBuilder {
-  /// The next step for an object that is invalid or probably a mistake.
+  /// Returns advice to edit an object that is invalid or probably misconfigured.
   func editAdvice(for reference: ObjectReference) -> Advice {
     .nextStep("correct the \(reference.kind ?? "object")", command: edit(reference))
   }
@@ -183,7 +183,7 @@ extension ConfigurationSources {
     }
   }
 
-  /// Whether an advertisement, valid or not, selects a pool: by its name, or because it selects all pools.
+  /// Returns whether an advertisement, even an invalid one, lists the pool by name or selects all pools.
   fileprivate func isPool(_ pool: String, selectedBy reference: ObjectReference) -> Bool {
     let layer2 = l2Advertisements.first { $0.metadata.name == reference.name }?.spec
     let bgp = bgpAdvertisements.first { $0.metadata.name == reference.name }?.spec

@@ -3,7 +3,7 @@ import MetalLBAPI
 
 /// Reports whether the open connections of the Service survive when its traffic moves to another node.
 extension ServiceChecker {
-  /// Returns nil if connection handover is disabled and there is no readable MetalLB object.
+  /// Checks connection handover. Returns nil if handover is disabled and there is no readable MetalLB object.
   func handoverCheck() -> Check? {
     guard cluster.hasConnectionHandover else {
       guard cluster.metalLB != nil else { return nil }

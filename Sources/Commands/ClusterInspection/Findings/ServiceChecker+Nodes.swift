@@ -69,8 +69,8 @@ extension ServiceChecker {
     return "the node is not ready"
   }
 
-  /// Returns the advice for the most common reason. A command is a fix only if a node would announce the Service
-  /// afterward, because each node reports only its first reason.
+  /// Returns the advice for the most common reason. Each node reports only its first reason, so a command is labeled as
+  /// a fix only if a node would actually announce the Service afterward.
   ///
   /// - Parameters:
   ///   - reasons: The reason why each node does not announce the Service.
@@ -231,7 +231,8 @@ extension ServiceChecker {
       return Check(
         .owner, .warning, .otherOwner,
         "\(owner.name)\(since); \(expected) should take over because \(owner.name) is not eligible: \(message(for: rejection, node: owner.name))",
-        // Without a probe, a status that a stopped speaker left behind does not prove that the address is announced.
+        // A stopped speaker may have left its status object behind, so only a probe can show that the address is
+        // announced.
         headline: rejection == .noSpeaker && !probeReport.isEnabled
           ? "the speaker on \(owner.name) is not running" : nil)
     }
@@ -248,7 +249,7 @@ extension ServiceChecker {
 }
 
 extension ServiceChecker {
-  /// A note that explains why Balanced ownership is inactive although the advertisement enables it, or an empty string.
+  /// A note for when the advertisement enables Balanced ownership but an upstream speaker prevents it. Empty otherwise.
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(
       of: service.service, service.usableEndpoints)

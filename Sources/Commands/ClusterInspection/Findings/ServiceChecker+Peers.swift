@@ -60,7 +60,7 @@ extension ServiceChecker {
     {
       isConverging = true
     }
-    // One working router is enough, and a router in an unknown state may have the route.
+    // Downgrade failures to warnings if another router has the route, or may have it because its state is unknown.
     if checks.contains(where: { [.ok, .unknown].contains($0.state) }) {
       for index in checks.indices where checks[index].state == .failed {
         (checks[index].state, checks[index].headline) = (.warning, nil)

@@ -3,7 +3,7 @@ import MetalLBAPI
 
 /// Reports whether the address is configured to reply to ping. No ping is sent, because that requires privileges.
 extension ServiceChecker {
-  /// Returns nil if there is no readable MetalLB object.
+  /// Checks the ping configuration. Returns nil if there is no readable MetalLB object.
   func pingCheck() -> Check? {
     guard let metalLB = cluster.metalLB else { return nil }
     guard metalLB.spec?.extensions?.hostRules == .enabled else {

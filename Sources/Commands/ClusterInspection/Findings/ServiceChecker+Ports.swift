@@ -2,9 +2,10 @@ import Announcement
 import KubernetesAPI
 
 /// Checks whether the Service's ports map to ports of its Pods. The EndpointSlices are authoritative, because proxies
-/// use nothing else.
+/// never read the Pods.
 extension ServiceChecker {
-  /// Returns nil if every port maps to a Pod port, or if the endpoints cannot be read.
+  /// Reports a Service port without a target. Returns nil if every port maps to a Pod port, or if the endpoints cannot
+  /// be read.
   func portCheck() -> Check? {
     guard let slices = service.endpointSlices else { return nil }
     let usable = slices.filter { ($0.endpoints ?? []).contains(where: \.isUsable) }
@@ -84,8 +85,8 @@ extension ServiceChecker {
       command: commands.kubectl("edit service \(service.name.name)", in: namespace))
   }
 
-  /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that port is
-  /// unclear.
+  /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that
+  /// port is unclear.
   private func retargetCommand(for port: Service.Port, at index: Int) -> String? {
     let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == (port.protocol ?? .tcp) }
     var value: JSONValue?

@@ -151,7 +151,7 @@ extension ServiceChecker {
     }
     let replies = results.filter { $0.neighbor.from != nil }
     let conflict = owners.conflict(for: address)
-    // If one node can be identified by its MAC address, the other nodes could be identified too.
+    // If any node's MAC address is known, assume that a reply from an unknown MAC address comes from another host.
     let canIdentifyNodes = !own.isEmpty || replies.contains { $0.neighbor.node != nil }
     let conflicting = replies.map(\.neighbor).first { neighbor in
       neighbor.node == nil && (canIdentifyNodes || neighbor.from == conflict?.hardwareAddress)
@@ -296,10 +296,10 @@ extension ServiceChecker {
     ]
   }
 
-  /// Reports a port that does not reply. The connection may also have been refused, because the rejection does not
+  /// Reports a connection timeout. A refused connection can also look like a timeout, because the rejection does not
   /// reach clients on the same link.
   ///
-  /// - Parameter allPortsFailed: Whether no other port replies.
+  /// - Parameter allPortsFailed: Whether connections to all other ports failed as well.
   private func connectionTimeoutCheck(port: Int, owner: String, allPortsFailed: Bool) -> Check {
     var advice = targetPort(for: port).advice + packetFilterAdvice(on: owner) + networkPolicyAdvice
     if !sourceRanges.isEmpty {

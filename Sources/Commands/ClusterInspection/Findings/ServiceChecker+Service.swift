@@ -195,7 +195,7 @@ extension ServiceChecker {
       headline: headline)
   }
 
-  /// Reports endpoints that have no `nodeName` if the traffic policy is `Local`.
+  /// Reports endpoints without a `nodeName`, which receive no external traffic if the traffic policy is `Local`.
   ///
   /// - Parameter affectsAll: Whether all usable endpoints lack a `nodeName`.
   private func missingNodeNameCheck(in slices: [EndpointSlice], affectsAll: Bool) -> Check? {
@@ -243,7 +243,7 @@ extension [String: String] {
 }
 
 extension Pod {
-  /// Why the Pod is not ready: the container's reason, or else the scheduler's.
+  /// The reason why the Pod is not ready, taken from a container's state or otherwise from the scheduling condition.
   package var notReadyReason: String {
     for status in (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
     where !status.ready {

@@ -7,7 +7,7 @@ extension ServiceChecker {
     "service.kubernetes.io/topology-mode", "service.kubernetes.io/topology-aware-hints",
   ]
 
-  /// Returns nil if traffic reaches all Pods.
+  /// Reports Pods that receive no external traffic. Returns nil if traffic reaches all Pods.
   ///
   /// - Parameter nodes: The nodes on which the packets arrive.
   func trafficCheck(ingressNodes nodes: some Collection<String>) -> Check? {

@@ -27,7 +27,7 @@ package struct ServiceExplanation: Sendable {
   package var isConverging = false
   package var result = InspectionResult.unclear
 
-  /// - Parameter addressChecker: An existing address checker for the Service, or nil to create one.
+  /// - Parameter address: An existing address checker for the Service, or nil to create one.
   package init(
     _ service: ServiceObjects, in cluster: ClusterSnapshot, _ address: AddressChecker? = nil,
     probeReport: ProbeReport = .none, commands: CommandBuilder = CommandBuilder()

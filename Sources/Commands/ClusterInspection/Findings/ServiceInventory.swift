@@ -73,12 +73,12 @@ package struct ServiceInventory: Sendable {
     }
   }
 
-  /// The Services whose state depends on their endpoints.
+  /// The unannounced Services, whose endpoints must be read to determine their state.
   package var servicesNeedingEndpoints: [NamespacedName] {
     rows.filter { $0.state == .notAnnounced }.map(\.name)
   }
 
-  /// Records the endpoints. A Service without endpoints is not announced by any node.
+  /// Updates the state of each unannounced Service from its endpoints. No node announces a Service without endpoints.
   ///
   /// - Parameter cluster: The cluster. If it has no status objects that name the announcing nodes, those nodes are
   ///   computed from the speakers' rules.
@@ -132,7 +132,7 @@ package struct ServiceInventory: Sendable {
       cluster.nodes != nil && cluster.speakers != nil
       && cluster.canRead(
         IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource)
-    // A Service without endpoints is not announced, but here it is unknown whether it has any.
+    // If the EndpointSlices are unreadable, an unannounced Service may simply have no endpoints.
     let canReadEndpoints = cluster.canRead(EndpointSlice.resource)
     guard !canReadEndpoints || !hasStatusObjects && !followsFromRules else { return }
     for index in rows.indices where rows[index].state == .notAnnounced {
@@ -162,7 +162,7 @@ package struct ServiceInventory: Sendable {
   /// The addresses that automatic allocation skips even if no Service of this installation has them.
   var withheldAddresses: Set<IPAddress> { convergence.allocator.excludedAddresses }
 
-  /// The pending Services, each with the controller's reason, or with nil if an address is available for it.
+  /// The pending Services, each with the reason why allocation fails, or nil if an address is available.
   package var pendingServices: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
     var convergence = convergence
     return rows.filter { $0.state == .waiting }.map { row in

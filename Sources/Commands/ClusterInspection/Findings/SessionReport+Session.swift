@@ -10,7 +10,7 @@ extension SessionReport {
     package let node: String
     /// The settings from the BGPPeer.
     let settings: ConfiguredPeer
-    /// The speaker's response, or otherwise the state from its status object. Nil if the state is unknown.
+    /// The session state from the speaker's response, or otherwise from its status object. Nil if the state is unknown.
     let reportedState: SpeakerResponse.Session?
     /// The time since the last state change, or nil if it is unknown.
     let age: Duration?
@@ -78,7 +78,7 @@ extension SessionReport.Session: ReportRow {
 
 extension SessionReport.Session {
   /// - Parameters:
-  ///   - status: The status of the object that the speaker writes.
+  ///   - status: The status of the session's BGPSessionState object.
   ///   - response: The speaker's response, or nil if the speaker was not queried or did not respond.
   ///   - staleReason: The reason why `status` may be outdated, or nil if the speaker keeps it up to date.
   ///   - rejection: The speaker's error for the BGPPeer, or nil if the speaker accepts it.
@@ -121,10 +121,10 @@ extension SessionReport.Session {
     }
   }
 
-  /// The time after which a session that is not established counts as down.
+  /// How long a session may take to be established before it counts as down.
   private static let establishmentTimeout = Duration.seconds(5)
 
-  /// Whether the session has not been established for longer than ``establishmentTimeout``.
+  /// Whether the session has been waiting to be established for longer than ``establishmentTimeout``.
   var isDown: Bool { isAwaitingEstablishment && age.map { $0 > Self.establishmentTimeout } ?? true }
 
   /// Whether the session started so recently that it is not yet expected to be established.
@@ -140,7 +140,7 @@ extension SessionReport.Session {
     reportedState?.error?.code == 6 && [2, 4].contains(reportedState?.error?.subcode)
   }
 
-  /// Explains what keeps the session down, and which side has to change a setting.
+  /// Sets ``lastError`` and ``nextStep`` to explain why the session is down and which side must change a setting.
   private mutating func recordFailureDiagnosis(on node: Node) {
     guard let error = reportedState?.error else { return }
     let object = "BGPPeer \(peer)"

@@ -20,11 +20,11 @@ package struct SessionReport: Sendable {
   package private(set) var emptyReason: EmptyReason?
   /// The peers that select no node with a speaker. Empty if there are no sessions at all.
   package private(set) var peersWithoutSessions: [String] = []
-  /// The node and peer pairs in which the peer does not select the node.
+  /// The nodes that a peer's node selectors exclude, each paired with that peer.
   package private(set) var unselectedNodes: [(node: String, peer: String)] = []
   /// The errors of the BGPPeers that are invalid, keyed by name.
   package private(set) var invalidPeerErrors: [String: String] = [:]
-  /// Whether no peer selects any of the nodes that match the filter.
+  /// Whether the filter names a node that no peer selects.
   private var isFilteredNodeUnselected = false
   /// Whether any source reports session states. Upstream's native and FRR modes do not.
   package let hasSessionState: Bool

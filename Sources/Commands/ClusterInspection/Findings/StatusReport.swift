@@ -119,7 +119,8 @@ package struct StatusReport: Sendable {
     return nodes.contains { $0.establishedSessionCount == nil } ? .looksHealthy : .works
   }
 
-  /// Reports the node that would hand over the most addresses, and a node that has rejoined and has no addresses.
+  /// Reports an uneven address distribution. The message names the node that would give up the most addresses, and a
+  /// node that announces none but would receive some.
   private func imbalanceProblem(_ plan: RebalancePlan, _ commands: CommandBuilder) -> Problem? {
     guard !plan.moves.isEmpty,
       let full = nodes.min(by: {

@@ -27,7 +27,7 @@ extension ClusterState {
     sources = try await ConfigurationSources(
       reading: client, namespace: namespace,
       onOmission: { kind, error in omissions.withLock { $0[kind] = error } })
-    // These kinds do not influence addresses.
+    // These kinds do not affect address assignment, so they may be unreadable.
     let others = [BGPPeer.resource, BFDProfile.resource, Community.resource, Node.resource]
     let omission = omissions.withLock(\.self).filter { !others.contains($0.key) }
       .min { $0.key.plural < $1.key.plural }
@@ -43,8 +43,8 @@ extension ClusterState {
     }
   }
 
-  /// Applies the change. The only relevant field of the MetalLB object is the class, which determines which Services
-  /// are served.
+  /// Applies the change. For a MetalLB object, the only relevant field is the load balancer class, which determines
+  /// which Services are served.
   ///
   /// - Parameter namespace: MetalLB's namespace.
   package mutating func apply(

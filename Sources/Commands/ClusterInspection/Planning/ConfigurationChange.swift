@@ -22,7 +22,8 @@ extension ConfigurationChange {
   package static func changes(manifest text: String) throws -> [ConfigurationChange] {
     let objects = try JSONValue.objects(manifest: text).filter(\.mayBeMetalLBConfiguration)
     for object in objects {
-      // A schema mismatch can be detected without a cluster. All other errors depend on the cluster.
+      // A schema mismatch can be detected without a cluster. Other errors are ignored here, because they depend on the
+      // cluster's state.
       var sources = ConfigurationSources()
       do throws(ConfigurationChangeError) {
         try sources.apply(.put(object), namespace: "")
@@ -44,7 +45,7 @@ extension JSONValue {
       guard let configMap = try? decode(ConfigMap.self) else { return false }
       return [configMap].legacyConfiguration(named: LegacyDocument.configMapName) != nil
     case "ServiceL2Status", "ServiceBGPStatus", "ConfigurationState": return false
-    // An object without a kind or a version is kept, so that the mistake is reported.
+    // An object without an `apiVersion` is kept, so that the mistake is reported.
     default: return version.isEmpty || version.hasPrefix("\(metalLBGroup)/")
     }
   }

@@ -6,7 +6,7 @@ import MetalLBAPI
 
 extension ConversionInput {
   /// Converts a valid configuration into equivalent objects.
-  /// - Throws: ``ConversionError`` with all errors, expressed in terms of the input.
+  /// - Throws: ``ConversionError`` with all errors, which refer to the entries and fields of the legacy input.
   package func convert(_ options: LegacyConversion.Options) throws -> ConversionResult {
     let parsed =
       configMap?.legacyText.map { LegacyDocument.read($0, skipsUnknownKeys: true) }

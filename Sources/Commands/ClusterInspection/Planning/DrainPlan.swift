@@ -17,7 +17,7 @@ package struct DrainPlan: Sendable {
     /// The nodes that announce the addresses after the drain: the next owner on layer 2, or all remaining nodes with
     /// BGP. If empty, no other node is eligible, and the drained node keeps announcing until it shuts down.
     package var nextNodes: [String]
-    /// Whether the addresses move when the node is cordoned, instead of when its Pods leave.
+    /// Whether the addresses move as soon as the node is cordoned, instead of when its Pods terminate.
     package var movesOnCordon: Bool
   }
 

@@ -4,7 +4,7 @@ import KubernetesClient
 import MetalLBAPI
 import Timekeeping
 
-/// Plans for moving addresses between nodes.
+/// Computes and executes plans that move addresses between nodes.
 extension Inspector {
   /// - Throws: ``InspectionError`` if the node does not exist, or if the Services cannot be read.
   package func drainPlan(for node: String) async throws -> DrainPlan {

@@ -146,8 +146,8 @@ extension PodSpec {
     }
   }
 
-  /// Returns whether a DaemonSet with this template tolerates a node's taints. Kubernetes adds tolerations for its own
-  /// taints.
+  /// Returns whether a DaemonSet with this template tolerates a node's taints. Kubernetes automatically adds
+  /// tolerations for its built-in `node.kubernetes.io/` taints.
   private func tolerates(_ node: Node) -> Bool {
     (node.spec?.taints ?? []).allSatisfy { taint in
       taint.effect == .preferNoSchedule || taint.key.hasPrefix("node.kubernetes.io/")

@@ -59,7 +59,8 @@ package struct PlanReport: Sendable {
 }
 
 extension ValidatedConfiguration {
-  /// Returns the reason why the advertisements of a Service's pool would not announce the Service, or nil if they would.
+  /// Returns the reason why the advertisements of a Service's pool would not announce the Service, or nil if they
+  /// would.
   ///
   /// - Parameters:
   ///   - nodes: The labels of each node, or nil if they are unknown.

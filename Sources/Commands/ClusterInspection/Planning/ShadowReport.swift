@@ -21,7 +21,7 @@ package struct ShadowReport: Sendable {
 
   /// The number of Services that have an address from this MetalLB installation.
   package private(set) var serviceCount = 0
-  /// The number of Services with an address that are announced on layer 2 by exactly one node.
+  /// The number of Services that exactly one node announces on layer 2.
   package private(set) var announcedCount = 0
   package private(set) var addressChanges: [AssignmentPlan.Change] = []
   package private(set) var moves: [Move] = []
@@ -40,7 +40,7 @@ package struct ShadowReport: Sendable {
   /// - Parameters:
   ///   - services: All LoadBalancer Services, and all Services with external IPs.
   ///   - endpoints: The endpoints of the announced Services.
-  ///   - readSnapshot: The cluster as it is now.
+  ///   - cluster: The cluster as it is now.
   ///   - migrated: The cluster with the settings and the speakers that it would have after the migration.
   init(
     _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
@@ -93,7 +93,7 @@ package struct ShadowReport: Sendable {
       || !lostSettings.isEmpty
   }
 
-  /// Records the moves observed on a link that concern Service addresses.
+  /// Records the moves observed on a link, ignoring addresses that do not belong to a Service.
   package mutating func record(_ moves: [ObservedMove]) {
     observedMoves = moves.compactMap { observed in
       servicesByAddress[observed.address].map { ($0, observed) }

@@ -61,7 +61,7 @@ package final class ClusterReader: Sendable {
     var hasServerResponded = false
   }
 
-  /// What a command could not read.
+  /// The read and query failures to list at the end of a command's output.
   package struct ReadIssues: Sendable, Hashable {
     /// The forbidden kinds, for example `nodes` or `ipaddresspools in metallb-system`.
     package var forbiddenResources: Set<String> = []
@@ -69,9 +69,10 @@ package final class ClusterReader: Sendable {
     package var failedRequests: Set<String> = []
     /// The namespace in which the user is forbidden to query speakers, or nil if no query was forbidden.
     package var forbiddenQueryNamespace: String?
-    /// The namespaces of other installations.
+    /// The namespaces of other MetalLB installations.
     package var otherInstallations: [String] = []
-    /// The user's name, if granting a role would help. Nil if the server does not report the name.
+    /// The user's name, for the suggested role binding. Nil if no request was forbidden or the server does not report
+    /// the name.
     package var user: String?
 
     package init() {}
@@ -148,7 +149,7 @@ package final class ClusterReader: Sendable {
     }
   }
 
-  /// Updates the notes that are printed at the end of a command's output.
+  /// Updates the issues that are listed at the end of a command's output.
   package func updateReadIssues(_ change: (inout ReadIssues) -> Void) {
     state.withLock { change(&$0.readIssues) }
   }
@@ -168,7 +169,8 @@ package final class ClusterReader: Sendable {
     }
   }
 
-  /// Looks up the user's name if granting a role would help. API servers before Kubernetes 1.28 do not report it.
+  /// If a request was forbidden, looks up the user's name for the suggested role binding. API servers before Kubernetes
+  /// 1.28 do not report the name.
   ///
   /// - Parameter isQueryForbidden: Whether the user is not allowed to query speakers.
   func identifyUser(isQueryForbidden: Bool = false) async {

@@ -32,11 +32,12 @@ package struct ClusterSnapshot: Sendable {
   package var unavailableWebhooks: [UnavailableWebhook] = []
   /// The Pods of kube-proxy. Empty if there are none or the user may not read them.
   package var kubeProxyPods: [Pod] = []
-  /// The events about Pods that the API server rejected in MetalLB's namespace, if they were looked up.
+  /// The `FailedCreate` events in MetalLB's namespace, which report rejected Pods. Empty if they were not looked up.
   package var failedCreateEvents: [Event] = []
   /// The events about nodes that stopped serving traffic while their speaker was down, if they were looked up.
   package var nodeNotServingEvents: [Event] = []
-  /// Whether kube-proxy makes every node reply to ARP requests for every address.
+  /// Whether kube-proxy runs in IPVS mode without `strictARP`, which makes every node reply to ARP requests for every
+  /// Service address.
   package var isStrictARPMissing = false
   package var now: Timestamp
 
@@ -114,7 +115,7 @@ package struct ClusterSnapshot: Sendable {
     configurationProblems.filter { $0.object.reference.kind == BGPPeer.resource.kind }
   }
 
-  /// The configuration errors that each speaker reports, keyed by the label value for its node. Unlike
+  /// The configuration errors that each speaker reports, keyed by its node name label. Unlike
   /// ``configurationProblems``, they include errors in Secrets.
   var speakerErrors: [String: [String]] {
     var errors: [String: [String]] = [:]
@@ -161,8 +162,8 @@ package struct ClusterSnapshot: Sendable {
     (failedKinds.isDisjoint(with: kinds) ? ReadFailure.forbidden : .failed).message(objects)
   }
 
-  /// - Throws: ``InspectionError`` when one of the kinds could not be read, because a plan must not treat its objects as
-  ///   absent.
+  /// - Throws: ``InspectionError`` when one of the kinds could not be read, because a plan must not treat its objects
+  ///   as absent.
   func requireReadable(_ kinds: ResourceKind...) throws(InspectionError) {
     let unreadable = kinds.filter { unreadableKinds.contains($0) }
     guard !unreadable.isEmpty else { return }

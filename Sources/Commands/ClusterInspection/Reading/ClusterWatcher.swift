@@ -2,7 +2,7 @@ package import KubernetesAPI
 package import KubernetesClient
 package import Timekeeping
 
-/// Reports when the objects behind a report may have changed.
+/// Watches the API objects that a report depends on, and signals when the report should be refreshed.
 package struct ClusterWatcher: Sendable {
   /// The debounce interval. Changes within this interval result in a single call.
   private static let debounceInterval = Duration.milliseconds(200)
@@ -41,7 +41,7 @@ package struct ClusterWatcher: Sendable {
       if let externalEvents {
         group.addTask { for await _ in externalEvents { continuation.yield() } }
       }
-      // The report contains ages, which increase even when no object changes.
+      // Also refresh periodically, because the ages in the report increase even when no object changes.
       group.addTask {
         while true {
           try await time.sleep(for: .seconds(10))

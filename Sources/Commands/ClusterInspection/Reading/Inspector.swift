@@ -103,7 +103,7 @@ package struct Inspector: Sendable {
       }
       explanation.prepend(
         gateway?.checks(of: observation.service.service, in: observation.cluster, commands) ?? [])
-      // Another node may be taking over.
+      // Check again after a short delay if another node may be taking over.
       guard waitsForConvergence, explanation.isConverging, time.now < deadline else {
         return Explanation(service: explanation, readIssues: reader.readIssues)
       }
@@ -226,7 +226,7 @@ package struct Inspector: Sendable {
     guard let results else { return ([:], .forbidden) }
     let failures = topicsByNode.filter { $0.value.contains(.answer) }.keys.sorted()
       .map { results.queryFailures[$0] }
-    // One response is enough.
+    // Report a failure only if none of the probing speakers responded.
     return (results.responses, failures.contains(nil) ? nil : failures.first ?? .noSpeaker)
   }
 
@@ -242,8 +242,9 @@ package struct Inspector: Sendable {
   }
 
   /// Returns the queries for each node. The owner, or the expected owner, reports its own state. The next two nodes in
-  /// election order probe the addresses on the link. Two nodes without an established BGP session report the session's
-  /// error. The owner and one node that announces with BGP report whether connection handover covers the Service.
+  /// election order probe the addresses on the link. Up to two nodes without an established BGP session report their
+  /// session errors. The owner and one node that announces with BGP report whether connection handover covers the
+  /// Service.
   private static func queryTopics(
     for observation: Observation, speakers: Set<String>
   ) -> [String: [SpeakerQuery.Topic]] {
@@ -325,7 +326,8 @@ package struct Inspector: Sendable {
     var inventory: ServiceInventory?
     if let services = services.value {
       inventory = ServiceInventory(services, in: cluster)
-      // Reading all Services is expensive, and is needed only if their external IPs could be why a Service is pending.
+      // Reading all Services is expensive, so do it only if a Service is pending, because an external IP may occupy its
+      // address.
       if !isPartial, inventory?.count(.waiting) != 0,
         let all = try await reader.servicesUsingAddresses().value
       {

@@ -16,7 +16,7 @@ package struct ServiceObjects: Sendable {
   package var events: [Event] = []
   /// The Pods on the node that announces the Service, or nil if the user may not read them.
   package var ownerNodePods: [Pod]?
-  /// The Services that can occupy addresses, if they are needed to explain the address of this Service.
+  /// The other Services that can occupy pool addresses. They are read only if needed to explain this Service's address.
   package var otherServices: [Service]?
   /// The NetworkPolicies in the namespace, which are read only when connections fail. Nil if the user may not read
   /// them.

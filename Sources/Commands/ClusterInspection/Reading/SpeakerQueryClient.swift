@@ -43,7 +43,8 @@ struct SpeakerQueryClient: Sendable {
 
   /// Queries several speakers concurrently.
   ///
-  /// - Parameter requests: The state object of each speaker, as returned by ``queryableSpeakers(in:)``, and the topics to query.
+  /// - Parameter requests: The state object of each speaker, as returned by ``queryableSpeakers(in:)``, and the topics
+  ///   to query.
   /// - Returns: The results, or nil if the user is not allowed to query speakers.
   func send(
     _ requests: [(speaker: ConfigurationState, topics: [SpeakerQuery.Topic])],
@@ -94,7 +95,7 @@ struct SpeakerQueryClient: Sendable {
     } catch let error as KubernetesError
       where !error.isRBACDenied && !error.affectsAllRequests
     {
-      // The object is deleted together with the speaker's Pod.
+      // A missing object means that the speaker's Pod was deleted, so the speaker counts as unresponsive.
       return .failed(error.isNotFound ? .timedOut : .undelivered(error.summary))
     }
     try? await withdraw(query, from: speaker.metadata.name)
@@ -118,8 +119,8 @@ struct SpeakerQueryClient: Sendable {
   ) async throws -> SpeakerResponse? {
     var speaker = speaker
     while true {
-      // Another client's query is answered first. If that client never removes its query, ``waitUntilIdle(_:)`` stops
-      // waiting.
+      // Let another client's query finish first. ``waitUntilIdle(_:)`` times out if that client never removes its
+      // query.
       if speaker.metadata.annotations[SpeakerQuery.annotation] != nil {
         speaker = try await waitUntilIdle(speaker)
       }

@@ -1,7 +1,8 @@
 import MetalLBAPI
 import Synchronization
 
-/// The recent responses of a few speakers, from which `status` detects blocked gossip and unresponsive speakers.
+/// Caches the responses of a random sample of speakers, which `metallb status` uses to detect blocked gossip and
+/// unresponsive speakers.
 ///
 /// Each speaker reports all the nodes that it cannot reach, so a few speakers are enough in a cluster of any size. The
 /// responses are reused, so that `--wait` and `--watch` do not exhaust the speakers' rate limit for queries.
@@ -20,7 +21,7 @@ final class SpeakerResponseCache: Sendable {
       return last.results
     }
     let results = try await query()
-    // Speakers that are still starting cannot be queried yet.
+    // Do not cache an empty result, because speakers that are still starting cannot be queried yet.
     if !results.responses.isEmpty { cachedEntry.withLock { $0 = (results, now) } }
     return results
   }

@@ -7,7 +7,7 @@ extension AddressRange {
     return blocks.count == 1 ? blocks.map(\.description).joined() : description
   }
 
-  /// Returns the first subranges that remain after removing the IPv4 addresses that end in `.0` or `.255`.
+  /// Returns up to `limit` subranges that remain after removing the IPv4 addresses that end in `.0` or `.255`.
   func withoutBuggyAddresses(limit: Int) -> [AddressRange] {
     guard family == .ipv4 else { return [self] }
     let subranges = (first.number >> 8...last.number >> 8).lazy.compactMap {

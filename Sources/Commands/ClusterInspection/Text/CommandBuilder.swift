@@ -2,9 +2,9 @@ package import KubernetesAPI
 
 /// Builds commands for the user to paste, including the cluster options that the user specified.
 package struct CommandBuilder: Sendable, Hashable {
-  /// The `--context NAME` and `--kubeconfig FILE` options, as specified.
+  /// The `--context NAME` and `--kubeconfig FILE` options that the user passed.
   package var clusterOptions: [String]
-  /// The `--metallb-namespace NAME` option, as specified. Only this project's commands accept it.
+  /// The `--metallb-namespace NAME` option, if the user passed it. Only this project's commands accept it.
   private var namespaceOption: [String]
   /// The user's name as reported by the API server, or nil if it is unknown.
   package var user: String?

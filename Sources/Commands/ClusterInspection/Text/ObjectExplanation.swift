@@ -12,7 +12,7 @@ package struct ObjectExplanation: Sendable {
 }
 
 extension StatusReport {
-  /// Explains an address that is not assigned to any Service by showing the pool that may assign it.
+  /// Explains an unassigned address by showing the pool that it belongs to.
   package func explanation(
     ofUnused address: IPAddress, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
   ) -> ObjectExplanation {

@@ -90,7 +90,7 @@ extension String {
 }
 
 extension ClusterReader.ReadIssues {
-  /// Returns the footer of a command that could not read everything.
+  /// Formats the issues as a footer for a command's output.
   package func text(_ commands: CommandBuilder, _ style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user

@@ -3,7 +3,7 @@ package import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// A detail view of `metallb status`.
+/// One of the detailed views of `metallb status`.
 package enum StatusView: String, Sendable, Hashable, CaseIterable {
   case services, pools, nodes
 }

@@ -1,6 +1,6 @@
 /// Wraps lines for terminals. Other outputs are not wrapped, so that line-oriented tools can process them.
 extension TerminalStyle {
-  /// The minimum number of columns. If fewer remain, the text starts on the next line.
+  /// The minimum width of wrapped text, in columns. If fewer remain, the text starts on the next line.
   static let minimumWidth = 28
 
   /// Returns whether the text fits between the column and the right margin, on several lines if necessary.

@@ -23,7 +23,7 @@ package struct TerminalStyle: Sendable, Hashable {
   package static func standardOutput() -> TerminalStyle { TerminalStyle(descriptor: STDOUT_FILENO) }
   package static func standardError() -> TerminalStyle { TerminalStyle(descriptor: STDERR_FILENO) }
 
-  /// Respects `NO_COLOR` (no-color.org) and `TERM=dumb`.
+  /// Detects the style of an output stream. Respects `NO_COLOR` (no-color.org) and `TERM=dumb`.
   private init(descriptor: Int32) {
     isTerminal = isatty(descriptor) == 1
     let isColorDisabled = getenv("NO_COLOR").map { $0.pointee != 0 } ?? false

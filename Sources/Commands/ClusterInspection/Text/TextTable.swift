@@ -10,7 +10,7 @@ package struct TextTable: Sendable {
 
   package init(header: [String]) { rows = [Row(cells: header)] }
 
-  /// - Parameter trailingLines: The lines to show below the row, without a trailing newline.
+  /// - Parameter below: The lines to show below the row, without a trailing newline.
   package mutating func add(_ row: [String], below: String? = nil) {
     rows.append(Row(cells: row, trailingLines: below))
   }
