@@ -65,7 +65,7 @@ package struct ClusterOptions: ParsableArguments {
 
   /// Returns the MetalLB namespace that the user specified, or otherwise the detected namespace.
   ///
-  /// - Parameter name: A namespace from another option of the command.
+  /// - Parameter name: A namespace that takes precedence, such as the value of the command's `--namespace` option.
   func resolveNamespace(_ client: APIClient, preferring name: String?) async throws -> String {
     if let name = name ?? specifiedNamespace, !name.isEmpty { return name }
     let reader = ClusterReader(client: client)

@@ -130,7 +130,7 @@ extension InspectionOutput {
     var inspection = self
     var capture: PacketCapture?
     var queryFailure: ProbeReport.QueryFailure?
-    // The JSON is a single object, or an array with one object per Service.
+    // The JSON output is an object for a single Service, or an array with one object per Service.
     var objects = inspection.json.arrayValue ?? [inspection.json]
     for (index, service) in services.enumerated() {
       let (history, now) = try await inspector.history(of: service)

@@ -26,7 +26,8 @@ package struct PluginCommand: AsyncParsableCommand {
 
   package init() {}
 
-  /// Runs the plugin the way kubectl invokes it: through a link, with the arguments that follow `kubectl metallb`.
+  /// Runs the plugin with the arguments that follow `kubectl metallb`, or prints completions if kubectl started the
+  /// binary under its completion name.
   ///
   /// - Parameter programName: The name under which the process was started.
   package static func run(programName: String, arguments: [String]) async {

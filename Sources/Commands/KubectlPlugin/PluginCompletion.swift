@@ -110,7 +110,7 @@ struct PluginCompletion {
     }
   }
 
-  /// The arguments of the command that are neither options nor their values.
+  /// Returns the command's positional arguments: the words that are neither options nor option values.
   private func positionalArguments(of command: any ParsableCommand.Type) -> [String] {
     let optionsWithValues = Set(Self.options(of: command).filter(\.takesValue).flatMap(\.names))
     return precedingWords.indices.dropFirst()

@@ -9,7 +9,7 @@ struct InspectionOutput: Sendable {
   var result: InspectionResult
   var text: String
   var json: JSONValue
-  /// Whether the speakers may be about to resolve the problem.
+  /// Whether the reported problem may be temporary because the speakers are still converging.
   var isTransient = false
 
   func text(_ output: OutputFormat) throws -> String { try output.render(text: text, json: json) }
@@ -24,7 +24,7 @@ extension InspectionOptions {
   /// with `--watch`.
   ///
   /// - Parameters:
-  ///   - changes: The changes to follow with `--watch`.
+  ///   - changes: The watcher whose changes trigger a new inspection with `--watch`.
   ///   - preview: A faster inspection that is shown first with `--watch`, because `inspect` may take seconds.
   /// - Throws: `ExitCode` if the exit status is not 0.
   func present(
@@ -58,7 +58,7 @@ extension InspectionOptions {
           return inspection
         }
       } catch let error as KubernetesError {
-        // An API server that is starting up will respond soon.
+        // Retry transient errors, because the API server may still be starting.
         guard let deadline, error.isTransient, ContinuousClock.now < deadline else { throw error }
       }
       try await Task.sleep(for: .seconds(1))
@@ -85,7 +85,8 @@ extension InspectionOptions {
         lastPreview = text
         // Skip a preview with a transient problem. If the problem persists, the full inspection below shows it.
         if hasChanged, !inspection.isTransient { show(text) }
-        // Timings differ in every inspection, so unless the output is a terminal, report only if the preview changed.
+        // Measured latencies differ in every inspection. Unless the output is a terminal, print a new report only if
+        // the preview changed.
         guard hasChanged || style.isTerminal else { return }
       }
       let text = try await inspect().text(output)

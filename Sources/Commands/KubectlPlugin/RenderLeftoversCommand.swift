@@ -33,7 +33,7 @@ struct RenderLeftoversCommand: ParsableCommand {
     }
   }
 
-  /// Reads the objects and rejects input that is not a manifest. Such input would appear to have no leftovers. A Helm
+  /// Reads the manifest's objects. Any other input is rejected, because it would appear to have no leftovers. A Helm
   /// release object is also rejected, because deleting it would remove everything that the release installed.
   private func readObjects() throws -> [JSONValue] {
     let objects: [JSONValue]

@@ -14,7 +14,7 @@ struct BackendOptions: ParsableArguments {
   @Flag(name: .customLong("frrk8s-secret-passthrough"))
   var passesSecretsThrough = false
 
-  /// The value of `--host`. It is ignored, as in recent upstream versions.
+  /// The value of `--host`, which is ignored, as it is in recent upstream versions.
   @Option var host = environment("METALLB_HOST")
 
   var type: SpeakerOptions.BGPType {
@@ -28,7 +28,7 @@ struct BackendOptions: ParsableArguments {
     }
   }
 
-  /// The speaker's settings for FRR.
+  /// Returns the speaker's FRR settings.
   ///
   /// - Parameter level: The log level of this process, from which FRR's default log level is derived.
   func frrOptions(_ level: LogLevel) throws -> FRROptions {

@@ -88,8 +88,8 @@ struct FRRReloadCommand: AsyncParsableCommand {
     }
   }
 
-  /// Polls the session states, because FRR does not notify other processes of changes. FRR handles a poll in a
-  /// millisecond.
+  /// Polls the session states, because FRR does not notify other processes of changes. Polling is cheap: FRR responds
+  /// in about a millisecond.
   private static func pollSessionStates(_ sessions: FRRSessionStateFile, logger: Logger) async {
     var sessions = sessions
     var hasLoggedFailure = false

@@ -20,7 +20,7 @@ enum ImpliedCommand {
     "metrics-addr": "operator", "external-metallb-webhook-server": "operator",
   ]
 
-  /// The flags that request help, the version or a completion script, and so imply no component.
+  /// The flags that request help, the version or a completion script. They do not imply a component.
   private static let informationalFlags: Set = [
     "help", "help-hidden", "version", "generate-completion-script", "experimental-dump-help",
   ]

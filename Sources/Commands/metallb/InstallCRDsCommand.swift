@@ -27,9 +27,9 @@ struct InstallCRDsCommand: AsyncParsableCommand {
   var namespace = ""
   @Option(help: .kubeconfig) var kubeconfig: String?
 
-  /// The field manager that Helm 4 uses when it applies the files in `crds/` during every installation. With a
-  /// different field manager, Helm would fail with a conflict if a later version, or an installation in another
-  /// namespace, had changed a definition.
+  /// The field manager name of Helm 4, which applies the files in `crds/` during every installation. If this command
+  /// used a different name, Helm would fail with a conflict after a later version, or an installation in another
+  /// namespace, had changed a CRD.
   private static let fieldManager = "helm"
 
   /// The path of Helm's resource policy annotation. Unless it is set to `keep`, an upgrade deletes objects that are no
@@ -47,7 +47,8 @@ struct InstallCRDsCommand: AsyncParsableCommand {
       _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager, force: true)
       print("applied \(definition[path: ["metadata", "name"]]?.stringValue ?? "")")
     }
-    // The operator installs the CRDs of frr-k8s, but a release of upstream's chart may already contain them.
+    // The operator installs the frr-k8s CRDs, but a release of upstream's chart may already own them. Mark those CRDs
+    // so that Helm keeps them during the upgrade.
     for (plural, _) in CustomResourceDefinitions.frrK8s {
       let name = "\(plural).\(frrK8sGroup)"
       do {

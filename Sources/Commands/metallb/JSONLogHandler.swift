@@ -13,7 +13,7 @@ struct JSONLogHandler: LogHandler {
   var metadataProvider: Logger.MetadataProvider?
   var logLevel: Logger.Level
 
-  /// Keeps lines intact when several threads log at once.
+  /// Prevents lines from interleaving when several threads log concurrently.
   private static let outputLock = Mutex(())
 
   subscript(metadataKey key: String) -> Logger.Metadata.Value? {

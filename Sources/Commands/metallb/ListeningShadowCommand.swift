@@ -10,7 +10,7 @@ import Timekeeping
 /// The plugin's `shadow` command, extended on Linux with an option to capture ARP traffic on an interface.
 struct ListeningShadowCommand: AsyncParsableCommand {
   static let configuration = ShadowCommand.configuration
-  /// Only the most recent moves are stored, because the command may run for weeks.
+  /// The maximum number of stored moves. Older moves are discarded, because the command may run for weeks.
   private static let moveLimit = 10_000
 
   @OptionGroup var shadow: ShadowCommand

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Logging
 
-/// The values of `--log-loggerLevel`.
+/// The values of `--log-level`.
 enum LogLevel: String, ExpressibleByArgument, CaseIterable {
   case all, debug, info, warn, error, none
 

@@ -38,7 +38,8 @@ struct MetalLBCommand: AsyncParsableCommand {
     ]
   )
 
-  /// Container images start the components under upstream's paths, so the name of the binary determines the subcommand.
+  /// The subcommand for each binary name. Container images start the components at upstream's paths, so the binary name
+  /// determines the subcommand.
   static let commandsByBinaryName = [
     "controller": "controller", "speaker": "speaker", "manager": "operator",
     "metallb-operator": "operator", "configmaptocrs": "configmaptocrs", "cp-tool": "cp-tool",

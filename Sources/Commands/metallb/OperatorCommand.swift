@@ -9,7 +9,7 @@ import PrometheusMetrics
 import ServiceLifecycle
 import WebhookServer
 
-/// Installs MetalLB according to the MetalLB object.
+/// Runs the operator, which installs MetalLB as specified by the MetalLB resource.
 struct OperatorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "operator",
@@ -59,8 +59,8 @@ struct OperatorCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = logLevel.startLogging(label: "metallb-operator")
     ignoredFlags.logWarnings(to: logger)
-    // A Pod runs one operator at a time, so a restarted operator can reclaim its own Lease immediately. A host may run
-    // several operators.
+    // Use the Pod name as the leader election identity, so that a restarted operator can reclaim its Lease immediately.
+    // Outside a Pod, add a random suffix, because a host may run several operators.
     var identity = environment("POD_NAME")
     if identity.isEmpty {
       identity =

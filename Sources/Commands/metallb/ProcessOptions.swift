@@ -99,7 +99,7 @@ struct ProcessOptions: ParsableArguments {
       configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-\(component)")
   }
 
-  /// The health endpoint and, unless it is turned off, the metrics endpoint.
+  /// Returns the health endpoint and, unless metrics are disabled, the metrics endpoint.
   func endpoints(
     healthAddress: ListenAddress, readiness: Readiness, registry: PrometheusRegistry,
     client: APIClient, logger: Logger

@@ -3,9 +3,9 @@ package struct ChartProblem: Error, Sendable, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     /// No known version of the Helm chart or the vendor pack defines this value.
     case unknown
-    /// The value is known, but has no equivalent in this implementation.
+    /// The chart defines the value, but this implementation has no equivalent.
     case withoutEffect
-    /// The value depends on one of the chart's defaults, which had to be assumed.
+    /// The value is incomplete, so a chart default was assumed, such as the tag for an image repository.
     case assumed
     /// The value is invalid.
     case invalid

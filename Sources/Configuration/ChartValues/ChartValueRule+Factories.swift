@@ -3,7 +3,7 @@ import MetalLBAPI
 
 /// Factories for common kinds of rules.
 extension ChartValueRule {
-  /// A string value that sets an environment variable of the operator.
+  /// Returns a rule that copies a string value into an environment variable of the operator.
   static func environmentVariable(_ path: String, _ name: String) -> ChartValueRule {
     .init(
       path,
@@ -36,7 +36,7 @@ extension ChartValueRule {
       })
   }
 
-  /// A string value that has no effect if it is empty.
+  /// Returns a rule that passes a string value to `apply`, unless the string is empty.
   static func string(
     _ path: String, _ apply: @escaping @Sendable (inout ChartValuesBuilder, String) -> Void
   ) -> ChartValueRule {
@@ -58,7 +58,7 @@ extension ChartValueRule {
       })
   }
 
-  /// A value that is decoded into a field of the MetalLB spec.
+  /// Returns a rule that decodes a value into a field of the MetalLB spec.
   ///
   /// - Parameter expected: The description of a valid value, for the error message.
   static func specField<Value: Decodable & Sendable>(
@@ -73,7 +73,7 @@ extension ChartValueRule {
       })
   }
 
-  /// A Pod setting for one component.
+  /// Returns a rule that decodes a value into a Pod setting of one component.
   static func podSetting<Value>(
     _ path: String,
     _ component: any WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig?> & Sendable,

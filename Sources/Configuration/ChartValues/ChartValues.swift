@@ -62,6 +62,6 @@ package struct ChartValues: Sendable, Hashable {
     problems = builder.problems + builder.conflicts()
   }
 
-  /// Whether the result can be installed. Values without an effect do not prevent that.
+  /// Whether the result can be installed. Warnings, such as ignored values, do not prevent installation.
   package var isUsable: Bool { problems.allSatisfy { !$0.isError } }
 }

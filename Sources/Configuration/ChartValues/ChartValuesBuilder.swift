@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The values read so far. Related values are read one by one and combined at the end.
+/// Accumulates Helm values as they are read, and combines related values at the end.
 struct ChartValuesBuilder {
   var spec = MetalLB.Spec()
   var options = ChartValues.InstallOptions()
@@ -22,7 +22,7 @@ struct ChartValuesBuilder {
   var hasPrometheusRules = false
   var ignoresExclusionLabel = false
   var healthPorts: [String: Int] = [:]
-  /// The addresses and options of the pack's manifest flavor, under the keys that the legacy ConfigMap uses.
+  /// The pool settings from the vendor pack's manifest flavor, keyed by their legacy ConfigMap keys.
   var packPool: [String: JSONValue] = [:]
 
   enum ImageComponent: Hashable, CaseIterable {
@@ -71,7 +71,8 @@ struct ChartValuesBuilder {
     return spec
   }
 
-  /// The BGP backend. If it is nil, the operator chooses, and keeps the backend of a cluster that it takes over.
+  /// The BGP backend, or nil to let the operator choose. When the operator takes over an installation, it keeps the
+  /// existing backend.
   ///
   /// The chart uses the native backend when its default, frr-k8s, is disabled. `speaker.frr` is disabled by default.
   private var backend: String? {
@@ -139,7 +140,8 @@ struct ChartValuesBuilder {
     }
   }
 
-  /// Problems for repositories without a tag. The chart would use its own version, which is not part of the values.
+  /// The problems for images that have a repository but no tag. The chart would use its own version as the tag, but the
+  /// values do not include that version.
   private var missingTagProblems: [ChartProblem] {
     ImageComponent.allCases.compactMap { component in
       guard let parts = images[component], let repository = parts.repository, parts.tag == nil,

@@ -45,7 +45,7 @@ struct HelmRelease {
 
   var isMetalLBRelease: Bool { "\(name) \(chart)".lowercased().contains("metallb") }
 
-  /// Returns whether the object describes a release on its own.
+  /// Returns whether the object describes a release. ConfigMaps and Secrets only hold values, so they do not count.
   static func isRelease(_ document: JSONValue) -> Bool {
     guard let kind = Kind(document) else { return false }
     return kind != .configMap && kind != .secret
@@ -102,7 +102,7 @@ struct HelmRelease {
     name == other.name && [kind, other.kind].contains(.helmChartConfig)
   }
 
-  /// Adds the values of the other object.
+  /// Merges in the values of another object that belongs to the same release.
   mutating func add(_ other: HelmRelease) {
     let isOverride = other.kind == .helmChartConfig
     values = isOverride ? values.merging(other.values) : other.values.merging(values)

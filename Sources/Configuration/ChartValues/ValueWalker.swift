@@ -32,7 +32,7 @@ struct ChartValueError: Error {
 /// Walks a tree of values and looks up each value in a table of known values.
 struct ValueWalker {
   private let rules: [[String]: ChartValueRule.Effect]
-  /// All prefixes of known paths. These are not reported as unknown values.
+  /// All prefixes of the rules' paths, such as `speaker.frr`. They are not reported as unknown values.
   private let knownPrefixes: Set<[String]>
   /// Groups of values that have no effect unless their `enabled` member is true.
   private let toggledGroups: Set<[String]>

@@ -17,7 +17,7 @@ struct ValuesFile {
   private(set) var values: JSONValue = .null
   /// The MetalLB configuration resources in the same file, such as pools.
   private(set) var objects: [JSONValue] = []
-  /// The namespace of the release. Nil if the file names none.
+  /// The namespace of the release, or nil if the file does not specify one.
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
 
@@ -106,7 +106,8 @@ struct ValuesFile {
     )
   }
 
-  /// Keeps another object from the same file if it configures MetalLB, and reports it otherwise.
+  /// Adds an object that accompanies the release if it is a MetalLB configuration resource. Other objects are reported
+  /// as having no effect.
   private mutating func addCompanionObject(_ document: JSONValue, _ release: HelmRelease) {
     let kind = document["kind"]?.stringValue ?? ""
     let group = (document["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
@@ -124,7 +125,7 @@ struct ValuesFile {
 }
 
 extension ChartValues {
-  /// Whether an object only describes a release, from which a tool creates other objects in the cluster.
+  /// Returns whether the object describes a Helm release for a deployment tool, as a Flux `HelmRelease` does.
   package static func describesRelease(_ object: JSONValue) -> Bool {
     HelmRelease.isRelease(object)
   }

@@ -167,7 +167,8 @@ extension ChartValuesBuilder {
       }),
   ])
 
-  /// Reads labels in the form `"metallb-system": "a=b,c=d"`. Templates of the vendor's platform cannot be evaluated.
+  /// Reads labels in the form `"metallb-system": "a=b,c=d"`. A label that contains a vendor template is reported and
+  /// skipped.
   private mutating func addNamespaceLabels(_ value: JSONValue, _ path: String)
     throws(ChartValueError)
   {

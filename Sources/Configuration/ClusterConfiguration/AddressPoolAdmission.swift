@@ -18,7 +18,7 @@ package struct AddressPoolAdmission: Sendable {
     package var entry: LegacyPool?
   }
 
-  /// The decisions, sorted by pool name.
+  /// The admission decision for each AddressPool, sorted by pool name.
   package private(set) var decisions: [Decision] = []
   private var addressSpace = AddressSpace()
   /// The source object of each accepted pool.
@@ -38,7 +38,7 @@ package struct AddressPoolAdmission: Sendable {
     var decisions: [Decision] = []
     for candidate in candidates where candidate.isUpToDate { decisions.append(decide(candidate)) }
     for pool in ipAddressPools.sortedByPrecedence {
-      // The controller reports errors in these pools.
+      // Skip invalid or conflicting IPAddressPools, because the controller reports their errors.
       guard let parsed = try? ParsedPool(pool), conflict(of: parsed) == nil else { continue }
       accept(parsed, from: ConfigurationObject(pool))
     }

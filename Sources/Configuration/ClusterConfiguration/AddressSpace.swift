@@ -1,7 +1,7 @@
 import Algorithms
 import NetworkAddresses
 
-/// The addresses that pools use. Overlaps are found by binary search.
+/// The address ranges that pools have claimed, sorted so that overlaps can be found by binary search.
 struct AddressSpace: Sendable {
   struct Claim: Sendable, Hashable {
     var range: AddressRange
@@ -20,12 +20,12 @@ struct AddressSpace: Sendable {
     return claims[next - 1]
   }
 
-  /// Adds a claim that overlaps no other.
+  /// Adds a claim, which must not overlap an existing claim.
   mutating func insert(_ claim: Claim) {
     claims.insert(claim, at: index(after: claim.range.first))
   }
 
-  /// The number of claims that begin at or before the address.
+  /// Returns the index of the first claim that begins after the address.
   private func index(after address: IPAddress) -> Int {
     claims.partitioningIndex { $0.range.first > address }
   }

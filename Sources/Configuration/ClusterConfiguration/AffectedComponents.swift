@@ -51,7 +51,7 @@ struct AffectedComponents: Sendable, Hashable {
         }
       return
     }
-    // Malformed selectors may have been meant for any node.
+    // Malformed selectors may have been meant for any node, so all speakers are affected.
     guard (try? SelectorValidation.check(specified, field: "")) != nil else { return }
     nodeSelectors = [specified] + effective
   }
@@ -86,7 +86,7 @@ extension ConfigurationObject {
 }
 
 extension LegacySource {
-  /// Returns a peer entry in the form of a BGPPeer, or nil if the source is not a readable peer entry.
+  /// Returns the ConfigMap's peer entry as a BGPPeer, or nil if `source` does not refer to a readable peer entry.
   fileprivate func peer(_ source: ConfigurationObject) -> BGPPeer? {
     document.peers.first { object("peers[\($0.index)]") == source }?
       .bgpPeer(name: "", namespace: "")

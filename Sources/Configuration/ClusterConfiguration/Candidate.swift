@@ -39,7 +39,8 @@ extension Candidate {
 /// The last accepted version of each source of one kind.
 struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
   private(set) var lastValid: [CandidateKey: Version] = [:]
-  /// Entries of a ConfigMap that a user deleted or the operator adopted. They are kept until an object replaces them.
+  /// The entries left over from a ConfigMap that a user deleted or the operator adopted. Each stays in effect until an
+  /// object replaces it.
   private(set) var orphanedEntries: [OrphanedEntry] = []
 
   struct OrphanedEntry: Sendable {
@@ -48,8 +49,8 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     var version: Version
   }
 
-  /// Passes each candidate to `admit` in rank order, followed by the orphaned entries. An invalid candidate falls back
-  /// to its last valid version.
+  /// Passes each candidate to `admit` in order of precedence, followed by the entries of a deleted ConfigMap. An
+  /// invalid candidate falls back to its last valid version.
   ///
   /// - Parameters:
   ///   - affectsPools: Whether excluding a candidate can cause addresses to be missing.
@@ -93,9 +94,9 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     return problems
   }
 
-  /// Marks the entries of a deleted or adopted ConfigMap as orphaned.
+  /// Moves the entries of a deleted or adopted ConfigMap to `orphanedEntries`, so that they stay in effect.
   ///
-  /// - Parameter present: The entries of the ConfigMap that now has the same name.
+  /// - Parameter present: The names of the entries to skip, because the current ConfigMap still defines them.
   mutating func markOrphaned(
     _ kind: CandidateKey.Kind, except present: Set<String> = [],
     _ object: (CandidateKey, Version) -> ConfigurationObject

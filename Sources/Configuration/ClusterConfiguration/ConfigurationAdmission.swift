@@ -3,8 +3,8 @@ package import KubernetesAPI
 /// Decides whether to admit a configuration change, taking the rest of the configuration into account.
 ///
 /// A change is denied if the object itself is invalid or if it causes a new error in another object. A missing
-/// reference is only a warning, because objects can be created in any order. For a new object, warnings that later
-/// objects may resolve are omitted. They are reported later if they persist.
+/// reference is only a warning, because objects can be created in any order. When an object is created, warnings that a
+/// subsequently created object could resolve are omitted. They are reported later if they persist.
 package struct ConfigurationAdmission: Sendable {
   /// Why the change is denied, as one line with the object, the field and the fix. Nil if the change is allowed.
   package var denial: String?

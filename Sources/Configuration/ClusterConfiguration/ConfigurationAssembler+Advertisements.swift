@@ -18,7 +18,7 @@ extension ConfigurationAssembler {
       for name in selected {
         guard let pool = pools[name] else { continue }
         if let index = pool.configured.l2Advertisements.firstIndex(where: configured.isEquivalent) {
-          // Prefer the object, because the ConfigMap entry may be deleted.
+          // Prefer the L2Advertisement to an equal ConfigMap entry, because the entry may be deleted later.
           guard pool.isAnnouncedByEntry(pool.configured.l2Advertisements[index].source) else {
             continue
           }
@@ -44,7 +44,7 @@ extension ConfigurationAssembler {
         try ParsedBGPAdvertisement(advertisement, communities: communities)
       }
     }
-    // FRR's BFD sends no echo packets for IPv6.
+    // FRR does not support BFD echo mode for IPv6.
     let echoModePeers =
       sources.backend == .frr ? peers.filter { $0.bfdProfile?.echoMode == true } : []
     let peerNames = Set(peers.map(\.name))

@@ -27,7 +27,7 @@ extension ConfigurationAssembler {
     var accepted: [String: ConfiguredBFDProfile] = [:]
     var warnings: [ConfigurationWarning] = []
     assessment.problems += profiles.accept(candidates) { profile, object in
-      // An orphaned entry is replaced by an object with the name that the converter gives it.
+      // An entry from a deleted ConfigMap is superseded by the BFDProfile that has the entry's converted name.
       let name = object.isConfigMap ? LegacyDocument.objectName(profile.name) : nil
       if let other = accepted[profile.name]
         ?? name.flatMap({ accepted[$0] }).flatMap({ $0.source.isConfigMap ? nil : $0 })
@@ -123,7 +123,7 @@ extension ConfigurationAssembler {
         }
         return .duplicatePeer(peer.name, of: other)
       }
-      // An orphaned entry is superseded by any object for the same router.
+      // An entry from a deleted ConfigMap is superseded by any BGPPeer for the same router.
       if object.isConfigMap,
         let other = accepted.first(where: {
           !$0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
@@ -140,7 +140,7 @@ extension ConfigurationAssembler {
       } else {
         switch conflictChecker.evaluate(peer, &nodes) {
         case .rejected(let error):
-          // Report the differing field, because it is why the object does not replace the entry.
+          // Report the differing field, which explains why the BGPPeer does not replace the ConfigMap entry.
           let entry = accepted.first {
             $0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
           }
@@ -184,7 +184,7 @@ extension FieldError {
   }
 }
 
-/// The community names that have been accepted so far, in rank order.
+/// Accumulates the accepted community names as sources are admitted in order of precedence.
 struct AcceptedCommunities {
   private(set) var values: [String: BGPCommunity] = [:]
   private(set) var owners: [String: ConfigurationObject] = [:]
@@ -194,7 +194,7 @@ struct AcceptedCommunities {
     _ names: CommunityNames, _ object: ConfigurationObject
   ) -> FieldError? {
     if object.isConfigMap {
-      // Names defined by other objects supersede those of an orphaned entry.
+      // Names that Community objects define supersede the names from a deleted ConfigMap.
       let rest = names.names.filter { owners[$0] == nil }
       guard !rest.isEmpty else {
         return CommunityNames.duplicateError(
@@ -223,6 +223,6 @@ struct AcceptedCommunities {
 }
 
 extension Array where Element: KubernetesResource {
-  /// The objects, sorted by rank.
+  /// The objects in order of precedence: oldest first, and then by name.
   var sortedByPrecedence: [Element] { sorted { $0.metadata.takesPrecedence(over: $1.metadata) } }
 }

@@ -28,7 +28,7 @@ extension ConfigurationAssembler {
     return accepted.pools
   }
 
-  /// Adds the implied advertisements to legacy pools.
+  /// Adds to each legacy pool the advertisements that its `protocol` implies.
   func attachLegacyAdvertisements(
     to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
@@ -38,8 +38,8 @@ extension ConfigurationAssembler {
     }
   }
 
-  /// Keeps announcing a pool as its orphaned entry did until an advertisement selects the pool, because the
-  /// advertisement may be created after the pool.
+  /// Attaches the advertisements of a deleted ConfigMap entry to the pool that replaced the entry. They apply until an
+  /// advertisement selects the pool, because the advertisement may be created after the pool.
   mutating func attachOrphanedAdvertisements(
     to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
@@ -56,18 +56,20 @@ extension ConfigurationAssembler {
 
 /// A pool that passed validation and the conflict checks.
 struct AcceptedPool {
-  /// The pool's addresses. If several sources are equal, this is the version of the lowest-ranked source.
+  /// The pool's definition. If several sources define the same pool, it comes from the source with the lowest
+  /// precedence.
   var version: PoolVersion
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
   var legacy: (pool: LegacyPool, source: ConfigurationObject)?
-  /// Whether the ConfigMap of the `legacy` entry was deleted and an IPAddressPool has replaced the entry.
+  /// Whether the `legacy` entry comes from a deleted ConfigMap and has been replaced by an IPAddressPool.
   var isOrphaned = false
 
   /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
   var isSelectable: Bool { version.legacy == nil }
 
-  /// Returns whether the source is the ConfigMap entry that announces the pool. An equal advertisement replaces it.
+  /// Returns whether `source` is the ConfigMap entry that announces the pool. An equal advertisement object replaces
+  /// the entry's advertisement.
   func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacy?.source == source }
 
   fileprivate mutating func addImpliedAdvertisements(
@@ -85,7 +87,7 @@ struct AcceptedPool {
   }
 }
 
-/// The pools that have been accepted so far, in rank order.
+/// Accumulates the accepted pools as sources are admitted in order of precedence.
 private struct AcceptedPools {
   /// The pools, keyed by object name.
   private(set) var pools: [String: AcceptedPool] = [:]
@@ -137,7 +139,7 @@ private struct AcceptedPools {
     return nil
   }
 
-  /// Adds an orphaned ConfigMap entry, which has the lowest rank.
+  /// Attaches an entry from a deleted ConfigMap to the equal IPAddressPool, or returns an error if the two differ.
   private mutating func addOrphanedEntry(
     _ version: PoolVersion, _ object: ConfigurationObject, for other: AcceptedPool
   ) -> FieldError? {

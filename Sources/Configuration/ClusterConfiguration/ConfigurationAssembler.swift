@@ -4,15 +4,17 @@ import MetalLBAPI
 
 /// Combines all sources into one configuration. It runs again after every change.
 ///
-/// Conflicts are resolved by rank: ConfigMap entries come first, in the order written, followed by objects from oldest
-/// to newest and then by name. The lower-ranked source is excluded and reported. An object that is equal to an entry
-/// (see `EntryDifference`) does not conflict with it, so a ConfigMap can be deleted once objects replace all of its
-/// entries. An object that is invalid or loses a conflict keeps its last accepted version, unless that version also
-/// conflicts. Accepted versions are stored in this value, so a new assembler has only the current versions.
+/// Conflicts are resolved by precedence: ConfigMap entries come first, in the order written, followed by objects from
+/// oldest to newest and then by name. The source with the lower precedence is excluded and reported. An object that is
+/// equal to an entry (see `EntryDifference`) does not conflict with it, so a ConfigMap can be deleted once objects
+/// replace all of its entries. An object that is invalid or loses a conflict keeps its last accepted version, unless
+/// that version also conflicts. The assembler stores the accepted versions, so a new assembler has none to fall back
+/// to.
 ///
-/// Deleting a user's ConfigMap does not remove anything immediately. Its entries stay in effect with the lowest rank
-/// until objects replace them, because those objects may be created after the deletion. An accidental deletion is
-/// therefore harmless as long as this process keeps running. To remove all entries, write `{}` into the ConfigMap.
+/// Deleting a user's ConfigMap does not remove anything immediately. Its entries stay in effect with the lowest
+/// precedence until objects replace them, because those objects may be created after the deletion. An accidental
+/// deletion is therefore harmless as long as this process keeps running. To remove all entries, write `{}` into the
+/// ConfigMap.
 ///
 /// Kinds are processed before the kinds that refer to them: BFD profiles, community names, peers, pools,
 /// advertisements.
@@ -25,9 +27,9 @@ package struct ConfigurationAssembler: Sendable {
   var bgpAdvertisements = LastValidVersions<ParsedBGPAdvertisement>()
   /// The ConfigMap that the operator last rendered, kept to detect its deletion.
   private var renderedConfigMap: ConfigMap?
-  /// The user-written ConfigMap, while it exists.
+  /// The user-written ConfigMap, or nil if there is none.
   private var userConfigMap: ConfigMap?
-  /// The deleted user-written ConfigMap, while any of its entries are still in effect.
+  /// The deleted user-written ConfigMap, kept as long as any of its entries is still in effect.
   private var deletedConfigMap: ConfigMap?
 
   package init() {}

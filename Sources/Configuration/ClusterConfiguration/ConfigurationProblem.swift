@@ -110,9 +110,10 @@ extension FieldError: CustomStringConvertible {
 package struct ConfigurationProblem: Sendable, Hashable {
   /// The part of the object that stays in effect.
   package enum Consequence: Sendable, Hashable {
-    /// The last version of the object that was valid.
+    /// The object's last valid version stays in effect.
     case lastValidVersion
-    /// Nothing, because there is no valid version or that version also conflicts with a higher-ranked source.
+    /// Nothing stays in effect, because there is no valid version or that version also conflicts with a source that
+    /// takes precedence.
     case excluded
     /// The object applies to all of its pools except this one.
     case exceptPool(String)
@@ -151,7 +152,7 @@ extension ConfigurationProblem: CustomStringConvertible {
   }
 }
 
-/// An allowed setting that is most likely a mistake.
+/// A warning about a setting that is valid but most likely a mistake.
 package struct ConfigurationWarning: Sendable, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     /// An advertisement names a pool that does not exist.
@@ -160,7 +161,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case selfAnnouncedPool = "SelfAnnouncedPool"
     /// An advertisement names a peer that does not exist.
     case unknownPeer = "UnknownPeer"
-    /// There is no peer for the advertisement.
+    /// Addresses are configured for BGP, but no peer exists.
     case noPeer = "NoPeer"
     /// One of the pool's address families is not advertised to any peer.
     case familyNotCarried = "FamilyNotCarried"
@@ -190,7 +191,8 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case portTaken = "PortTaken"
     /// Nodes do not answer ARP or NDP for the addresses, and no hook moves the addresses.
     case nothingMovesAddresses = "NothingMovesAddresses"
-    /// The host rules, which make announced addresses respond like a host, cannot or must not be installed on a node.
+    /// The nftables rules for `hostRules`, which make announced addresses respond like a host, cannot or must not be
+    /// installed on a node.
     case noHostRules = "NoHostRules"
 
     /// Whether the warning is typically resolved by a later change, such as creating a referenced object.

@@ -12,8 +12,8 @@ package struct ConfigurationSources: Sendable {
   package var communities: [Community]
   /// The legacy ConfigMap, either rendered by the operator or written by a user.
   package var legacy: ConfigMap?
-  /// The AddressPools, which rank like ConfigMap entries. Only the operator, which renders them into the ConfigMap,
-  /// needs them.
+  /// The AddressPools, which take precedence over IPAddressPools, as ConfigMap entries do. Only the operator, which
+  /// renders them into the ConfigMap, needs them.
   package var addressPools: [AddressPool]
   /// The Namespaces, for evaluating the namespace selectors of pools. Only the controller needs them.
   package var namespaces: [Namespace]
@@ -24,7 +24,8 @@ package struct ConfigurationSources: Sendable {
   package var nodes: [[String: String]]?
   /// The addresses that pools should not contain. Empty if they are unknown or another component reports them.
   package var occupiedAddresses = OccupiedAddresses()
-  /// The stored addresses of pools that set `retainFor`. Only components that allocate or predict addresses read them.
+  /// The recorded Service addresses from pools that set `retainFor`. Only components that allocate or predict addresses
+  /// read them.
   package var retainedAddresses: [RetainedAddresses] = []
   /// The BGP implementation, which determines what is supported.
   package var backend: Backend
@@ -62,16 +63,16 @@ package struct ConfigurationSources: Sendable {
 /// The result of assembling all sources.
 package struct ConfigurationAssessment: Sendable, Hashable {
   package var configuration: ValidatedConfiguration
-  /// The problems, in rank order.
+  /// The problems, ordered by the precedence of their sources.
   package var problems: [ConfigurationProblem]
   package var warnings: [ConfigurationWarning]
   /// The entries of a user-written ConfigMap that have not been migrated to objects.
   package var unmigratedEntries: [UnmigratedEntry] = []
-  /// The components that each problem affects. A problem without an entry affects all components.
+  /// The components that each problem affects. A problem that is not listed affects all components.
   var affectedComponents: [ConfigurationProblem: AffectedComponents] = [:]
   /// The cluster's own addresses, which are assigned only on explicit request.
   package var occupiedAddresses = OccupiedAddresses()
-  /// The stored addresses of pools that set `retainFor`.
+  /// The recorded Service addresses from pools that set `retainFor`.
   package var retainedAddresses: [RetainedAddresses] = []
 
   package init(

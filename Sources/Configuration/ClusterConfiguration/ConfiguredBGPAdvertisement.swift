@@ -3,7 +3,7 @@ package import NetworkAddresses
 
 /// How the addresses of a pool are announced over BGP. It applies to the pools that it is attached to.
 package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
-  /// The source of the advertisement.
+  /// The object or ConfigMap entry that defines the advertisement.
   package var source: ConfigurationObject
   /// The length of the prefix that is announced for an IPv4 address, from 1 to 32.
   package var aggregationLength: Int
@@ -61,7 +61,8 @@ package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
   /// Returns whether two advertisements of one pool can coexist. They can if their attributes are equal, or if they
   /// announce different prefixes in every family of the pool, to different peers, or from different nodes.
   ///
-  /// - Parameter nodesAreDisjoint: Called last, because it is expensive.
+  /// - Parameter nodesAreDisjoint: Returns whether the advertisements have no node in common. It is called last,
+  ///   because it is expensive.
   package func hasCompatibleAttributes(
     with other: Self, families: Set<AddressFamily>, nodesAreDisjoint: () -> Bool
   ) -> Bool {

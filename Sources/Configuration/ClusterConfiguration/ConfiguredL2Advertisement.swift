@@ -3,7 +3,7 @@ package import MetalLBAPI
 
 /// How the addresses of a pool are announced with ARP and NDP. It applies to the pools that it is attached to.
 package struct ConfiguredL2Advertisement: Sendable, Hashable {
-  /// The source of the advertisement.
+  /// The object or ConfigMap entry that defines the advertisement.
   package var source: ConfigurationObject
   /// A node must match at least one of these selectors. An empty list selects all nodes.
   package var nodeSelectors: [LabelSelector]
@@ -21,7 +21,8 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   /// Whether addresses are distributed evenly and stay with their nodes, instead of following upstream's election
   /// order.
   package var isBalanced = false
-  /// Whether ``isBalanced`` comes from the spelling `Balanced`, which older speakers treat as `Upstream`.
+  /// Whether `ownership` is spelled `Balanced` rather than `balanced`. Older speakers treat that spelling as
+  /// `Upstream`.
   package var needsCamelCaseSupport = false
   /// Whether addresses stay with their node while its speaker restarts.
   package var staysOnRestart = true
@@ -68,8 +69,8 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
     return preferredNodes.reduce(0) { $0 + ($1.selector.matches(labels) ? $1.weight : 0) }
   }
 
-  /// Returns whether the two advertisements are equivalent. Advertisements with preferences never are, because their
-  /// weights add up.
+  /// Returns whether the two advertisements are equivalent. Advertisements with node preferences are never equivalent,
+  /// because their weights are summed.
   func isEquivalent(to other: Self) -> Bool {
     preferredNodes.isEmpty && other.preferredNodes.isEmpty && nodeSelectors == other.nodeSelectors
       && interfaces == other.interfaces && serviceSelectors == other.serviceSelectors

@@ -37,7 +37,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var password: BGPPassword?
   /// The Secret, in MetalLB's namespace, that the password comes from.
   package var passwordSecret: String?
-  /// The Secret that the peer refers to, if its password is empty. The session then uses no password.
+  /// The name of the peer's Secret if the password in that Secret is empty. The session then uses no password.
   var emptyPasswordSecret: String?
   package var bfdProfile: ConfiguredBFDProfile?
   /// The value of `enableGracefulRestart` (RFC 4724), or nil for the backend's default. The native backend uses
@@ -50,7 +50,8 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var ttlSecurityHops: Int?
   /// Whether the peer may also initiate the connection. Only the native backend listens.
   package var acceptsConnections: Bool
-  /// The node selectors of higher-ranked peers for the same router. On those nodes, the other peer defines the session.
+  /// The node selectors of other peers for the same router that take precedence. This peer is not used on the nodes
+  /// that they select.
   var excludedNodeSelectors: [[LabelSelector]] = []
 
   /// How long routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
@@ -72,7 +73,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
     package var connect: Duration?
   }
 
-  /// The address families that the session carries, in order.
+  /// The address families that the session carries, with IPv4 first.
   package var families: [AddressFamily] {
     guard case .address(let address) = endpoint, !dualStackAddressFamily else {
       return AddressFamily.allCases

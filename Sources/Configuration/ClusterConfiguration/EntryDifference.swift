@@ -41,7 +41,7 @@ struct EntryDifference: Sendable, Hashable {
   }
 }
 
-/// Compares field by field and keeps the first difference.
+/// Compares an object with a ConfigMap entry field by field, and keeps the first difference.
 private struct EntryComparison {
   private(set) var difference: EntryDifference?
 
@@ -205,7 +205,7 @@ extension [LabelSelector] {
 }
 
 extension ConfiguredBGPAdvertisement {
-  /// Whether both are equal except for their source.
+  /// Returns whether the two advertisements are equal except for their source.
   func isEquivalent(to other: Self) -> Bool {
     var other = other
     other.source = source

@@ -47,8 +47,8 @@ struct LegacySource {
     ConfigurationObject(configMap, entry: entry)
   }
 
-  /// Returns candidates for entries that cannot be read. These are the invalid entries and, if the whole document is
-  /// invalid, its previous entries, which are treated as still present.
+  /// Returns a failed candidate for each entry that cannot be read. If the whole document is invalid, its previously
+  /// accepted entries are treated as present but unreadable.
   ///
   /// - Parameters:
   ///   - kind: The kind of the entries.

@@ -11,7 +11,8 @@ package import NetworkAddresses
 ///  kernel ─▶ speaker ─▶ ConfigurationState ─▶ controller ─▶ annotation of the Service ─▶ all speakers
 /// ```
 ///
-/// The controller writes the annotation together with the Service's status, so no speaker sees an address without it.
+/// The controller writes the annotation together with the Service's status, so a speaker never sees an assigned address
+/// before the annotation.
 package struct NodeInterfaceAddresses: Sendable, Hashable {
   /// The nodes that have each address.
   package private(set) var nodesByAddress: [IPAddress: Set<String>] = [:]
@@ -21,7 +22,8 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
 
   package init() {}
 
-  /// Reads the speakers' reports. Reports about Nodes that no longer exist are ignored.
+  /// Reads the addresses that speakers report in their ConfigurationStates. Reports about Nodes that no longer exist
+  /// are ignored.
   package init(_ states: some Sequence<ConfigurationState>, nodes: some Sequence<Node>) {
     self.nodes = Set(nodes.map(\.metadata.name))
     for state in states {
@@ -37,7 +39,7 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
 
   private func nodeExists(_ node: String) -> Bool { nodes.isEmpty || nodes.contains(node) }
 
-  /// Returns the nodes that have an address.
+  /// Returns the nodes on which the address is configured.
   ///
   /// A report is deleted with the speaker's Pod, while the node keeps its addresses. A node without a report is therefore
   /// assumed to still have the address, unless another node reports it.

@@ -28,7 +28,7 @@ struct NodeSelection {
     return nodeIndices(matching: right).isSubset(of: nodeIndices(matching: left))
   }
 
-  /// Whether there are nodes, and the list matches none of them.
+  /// Returns whether the selectors match no node. Returns false if the nodes are unknown or there are none.
   mutating func matchesNoNode(_ selectors: [LabelSelector]) -> Bool {
     guard !selectors.isEmpty, nodes?.isEmpty == false else { return false }
     return nodeIndices(matching: selectors).isEmpty

@@ -79,7 +79,8 @@ package struct OccupiedAddresses: Sendable, Hashable {
     return relevant
   }
 
-  /// Returns one warning for each pool and kind of address, sorted by pool.
+  /// Returns warnings for pools that contain the cluster's own addresses: one per pool and kind of address, sorted by
+  /// pool.
   func warnings(about configuration: ValidatedConfiguration) -> [ConfigurationWarning] {
     let owners = nodes.nodeByAddress.merging(
       interfaceAddresses.nodesByAddress.compactMapValues { $0.min() }

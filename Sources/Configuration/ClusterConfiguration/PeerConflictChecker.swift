@@ -1,7 +1,7 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// Detects peers that cannot coexist on one node. Peers are checked in rank order.
+/// Detects peers that cannot coexist on one node. Peers are checked in order of precedence.
 ///
 /// | | native | FRR |
 /// |---|---|---|
@@ -31,7 +31,7 @@ struct PeerConflictChecker {
 
   private let backend: ConfigurationSources.Backend
   private var peers: [ConfiguredPeer] = []
-  /// All router IDs and the local ASNs of each VRF seen so far. There is usually only one of each.
+  /// The distinct router IDs of the accepted peers. There is usually only one, and only one local ASN per VRF.
   private var routerIDs: Set<IPv4Address?> = []
   private var localASNs: [String: Set<UInt32>] = [:]
   private var peersByRouter: [Router: [ConfiguredPeer]] = [:]
@@ -120,7 +120,7 @@ struct PeerConflictChecker {
     return nil
   }
 
-  /// Returns whether the peers share a node. If the nodes are unknown, they are assumed to.
+  /// Returns whether some node is selected by both peers. Returns true if this cannot be determined.
   private func haveCommonNode(
     _ left: ConfiguredPeer, _ right: ConfiguredPeer, _ nodes: inout NodeSelection
   ) -> Bool {

@@ -74,8 +74,8 @@ extension FieldError {
 }
 
 extension ObjectMeta {
-  /// Returns whether this object outranks another of the same kind. The older object wins, and ties are broken by name.
-  /// An object that has not been stored yet ranks last.
+  /// Returns whether this object takes precedence over another of the same kind. The older object wins, and ties are
+  /// broken by name. An object that has not been stored yet ranks last.
   func takesPrecedence(over other: ObjectMeta) -> Bool {
     switch (creationTimestamp, other.creationTimestamp) {
     case (let own?, let others?) where own != others: own < others

@@ -1,5 +1,5 @@
-/// The single-valued path attributes of a route. They must be equal in two advertisements of the same prefix to the
-/// same peer.
+/// The single-valued path attributes of a route. Advertisements that announce the same prefix to the same peer must
+/// agree on them.
 package struct RouteAttributes: Sendable, Hashable {
   /// The LOCAL_PREF for iBGP sessions, or nil to set none.
   package var localPref: UInt32?

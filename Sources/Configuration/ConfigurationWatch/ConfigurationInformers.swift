@@ -10,7 +10,7 @@ package import Timekeeping
 /// Watches every object that configures MetalLB, and combines them into the
 /// `ConfigurationSources` of the controller or a speaker.
 package struct ConfigurationInformers: Sendable {
-  /// The additional kinds that only some components read.
+  /// Selects the additional kinds to watch, which only some components need.
   package struct Options: Sendable, Hashable {
     /// Whether Namespaces are always read. Otherwise they are read only once a pool combines `announceForClasses` with
     /// namespace selectors.
@@ -90,7 +90,7 @@ package struct ConfigurationInformers: Sendable {
     return customResources.informers + optional.compactMap(\.self) + [configMaps]
   }
 
-  /// Returns once every source is in sync.
+  /// Waits until every informer has synced.
   package func waitForSync() async throws {
     for informer in allInformers { try await informer.waitForSync() }
     try await verifyConfigMapAccess()
@@ -126,7 +126,7 @@ package struct ConfigurationInformers: Sendable {
     }
     secrets?.onChange { _ in handler() }
     namespaces.onChange { change in
-      // Only names and labels matter.
+      // Ignore Namespace updates that leave the labels unchanged.
       if let old = change.old, let new = change.new, old.metadata.labels == new.metadata.labels {
         return
       }

@@ -5,7 +5,7 @@ import LegacyConfiguration
 package import MetalLBAPI
 
 extension ConfigurationSources {
-  /// Called with a kind that could not be read.
+  /// A handler that is called for each kind that could not be read.
   package typealias OmissionHandler = @Sendable (ResourceKind, KubernetesError) -> Void
 
   /// Reads the cluster's current configuration. Missing and forbidden kinds are treated as empty, except for pools,
@@ -70,8 +70,8 @@ extension ConfigurationSources {
 }
 
 extension ConfigurationSources.Backend {
-  /// Uses the backend of the MetalLB resource, then that of this process, and finally that of the running speakers,
-  /// which the operator keeps when it takes over a cluster.
+  /// Determines the backend from the MetalLB resource, falling back to `bgpType` and then to the running speakers. The
+  /// operator keeps the speakers' backend when it takes over a cluster.
   ///
   /// - Parameter isLenient: Whether to treat the speakers as absent if they cannot be read for any reason.
   fileprivate init(
@@ -93,7 +93,7 @@ extension ConfigurationSources.Backend {
     self.init(metalLB, bgpType: type)
   }
 
-  /// Uses the backend of the MetalLB resource, or otherwise that of this process.
+  /// Determines the backend from the MetalLB resource, falling back to `bgpType`.
   ///
   /// - Parameter bgpType: The value of `METALLB_BGP_TYPE`.
   package init(_ metalLB: MetalLB?, bgpType: String) {

@@ -6,8 +6,8 @@ extension ConfigurationState.Status {
   /// The API's limit for the message of a condition.
   private static let maximumMessageLength = 32_768
 
-  /// Creates the status for an assessment, which is nil before the first assessment. A condition keeps its transition
-  /// time while its status is unchanged.
+  /// Creates the status for an assessment, or an `Unknown` status if there is no assessment yet. A condition keeps its
+  /// transition time while its status is unchanged.
   init(
     _ assessment: ConfigurationAssessment?, by component: ConfigurationStateWriter.Component,
     previous: Self?, now: Timestamp
@@ -58,13 +58,13 @@ extension ConfigurationState.Status {
       errorSummary: assessment.isValid ? nil : validity.message, conditions: conditions)
   }
 
-  /// Joins as many messages as fit, one per line.
+  /// Joins as many messages as fit into a condition message, one per line.
   private static func joined(_ messages: [String]) -> String {
     var text = ""
     var length = 0
     for (index, message) in messages.enumerated() {
       length += message.count + 1
-      // Leave room for the last line.
+      // Leave room for the final "… and N more" line.
       guard length <= maximumMessageLength - 40 else {
         return text + (text.isEmpty ? "" : "\n") + "… and \(messages.count - index) more"
       }

@@ -13,7 +13,7 @@ package import Timekeeping
 /// A reconciler drives the writer: it watches ``assessmentUpdates`` and the informer of the object, and calls ``reconcile()``.
 /// The object is therefore written whenever the state changes, and after another client modifies or deletes it.
 package final class ConfigurationStateWriter: Sendable {
-  /// The component that the object is about.
+  /// The component that the `ConfigurationState` describes.
   package struct Component: Sendable {
     /// The name of the object: `controller` or `speaker-NODE`.
     package var name: String
@@ -113,7 +113,7 @@ package final class ConfigurationStateWriter: Sendable {
     }
     let status = ConfigurationState.Status(
       assessment, by: component, previous: existing?.status, now: time.wallClock)
-    // Other writers own these fields.
+    // Leave `extensions` out of the comparison, because other writers own those fields.
     var storedStatus = existing?.status
     storedStatus?.extensions = nil
     guard status != storedStatus else { return }

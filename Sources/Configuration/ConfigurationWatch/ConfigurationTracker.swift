@@ -7,7 +7,7 @@ package import Timekeeping
 ///
 /// Sources are assembled outside the lock that guards ``current``, so readers never wait for a large configuration.
 package final class ConfigurationTracker: Sendable {
-  /// The result of one assembly of the sources.
+  /// The result of reassembling the configuration.
   package struct Update: Sendable {
     package var assessment: ConfigurationAssessment
     /// Whether the effective configuration changed.
@@ -34,8 +34,9 @@ package final class ConfigurationTracker: Sendable {
   ///   - nodes: Returns the labels of all nodes, or nil while they are unknown.
   ///   - occupiedAddresses: Returns the addresses that pools should not contain. Only the component that warns about them sets
   ///     it.
-  ///   - retainedAddresses: Returns the stored addresses of pools that set `retainFor`, for the component that allocates
-  ///     addresses. Only the first assessment includes them, because the allocator keeps track of them from then on.
+  ///   - retainedAddresses: Returns the recorded Service addresses from pools that set `retainFor`, for the component
+  ///     that allocates addresses. Only the first assessment includes them, because the allocator keeps track of them
+  ///     from then on.
   ///   - bgpType: The value of `METALLB_BGP_TYPE`, or empty for the native backend.
   package convenience init(
     _ informers: ConfigurationInformers, nodes: @escaping @Sendable () -> [[String: String]]?,

@@ -41,7 +41,7 @@ package struct CustomResourceInformers: Sendable {
         informer: informer, onSpecChange: informer.onSpecChange,
         populate: { sources in
           let objects = informer.store.values
-          // A kind that was never readable stays unknown.
+          // Leave the sources unchanged for a kind that was never readable, so that it is treated as unknown.
           if informer.unavailableError == nil || !objects.isEmpty {
             sources[keyPath: keyPath] = objects
           }

@@ -6,7 +6,7 @@ package typealias DelayedWarnings = DelayedReports<ConfigurationWarning>
 /// Delays problems that are normally transient (see `FieldError.isTransient`).
 package typealias DelayedProblems = DelayedReports<ConfigurationProblem>
 
-/// Delays reports about conditions that may not last: each is reported once, if it is still true after ``delay``.
+/// Delays reports of conditions that may be temporary. Each condition is reported once, if it persists for ``delay``.
 package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
   package static var delay: Duration { .seconds(10) }
 

@@ -12,8 +12,8 @@ extension ConfigMap {
 
   /// Whether this ConfigMap comes from a legacy Helm chart and contains a configuration document.
   ///
-  /// Those charts passed its name, `RELEASE-metallb` or `metallb-config`, to the controller and the speakers in a flag.
-  /// Copies with other names are ignored unless they have the chart's label.
+  /// Those charts named the ConfigMap `RELEASE-metallb` or `metallb-config`, and passed the name to the controller and
+  /// the speakers in a flag. Copies with other names are ignored unless they have the chart's label.
   package var isFromLegacyChart: Bool {
     let name = metadata.name
     let isNamed = name == "metallb" || name.hasSuffix("-metallb") || name == "metallb-config"

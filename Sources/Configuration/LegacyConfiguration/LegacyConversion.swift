@@ -108,7 +108,7 @@ package struct LegacyConversion: Sendable {
   private mutating func add(_ pool: LegacyPool, name: String) {
     var object = pool.ipAddressPool(namespace: options.namespace)
     object.metadata.name = name
-    // Upstream does not accept single addresses.
+    // Write single addresses as CIDRs, because upstream does not accept bare addresses.
     object.spec.addresses = object.spec.addresses.map { entry in
       IPAddress(entry).map { "\(entry)/\($0.family.bitWidth)" } ?? entry
     }

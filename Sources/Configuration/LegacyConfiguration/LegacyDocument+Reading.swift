@@ -50,7 +50,7 @@ extension LegacyDocument {
   }
 }
 
-/// Collects entries and errors.
+/// Parses a legacy document, collecting its valid entries and its errors.
 private struct LegacyReader {
   let unknownKeys: UnknownKeyCollector?
   var document = LegacyDocument()

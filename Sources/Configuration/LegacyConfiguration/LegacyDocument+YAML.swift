@@ -4,7 +4,7 @@ import KubernetesAPI
 import KubernetesYAML
 
 extension LegacyDocument {
-  /// The document that the operator renders from `AddressPool` objects: pools only, sorted by name.
+  /// Returns the document that the operator renders from `AddressPool` objects: pools only, sorted by name.
   /// - Throws: An error for the first object, in name order, that a document cannot express.
   package static func addressPools(
     _ objects: some Sequence<AddressPool>

@@ -55,7 +55,7 @@ struct LegacyMapping {
       message: message)
   }
 
-  /// Throws for the first unread key. If there is an `unknownKeyCollector` collector, adds all unread keys to it instead.
+  /// Throws for the first unread key. If `unknownKeyCollector` is set, adds all unread keys to it instead.
   func checkForUnknownKeys() throws(LegacyProblem) {
     for key in keys where !readKeys.contains(key.name) {
       let suggestion = readKeys.first { Self.normalized($0) == Self.normalized(key.name) }
@@ -82,7 +82,7 @@ struct LegacyMapping {
 
   mutating func readBool(_ key: String) throws(LegacyProblem) -> Bool? {
     guard let node = read(key) else { return nil }
-    // YAML 1.1 booleans, which all versions accepted.
+    // Accept the YAML 1.1 Boolean spellings, as every MetalLB version with a ConfigMap did.
     switch try string(node, keyPath(key)).lowercased() {
     case "true", "yes", "on", "y": return true
     case "false", "no", "off", "n": return false

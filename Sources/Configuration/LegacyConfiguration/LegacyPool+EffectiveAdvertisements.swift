@@ -1,14 +1,14 @@
 package import NetworkAddresses
 
 extension LegacyPool {
-  /// One entry of `bgp-advertisements`, with the attributes that routers actually received.
+  /// One entry of `bgp-advertisements`, with the attributes that legacy MetalLB versions sent to routers.
   package struct EffectiveAdvertisement: Sendable, Hashable {
     /// The zero-based position in the list.
     package var index: Int
     package var advertisement: LegacyAdvertisement
   }
 
-  /// The entries of `bgp-advertisements`, with the attributes that routers actually received.
+  /// The entries of `bgp-advertisements`, adjusted to the attributes that legacy MetalLB versions sent to routers.
   ///
   /// A router receives one route per prefix. When several entries announced the same prefixes, the route had the
   /// LOCAL_PREF of the first entry and the communities of all entries. The current kinds reject differing LOCAL_PREF
@@ -37,7 +37,7 @@ extension LegacyPool {
 }
 
 extension LegacyAdvertisement {
-  /// The aggregation length for a family.
+  /// Returns the aggregation length for a family, which defaults to that of a host route.
   package func effectiveAggregationLength(for family: AddressFamily) -> Int32 {
     switch family {
     case .ipv4: aggregationLength ?? 32

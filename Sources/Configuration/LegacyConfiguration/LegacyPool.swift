@@ -12,7 +12,7 @@ package struct LegacyPool: Sendable, Hashable {
 
   package var name: String
   package var `protocol`: AnnouncementProtocol
-  /// CIDRs, ranges with a hyphen, or single addresses, as written.
+  /// The CIDRs, hyphenated ranges and single addresses, as written in the document.
   package var addresses: [String]
   package var autoAssign: Bool
   /// Whether IPv4 addresses that end in `.0` or `.255` stay unused.
@@ -70,7 +70,7 @@ package struct LegacyAdvertisement: Sendable, Hashable {
 }
 
 extension LegacyPool {
-  /// The entry for an `AddressPool` object.
+  /// Creates the ConfigMap entry for an `AddressPool` object.
   /// - Throws: An error if the protocol is neither `layer2` nor `bgp`, or if a `layer2` pool has BGP advertisements.
   package init(_ pool: AddressPool) throws(LegacyProblem) {
     let entry = LegacyProblem.Entry.pool(pool.metadata.name)

@@ -1,4 +1,4 @@
-/// Why a part of the ConfigMap's document cannot be used. It never contains a password.
+/// An error that makes part of the ConfigMap's document unusable. The error never contains a password.
 package struct LegacyProblem: Error, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     case invalidYAML = "InvalidYAML"

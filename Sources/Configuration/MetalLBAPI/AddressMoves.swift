@@ -30,7 +30,7 @@ extension SpeakerResponse {
     }
   }
 
-  /// One Service that moved to the node.
+  /// A move of one Service's addresses to the speaker's node.
   package struct Move: Codable, Sendable, Hashable {
     /// The Service, as `namespace/name`.
     package var service: String

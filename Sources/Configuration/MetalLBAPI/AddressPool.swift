@@ -11,9 +11,9 @@ package struct AddressPool: KubernetesResource {
   package var status: Status?
 
   package struct Spec: Codable, Sendable, Hashable {
-    /// `layer2` or `bgp`.
+    /// The announcement protocol: `layer2` or `bgp`.
     package var `protocol`: String
-    /// Addresses, CIDRs, or ranges with a hyphen.
+    /// The addresses, as single IPs, CIDRs or hyphenated ranges.
     package var addresses: [String]
     /// Whether addresses are assigned automatically. Defaults to true.
     package var autoAssign: Bool?

@@ -3,7 +3,7 @@ package import KubernetesAPI
 /// An event in which a speaker reports that its node announces a Service, or cannot announce it.
 package struct AnnouncementEvent: Sendable, Hashable {
   package var node: String
-  /// `layer2` or `bgp`.
+  /// The announcement protocol: `layer2` or `bgp`.
   package var protocolName: String
   /// Why the node cannot announce the Service, or nil if the node announces it.
   package var failure: String?

@@ -31,7 +31,7 @@ package struct BFDProfile: KubernetesResource {
   }
 }
 
-/// A profile as an entry of a list: `bfd-profiles` of the ConfigMap, or `bfdProfiles` of an ``FRRConfiguration``.
+/// A named BFD profile in the ConfigMap's `bfd-profiles` list or in the `bfdProfiles` list of an ``FRRConfiguration``.
 package struct BFDProfileEntry: Sendable, Hashable {
   package var name: String
   package var spec = BFDProfile.Spec()

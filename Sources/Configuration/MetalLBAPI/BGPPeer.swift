@@ -14,7 +14,7 @@ package struct BGPPeer: KubernetesResource {
     package var myASN: UInt32
     /// The peer's ASN. Must be omitted or 0 if `dynamicASN` is set.
     package var peerASN: UInt32?
-    /// `internal` or `external`.
+    /// `internal` to accept a peer in the local AS, or `external` to accept a peer in any other AS.
     package var dynamicASN: String?
     /// The ASN to present to this peer instead of `myASN`.
     package var localASN: UInt32?
@@ -37,7 +37,7 @@ package struct BGPPeer: KubernetesResource {
     package var enableGracefulRestart: Bool?
     package var ebgpMultiHop: Bool?
     package var vrf: String?
-    /// Has no effect.
+    /// Accepted for compatibility, but has no effect.
     package var disableMP: Bool?
     package var dualStackAddressFamily: Bool?
     package var extensions: Extensions?

@@ -93,7 +93,7 @@ package enum BGPPeerConversion {
       result[field] = upgraded(spec[field], of: field)
     }
     for (field, value) in extras where !sharedFields.contains(field) { result[field] = value }
-    // The v1beta1 schema of the OLM bundle preserves the fields of v1beta2.
+    // A v1beta1 object may contain v1beta2 fields, because the OLM bundle's v1beta1 schema preserves them.
     for (field, value) in spec where !sharedFields.contains(field) { result[field] = value }
     return result
   }
@@ -111,7 +111,8 @@ package enum BGPPeerConversion {
     field == "nodeSelectors" ? value.map { mapRequirements(of: $0, upgraded(requirement:)) } : value
   }
 
-  /// The schema of v1beta1 requires at least one value, even for operators without values.
+  /// Gives `Exists` and `DoesNotExist` requirements an empty string as their value, because the v1beta1 schema requires
+  /// at least one value.
   private static func downgraded(requirement: JSONValue) -> JSONValue {
     guard requirement.takesNoValues else { return requirement }
     var requirement = requirement

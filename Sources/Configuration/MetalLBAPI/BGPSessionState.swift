@@ -52,7 +52,7 @@ package struct BGPSessionState: KubernetesResource {
     package var since: Timestamp?
     /// Why the last session went down, including the field to change.
     package var lastError: String?
-    /// The node-local error that prevents BFD from working.
+    /// The error on this node that prevents BFD from working.
     package var bfdError: String?
     /// When the peer started to refuse every connection. Absent while it accepts connections.
     package var refusedSince: Timestamp?

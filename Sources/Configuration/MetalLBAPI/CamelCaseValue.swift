@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// An enum value of a MetalLB API field that was spelled in lowercase in earlier versions.
+/// An API enum value that earlier versions spelled in lowercase.
 ///
 /// The raw value is the CamelCase spelling. Both spellings are accepted.
 package protocol CamelCaseValue: RawRepresentable<String>, CaseIterable, Sendable, Hashable {}
@@ -14,7 +14,7 @@ extension CamelCaseValue {
     self = value
   }
 
-  /// The spelling that every version understands.
+  /// The lowercase spelling, which every version accepts.
   ///
   /// The operator uses it in environment variables, so that changing the spelling in a resource does
   /// not restart any Pod, and so that older images keep working.

@@ -16,7 +16,7 @@ package struct Community: KubernetesResource {
 
   package struct Alias: Codable, Sendable, Hashable {
     package var name: String?
-    /// `64512:7` or `large:64512:1:2`.
+    /// The community, such as `64512:7` or `large:64512:1:2`.
     package var value: String?
 
     package init(name: String, value: String) {

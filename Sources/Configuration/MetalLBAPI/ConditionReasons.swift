@@ -39,7 +39,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   /// FRR rejects the speakers' configuration, so routers receive no updates.
   case refusedByFRR = "ConfigurationRefusedByFRR"
   case supported = "Supported"
-  /// The platform works once the steps in the message have been taken.
+  /// The platform is supported if the steps in the condition's message are followed.
   case supportedWithAdvice = "SupportedWithAdvice"
   case cloudUnsupported = "CloudUnsupported"
   case cloudUnknown = "CloudUnknown"

@@ -1,4 +1,4 @@
-/// The reason of an event that is not about address assignment, configuration validation or a condition.
+/// The reasons for Kubernetes events, except events about address assignment, configuration validation or conditions.
 ///
 /// Those events have their own enums. The event reference in `docs/` is generated from all of them,
 /// so add a case here instead of passing a string literal to the event recorder.

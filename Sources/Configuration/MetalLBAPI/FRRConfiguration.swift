@@ -55,7 +55,7 @@ package struct FRRConfiguration: KubernetesResource {
   /// Durations are strings in Go's format.
   package struct Neighbor: Codable, Sendable, Hashable {
     package var asn: UInt32?
-    /// `internal` or `external`.
+    /// `internal` to accept a peer in the local AS, or `external` to accept a peer in any other AS.
     package var dynamicASN: String?
     package var localASN: UInt32?
     package var address: String?

@@ -12,7 +12,7 @@ package struct IPAddressPool: KubernetesResource {
   package var status: Status?
 
   package struct Spec: Codable, Sendable, Hashable {
-    /// CIDRs, or ranges with a hyphen.
+    /// The addresses, as CIDRs or hyphenated ranges.
     package var addresses: [String]
     /// Whether addresses are assigned automatically. Defaults to true.
     package var autoAssign: Bool?

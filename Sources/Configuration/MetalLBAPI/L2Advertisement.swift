@@ -68,7 +68,7 @@ package struct L2Advertisement: KubernetesResource {
     package var port: Int? {
       guard url.lowercased().hasPrefix("https://") else { return nil }
       let authority = url.dropFirst(8).prefix { !"/?#".contains($0) }
-      // An IPv6 address has colons of its own, in brackets.
+      // Skip the colons inside a bracketed IPv6 address.
       let end =
         authority.lastIndex(of: "]").map { authority[authority.index(after: $0)...] } ?? authority
       guard let colon = end.lastIndex(of: ":") else { return authority.isEmpty ? nil : 443 }
@@ -90,7 +90,7 @@ package struct L2Advertisement: KubernetesResource {
     package init(floatingIPs: [FloatingIP]? = nil) { self.floatingIPs = floatingIPs }
   }
 
-  /// The state of a move: `Calling` until the endpoint accepts it, and then `Accepted`.
+  /// The state of a floating IP move: `Calling` until the hook endpoint accepts the move, and then `Accepted`.
   package struct FloatingIPState: OpenEnum {
     package static let calling: Self = "Calling"
     package static let accepted: Self = "Accepted"
@@ -103,12 +103,12 @@ package struct L2Advertisement: KubernetesResource {
     package var address: String
     /// The node to which the address has to move.
     package var node: String
-    /// The last node that the endpoint accepted.
+    /// The target node of the last move that the hook endpoint accepted.
     package var previousNode: String?
     /// A sequence number that increases each time the node changes.
     package var number: Int64
     package var state: FloatingIPState
-    /// Why the last call was not accepted.
+    /// Why the last hook call failed.
     package var message: String?
 
     package init(

@@ -80,7 +80,7 @@ package struct MetalLB: KubernetesResource {
       self.connectionHandover = connectionHandover
     }
 
-    /// Whether a feature is enabled for which the speakers maintain nftables rules.
+    /// Whether any enabled feature requires the speakers to maintain nftables rules.
     package var needsNftables: Bool { hostRules == .enabled || connectionHandover == .enabled }
   }
 
@@ -92,7 +92,7 @@ package struct MetalLB: KubernetesResource {
 
   /// A BGP Monitoring Protocol (BMP) monitoring station.
   package struct BMPCollector: Codable, Sendable, Hashable {
-    /// An IP address.
+    /// The collector's IP address.
     package var address: String
     package var port: UInt16
   }

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
-/// The keys of Service annotations. To add an annotation, add a case. The compiler then requires its ``traits`` and its
-/// handling in ``ServiceAnnotations``.
+/// The keys of Service annotations. To add an annotation, add a case. The compiler then requires it to be handled in
+/// ``traits`` and ``ServiceAnnotations``.
 ///
 /// Each upstream annotation also has a deprecated key under `metallb.universe.tf/`, which is used if the stable key is
 /// absent. A stable key with an empty value overrides the deprecated key.
@@ -21,8 +21,8 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   /// Written by the controller: the most recent addresses, which it prefers when it has to allocate again.
   case lastAddresses = "last-addresses"
 
-  /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers do not cache other
-  /// annotations.
+  /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers cache only the annotations
+  /// that they need.
   private var traits: (hasDeprecatedKey: Bool, isUsedBySpeakers: Bool) {
     switch self {
     case .addressPool, .loadBalancerIPs, .allocatedFromPool:

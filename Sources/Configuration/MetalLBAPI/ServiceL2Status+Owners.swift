@@ -1,9 +1,9 @@
 import KubernetesAPI
 
-/// Determines the owner of each address from the status objects of all nodes. Objects without terms are always
-/// considered current, because only the current owner has such an object.
+/// Determines the owner of each address from the status objects of all nodes. An object that records no ownership terms
+/// is always considered current, because only the current owner has such an object.
 extension [ServiceL2Status] {
-  /// The objects, excluding those of nodes that have lost their addresses or are not currently announcing.
+  /// The status objects of the nodes that still own at least one address and are currently announcing.
   package var effective: [ServiceL2Status] {
     var highestTerms: [Claim: Int64] = [:]
     for object in self {

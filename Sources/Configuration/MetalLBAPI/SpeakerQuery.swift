@@ -3,8 +3,8 @@ package import KubernetesAPI
 /// A query to a speaker, stored in an annotation on the speaker's `ConfigurationState`, so that RBAC controls who can
 /// send queries.
 ///
-/// A query can name only a Service. That Service limits what the speaker probes, so queries cannot be used to scan the
-/// network.
+/// A query can specify a Service but not an address. The speaker probes only that Service, so queries cannot be used to
+/// scan the network.
 package struct SpeakerQuery: Codable, Sendable, Hashable {
   package static let annotation = "metallb.io/question"
 

@@ -1,10 +1,11 @@
 extension SpeakerResponse {
   /// The state of connection handover on the speaker's node.
   package struct Handover: Codable, Sendable, Hashable {
-    /// The longest chain that is recommended. Longer chains work, but a packet may pass through every node in them.
+    /// The recommended maximum number of nodes in a forwarding chain. Longer chains work, but a packet may pass through
+    /// every node in them.
     package static let recommendedChainLength = 16
 
-    /// Whether the Service in the query is covered. Absent if the query does not name a Service.
+    /// Whether connection handover covers the queried Service. Absent if the query does not name a Service.
     package var coverage: Coverage?
     /// The number of open TCP connections from external clients to load balancer addresses that pass through this
     /// node, for all Services. Absent if the query names a Service or the conntrack table cannot be read.
@@ -36,7 +37,7 @@ package enum HandoverLimitation: String, Error, Codable, Sendable, Hashable, Cas
   case permissionDenied = "PermissionDenied"
   /// The kernel rejected the nftables rules.
   case kernelUnsupported = "KernelUnsupported"
-  /// Gossip is disabled or has no key, so the speakers cannot exchange which addresses they hold.
+  /// Gossip is disabled or has no key, so the speakers cannot share the addresses that they hold.
   case noGossip = "NoGossip"
   /// At least one speaker is from another MetalLB implementation.
   case upstreamSpeakers = "UpstreamSpeakers"
@@ -48,7 +49,7 @@ package enum HandoverLimitation: String, Error, Codable, Sendable, Hashable, Cas
   case tooManyNodes = "TooManyNodes"
   /// The Service has a UDP or SCTP port. Only the connections to its TCP ports are handed over.
   case unsupportedProtocol = "UnsupportedProtocol"
-  /// A reason that a later version has added.
+  /// The reason was added by a later version and is not recognized.
   case unknown = "Unknown"
 
   package init(from decoder: any Decoder) throws {

@@ -25,14 +25,14 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package var peers: [Session]?
   package var moves: RecordedMoves?
   package var frames: [Frame]?
-  /// UDP flows to the Service that this node does not translate. Returned along with ``state``.
+  /// UDP flows to the Service to which this node does not apply DNAT. Returned along with ``state``.
   package var untranslated: [Flow]?
   /// Filters that may drop packets to the Service on this node. Returned along with ``state`` if `hostRules` is
   /// enabled.
   package var filters: [Filter]?
   /// The contents of the `inet metallb` table and the chains that drop packets, as human-readable lines.
   package var rules: [String]?
-  /// Absent if connection handover is disabled.
+  /// The state of connection handover. Absent if the feature is disabled.
   package var handover: Handover?
 
   /// The speaker's decision about the Service.
@@ -48,7 +48,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
       package init(rawValue: String) { self.rawValue = rawValue }
     }
 
-    /// Absent if the query does not name a Service.
+    /// What the speaker does with the Service. Absent if the query does not name a Service.
     package var outcome: Outcome?
     /// The reason for the outcome, as it appears in the log.
     package var reason: String?
@@ -188,9 +188,9 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var since: Timestamp?
     /// The number of prefixes that were announced to the peer.
     package var sent: Int?
-    /// Nil if the session does not use BFD.
+    /// The BFD state, or nil if the session does not use BFD.
     package var bfd: BFDState?
-    /// The node-local error that prevents BFD from monitoring the path.
+    /// The error on this node that prevents BFD from monitoring the path.
     package var bfdError: String?
     /// An object with display-only fields, under the keys of `SessionDetail`.
     package var details: JSONValue?
@@ -213,7 +213,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var subcode: Int?
     package var message: String
 
-    // The text for a refused connection, which a user may have to fix on the router.
+    // The message for a refused TCP connection, which may require a fix on the router.
     package static let connectionRefused = "connection refused"
     package static let noReply = "no reply"
 

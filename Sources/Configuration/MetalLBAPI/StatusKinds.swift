@@ -103,7 +103,7 @@ package struct ServiceL2Status: KubernetesResource {
     package var hardwareAddress: String
     /// The interface on which the conflicting host was detected.
     package var interface: String?
-    /// Whether this node still announces the address. Otherwise the other host was found before the first announcement.
+    /// Whether this node still announces the address. False if the conflict was detected before the first announcement.
     package var announced: Bool
 
     package init(address: String, macAddress: String, interface: String?, announced: Bool) {

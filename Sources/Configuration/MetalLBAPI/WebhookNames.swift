@@ -51,7 +51,7 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
     "bgppeersvalidationwebhook", "BGPPeer", "bgppeers", version: "v1beta2", ["CREATE", "UPDATE"])
   package static let bfdProfile = ValidatingWebhookDescriptor(
     "bfdprofilevalidationwebhook", "BFDProfile", "bfdprofiles", ["CREATE"])
-  /// Has the same path as ``bfdProfile``, but a different failure policy.
+  /// The webhook for BFDProfile deletions. It has the same path as ``bfdProfile`` but a different failure policy.
   package static let bfdProfileDeletion = ValidatingWebhookDescriptor(
     "bfdprofiledeletionwebhook", "BFDProfile", "bfdprofiles", ["DELETE"])
   package static let bgpAdvertisement = ValidatingWebhookDescriptor(
@@ -83,11 +83,12 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
 
 /// The names of a webhook server's objects: its registration, its Service and the Secret with its certificates.
 package struct WebhookServerNames: Sendable, Hashable {
-  /// The `ValidatingWebhookConfiguration`.
+  /// The name of the `ValidatingWebhookConfiguration`.
   package var configuration: String
   /// The Service, whose port 443 targets ``port`` on the Pods. The certificate is issued for `SERVICE.NAMESPACE.svc`.
   package var service: String
-  /// The Secret. It is installed empty, and the server fills in `ca.crt`, `ca.key`, `tls.crt` and `tls.key`.
+  /// The name of the certificate Secret. It is installed empty, and the server fills in `ca.crt`, `ca.key`, `tls.crt`
+  /// and `tls.key`.
   package var secret: String
   package var webhooks: [ValidatingWebhookDescriptor]
   /// CRDs whose `spec.conversion.webhook` calls this server at ``conversionPath``.

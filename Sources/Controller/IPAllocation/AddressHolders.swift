@@ -8,7 +8,7 @@ struct Claim: Sendable, Equatable {
   var sharing: SharingIdentity?
 }
 
-/// The holders of each address in use, and the addresses that a sharing identity holds.
+/// Tracks which Services hold each address, and which addresses each sharing identity holds.
 struct AddressHolders: Sendable {
   private struct SharedAddress {
     var sharing: SharingIdentity
@@ -24,7 +24,7 @@ struct AddressHolders: Sendable {
   /// The addresses that one sharing identity holds in one pool and family, in order of preference.
   fileprivate struct SharingGroup {
     var slots: [PoolSlot] = []
-    /// The number of these addresses on which each port is in use.
+    /// For each port, the number of addresses in the group on which the port is in use.
     var portCounts: [ServicePort: Int] = [:]
   }
 

@@ -6,7 +6,8 @@ package enum AllocationError: Error, Hashable {
   case notInAnyPool(IPAddress)
   case avoidedAddress(IPAddress, pool: String)
   case quarantined(IPAddress)
-  /// All free addresses belong to the cluster and are allocated only on request. The associated value is an example.
+  /// All free addresses belong to the cluster and are allocated only on request. The associated value is one such
+  /// address.
   case onlyReservedLeft(IPAddress)
   /// The address is kept for a deleted Service.
   case retained(IPAddress, for: ServiceKey)
@@ -25,7 +26,7 @@ package enum AllocationError: Error, Hashable {
   case noPoolWithFamilies([AddressFamily])
   case noPoolWithBothFamilies
   case exhausted([AddressFamily])
-  /// A second family was requested, but the Service does not hold exactly one address.
+  /// An additional address was requested, but the Service has no assignment that can be extended.
   case nothingToExtend
 }
 

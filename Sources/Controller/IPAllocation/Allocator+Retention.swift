@@ -92,7 +92,8 @@ extension Allocator {
     return Set(taken.flatMap { retainingServices[$0] }).sorted().compactMap { retentions[$0] }
   }
 
-  /// Completes a placement with the addresses that have been retained longest, because no pool has enough free ones.
+  /// Returns a placement that uses the longest-retained addresses. This is the fallback when no pool has enough free
+  /// addresses.
   func placementFromRetained(_ request: ServiceRequest) -> Placement? {
     // Filter before sorting: a Service that keeps failing typically cannot use any retained address.
     let candidates = retentions.values.compactMap { retention in
@@ -154,7 +155,7 @@ extension Allocator {
     }
   }
 
-  /// Throws if an address without a claim is retained for another Service or used by another Service.
+  /// Throws if an unclaimed address is retained for another Service or is used externally by another Service.
   ///
   /// - Parameter isRequested: Whether the Service requests the address explicitly. Such a request overrides a retention
   ///   for the same namespace.

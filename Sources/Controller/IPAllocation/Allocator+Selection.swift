@@ -123,8 +123,8 @@ extension Allocator {
     throw shortage
   }
 
-  /// Searches the general pools: first those where the Service might share an address, up to the first pool with free
-  /// addresses, and then that pool.
+  /// Searches the unpinned pools. The first pool with free addresses is used, unless an earlier pool has an address
+  /// that the Service can share.
   private func unpinnedPlacement(
     _ request: ServiceRequest, _ choice: FamilyChoice
   ) -> Placement? {
@@ -179,9 +179,8 @@ extension Allocator {
     throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
   }
 
-  /// Returns the conflict that blocks the Service, if it comes down to one address: the pool's only address, or its
-  /// first address with the Service's sharing key. Otherwise returns the reason why an unassigned address is skipped,
-  /// if there is one.
+  /// Returns the reason why the Service cannot use the pool's only address, or the pool's first address with the
+  /// Service's sharing key. If neither conflicts, returns the reason why an unassigned address is skipped, if any.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {

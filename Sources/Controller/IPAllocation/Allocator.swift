@@ -8,8 +8,9 @@ package import NetworkAddresses
 /// ``allocate(_:)``. It is a value type, so a copy can simulate a change.
 ///
 /// Selection is deterministic. Pools pinned to the Service are tried first, by priority (0 last) and then name,
-/// followed by general pools by name. All addresses of a Service come from one pool. Within a pool, blocks are tried in
-/// configuration order, each from its lowest address. An address that the Service may share is treated like a free one.
+/// followed by unpinned pools by name. All addresses of a Service come from one pool. Within a pool, blocks are tried
+/// in configuration order, each from its lowest address. An address that the Service may share is treated like a free
+/// one.
 ///
 /// Finding an address takes a bounded number of steps regardless of how full the pools are. Only the addresses of a
 /// single sharing key are scanned linearly.
@@ -17,7 +18,7 @@ package struct Allocator: Sendable {
   /// The addresses of a Service.
   package struct Assignment: Sendable, Hashable {
     package var pool: String
-    /// The addresses in status order: one or two, or several per family.
+    /// The addresses, in the order of the Service's status. A Service may have several addresses per family.
     package var addresses: [IPAddress]
   }
 
@@ -136,7 +137,7 @@ package struct Allocator: Sendable {
     for address in request.requestedAddresses { endQuarantine(of: address) }
     let previous = removeClaim(request.service)
     let held = previous?.addresses ?? []
-    // The Service's own external IPs are withheld only from other Services.
+    // A Service may be allocated its own external IPs, so unblock them during this allocation.
     let ownExternalAddresses = externalUses[request.service]?.addresses.filter {
       externalUsers[$0] == [request.service]
     }
@@ -228,7 +229,7 @@ package struct Allocator: Sendable {
     return holders
   }
 
-  /// Makes the address available again.
+  /// Ends the quarantine of an address, so that it can be allocated again.
   package mutating func endQuarantine(of address: IPAddress) {
     guard quarantinedAddresses.remove(address) != nil else { return }
     unblock(address)

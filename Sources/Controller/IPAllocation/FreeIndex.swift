@@ -83,7 +83,7 @@ struct FreeIndex: Sendable {
     _ = markFree(position, level: levelCount - 1, node: 0)
   }
 
-  /// Returns whether the node has no free position left.
+  /// Marks a position in a node's subtree as taken, and returns whether the subtree is now full.
   private mutating func markUsed(_ position: UInt128, level: Int, node: Int32) -> Bool {
     let digit = digit(position, level)
     guard level > 0 else {
@@ -101,7 +101,7 @@ struct FreeIndex: Sendable {
     return innerNodes[Int(node)].fullChildren == .max
   }
 
-  /// Returns whether the node is in its initial state again.
+  /// Marks a position in a node's subtree as free, and returns whether the subtree is back in its initial state.
   private mutating func markFree(_ position: UInt128, level: Int, node: Int32) -> Bool {
     let digit = digit(position, level)
     guard level > 0 else {

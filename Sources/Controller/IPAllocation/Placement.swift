@@ -11,8 +11,8 @@ struct PoolSlot: Hashable, Comparable {
   }
 }
 
-/// The slots of a Service's addresses, in status order. There are one or two, or more if the Service has several
-/// addresses per family.
+/// The slots of a Service's addresses, in the order of its status. There are one or two, or more if the Service has
+/// several addresses per family.
 struct Placement {
   var first: PoolSlot
   var second: PoolSlot?
@@ -35,7 +35,7 @@ enum FamilyChoice {
   case one(AddressFamily)
   case both(first: AddressFamily)
 
-  /// The families in status order.
+  /// The families, in the order of the Service's status.
   var families: [AddressFamily] {
     switch self {
     case .one(let family): [family]
@@ -53,7 +53,7 @@ extension FamilyRequirement {
     }
   }
 
-  /// Tries the choices that satisfy the requirement, the best first, until `attempt` succeeds.
+  /// Calls `attempt` with each acceptable choice in order of preference, and returns the first non-`nil` result.
   func firstResult<Result>(_ attempt: (FamilyChoice) -> Result?) -> Result? {
     if let result = attempt(preferredChoice) { return result }
     guard case .preferDual(let first) = self else { return nil }

@@ -10,7 +10,7 @@ package struct Pool: Sendable, Hashable {
   package var autoAssign: Bool
   /// Whether IPv4 addresses that end in `.0` or `.255` are excluded.
   package var avoidBuggyIPs: Bool
-  /// The Services that the pool is restricted to, or `nil` for a general pool.
+  /// The Services that the pool is restricted to, or `nil` for an unpinned pool.
   package var serviceAllocation: ServiceAllocation?
   /// How long the addresses of a deleted Service are kept for it, or `nil` to release them immediately.
   package var retainFor: Duration?
@@ -28,7 +28,7 @@ package struct Pool: Sendable, Hashable {
   }
 }
 
-/// The Services that a pool is pinned (restricted) to. Pinned pools are tried before general pools.
+/// The Services that a pool is pinned (restricted) to. Pinned pools are tried before unpinned pools.
 package struct ServiceAllocation: Sendable, Hashable {
   /// The pool's priority. Lower values are tried first, except that 0 is tried last.
   package var priority: Int
@@ -85,9 +85,9 @@ package struct ServiceSelector: Sendable, Hashable {
 /// The address counts of a pool. A shared address is counted once, and counts saturate at `Int64.max`.
 package struct PoolCounters: Sendable, Hashable {
   package struct Family: Sendable, Hashable {
-    /// Addresses that the pool may assign.
+    /// The number of addresses that the pool may assign.
     package var capacity: Int64 = 0
-    /// Addresses in use.
+    /// The number of assigned addresses.
     package var assigned: Int64 = 0
     /// The number of free addresses, saturating at `Int64.max`.
     package var available: Int64 = 0

@@ -136,7 +136,7 @@ extension Allocator {
       }
       return table.avoidsAny(of: pool, families)
         ? .onlyAvoidedLeft : .full(families, count: table.capacity(of: pool, families))
-    // The other errors concern requested addresses or several pools.
+    // The remaining errors cannot occur here, because they concern requested addresses or several pools.
     default:
       assertionFailure("\(error) does not refer to a single pool")
       return .full(expected, count: table.capacity(of: pool, expected))

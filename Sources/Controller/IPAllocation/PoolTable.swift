@@ -3,7 +3,7 @@ import NetworkAddresses
 
 /// The pools and their free addresses.
 ///
-/// Pools are stored in the order in which they are tried: pinned pools by priority and name, then general pools by
+/// Pools are stored in the order in which they are tried: pinned pools by priority and name, then unpinned pools by
 /// name, then pools that are used only on request. Blocks are stored in the same order, so ``PoolSlot`` values sort by
 /// preference.
 struct PoolTable: Sendable {
@@ -45,7 +45,7 @@ struct PoolTable: Sendable {
   private var pinnedByNamespace: [String: [Int]] = [:]
   /// The auto-assign pools without a `serviceAllocation`.
   private(set) var unpinnedPools: Range<Int> = 0..<0
-  /// The general pools that have a free address, indexed relative to the first general pool.
+  /// The unpinned pools that have a free address, indexed relative to the first unpinned pool.
   private var availableUnpinnedPools = PerFamily(ipv4: FreeIndex(last: 0), ipv6: FreeIndex(last: 0))
   private var availableDualStackPools = FreeIndex(last: 0)
 
@@ -73,7 +73,8 @@ struct PoolTable: Sendable {
     indexBlockStarts()
   }
 
-  /// Sorts pinned pools first, by priority (0 last) and name, then general pools and manual pools, each by name.
+  /// Sorts pinned pools first, by priority (0 last) and name, then unpinned pools, and then pools without `autoAssign`.
+  /// The last two groups are sorted by name.
   private static func sortedByPreference(_ pools: [Pool]) -> [Pool] {
     let rank = { (pool: Pool) in
       guard pool.autoAssign else { return (2, 0) }
@@ -159,7 +160,7 @@ struct PoolTable: Sendable {
 
   /// The number of addresses of an IPv4 block that end in `.0` or `.255`.
   private static func avoidedCount(in range: CIDRBlock) -> UInt128 {
-    // Count such addresses below `end`: two for each full run of 256, plus the .0 of a partial run.
+    // Count the .0 and .255 addresses below `end`: two for each full run of 256, plus the .0 of a partial run.
     let upTo = { (end: UInt128) in end / 256 * 2 + (end % 256 == 0 ? 0 : 1) }
     return upTo(range.last.number + 1) - upTo(range.first.number)
   }
@@ -268,7 +269,7 @@ extension PoolTable {
     }
   }
 
-  /// Returns the first general pool that has a free address in each of the chosen families.
+  /// Returns the first unpinned pool that has a free address in each of the chosen families.
   func firstAvailableUnpinnedPool(_ choice: FamilyChoice) -> Int? {
     let distance =
       switch choice {

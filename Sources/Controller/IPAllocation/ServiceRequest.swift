@@ -61,13 +61,13 @@ package struct SharingIdentity: Sendable, Hashable {
 /// The address families that a Service requests.
 package enum FamilyRequirement: Sendable, Hashable {
   case single(AddressFamily)
-  /// Both families, or one if no pool has both. `first` is listed first, and is preferred if only one address is
-  /// allocated.
+  /// Both families, or one if no pool has both. `first` is the primary family, which is listed first in the status and
+  /// is preferred if only one address is allocated.
   case preferDual(first: AddressFamily)
-  /// Both families or no address at all. `first` is listed first.
+  /// Both families or no address at all. `first` is the primary family, which is listed first in the status.
   case requireDual(first: AddressFamily)
 
-  /// The requested families in status order.
+  /// The requested families, in the order of the Service's status.
   package var families: [AddressFamily] {
     switch self {
     case .single(let family): [family]
@@ -90,7 +90,8 @@ package struct ServiceRequest: Sendable, Hashable {
   package var requestedPool: String?
   /// The number of addresses requested per family.
   package var addressesPerFamily = 1
-  /// Addresses to try first, in status order. They are used only if automatic allocation could have chosen them.
+  /// The addresses to try first, in the order of the Service's status. They are used only if automatic allocation could
+  /// have chosen them.
   package var preferredAddresses: [IPAddress] = []
 
   package init(

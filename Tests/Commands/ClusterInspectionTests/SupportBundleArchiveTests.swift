@@ -4,7 +4,7 @@ import Testing
 
 @testable import ClusterInspection
 
-/// Support bundle archive tests that need no cluster.
+/// Tests the support bundle archive without a cluster.
 @Suite struct SupportBundleArchiveTests {
   @Test func `The archive is in tar format`() throws {
     var archive = TarArchive(modificationTime: 1_700_000_000)
@@ -12,7 +12,7 @@ import Testing
     let long = String(repeating: "n", count: 90)
     archive.add(String(repeating: "x", count: 1000), path: "\(long)/\(long)")
     let bytes = archive.bytes
-    // Two headers, files of 6 and 1000 bytes padded to whole blocks, and two blocks of zeros.
+    // The archive has two headers, two files (6 and 1000 bytes) padded to whole blocks, and two blocks of zeros.
     #expect(bytes.count == 512 * (1 + 1 + 1 + 2 + 2))
     #expect(bytes.prefix(10).elementsEqual("case/a.txt".utf8))
     #expect(bytes[257..<265].elementsEqual(Array("ustar".utf8) + [0] + Array("00".utf8)))

@@ -4,7 +4,7 @@ import KubernetesYAML
 import MetalLBAPI
 import Testing
 
-/// The output of `helm get values --all` for a release that overrides no values.
+/// Tests reading the output of `helm get values --all` for a release that overrides no values.
 @Suite struct ChartDefaultsTests {
   private static let probeDefaults = """
     {enabled: true, failureThreshold: 3, initialDelaySeconds: 10, periodSeconds: 10, successThreshold: 1, timeoutSeconds: 1, port: 17472}

@@ -98,7 +98,7 @@ import Testing
       spec: "extensions: {sidecarResources: {limits: {cpu: 1}}}"),
     Row(values: "speaker: {frr: {enabled: true}}", spec: "bgpBackend: frr"),
     Row(values: "speaker: {frr: {metricsPort: 7473}}", environment: ["FRR_METRICS_PORT": "7473"]),
-    // FRR is disabled by default, so this has no effect.
+    // FRR is disabled by default, so disabling it has no effect.
     Row(values: "speaker: {frr: {enabled: false}}"),
     Row(
       values: "frrk8s: {enabled: false}\nspeaker: {frr: {enabled: false}}",
@@ -382,7 +382,7 @@ import Testing
       """)
     #expect(values.options.controllerImage == nil)
     #expect(values.options.speakerImage == nil)
-    // This project has no FRR image of its own, so these tags apply.
+    // This project does not replace the FRR and frr-k8s images, so their tags are used.
     #expect(values.options.frrImage == "quay.io/frrouting/frr:10.4.1")
     #expect(values.options.frrK8sImage == "quay.io/metallb/frr-k8s:v0.0.20")
     #expect(values.problems.map(\.reason) == [.withoutEffect, .withoutEffect])

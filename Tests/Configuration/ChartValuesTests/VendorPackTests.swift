@@ -4,7 +4,7 @@ import KubernetesYAML
 import MetalLBAPI
 import Testing
 
-/// The examples from the vendor's documentation, verbatim.
+/// Tests vendor pack values, using verbatim examples from the vendor's documentation.
 @Suite struct VendorPackTests {
   private static let manifestFlavorValues = """
     manifests:

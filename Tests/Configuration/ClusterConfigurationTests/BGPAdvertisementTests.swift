@@ -202,7 +202,7 @@ struct BGPAdvertisementTests {
     ("10.0.0.0/28", Int32(26), false), ("10.0.0.0/28", 28, true), ("10.0.0.0/28", 32, true),
     ("10.0.0.0-10.0.1.8", 24, true), ("10.0.0.1-10.0.0.9", 24, false),
   ])
-  func `An aggregate may not exceed the largest block of any entry`(
+  func `An aggregate may not exceed the largest CIDR block of any pool range`(
     addresses: String, length: Int32, isAccepted: Bool
   ) throws {
     let assessment = assess(
@@ -233,7 +233,7 @@ struct BGPAdvertisementTests {
   static let rack2 = [LabelSelector(matchLabels: ["rack": "2"])]
   static let racks = [["rack": "1"], ["rack": "2"]]
 
-  /// Each case is compared with an advertisement for peer `p` and the nodes of rack 1.
+  /// The advertisements to compare with an older advertisement that selects peer `p` and the nodes of rack 1.
   static let conflictCases: [ConflictCase] = [
     ConflictCase(testDescription: "the same value", expectsConflict: false) { $0.localPref = 100 },
     ConflictCase(testDescription: "another value", nodes: racks, expectsConflict: true) {
@@ -365,7 +365,7 @@ struct BGPAdvertisementTests {
         == [.standard(1, 1), .standard(1, 2), .standard(9, 9), .large(1, 2, 3)])
   }
 
-  @Test func `The highest-ranked object owns a community name`() {
+  @Test func `The oldest Community owns a duplicated community name`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],

@@ -37,7 +37,7 @@ struct ConfigMapMigrationTests {
 
   typealias Step = (inout ConfigurationSources) -> Void
 
-  /// Returns one step per object, in the order in which the converter prints them.
+  /// Returns one closure per converted object that adds the object to the sources, in the converter's output order.
   static func steps(_ conversion: LegacyConversion) -> [Step] {
     var steps: [Step] = []
     steps += conversion.peers.map { object in { $0.bgpPeers = ($0.bgpPeers ?? []) + [object] } }
@@ -160,7 +160,7 @@ struct ConfigMapMigrationTests {
       #expect(gone.problems.first?.error.isTransient == true)
       #expect(gone.problems.first?.error.message.contains("pool \"silver\"") == true)
     }
-    // Different objects that reuse the entries' names or addresses.
+    // These objects differ from the entries but reuse their names or addresses.
     let sources = ConfigurationSources(
       ipAddressPools: [
         pool("silver", ["10.9.0.0/24"]), pool("new", ["10.0.2.7"]),
@@ -175,7 +175,7 @@ struct ConfigMapMigrationTests {
     #expect(none.configuration.peers.map(\.name) == ["peer1"])
   }
 
-  @Test func `Restoring the ConfigMap with an empty document discards the orphaned entries`() {
+  @Test func `Restoring the ConfigMap with an empty document discards its old entries`() {
     var assembler = ConfigurationAssembler()
     _ = assembler.assemble(ConfigurationSources(legacy: configMap(Self.legacyDocumentText)))
     _ = assembler.assemble(ConfigurationSources())
@@ -393,7 +393,7 @@ struct ConfigMapMigrationTests {
     }
     let duplicateWarnings = assessment.warnings.filter { $0.reason == .duplicateDefinition }
     #expect(duplicateWarnings.isEmpty == (row.differingField != nil))
-    // No message reveals either password.
+    // No message contains the password of the entry or of the BGPPeer.
     #expect(!assessment.problems.contains { "\($0)".contains(#/\b[xy]\b/#) })
   }
 

@@ -41,7 +41,7 @@ struct ConfigurationAdmissionTests {
     #expect(denial.contains("overlaps with already defined CIDR \"10.0.1.0/24\""))
   }
 
-  @Test func `An older object may not displace a newer one`() throws {
+  @Test func `An edit to an older pool is denied if it conflicts with a newer pool`() throws {
     let admission = Self.evaluateAdmission { sources in
       let changed = pool("a", ["10.0.0.0/16"], created: 1)
       sources.upsert(changed, in: \.ipAddressPools)

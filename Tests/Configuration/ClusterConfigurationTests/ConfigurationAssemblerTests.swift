@@ -32,7 +32,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.poolNames == ["a"])
   }
 
-  @Test func `An entry of the ConfigMap outranks every object`() {
+  @Test func `A ConfigMap entry takes precedence over every object`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"], created: 0)],
@@ -43,7 +43,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.first?.object.reference.kind == "IPAddressPool")
   }
 
-  @Test func `The highest-ranked source owns a pool name`() {
+  @Test func `The source with the highest precedence owns a pool name`() {
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
@@ -162,7 +162,7 @@ struct ConfigurationAssemblerTests {
     #expect(assessment.problems.map(\.consequence) == [.lastValidVersion, .lastValidVersion])
   }
 
-  @Test func `An error outside the pools does not indicate missing addresses`() {
+  @Test func `An invalid peer entry does not set mayBeMissingAddresses`() {
     let assessment = assess(
       ConfigurationSources(legacy: configMap("peers: [{my-asn: 1}]")))
     #expect(assessment.reasons == [.invalidDocument])

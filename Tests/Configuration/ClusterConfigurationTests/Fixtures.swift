@@ -7,7 +7,7 @@ import NetworkAddresses
 
 let testNamespace = "metallb-system"
 
-/// Returns a pool that was created `age` seconds after the epoch.
+/// Returns an IPAddressPool whose creation timestamp is `age` seconds after the epoch.
 func pool(
   _ name: String, _ addresses: [String], created age: Int64 = 0, labels: [String: String] = [:],
   allocation: IPAddressPool.ServiceAllocation? = nil

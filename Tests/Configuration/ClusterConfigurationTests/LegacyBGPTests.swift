@@ -6,7 +6,7 @@ import Testing
 
 @testable import ClusterConfiguration
 
-/// BGP configuration that is read directly from the legacy ConfigMap.
+/// Tests reading BGP configuration directly from the legacy ConfigMap.
 struct LegacyBGPTests {
   static let fullDocument = """
     peers:

@@ -76,7 +76,7 @@ import ClusterConfiguration
     (.ovh, "notes vRack"), (.openStack, "notes spoofing"), (.proxmox, "yes"), (.vmware, "yes"),
     (.vultr, "yes"), (.onPremises, "yes"), (.unlisted, "unknown unlikely"),
   ])
-  func `Support matches the documented table`(provider: NodeProvider, expected: String) {
+  func `Provider support matches the docs`(provider: NodeProvider, expected: String) {
     let (response, text) =
       switch provider.support {
       case .supported: ("yes", "")

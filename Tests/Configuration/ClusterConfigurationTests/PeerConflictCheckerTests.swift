@@ -8,7 +8,7 @@ import Testing
 struct PeerConflictCheckerTests {
   struct ConflictCase: Sendable, CustomTestStringConvertible {
     var testDescription: String
-    /// The field that is reported as invalid with the FRR backend. `invalidFieldWithNative` is the equivalent for the native backend.
+    /// The field that is reported as invalid with the FRR backend, or nil if the peers do not conflict.
     var invalidFieldWithFRR: String?
     var invalidFieldWithNative: String?
     /// The labels of a node that only the newer peer selects, and on which it therefore still applies.
@@ -40,7 +40,7 @@ struct PeerConflictCheckerTests {
         unsharedNodeLabels: unsharedNodeLabels, nodes: nodes, first, second)
     }
 
-    /// Pairs a peer with a default peer that selects all nodes.
+    /// Creates a case whose older peer has the default settings and selects all nodes.
     init(
       _ description: String, both: String?, nodes: [[String: String]]? = [[:]],
       _ second: (inout BGPPeer.Spec) -> Void

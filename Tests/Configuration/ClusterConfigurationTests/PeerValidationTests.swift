@@ -251,7 +251,8 @@ struct PeerValidationTests {
     #expect(peer.restartTime == restartTime)
   }
 
-  /// Secrets as created by `kubectl create secret --from-file`, an editor, or another system.
+  /// The arguments are Base64 passwords with the whitespace that `kubectl create secret --from-file`, an editor or
+  /// another system may add.
   @Test(
     arguments: ["aHVudGVyMg==", "aHVudGVyMgo=", "aHVudGVyMg0K", "IGh1bnRlcjIgCgo="],
     [ConfigurationSources.Backend.native, .frr])
@@ -264,7 +265,7 @@ struct PeerValidationTests {
     #expect(assess(sources).configuration.peers.map(\.password) == [BGPPassword("hunter2")])
   }
 
-  /// The second value is a single line break.
+  /// `Cg==` is a single line break in Base64.
   @Test(arguments: ["", "Cg=="])
   func `A peer whose Secret has an empty password is accepted with a warning`(value: String) throws
   {

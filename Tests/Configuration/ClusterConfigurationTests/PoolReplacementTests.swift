@@ -42,7 +42,7 @@ import Testing
       ])
   }
 
-  @Test func `Admission rejects the overlap unless replaces is set, and suggests it`() {
+  @Test func `An overlapping pool is denied with a hint unless it sets replaces`() {
     let before = ConfigurationSources(ipAddressPools: [pool("old", created: 1)])
     for replaces in ["old", nil] {
       let new = pool("new", created: 2, replaces: replaces)

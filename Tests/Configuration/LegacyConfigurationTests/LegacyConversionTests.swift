@@ -69,7 +69,7 @@ struct LegacyConversionTests {
           "aggregationLength": 32, "localPref": 100, "communities": ["vpn", "2:2"],
           "ipAddressPools": ["gold-pool"],
         ],
-        // It has the same IPv4 prefixes as the first advertisement, whose LOCAL_PREF wins.
+        // The second advertisement has the same IPv4 prefixes as the first, so it gets the first's LOCAL_PREF.
         ["aggregationLengthV6": 64, "localPref": 100, "ipAddressPools": ["gold-pool"]],
         ["ipAddressPools": ["silver"]],
       ])
@@ -238,7 +238,7 @@ struct LegacyConversionTests {
       Set(reading.skippedKeys.map(\.path)) == [
         "peeers", "address-pools[0].autoAssign", "peers[0].node-selectors[0].labels",
       ])
-    // When unknown keys are errors, each entry reports its first one, and so does the document.
+    // By default, the first unknown key of each entry and of the top level is reported as an error.
     #expect(
       LegacyDocument.read(text).problems.map(\.path) == [
         "peers[0].node-selectors[0].labels", "address-pools[0].autoAssign", "peeers",

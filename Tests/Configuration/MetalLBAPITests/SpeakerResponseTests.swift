@@ -2,7 +2,7 @@ import MetalLBAPI
 import Testing
 
 @Suite struct SpeakerResponseTests {
-  @Test func `A response with too many routes keeps the first ones`() throws {
+  @Test func `An oversized response keeps the first routes of each session`() throws {
     var sessions = ["a", "b"].map { SpeakerResponse.Session(peer: $0, state: .established) }
     for index in sessions.indices {
       sessions[index].sent = 1_000

@@ -63,7 +63,7 @@ extension Allocator {
     ) { try allocator.allocateStrings(request("s3", addresses: ["10.0.1.0"])) }
   }
 
-  @Test func `Tries general pools by name`() throws {
+  @Test func `Tries unpinned pools by name`() throws {
     var allocator = Allocator(
       pool("b", "10.0.0.1"), pool("c", "10.0.0.0/32"), pool("a", "10.0.0.2"))
     #expect(try (1...3).map { try allocator.allocate(request("s\($0)")).pool } == ["a", "b", "c"])
@@ -134,7 +134,7 @@ extension Allocator {
     }
   }
 
-  @Test func `Prefers a single-stack pinned pool to a dual-stack general pool`() throws {
+  @Test func `Prefers a single-stack pinned pool to a dual-stack unpinned pool`() throws {
     var allocator = Allocator(
       pool("general", "10.0.0.0/30", "2001:db8::/126"),
       pool("pinned", "10.0.1.0/30", allocation: ServiceAllocation()))
@@ -300,7 +300,7 @@ extension Allocator {
     }
   }
 
-  @Test mutating func `A full pool reports a conflict within the same sharing key`() throws {
+  @Test mutating func `A full pool reports the port conflict on a shareable address`() throws {
     try allocator.assign(request("a", sharing: "k"), to: [address])
     for name in ["b", "c", "d", "e"] { _ = try allocator.allocateStrings(request(name)) }
     #expect(

@@ -67,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: 0..<20 as Range<UInt64>)
-  func `Agrees with a plain set`(seed: UInt64) {
+  func `Matches a reference Set under random operations`(seed: UInt64) {
     var generator = SeededGenerator(seed: seed)
     let last = UInt128.random(in: 0...20_000, using: &generator)
     let octet: UInt8? = Bool.random(using: &generator) ? 0 : nil

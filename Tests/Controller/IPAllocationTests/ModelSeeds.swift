@@ -1,6 +1,6 @@
 import Foundation
 
-/// The seeds for model tests, which default to the same 500 in every run. To reproduce a failure, set the count with
+/// The seeds for model tests. By default, every run uses the same 500 seeds. To reproduce a failure, set the count with
 /// `METALLB_MODEL_SEEDS` and the first seed with `METALLB_MODEL_FIRST_SEED`.
 enum ModelSeeds {
   /// The batch numbers. Each test case runs one batch.

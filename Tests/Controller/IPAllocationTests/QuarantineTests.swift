@@ -54,7 +54,7 @@ import Testing
     #expect(allocator.assignment(of: request("s").service)?.addresses == addresses("10.0.0.0"))
     #expect(try allocator.allocateStrings(request("t")) == ["10.0.0.2"])
     #expect(try allocator.allocateStrings(request("u", addresses: ["10.0.0.1"])) == ["10.0.0.1"])
-    // Once released, they are again withheld from automatic allocation, even after a pool change.
+    // Once released, reserved addresses are again withheld from automatic allocation, even after a pool change.
     allocator.release(request("s").service)
     allocator.release(request("u").service)
     _ = allocator.setPools([pool("b", "10.0.0.0/30")])

@@ -3,7 +3,7 @@ import LegacyConfiguration
 import MetalLBAPI
 
 extension ConfiguredBFDProfile {
-  /// Checks the same value ranges as the CRD schema.
+  /// Validates a BFDProfile against the same value ranges as the CRD schema.
   /// - Throws: The first error, in field order.
   init(_ profile: BFDProfile) throws(FieldError) {
     let spec = profile.spec ?? BFDProfile.Spec()

@@ -38,7 +38,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     if let extensions = spec.extensions { try configured.apply(extensions) }
   }
 
-  /// Resolves communities. Names take precedence over literals.
+  /// Converts community names and literals to values. A string that is both is treated as a name.
   /// - Throws: An error for the first string that is neither a name nor a literal.
   static func resolve(
     _ texts: [String], among names: [String: BGPCommunity], field: String
@@ -89,7 +89,8 @@ extension ConfiguredBGPAdvertisement {
     drainTriggers = DrainTrigger.parse(extensions.drainOn)
     extendedCommunities = try Self.resolve(
       extensions.extendedCommunities ?? [], field: "\(field).extendedCommunities")
-    // An aggregate covers several Services, each with its own endpoints and next hops.
+    // Per-Service settings cannot apply to an aggregate, because it covers several Services, each with its own
+    // endpoints and next hops.
     guard aggregationLength < 32 || aggregationLengthV6 < 128 else { return }
     for (name, isSet) in [
       ("linkBandwidth", attributes.linkBandwidth != nil), ("maxNextHops", maxNextHops != nil),
@@ -152,8 +153,8 @@ enum AggregationLength {
     }
   }
 
-  /// Returns an error if an aggregation length is shorter than the prefix of an entry's largest block, because the
-  /// aggregate would cover addresses outside the pool.
+  /// Returns an error if the aggregate would be larger than the largest CIDR block in one of the pool's ranges, because
+  /// it would then cover addresses outside the pool.
   static func validationError(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ParsedPool
   ) -> FieldError? {

@@ -6,7 +6,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
   var selection: PoolSelection
   var configured: ConfiguredL2Advertisement
 
-  /// Runs all checks of an advertisement that do not depend on other objects.
+  /// Validates an advertisement on its own, without considering other objects.
   /// - Throws: The first error, in field order.
   init(_ advertisement: L2Advertisement) throws(FieldError) {
     let spec = advertisement.spec ?? L2Advertisement.Spec()

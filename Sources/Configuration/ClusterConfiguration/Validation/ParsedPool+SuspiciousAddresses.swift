@@ -33,7 +33,7 @@ extension ParsedPool {
       "\(isInside ? "consists of" : "contains") \(name), which clients cannot reach: use unused addresses from your network"
   }
 
-  /// Warns about a prefix with host bits set, which still covers its whole block.
+  /// Returns a warning if a CIDR has host bits set, because the pool still contains the whole block.
   private static func hostBitsWarning(of range: AddressRange, _ notation: String) -> String? {
     guard let slash = notation.firstIndex(of: "/"), let specified = IPAddress(notation[..<slash]),
       specified != range.first

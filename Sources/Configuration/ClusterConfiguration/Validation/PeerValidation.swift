@@ -11,7 +11,7 @@ extension ConfiguredPeer {
     var secrets: [String: Secret]?
   }
 
-  /// Runs all checks of a peer that do not depend on other peers, and resolves its references.
+  /// Validates a peer without considering other peers, and resolves its references.
   /// - Throws: The error of the first rule that fails.
   init(_ peer: BGPPeer, _ references: References) throws(FieldError) {
     let spec = peer.spec
@@ -205,7 +205,7 @@ extension ConfiguredPeer.Timers {
   fileprivate init(_ spec: BGPPeer.Spec) throws(FieldError) {
     hold = try Self.parseWholeSeconds(spec.holdTime, field: "spec.holdTime")
     keepalive = try Self.parseWholeSeconds(spec.keepaliveTime, field: "spec.keepaliveTime")
-    // RFC 4271 §4.2: zero or at least three seconds, in 16 bits.
+    // The hold time is a 16-bit value that must be zero or at least three seconds (RFC 4271 §4.2).
     if let hold, hold != .zero, !(.seconds(3) ... .seconds(65_535) ~= hold) {
       throw FieldError(
         .invalidTimer, field: "spec.holdTime",

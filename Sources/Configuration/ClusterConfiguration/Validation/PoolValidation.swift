@@ -14,7 +14,7 @@ package struct ParsedPool: Sendable, Hashable {
   package var serviceAllocation: IPAddressPool.ServiceAllocation?
   package var extensions = ConfiguredPool.Extensions()
 
-  /// Runs all checks of a pool that do not depend on other objects.
+  /// Validates a pool on its own, without considering other objects.
   /// - Throws: The first error, in field order.
   package init(_ pool: IPAddressPool) throws(FieldError) {
     guard !pool.metadata.name.isEmpty else {

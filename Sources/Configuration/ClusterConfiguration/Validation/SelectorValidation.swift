@@ -2,7 +2,7 @@ import KubernetesAPI
 
 /// Validates label selectors as the API server does, because CRD schemas cannot.
 enum SelectorValidation {
-  /// Checks a list of selectors that are ORed.
+  /// Validates each selector in a list of alternatives, and rejects duplicates.
   /// - Throws: `invalidSelector` for a selector that cannot be evaluated, `duplicateSelector` for a repeated one.
   static func check(
     _ selectors: [LabelSelector]?, field: String
