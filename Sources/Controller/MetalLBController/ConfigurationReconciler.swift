@@ -10,9 +10,9 @@ import Timekeeping
 /// Keeps the active configuration in sync with the configuration resources, and reports invalid resources.
 final class ConfigurationReconciler: SingletonReconciler {
   let trigger: Trigger
-  /// Sends every assessment that changes the effective configuration.
+  /// Publishes each assessment that changes the effective configuration.
   let changes = EventSource<ConfigurationAssessment>()
-  /// Sends every assessment, after ``changes``.
+  /// Publishes every assessment. If the configuration changed, ``changes`` is published first.
   let assessments = EventSource<ConfigurationAssessment>()
   private let informers: ControllerInformers
   private let tracker: ConfigurationTracker
@@ -85,7 +85,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     return hasPendingReports ? .requeue(after: DelayedWarnings.delay) : .done
   }
 
-  /// Logs and records new problems. Returns whether other problems are still pending and may need reporting later.
+  /// Logs and records new problems. Returns whether any problems are delayed and may have to be reported later.
   private func reportProblems(_ update: ConfigurationTracker.Update) -> Bool {
     let (due, hasPendingReports) = delayedWarnings.withLock { warnings in
       (warnings.takeDue(update.assessment.warnings, now: time.now), warnings.hasPendingReports)

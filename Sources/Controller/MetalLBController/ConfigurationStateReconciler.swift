@@ -10,7 +10,7 @@ import Synchronization
 import Timekeeping
 
 /// Maintains `ConfigurationState/controller`, which shows users and the operator whether the configuration is valid,
-/// which addresses are quarantined, and which Services are contested.
+/// which addresses are quarantined, and which Services are contested (another client keeps overwriting their status).
 final class ConfigurationStateReconciler: Reconciler {
   /// The independently written parts of the ConfigurationState.
   enum Key: Hashable {
@@ -79,7 +79,7 @@ final class ConfigurationStateReconciler: Reconciler {
     }
   }
 
-  /// - Parameter macAddress: The MAC address of the conflicting host.
+  /// Lists an address as quarantined in the status. `macAddress` identifies the conflicting host.
   func beginQuarantine(
     of address: IPAddress, usedBy macAddress: String, for duration: Duration
   ) {

@@ -46,7 +46,7 @@ extension ConfigurationWebhooks {
     guard let namespaces = try await allNamespaces else { return [] }
     var (before, after) = (before, after)
     (before.namespaces, after.namespaces) = (namespaces, namespaces)
-    // Assemble both versions in sequence with one assembler, as the running controller would.
+    // Assemble the old and then the new configuration with one assembler, as the running controller would.
     var assembler = ConfigurationAssembler()
     let old = assembler.assemble(before)
     let new = assembler.assemble(after)

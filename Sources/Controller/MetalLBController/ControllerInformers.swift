@@ -15,7 +15,7 @@ struct ControllerInformers: Sendable {
   let controllerState: Informer<ConfigurationState>
   /// The speakers' ConfigurationStates. The node addresses that they report are excluded from automatic allocation.
   let speakerStates: Informer<ConfigurationState>
-  /// The Nodes. Their labels are used to find selectors that match no node and objects that select the same nodes.
+  /// The Nodes. Their labels are used to detect node selectors that match nothing or that overlap.
   /// Their addresses are excluded from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
   let nodes: Informer<Node>
   /// The Service network, which is excluded from automatic allocation.
@@ -26,7 +26,7 @@ struct ControllerInformers: Sendable {
   let retainedAddresses: Informer<ConfigMap>
   /// The ServiceL2Statuses, in which speakers report address owners and conflicts.
   let layer2Statuses: Informer<ServiceL2Status>
-  /// The memberlist Secret without its data, or `nil` if no name is configured.
+  /// The informer for the memberlist Secret (without its data), or `nil` if no Secret name is configured.
   let memberlistSecret: Informer<Secret>?
 
   init(
@@ -127,7 +127,7 @@ struct ControllerInformers: Sendable {
     }
   }
 
-  /// The cluster's own addresses, limited to those that the controller has permission to read.
+  /// The addresses that the cluster itself uses, taken from the resources that the controller may read.
   private var occupiedAddresses: OccupiedAddresses {
     let nodes = nodes.unavailableError == nil ? nodes.store.values : []
     var occupied = OccupiedAddresses(
@@ -145,8 +145,8 @@ struct ControllerInformers: Sendable {
 }
 
 extension ServiceL2Status {
-  /// Drops unused fields, keeping the Service, the owners of its addresses, and conflicts found before the first
-  /// announcement.
+  /// Drops unused fields. The Service name, the address owners and the conflicts found before the first announcement
+  /// are kept.
   fileprivate mutating func dropUnusedFields() {
     metadata.annotations = [:]
     metadata.ownerReferences = []

@@ -28,7 +28,7 @@ final class ControllerMetrics: Sendable {
     configStaleGauge.record(0)
   }
 
-  /// Records that a configuration is loaded. `configStaleGauge` is `true` if the latest version of at least one object could not
+  /// Records that a configuration is loaded. `isStale` is `true` if the latest version of at least one object could not
   /// be applied.
   func recordConfiguration(isStale: Bool) {
     configLoadedGauge.record(1)

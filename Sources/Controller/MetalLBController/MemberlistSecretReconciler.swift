@@ -14,7 +14,7 @@ struct MemberlistSecretReconciler: SingletonReconciler {
   private static let keyByteCount = 16
 
   let options: ControllerOptions
-  /// The informer for the Secret, or `nil` if no name is configured.
+  /// The informer for the Secret, or `nil` if no Secret name is configured.
   let informer: Informer<Secret>?
   let client: APIClient
   let logger: Logger
@@ -59,8 +59,8 @@ struct MemberlistSecretReconciler: SingletonReconciler {
     }
   }
 
-  /// Adds missing owners to a Secret that a controller created with only the Deployment as its owner. A user-created
-  /// Secret is left unchanged.
+  /// Adds the Deployment's owners to a controller-created Secret that lists only the Deployment as its owner. A
+  /// user-created Secret is left unchanged.
   private func addMissingOwners(to secret: Secret) async throws {
     let existing = secret.metadata.ownerReferences
     guard

@@ -116,8 +116,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     return deployment.ownerReference(controller: false, blockOwnerDeletion: false)
   }
 
-  /// Returns whether the Deployment has a single replica, which is required to run without access to Leases, as in
-  /// upstream installations.
+  /// Returns whether the Deployment has a single replica. Only then may the controller run without leader election when
+  /// access to Leases is forbidden, as in upstream installations.
   @Sendable private func mayRunUnelected() async throws -> Bool {
     guard !options.deploymentName.isEmpty else { return false }
     let deployment = try await client.find(

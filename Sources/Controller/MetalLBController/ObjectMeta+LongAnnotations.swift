@@ -9,7 +9,7 @@ extension ObjectMeta {
   /// Service fits within it.
   private static let maximumAnnotationBytes = 2048
   /// A placeholder for the dropped annotations. It is not a valid annotation key, so the server rejects any write that
-  /// does not restore them first.
+  /// still lacks the dropped annotations.
   private static let droppedAnnotationsKey = "(dropped)"
 
   var hasDroppedAnnotations: Bool { annotations[Self.droppedAnnotationsKey] != nil }

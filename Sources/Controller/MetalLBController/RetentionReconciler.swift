@@ -45,8 +45,8 @@ final class RetentionReconciler: SingletonReconciler {
       let removed = known.filter { current[$0.key] == nil }
         .compactMap { RetainedAddresses(key: $0.key, value: $0.value)?.service }
       state = services.updateRetentions(releasing: removed) ?? state
-      // Record the current data first, so that if the write fails, its new entries are not later mistaken for removed
-      // entries.
+      // Record the current data before writing. Otherwise, the entries of a failed write would later look as if an
+      // administrator had removed them.
       lastKnownData.withLock { [current] in $0 = current }
       current = try await write(
         Self.configMapData(for: state.entries), over: current, exists: object != nil)

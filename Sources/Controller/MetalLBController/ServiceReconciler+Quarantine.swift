@@ -9,7 +9,7 @@ import ServiceAssignment
 import Synchronization
 import Timekeeping
 
-/// Replaces newly assigned addresses that turn out to be in use.
+/// Replaces newly assigned addresses that turn out to be in use by another host or by a node.
 extension ServiceReconciler {
   /// How long an address stays quarantined after a conflict with another host. If the host still uses the address
   /// afterward, a speaker detects the conflict again when the address is next assigned.

@@ -11,17 +11,18 @@ import ServiceAssignment
 import Synchronization
 import Timekeeping
 
-/// Drives `ServiceConvergence`: reads Services from the store, writes each decision in one request, and records
-/// events. Workers run concurrently, but each Service is handled by one worker at a time.
+/// Assigns addresses to Services by running `ServiceConvergence`. It reads Services from the store, writes each
+/// decision in one request, and records events. Workers run concurrently, but each Service is handled by one worker at
+/// a time.
 final class ServiceReconciler: Reconciler {
   /// A key in the Service work queue.
   enum Key: Hashable, Sendable, CustomStringConvertible {
     case service(NamespacedName)
-    /// Capacity became available, so retry the waiting Services.
+    /// Addresses became available, so the pending Services are retried.
     case pendingServices
     /// An address's quarantine has expired.
     case quarantineExpiry(IPAddress)
-    /// The contention tracker may have expired records to discard.
+    /// The periodic check that discards expired records from the `StatusContentionTracker`.
     case contention
 
     var description: String {
@@ -36,7 +37,7 @@ final class ServiceReconciler: Reconciler {
 
   /// The number of concurrent status writes.
   private static let maximumConcurrentWrites = 16
-  /// How long to wait after an address is released before retrying the waiting Services.
+  /// How long to wait after an address is released before retrying the pending Services.
   private static let pendingRetryDelay = Duration.milliseconds(5)
   /// How often to check whether contested Services are still contested.
   private static let contentionCheckInterval = Duration.seconds(15)
@@ -77,7 +78,7 @@ final class ServiceReconciler: Reconciler {
     /// conflicts.
     var routedPools: Set<String> = []
 
-    /// Returns the latest known version of the Service: the stored version, or our own newer write.
+    /// Returns the cached Service, or the result of the controller's last write if that is newer.
     func latestVersion(of stored: Service) -> Service {
       pendingWrites.lastWrite(of: stored.namespacedName, newerThan: stored.metadata) ?? stored
     }
@@ -136,8 +137,7 @@ final class ServiceReconciler: Reconciler {
         "Services are losing their addresses because of a pool change",
         metadata: ["count": "\(lostClaims.count)"])
     }
-    // Read the Services only after the configuration is applied, because changes before the first configuration are not
-    // queued.
+    // Take this snapshot after applying the configuration, because `handleChange` does not queue Services until then.
     let order = services.snapshot.values.map {
       (created: $0.metadata.creationTimestamp?.microseconds ?? .max, name: $0.namespacedName)
     }.sorted { $0 < $1 }
@@ -145,7 +145,7 @@ final class ServiceReconciler: Reconciler {
     allocationChanges.send(())
   }
 
-  /// Queues a changed Service. Nothing is queued before the first configuration, which queues all Services.
+  /// Queues a changed Service. Changes are ignored until the first configuration is applied, which queues all Services.
   private func handleChange(_ change: Change<Service>) {
     let needsReconcile = state.withLock { state in
       guard state.convergence.isConfigured else { return false }
@@ -154,7 +154,7 @@ final class ServiceReconciler: Reconciler {
     if needsReconcile { queue.add(.service(change.key), priority: Self.changePriority) }
   }
 
-  /// Updates the cluster's own addresses, which are assigned only on request.
+  /// Updates the addresses that the cluster itself uses. They are assigned only if a Service requests them.
   private func setOccupied(_ occupied: OccupiedAddresses) {
     let (holders, hasCapacity) = state.withLock { state in
       (state.convergence.setOccupiedAddresses(occupied), state.convergence.shouldRetryPending)
@@ -222,7 +222,7 @@ final class ServiceReconciler: Reconciler {
     }
   }
 
-  /// Handles the effects of a reconcile on quarantines, waiting Services and other reconcilers.
+  /// Reports ended quarantines, schedules a retry of pending Services and notifies other reconcilers after a reconcile.
   private func propagateAllocationChanges() {
     let (ended, hasCapacity) = state.withLock { state in
       // A quarantine also ends when a Service requests the address.
@@ -253,7 +253,7 @@ final class ServiceReconciler: Reconciler {
     if let update = decision.update {
       let writeDecision = state.withLock { $0.contention.decideWrite(for: service, now: time.now) }
       if writeDecision.isNewConflict { await reportConflict(on: service, with: update) }
-      // The claim stays in place, so the Service keeps its address while the write is postponed.
+      // The address stays allocated to the Service while the write is postponed.
       guard writeDecision.delay == .zero else { return .requeue(after: writeDecision.delay) }
       guard try await writeStatus(update, for: name) else {
         return .requeue(after: Self.conflictRetryDelay)
@@ -286,7 +286,8 @@ final class ServiceReconciler: Reconciler {
     return (service, decision)
   }
 
-  /// Writes status and annotations in one request. Returns false after a conflict.
+  /// Writes status and annotations in one request. Returns `false` if the Service was modified or deleted in the
+  /// meantime.
   private func writeStatus(_ update: Service, for name: NamespacedName) async throws -> Bool {
     state.withLock { $0.pendingWrites.begin(name) }
     // Changes that arrive while the request is in flight are not queued, so requeue the Service if there were any.

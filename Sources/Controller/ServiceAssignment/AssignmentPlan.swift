@@ -26,7 +26,7 @@ package struct AssignmentPlan: Sendable, Hashable {
     /// The pools that the addresses belong to.
     package var poolsBefore: [String]
     package var poolsAfter: [String]
-    /// The controller's explanation, or empty if there is none.
+    /// The reason for the change, or an empty string if there is none.
     package var reason: String
   }
 
@@ -196,8 +196,8 @@ private struct AssignmentSimulation {
     convergence.adopt(services.values + otherClassServices)
     let order = services.values.map { convergence.creationOrder(of: $0) }.sorted()
     var queue = order.map(\.key.namespacedName)
-    // Every round except the last assigns an address to at least one Service. The bound guards against rules that never
-    // converge.
+    // Every round except the last assigns an address to at least one Service. The iteration limit prevents an infinite
+    // loop if the rules never converge.
     for _ in 0...services.count {
       while !queue.isEmpty {
         let round = queue

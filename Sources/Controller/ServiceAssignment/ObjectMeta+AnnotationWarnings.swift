@@ -30,7 +30,7 @@ extension ObjectMeta {
 }
 
 extension ServiceAnnotation {
-  /// Common incorrect annotation names that are not typos.
+  /// Annotation names that users often guess, each mapped to the intended annotation. Typos are matched separately.
   private static let commonMistakes: [String: Self] = [
     "pool": .addressPool, "pool-name": .addressPool, "ip-address-pool": .addressPool,
     "ip": .loadBalancerIPs, "ips": .loadBalancerIPs, "ip-address": .loadBalancerIPs,

@@ -10,10 +10,10 @@ package struct RecentAssignments: Sendable {
   /// How long an address counts as new. Speakers probe an address within ten minutes of its assignment, and a probe
   /// takes up to 30 s.
   private static let lifetime = Duration.seconds(640)
-  /// How long a conflict is still accepted after a speaker reports ownership. When address owners are recorded in the
-  /// status, a speaker writes that status before it has probed the address.
+  /// How long conflict reports are still accepted after a speaker reports that it owns an address. If owners are
+  /// recorded in the status, a speaker reports ownership before it has probed the address.
   private static let probeGracePeriod = Duration.seconds(5)
-  /// The maximum number of replacements for one Service within ``lifetime``.
+  /// The maximum number of times that one Service's address is replaced within ``lifetime``.
   package static let maximumReplacements = 8
 
   private struct Entry {

@@ -9,7 +9,8 @@ extension ServiceConvergence {
   /// An address configured on more than this many nodes is treated as an anycast address, which any node may announce.
   private static let anycastNodeThreshold = 16
 
-  /// Applies the speakers' reports. Returns the addresses that are now configured on a different set of nodes.
+  /// Applies the interface addresses that speakers report. Returns the addresses that are now configured on a different
+  /// set of nodes.
   mutating func updateInterfaceAddresses(_ configured: NodeInterfaceAddresses) -> [IPAddress] {
     Set(nodesByConfiguredAddress.keys).union(configured.nodesByAddress.keys).filter { address in
       let previous = nodesByConfiguredAddress[address] ?? []
@@ -19,8 +20,8 @@ extension ServiceConvergence {
     }.sorted()
   }
 
-  /// Returns the annotation that lets a Service's addresses be announced only by the nodes on which they are
-  /// configured.
+  /// Returns the annotation that lists the nodes on which a Service's addresses are configured. Only those nodes may
+  /// announce the addresses.
   mutating func configuredOnNodesAnnotation(
     for addresses: [IPAddress], _ intent: ServiceIntent
   ) -> ConfiguredOnNodesAnnotation {

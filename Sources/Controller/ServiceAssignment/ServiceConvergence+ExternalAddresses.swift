@@ -45,7 +45,8 @@ extension ServiceConvergence {
     return request
   }
 
-  /// Returns a warning for each of the Service's `externalIPs` that the user probably expects MetalLB to announce.
+  /// Returns a warning for each of the Service's `externalIPs` that is not announced although the user probably expects
+  /// it to be.
   func externalIPWarnings(for service: Service, assigned: [IPAddress]) -> [ServiceEvent] {
     let unassigned = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
       .filter { !assigned.contains($0) }

@@ -35,7 +35,8 @@ extension ServiceConvergence {
     allocator.endRetention(of: ServiceKey(service))
   }
 
-  /// Retains the addresses of all entries. ``adopt(_:)`` then ends the retentions of the Services that still exist.
+  /// Restores the retentions stored in the ConfigMap. ``adopt(_:)`` then ends the retentions of the Services that still
+  /// exist.
   mutating func restoreRetentions(_ entries: [RetainedAddresses]) {
     for entry in entries {
       allocator.retain(
@@ -45,7 +46,7 @@ extension ServiceConvergence {
     }
   }
 
-  /// Releases the claim of a Service that no longer needs addresses, and retains them if their pool sets `retainFor`.
+  /// Releases the addresses of a Service that no longer needs them, and retains them if their pool sets `retainFor`.
   mutating func releaseAndRetain(_ key: ServiceKey) {
     let addresses = retainableAddresses(of: key)
     allocator.release(key)
@@ -55,8 +56,8 @@ extension ServiceConvergence {
     allocator.retain(Retention(service: key, addresses: addresses, deletionTime: timeSinceEpoch))
   }
 
-  /// Retains the addresses of a deleted pool that set `retainFor`, because tools may delete the pool before its Services.
-  /// The retention ends as soon as the Service gets any address.
+  /// Retains the addresses that were assigned from a deleted pool with `retainFor`, because backup and GitOps tools may
+  /// delete a pool before its Services. The retention ends as soon as the Service gets any address.
   mutating func retain(_ lostClaims: [Allocator.LostClaim], from before: Allocator) {
     for loss in lostClaims where before.retentionPeriod(of: loss.addresses) != nil {
       guard case .notInAnyPool = loss.cause else { continue }

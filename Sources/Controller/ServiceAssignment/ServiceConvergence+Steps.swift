@@ -156,7 +156,7 @@ extension ServiceConvergence {
     let statusView: ServiceStatusView
     var events: [ServiceEvent] = []
     var evictedServices: [ServiceKey] = []
-    /// Whether a failure leaves the status as it is.
+    /// Whether the Service's status is left unchanged if the decision is a failure.
     var keepsStatus = false
     /// The addresses that the Service keeps despite a failure.
     var keptAssignment: Allocator.Assignment?
@@ -271,7 +271,7 @@ extension ServiceConvergence {
     let addresses: [IPAddress]
     switch context.statusView.addresses {
     case .none:
-      // A claim without a status either has not been written yet or was cleared by another client.
+      // If the Service has a claim but no status, the status has not been written yet or another client cleared it.
       guard records[context.key]?.needsStatusWrite == true else { return [] }
       addresses = allocator.assignment(of: context.key)?.addresses ?? []
     case .held(let held):
@@ -287,8 +287,8 @@ extension ServiceConvergence {
   }
 
   /// Claims the Service's current addresses. If two Services are found to have the same address, the older one keeps
-  /// it. The exception is a Service with an earlier claim or a pending update: its own change caused the conflict, so
-  /// it loses the address.
+  /// it. However, a Service that already has a claim or a pending update loses the address even if it is older, because
+  /// a change to that Service caused the conflict.
   private mutating func claimCurrentAddresses(
     _ addresses: [IPAddress], _ request: ServiceRequest, _ context: inout DecisionContext
   ) -> Result<Allocator.Assignment, AllocationError> {
@@ -311,7 +311,9 @@ extension ServiceConvergence {
     }
   }
 
-  /// - Parameter first: The request for the first addresses, if it is narrower than `baseRequest`.
+  /// Allocates new addresses to the Service.
+  ///
+  /// - Parameter first: The request to use for the initial allocation, if it is narrower than `request`.
   private mutating func allocate(
     _ request: ServiceRequest, as first: ServiceRequest? = nil, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
@@ -332,7 +334,8 @@ extension ServiceConvergence {
     }
   }
 
-  /// Adds the second family if the Service needs it. A Service that requests specific addresses gets only those.
+  /// Adds an address of the second IP family if the Service needs one. A Service that requests specific addresses gets
+  /// only those.
   private mutating func completeAssignment(
     _ request: ServiceRequest, isNew: Bool, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
@@ -418,7 +421,7 @@ extension ServiceConvergence {
     return .failed(failure)
   }
 
-  /// Records an event, unless it repeats the last one.
+  /// Records an event, unless it is identical to the last event reported for the Service.
   private mutating func reportOnce(
     _ reason: ServiceEvent.Reason, _ message: String, _ context: inout DecisionContext
   ) {
@@ -428,7 +431,7 @@ extension ServiceConvergence {
     context.events.append(ServiceEvent(reason, message))
   }
 
-  /// Returns a `kubectl` command that removes every address except ours from the status.
+  /// Returns a `kubectl` command that removes all addresses that MetalLB did not assign from the status.
   private func statusCleanupCommand(_ key: ServiceKey, _ addresses: [IPAddress]) -> String {
     let entries = addresses.map { "{\"ip\":\"\($0)\"}" }.joined(separator: ",")
     return """

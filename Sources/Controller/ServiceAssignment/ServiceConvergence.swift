@@ -16,8 +16,8 @@ package import NetworkAddresses
 /// ```
 ///
 /// This value type does not read a clock, and uses no logger or network. The caller writes each decision and then calls
-/// ``confirm(_:)``. An unconfirmed claim remains valid for the next decision, so a failed write or a stale Service does
-/// not lose an address.
+/// ``confirm(_:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next decision even
+/// if it is unconfirmed, so a failed write or a stale Service does not lose an address.
 package struct ServiceConvergence: Sendable {
   /// The load balancer class to handle, or `nil` to handle Services without a class.
   let loadBalancerClass: String?
@@ -39,7 +39,7 @@ package struct ServiceConvergence: Sendable {
   /// The most recently reported warnings for each Service of another load balancer class.
   var otherClassEvents: [ServiceKey: [ServiceEvent]] = [:]
 
-  /// The cluster's own addresses. They are assigned only on explicit request, with a warning event.
+  /// The addresses that the cluster itself uses. They are assigned only on explicit request, with a warning event.
   private(set) var occupiedAddresses = OccupiedAddresses()
   /// The nodes on which each address is configured, including nodes whose speaker is restarting.
   var nodesByConfiguredAddress: [IPAddress: Set<String>] = [:]
@@ -47,13 +47,13 @@ package struct ServiceConvergence: Sendable {
   /// The per-Service state that is kept between decisions.
   struct Record {
     var creationOrder: CreationOrder
-    /// Whether the claim has yet to be written to the Service.
+    /// Whether the allocated addresses have yet to be written to the Service's status.
     var needsStatusWrite = false
     /// Whether the Service's status is out of date because the last decision has not been confirmed.
     var isStatusStale = false
     /// The last failure or warning reported, which is remembered so that it is not repeated on every pass.
     var reportedEvent: String?
-    /// Becomes `reportedEvent` when the decision is confirmed.
+    /// The failure or warning from the current decision, which becomes `reportedEvent` when the decision is confirmed.
     var pendingEvent: String?
     /// Warnings about settings that have no effect: those already reported, and those from the current decision.
     var reportedWarnings: [ServiceEvent] = []
@@ -64,7 +64,7 @@ package struct ServiceConvergence: Sendable {
     var waitingSince: Timestamp?
   }
 
-  /// The age of a Service, which breaks ties when two Services have the same address.
+  /// A sort key that orders Services by creation time, which breaks ties when two Services have the same address.
   struct CreationOrder: Comparable {
     var created: Timestamp?
     var key: ServiceKey
@@ -112,14 +112,15 @@ package struct ServiceConvergence: Sendable {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []
     let holders = services.filter { isManaged($0) && $0.spec?.type == .loadBalancer }
-    // Sort indices instead of Services, which are large values: sorting thousands of them would take most of the time.
+    // Sort indices instead of Services. Services are large values, and moving thousands of them would dominate the
+    // running time.
     let order = holders.indices.map { (age: creationOrder(of: holders[$0]), index: $0) }
       .sorted { $0.age < $1.age }
     for (creationOrder, index) in order {
       let service = holders[index]
       records[creationOrder.key, default: Record(creationOrder: creationOrder)].creationOrder =
         creationOrder
-      // The status may have only the entries of another load balancer, which do not count as an address.
+      // A Service whose status has only another load balancer's entries is treated as having no address.
       if service.status?.loadBalancer?.ingress != nil {
         let intent = intent(of: service)
         let current = statusView(of: service, intent).addresses
@@ -161,7 +162,7 @@ package struct ServiceConvergence: Sendable {
     otherClassEvents[key] = nil
   }
 
-  /// Replaces the cluster's own addresses. Services that hold such an address keep it.
+  /// Replaces the set of addresses that the cluster itself uses. Services that hold such an address keep it.
   /// - Returns: The Services that must be converged because they hold a newly added address, or because one of their
   ///   addresses is now configured on a different set of nodes.
   package mutating func setOccupiedAddresses(_ new: OccupiedAddresses) -> [ServiceKey] {
@@ -207,13 +208,13 @@ package struct ServiceConvergence: Sendable {
     allocator.clearDisplacedRetentions(for: key)
   }
 
-  /// Whether capacity has become available since the waiting Services were last retried.
+  /// Whether addresses have become available since the pending Services were last retried.
   package var shouldRetryPending: Bool {
     !pendingRequests.isEmpty && allocator.availabilityGeneration != lastRetryGeneration
   }
 
-  /// Assigns free addresses to waiting Services: explicit requests, then previous addresses, then the rest, each
-  /// oldest first.
+  /// Assigns free addresses to pending Services. Explicit requests are served first, then Services whose previous
+  /// addresses are free, then all others. Within each group, the oldest Service goes first.
   /// - Returns: The Services that received an address and must be converged.
   package mutating func retryPending() -> [ServiceKey] {
     let order = pendingRequests.keys.compactMap { records[$0]?.creationOrder }.sorted()

@@ -7,7 +7,7 @@ package struct ServiceDecision: Sendable, Equatable {
   package enum Outcome: Sendable, Hashable {
     /// This controller does not handle the Service.
     case ignored
-    /// The Service does not need an address, and any that it had is released.
+    /// The Service does not need an address. Its previous addresses, if any, are released.
     case released
     case assigned(Allocator.Assignment)
     /// The addresses are not in any known pool, but they are kept because a pool is invalid.
@@ -48,7 +48,7 @@ package struct ServiceEvent: Sendable, Hashable {
     case loadBalancerFailed = "LoadBalancerFailed"
     case noLBIPsIPFamily = "nolbIPsIPFamily"
     case noClusterIPsIPFamily = "noclusterIPsIPFamily"
-    /// The raw value contains spaces because users' event filters expect them.
+    /// The raw value contains spaces for compatibility with existing event filters.
     case notEnoughClusterIPs = "not enough clusterips"
     case deprecatedAnnotation = "deprecatedAnnotation"
     /// An annotation appears to be meant for MetalLB but has no effect.

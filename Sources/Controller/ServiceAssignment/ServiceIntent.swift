@@ -86,7 +86,7 @@ package struct ServiceIntent: Sendable, Hashable {
     return request
   }
 
-  /// Derives the families from the cluster IPs. In a single-stack cluster, `PreferDualStack` means that cluster's
+  /// Derives the families from the cluster IPs. In a single-stack cluster, `PreferDualStack` results in a single
   /// family.
   private static func families(of spec: Service.Spec) throws(FamilyError) -> FamilyRequirement {
     var texts = (spec.clusterIPs ?? []).filter { !$0.isEmpty }

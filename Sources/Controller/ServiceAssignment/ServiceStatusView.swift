@@ -2,7 +2,7 @@ import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The load balancer status of a Service, split into our entries and those of other controllers.
+/// The load balancer status of a Service, split into MetalLB's ingress entries ("ours") and those of other controllers.
 ///
 /// Entries without `ip` are never ours. An address is ours if the allocator holds it for the Service or it belongs to a
 /// pool. An address outside all pools is ours if the Service has the pool annotation and no other address is a better
@@ -14,21 +14,21 @@ package import NetworkAddresses
 package struct ServiceStatusView: Sendable {
   package enum Addresses: Sendable, Hashable {
     case none
-    /// Our addresses in status order, up to the Service's limit per family.
+    /// The addresses that MetalLB manages, in status order, up to the Service's limit per family.
     case held([IPAddress])
     /// The entries contain text that is not an IP address.
     case invalid([String])
-    /// Some of these addresses are ours, but which ones cannot be determined while pools are missing.
+    /// MetalLB assigned some of these addresses, but it is impossible to determine which while pools are missing.
     case ambiguous([String])
   }
 
   private let service: Service
-  /// Our entries, in status order.
+  /// The ingress entries that MetalLB manages, in status order.
   private let managedIngress: [Service.LoadBalancerIngress]
   private let unmanagedIngress: [Service.LoadBalancerIngress]
   /// Entries from a deleted pool, assigned by an older MetalLB version that wrote no pool annotation.
   private let staleIngress: [Service.LoadBalancerIngress]
-  /// Whether a missing pool may make it unclear which addresses are ours.
+  /// Whether a missing pool may make it unclear which addresses MetalLB assigned.
   private let mayBeAmbiguous: Bool
   /// The number of addresses of each family that the Service may have.
   private let addressLimit: Int
@@ -110,7 +110,7 @@ package struct ServiceStatusView: Sendable {
     return updatedService(to: entries, pool: pool)
   }
 
-  /// Returns the Service without our addresses and pool annotation, or `nil` if there is nothing to remove.
+  /// Returns the Service without MetalLB's addresses and the pool annotation, or `nil` if there is nothing to remove.
   func cleared() -> Service? { updatedService(to: [], pool: nil) }
 
   private func updatedService(to entries: [Service.LoadBalancerIngress], pool: String?) -> Service?

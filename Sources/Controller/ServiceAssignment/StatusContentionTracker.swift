@@ -7,7 +7,7 @@ import MetalLBAPI
 /// A status that is overwritten only occasionally is always restored immediately. The controller backs off only when
 /// its writes are repeatedly overwritten within seconds, because more writes would then only load the API server.
 package struct StatusContentionTracker: Sendable {
-  /// What the controller should do about a status that it wants to write.
+  /// When a status write may be sent, and whether to report a conflict.
   package struct WriteDecision: Sendable, Hashable {
     /// How long to postpone the write. Zero means that the controller writes now.
     package var delay = Duration.zero
@@ -19,8 +19,8 @@ package struct StatusContentionTracker: Sendable {
   package static let contentionWindow = Duration.seconds(300)
   /// The number of consecutive overwrites after which a Service counts as contested.
   private static let overwriteThreshold = 3
-  /// An overwrite within this time indicates a client that reacts to every write. This is also the initial backoff
-  /// delay.
+  /// An overwrite within this time after a write indicates that another client reacts to every write. This is also the
+  /// initial backoff delay.
   private static let reactionTime = Duration.seconds(5)
 
   private struct Record {

@@ -19,7 +19,7 @@ extension ClusterTopology {
 }
 
 extension ClusterNetwork {
-  /// Adds a router that has all nodes as neighbors, and routes the client through it. The router is not started.
+  /// Adds a router that has all nodes as BGP neighbors, and routes the client through it. The router is not started.
   ///
   ///     client .2 ── router .3 ── nodes .11 …      all on the same local network
   package func addRouter(_ software: RouterSoftware) async throws -> LabRouter {

@@ -14,7 +14,7 @@ package struct ClusterNetwork: Sendable {
   package let nodes: [String: LabNamespace]
   /// The namespace of the switch that connects all hosts. Its bridge is named `lan`.
   package let bridge: LabNamespace
-  /// The machine's interface on the local network.
+  /// The name of the interface that connects this machine to the lab's network.
   package let machineInterface: String
 
   /// The reason why the network cannot be created.
@@ -94,8 +94,8 @@ package struct ClusterNetwork: Sendable {
     throw Failure.noFreeNetwork
   }
 
-  /// Adds a node's default route and its routes to the other nodes' Pods. The kernel removes them when the link goes
-  /// down.
+  /// Adds a node's default route and its routes to the other nodes' Pods. The kernel removes these routes when the link
+  /// goes down.
   package func addRoutes(to node: ClusterTopology.Node) async throws {
     let others = topology.nodes.filter { $0 != node }
     try await nodes[node.name]?.ip(

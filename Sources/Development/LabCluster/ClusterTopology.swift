@@ -20,7 +20,7 @@ package struct ClusterTopology: Sendable, Hashable {
     /// The node's IPv6 addresses in a dual-stack cluster.
     package let ipv6: NodeIPv6Addresses?
 
-    /// The node's addresses in the format that the kubelet accepts.
+    /// The node's addresses, comma-separated for the kubelet's `--node-ip` flag.
     var kubeletNodeIPs: String {
       ([address] + (ipv6.map { [$0.address] } ?? [])).map { "\($0.address)" }
         .joined(separator: ",")
@@ -71,8 +71,8 @@ package struct ClusterTopology: Sendable, Hashable {
   package static let maximumNodeCount = 50
   static let topologyCount = 64
 
-  /// Creates the topology with a number from 0 to 63, which selects distinct networks. Returns nil if the number or the
-  /// node count is out of range.
+  /// Creates a topology. Each `number` from 0 to 63 selects a different set of networks. Returns nil if the number or
+  /// the node count is out of range.
   package init?(number: Int, nodes count: Int, isDualStack: Bool = false) {
     guard 0..<Self.topologyCount ~= number, 1...Self.maximumNodeCount ~= count else { return nil }
     let base = UInt32(172) << 24 | 29 << 16 | UInt32(number) << 8

@@ -1,4 +1,4 @@
-/// The command lines shared by all control planes, wherever they run.
+/// The etcd and API server command lines that all test and lab control planes share.
 package struct ControlPlaneCommands: Sendable {
   /// The directory that contains the files written by ``ClusterPKI``.
   package var pkiDirectory: String
@@ -23,6 +23,8 @@ package struct ControlPlaneCommands: Sendable {
     ]
   }
 
+  /// Returns the `kube-apiserver` command line.
+  ///
   /// - Parameter address: The address at which Pods reach the API server.
   package func apiServer(address: String, port: Int, authorization: String) -> [String] {
     [

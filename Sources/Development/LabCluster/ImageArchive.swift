@@ -6,7 +6,8 @@ package import NetworkLab
 package struct ImageArchive: Sendable {
   /// A set of files in an image.
   ///
-  /// The first layer of an archive is the base of all its images. The other layers omit the shared libraries that it contains.
+  /// The first layer of an archive is the base of all its images. The other layers omit the shared libraries that the
+  /// base layer contains.
   package struct Layer: Sendable, Hashable {
     /// Binaries and other files from this machine, keyed by their absolute path in the image. Their shared libraries
     /// are included.
@@ -175,6 +176,8 @@ package struct ImageArchive: Sendable {
     return try await move(file, output: output, to: blobs)
   }
 
+  /// Moves a file into the blob directory and names it after its digest.
+  ///
   /// - Parameter output: The size of the file, followed by a line of `sha256sum` output.
   private func move(_ file: String, output: String, to blobs: String) async throws -> Blob {
     let words = output.split(whereSeparator: \.isWhitespace)

@@ -10,7 +10,7 @@ package struct KubernetesBinaries: Sendable, Hashable {
     "portmap",
   ]
 
-  /// The other tools that nodes run.
+  /// The tools that nodes need in addition to the Kubernetes binaries.
   package static let tools = [
     RequiredTool(name: "iptables", package: "iptables"),
     RequiredTool(name: "conntrack", package: "conntrack"),

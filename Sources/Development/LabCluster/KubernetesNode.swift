@@ -4,7 +4,7 @@ private import Synchronization
 
 /// A node that runs containerd, kubelet and kube-proxy, and that can be powered on and off.
 final class KubernetesNode: Sendable {
-  /// The files that a node's components read at startup.
+  /// A node setting, stored in a file that one of the node's components reads at startup.
   enum Setting: String {
     case address
     case proxyMode = "proxy-mode"
@@ -53,7 +53,7 @@ final class KubernetesNode: Sendable {
       in: namespace,
       [
         "sh", "-c",
-        // The node's boot time clock starts at zero when the node starts.
+        // Use a time namespace so that `CLOCK_BOOTTIME` starts at zero when the node starts.
         """
         exec unshare --mount --uts --ipc --pid --time --boottime="-$(cut -d. -f1 /proc/uptime)" --fork --kill-child \
           --mount-proc --propagation private bash -c "$0"

@@ -3,7 +3,8 @@ internal import NetworkLab
 /// The directory for the files of nodes and their containers.
 ///
 /// containerd uses overlayfs to layer a container's files over its image. Some file systems do not support that, such
-/// as the overlay that is the root of a container. Nodes also stop accepting Pods when their disk is full.
+/// as a container's root file system, which is itself an overlay. Nodes also stop accepting Pods when their disk is
+/// full.
 enum NodeDisk {
   private static let baseDirectory = "/var/lib/metallb-lab"
 

@@ -1,7 +1,7 @@
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// The host outside the cluster that accesses its Services. It makes requests with curl and resolves addresses with
+/// The external host that accesses the cluster's Services. It makes requests with curl and resolves addresses with
 /// kernel ARP and arping, all of which are independent of MetalLB.
 struct ClientHost: Sendable {
   let namespace: LabNamespace
@@ -12,7 +12,7 @@ struct ClientHost: Sendable {
   ]
 
   /// The timeout for one connection attempt, in seconds. It is long enough for a local network, and short enough to
-  /// detect promptly when an address responds again.
+  /// detect promptly when an address becomes reachable again.
   static let connectTimeout = "0.1"
 
   /// Runs `body` while capturing the ARP packets that the client sees.
@@ -52,7 +52,7 @@ struct ClientHost: Sendable {
     return Self.hasConnected(curl: result.error) ? .interrupted : .failedToConnect
   }
 
-  /// Parses curl's connect time, such as `0.000642`. Zero means that no connection was established.
+  /// Returns whether curl established a connection, based on its `time_connect` output, such as `0.000642`.
   static func hasConnected(curl text: String) -> Bool {
     (Double(text.split(whereSeparator: \.isWhitespace).last ?? "") ?? 0) > 0
   }
@@ -92,7 +92,7 @@ struct ClientHost: Sendable {
     return Self.responders(inArping: result.output)
   }
 
-  /// Finds the bracketed addresses in `Unicast reply from 192.0.2.1 [02:00:00:00:00:01]  0.7ms`.
+  /// Extracts the MAC addresses from lines such as `Unicast reply from 192.0.2.1 [02:00:00:00:00:01]  0.7ms`.
   static func responders(inArping output: String) -> Set<MACAddress> {
     let matches = output.matches(of: /reply from [^\[\n]*\[([^\]\n]*)\]/)
     return Set(matches.compactMap { MACAddress($0.1.lowercased()) })

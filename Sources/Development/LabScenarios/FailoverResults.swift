@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// The results that a client measured over repeated failovers of an address.
+/// The client-side measurements from repeated failovers of an address.
 package struct FailoverResults: Sendable, Hashable {
   /// The reason why the node lost the address.
   package enum Cause: String, Sendable, Hashable, CaseIterable {
@@ -16,11 +16,11 @@ package struct FailoverResults: Sendable, Hashable {
   package enum Fault: String, Sendable, Hashable, CaseIterable {
     /// The address owner's link is down for 0.7 s.
     case linkDown
-    /// The owner's kernel rejects its speaker's gossip packets for three seconds.
+    /// The owning node's kernel rejects outgoing gossip packets for three seconds.
     case refusal
     /// Another node's speaker uses a gossip address from the other IP family.
     case otherFamily
-    /// The interface that an address is announced on appears on the nodes only after the address is assigned.
+    /// An address is assigned before the interface for announcing it exists on the nodes.
     case lateInterface
   }
 
@@ -33,14 +33,14 @@ package struct FailoverResults: Sendable, Hashable {
 
   package struct Trial: Sendable, Hashable {
     package var cause: Cause
-    /// The time from the failure to the first frame in which another node announces the address.
+    /// The time from the failure until another node sends its first gratuitous ARP for the address.
     package var timeToAnnouncement: Duration
     /// The time from the failure to the first subsequent response that the client received.
     package var timeToResponse: Duration
     /// The number of requests that the client started while the address was moving.
     package var attempts: Int
     package var losses: Losses
-    /// The requests lost while the address moved back.
+    /// The requests lost while the address moved back to its original node.
     package var failbackLosses: Losses
   }
 
@@ -48,8 +48,8 @@ package struct FailoverResults: Sendable, Hashable {
   package struct Losses: Sendable, Hashable {
     /// No node accepted the connection, because the address had no owner.
     package var failedToConnect = 0
-    /// The connection was open when the address moved. Its state remains on the old node, so it breaks no matter how
-    /// fast the failover is.
+    /// The connection was open when the address moved. The connection state remains on the old node, so the connection
+    /// breaks no matter how fast the failover is.
     package var interrupted = 0
 
     static func + (left: Losses, right: Losses) -> Losses {

@@ -5,7 +5,7 @@ internal import NetworkLab
 package enum LabImages {
   /// The command paths in upstream's images.
   static let commands = ["controller", "speaker", "manager", "metallb-operator"]
-  /// The paths of the tools that FRR's sidecar containers get from the speaker image.
+  /// The paths of the tools that are copied from the speaker image into FRR's sidecar containers.
   static let tools = ["cp-tool", "frr-metrics", "frr-reloader.sh"]
 
   /// The image of the echo server, which runs `metallb-lab echo`.
@@ -49,6 +49,8 @@ package enum LabImages {
     "localhost/\(component):\(directory.split(separator: "/").last ?? "main")"
   }
 
+  /// Describes the archive with upstream's controller and speaker images.
+  ///
   /// - Parameter directory: The directory that contains the `controller` and `speaker` binaries.
   package static func archive(ofUpstream directory: String) -> ImageArchive {
     ImageArchive(

@@ -8,7 +8,7 @@ private import Synchronization
 
 /// Switches the BGP backend on one node after another, while a client sends requests and the router's link is captured.
 extension LabScenario {
-  /// - Returns: The results of switching to FRR and of switching back.
+  /// Switches the BGP backend to FRR and back to native, and returns the results of both switches.
   func switchBackends(
     _ address: IPAddress, _ router: LabRouter
   ) async throws -> [RouterResults.BackendSwitch] {

@@ -72,7 +72,7 @@ extension LabScenario {
     try await waitForSpeakers()
   }
 
-  /// Returns the current instance of a node's speaker according to the API server.
+  /// Returns an ID that changes whenever a node's speaker restarts, and whether the speaker is ready.
   private func speakerInstance(on node: String) async throws -> (id: String, isReady: Bool) {
     let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
     let speaker = pods.first {
@@ -171,7 +171,7 @@ extension LabScenario {
 }
 
 extension CapturedFrame {
-  /// Returns whether the frame is a gratuitous ARP packet for an address from a matching host.
+  /// Returns whether the frame is a gratuitous ARP packet for `address` whose sender MAC satisfies `isSender`.
   func announces(_ address: String, from isSender: (MACAddress) -> Bool) -> Bool {
     guard let packet = ObservedARP(frame: bytes), packet.isGratuitous else { return false }
     return packet.senderAddress.description == address && isSender(packet.senderMAC)

@@ -6,7 +6,8 @@ internal import NetworkLab
 private import Glibc
 private import Synchronization
 
-/// Repeatedly takes an address away from its node, and measures the failover from packets at the client.
+/// Repeatedly disrupts the node or speaker that owns an address, and measures the failover with a packet capture on the
+/// client.
 ///
 /// The client sends requests continuously, one connection at a time, with a connect timeout of 100 ms. A request that
 /// exceeds the timeout counts as lost. Another node has taken over when its first gratuitous ARP packet reaches the
@@ -136,7 +137,8 @@ extension LabScenario {
     }
   }
 
-  /// Returns the time at which a matching host first announced the address.
+  /// Waits for a gratuitous ARP for the address from a MAC address that satisfies `predicate`, and returns its
+  /// timestamp.
   private func waitForAnnouncement(
     of address: String, in capture: PacketCapture, after wall: Duration,
     by predicate: @escaping @Sendable (MACAddress) -> Bool
@@ -163,7 +165,7 @@ extension LabScenario {
       }
       return predicate(Set(ready.compactMap(\.nodeName))) ? nil : ""
     }
-    // Give the proxies time to read the same EndpointSlices.
+    // Give kube-proxy on each node time to apply the EndpointSlices.
     try await Task.sleep(for: .milliseconds(200))
   }
 

@@ -90,8 +90,8 @@ extension LabScenario {
     try await namespace.removeAddress(LabAddress(ip, prefixLength: 64), from: "eth0")
   }
 
-  /// Assigns a Service an address that is announced only on an interface that no node has, and then adds that interface
-  /// to all nodes.
+  /// Assigns an address whose advertisement is limited to a nonexistent interface, and then adds that interface to all
+  /// nodes.
   private func addInterfaceAfterAssignment() async throws {
     let late = objects.lateInterfaceObjects
     _ = try await client.create(late.pool)

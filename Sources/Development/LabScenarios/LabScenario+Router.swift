@@ -12,7 +12,8 @@ extension LabScenario {
     RoutedObjects(namespace: objects.operatorNamespace, topology: session.topology)
   }
 
-  /// Runs the steps that need a router. Afterwards all nodes are running again, and the objects are kept.
+  /// Runs the steps that need a router. Afterward, all nodes are running again, and the BGP configuration stays in
+  /// place.
   func runRouterSteps(_ router: LabRouter) async throws -> RouterResults {
     let (address, timeToRoutes) = try await announce(to: router)
     try await verifyECMP(address)

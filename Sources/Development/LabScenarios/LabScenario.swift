@@ -226,7 +226,7 @@ package struct LabScenario: Sendable {
     return (address, assigned)
   }
 
-  /// Sends a request, and checks which hosts claim the address.
+  /// Sends a request, checks that only one node replies to ARP for the address, and returns that node.
   ///
   /// - Parameter assigned: The time at which the Service got its address, or nil to measure from now.
   func verifyReachability(

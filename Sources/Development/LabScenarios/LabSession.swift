@@ -56,7 +56,7 @@ package func withLabSession<Value: Sendable>(
     let cluster = try await KubernetesCluster(options.cluster, on: network)
     let path = options.kubeconfig ?? "\(lab.directory)/kubeconfig"
     try LabFiles.write(cluster.kubeconfig, to: path, mode: 0o600)
-    // Let users who run the lab with sudo run kubectl without it.
+    // If the lab was started with sudo, let the invoking user read the kubeconfig, so that kubectl works without sudo.
     if let user = getenv("SUDO_UID") {
       try await CommandRunner.run(["chown", String(cString: user), path])
     }

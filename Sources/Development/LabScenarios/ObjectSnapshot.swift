@@ -18,7 +18,7 @@ struct ObjectSnapshot: Sendable, Hashable {
   var entries: Set<Entry> = []
   /// The objects labeled as part of a MetalLB installation.
   var labeledEntries: Set<Entry> = []
-  /// The objects owned by the owner that was passed to ``take(_:label:owner:)``.
+  /// The objects with an owner reference to the UID that was passed to ``take(_:label:owner:)``.
   var ownedEntries: Set<Entry> = []
 
   /// Kinds that only record history, or that are derived from other objects (such as the `IPAddress` of a Service).

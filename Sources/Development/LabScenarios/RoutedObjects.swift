@@ -27,7 +27,7 @@ struct RoutedObjects: Sendable {
   }
 
   /// A pool that assigns addresses only to Services that request it, because hosts on the local network cannot resolve
-  /// them with ARP.
+  /// these addresses with ARP.
   var pool: IPAddressPool {
     IPAddressPool(
       metadata: metadata,

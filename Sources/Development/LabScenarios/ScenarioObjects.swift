@@ -4,7 +4,7 @@ internal import NetworkAddresses
 
 /// The objects that the user creates in a scenario.
 struct ScenarioObjects: Sendable {
-  /// The namespace of the user's own objects.
+  /// The namespace of the echo Deployment and its Service.
   static let namespace = "demo"
   static let name = "echo"
   static let echoPort = 8080

@@ -4,7 +4,7 @@ package import KubernetesAPI
 package struct SoakResults: Sendable, Hashable {
   /// A kind of disruption. The soak test cycles through them, about one per minute.
   package enum Disruption: String, Sendable, Hashable, CaseIterable {
-    /// No node reaches the API server, and all connections to it break.
+    /// The API server is unreachable from all nodes, and existing connections to it are reset.
     case apiServerOutage = "API server away"
     /// A node that runs neither the operator nor the controller loses power.
     case nodeCrash = "node crash"
@@ -40,7 +40,8 @@ package struct SoakResults: Sendable, Hashable {
     }
   }
 
-  /// The value of one process metric early in the run (after the first sixth, when caches are full) and at the end.
+  /// The values of one process metric early in the run and at the end. The early value skips the first sixth of the
+  /// run, during which caches fill up.
   struct Trend: Sendable, Hashable {
     var early: Int
     var late: Int
@@ -56,7 +57,7 @@ package struct SoakResults: Sendable, Hashable {
     var threads: Trend
   }
 
-  /// The nodes that never crash.
+  /// The nodes that the soak test never crashes.
   var stableNodes: Set<String> = []
   var samples: [[ProcessUsage]] = []
   /// The requests made while only Services and endpoints were changing.
@@ -85,7 +86,7 @@ package struct SoakResults: Sendable, Hashable {
     }
   }
 
-  /// A result that fails the soak test. `processID` names the component and its node.
+  /// A result that fails the soak test. `process` names the component and its node.
   package enum Failure: Sendable, Hashable, CustomStringConvertible {
     case exited(process: String)
     case memoryGrowth(process: String)

@@ -40,7 +40,8 @@ package enum CommandRunner {
   /// the command cannot be started. Canceling the task kills the process with SIGKILL.
   package static func runUnchecked(_ command: [String], input: String = "") async throws -> Result {
     guard let name = command.first else { throw LabError.invalidName("") }
-    // Subprocess distinguishes between names and paths, whereas `env` accepts both.
+    // `Subprocess` needs to be given either an executable name or a path, so run paths through `env`, which accepts
+    // both.
     let isPath = name.contains("/")
     let result = try await Subprocess.run(
       .name(isPath ? "env" : name), arguments: .init(isPath ? command : Array(command.dropFirst())),

@@ -6,8 +6,8 @@ private import Subprocess
 /// in a lab.
 ///
 /// `withLab` creates a lab and removes it completely at the end, even if the body throws or its task is canceled. If
-/// this process is killed, a guardian process does the cleanup. Everything that a lab creates is named after the lab,
-/// so labs never conflict.
+/// this process is killed, a separate cleanup process (the guardian) removes the lab. Everything that a lab creates is
+/// named after the lab, so labs never conflict.
 ///
 /// Labs do not use VLAN, bond or VRF devices, or traffic shaping, because many kernels lack them. Packet loss is
 /// simulated with nftables.
@@ -144,8 +144,8 @@ package struct LinkEnd: Sendable, Hashable {
     }
   }
 
-  /// Waits for carrier. If links change often, the kernel can take up to a second to notify bridges and sockets, and
-  /// frames sent before then are lost.
+  /// Waits for carrier. If links change often, the kernel can take up to a second to notify bridges and sockets of the
+  /// carrier, and frames sent before then are lost.
   func waitForCarrier() async throws {
     while true {
       let line = try await CommandRunner.run([

@@ -95,8 +95,8 @@ extension LabJournal {
   /// A script that removes everything in a journal: the processes in its namespaces, the namespaces, interfaces and
   /// directories, and finally the journal itself. Its only argument is the journal's path.
   ///
-  /// It is a single script so that a lab's guardian needs only a shell. Processes are found through their namespaces,
-  /// so only the lab's processes can be killed.
+  /// The cleanup is a shell script so that the lab's guardian process needs only a shell. Processes are found through
+  /// their namespaces, so only the lab's processes can be killed.
   static let cleanUpScript = #"""
     export PATH="$PATH:/usr/sbin:/sbin:/usr/bin:/bin"
     journal=$1

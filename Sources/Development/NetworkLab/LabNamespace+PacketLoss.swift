@@ -3,7 +3,7 @@ extension LabNamespace {
   /// ``stopDroppingFrames()`` is called. With 100, the link stays up but silently drops everything.
   package func dropFrames(percent: Int, on interface: String) async throws {
     try await stopDroppingFrames()
-    // The kernel rejects a comparison that is always true.
+    // The kernel rejects a comparison that is always true, so 100 percent uses an unconditional `drop`.
     try await nft(
       """
       table netdev lab-loss {
@@ -18,7 +18,7 @@ extension LabNamespace {
 
   /// Stops dropping frames on all interfaces.
   package func stopDroppingFrames() async throws {
-    // Declaring the table first lets the deletion succeed when there was none.
+    // Declaring the table first lets the deletion succeed even if the table did not exist.
     try await nft("table netdev lab-loss\ndelete table netdev lab-loss\n")
   }
 }

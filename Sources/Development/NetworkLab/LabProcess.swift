@@ -74,8 +74,8 @@ package struct LabCommand: Sendable, Hashable {
 }
 
 extension LabCommand {
-  /// Polls until the sandbox is set up. Returns false if the process exits first. Waiting for a kernel event would
-  /// require a thread, and the setup takes only tens of milliseconds.
+  /// Polls until the sandbox is set up. Returns false if the process exits first. Polling is used because waiting for a
+  /// kernel event would block a thread, and the setup takes only tens of milliseconds.
   private func waitForSandbox(process: Int32) async throws -> Bool {
     guard let sandbox else { return true }
     while true {

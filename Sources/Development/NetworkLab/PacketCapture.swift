@@ -1,7 +1,7 @@
 private import Subprocess
 private import Synchronization
 
-/// The frames that an interface has seen since a capture started.
+/// A packet capture on one interface.
 ///
 /// The newest 100,000 frames are kept. Timestamps come from the kernel, not from the time of reading.
 package final class PacketCapture: Sendable {

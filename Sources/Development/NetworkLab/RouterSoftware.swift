@@ -48,8 +48,8 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     return String((result.output + result.error).split(separator: "\n").first ?? "")
   }
 
-  /// Returns whether a neighbor that is configured with BFD may connect without running BFD. FRR 10.2 and 10.3 reject
-  /// such connections.
+  /// Returns whether the router accepts a BGP session from a neighbor that does not run BFD even though BFD is
+  /// configured for it. FRR 10.2 and 10.3 reject such sessions.
   package func isBFDOptional() async throws -> Bool {
     let version = try await version()
     return !["bgpd version 10.2", "bgpd version 10.3"].contains { version.hasPrefix($0) }

@@ -23,7 +23,7 @@ package struct Sandbox: Sendable, Hashable {
     ["unshare", "--mount", "--propagation", "private", "--", "sh", "-c", script, "sh"]
   }
 
-  /// A file that is written when the root is complete, immediately before the command starts.
+  /// A marker file that is written once the root file system is set up, immediately before the command starts.
   var readyFile: String { "\(root).ready" }
 
   /// A script that builds the root, switches to it, and runs its arguments.

@@ -2,7 +2,8 @@ package import KubernetesAPI
 package import KubernetesClient
 internal import Synchronization
 
-/// The Pod that this process runs in. It owns the process's status objects, so they are garbage collected with it.
+/// The Pod that this process runs in. The Pod owns the process's status objects, so they are garbage collected when the
+/// Pod is deleted.
 package final class CurrentPod: Sendable {
   private let client: APIClient
   private let namespace: String

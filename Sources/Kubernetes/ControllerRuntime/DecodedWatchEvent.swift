@@ -1,6 +1,6 @@
 internal import KubernetesAPI
 
-/// A watch event, decoded as far as the state machine needs.
+/// A decoded watch event, which is the input of `WatchStateMachine`.
 enum DecodedWatchEvent<R: KubernetesResource>: Sendable, Equatable {
   case upsert(R, version: String)
   case remove(NamespacedName, version: String)
@@ -10,7 +10,7 @@ enum DecodedWatchEvent<R: KubernetesResource>: Sendable, Equatable {
   case error(APIStatus)
 }
 
-/// The contents of a collection at one version.
+/// The contents of a collection at one resource version.
 struct WatchSnapshot<R: KubernetesResource>: Sendable, Equatable {
   var version = ""
   var objects: [NamespacedName: R] = [:]

@@ -9,7 +9,8 @@ struct EventContent: Sendable, Hashable {
   var message: String
 }
 
-/// Decides whether a recorded event is created, counted or dropped. It never blocks or reads a clock.
+/// Decides whether a recorded event creates an Event, increments an existing Event's count or is dropped. It never
+/// blocks or reads a clock.
 ///
 /// - A repeated event increments the count of the existing event.
 /// - Each object is rate limited to a burst of `burst` events, plus one event per `refillInterval`.
@@ -36,7 +37,8 @@ struct EventCorrelator {
     var lastUsed: Instant
   }
 
-  /// The idle time after which a repeated event is created anew. The API server deletes events after an hour.
+  /// The idle time after which a repeat creates a new Event instead of incrementing the count. The API server deletes
+  /// events after an hour.
   static let entryLifetime = Duration.seconds(10 * 60)
   static let burst = 25
   static let refillInterval = Duration.seconds(5 * 60)
@@ -68,7 +70,8 @@ struct EventCorrelator {
     return .create(makeEvent(content, now: now, wallTime: wallTime))
   }
 
-  /// Returns a new event and starts counting its repetitions. Also replaces an event that the server has deleted.
+  /// Returns a new event and starts counting its repetitions. This is also used to replace an event that the server has
+  /// deleted.
   mutating func makeEvent(_ content: EventContent, now: Instant, wallTime: Timestamp)
     -> Event
   {

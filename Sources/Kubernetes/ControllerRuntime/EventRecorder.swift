@@ -23,7 +23,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
   private static let maximumAttempts = 4
   /// How long events are still sent after a graceful shutdown begins.
   private static let flushTimeout = Duration.seconds(2)
-  /// The maximum time that an event waits for more urgent work, and the polling interval while it waits.
+  /// The maximum time that an event is deferred in favor of more urgent requests.
   private static let maximumDeferral = Duration.seconds(5)
   private static let pollInterval = Duration.milliseconds(50)
   /// How long events are suppressed after the server responds with 403 Forbidden.
@@ -92,7 +92,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     state.withLock { state in
       if state.queue.count >= capacity {
         state.droppedCount += 1
-        // A full queue drops a Normal event first.
+        // When the queue is full, a warning displaces the newest Normal event.
         guard type == .warning, state.normalCount > 0,
           let last = state.queue.lastIndex(where: { $0.type == .normal })
         else { return }

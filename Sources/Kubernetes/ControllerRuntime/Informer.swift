@@ -13,7 +13,7 @@ package import Timekeeping
 package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package typealias Handler = @Sendable (Change<R>) -> Void
 
-  /// See ``skipOwnWrites(lastWrite:hasBacklog:)``.
+  /// The callbacks that identify this process's writes. See ``skipOwnWrites(lastWrite:hasBacklog:)``.
   struct OwnWrites: Sendable {
     var lastWrite: @Sendable (NamespacedName) -> R?
     var hasBacklog: @Sendable () -> Bool
@@ -91,7 +91,8 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// ``run()``.
   ///
   /// - Parameters:
-  ///   - lastWrite: Returns the response to the last write of an object, until the informer has delivered that version.
+  ///   - lastWrite: Returns the response to the last write of an object, or `nil` once the informer has delivered that
+  ///     version.
   ///   - hasBacklog: Returns whether this process has a backlog of writes. While it does, events are read in batches,
   ///     which delays them by up to 0.1 s.
   package func skipOwnWrites(

@@ -29,7 +29,8 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
 /// lasts until a deadline on the monotonic clock. Pass ``checkLeadership()`` to `APIClient.guardingWrites` so that no
 /// write is sent after the deadline, even if the process was paused.
 package final class LeaderElector: ServiceLifecycle.Service {
-  /// The stages of an election, in order. A process that wins immediately skips `standby`.
+  /// The role of this process in the election, in the order in which the roles occur. A process that wins immediately
+  /// skips `standby`.
   package enum Role: Sendable, Hashable {
     /// No leader is known yet.
     case candidate
@@ -172,7 +173,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
       guard time.now < deadline else { break }
       let remaining = time.now.duration(to: deadline)
       do {
-        // An attempt is useless after the deadline.
+        // Cancel the renewal at the deadline, because leadership has been lost by then.
         guard try await time.withTimeout(remaining, { try await self.tryAcquireOrRenew() }) ?? true
         else { break }
       } catch let error as KubernetesError {
@@ -187,7 +188,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   /// Tries to acquire or renew the lease. Returns whether this process holds it.
   private func tryAcquireOrRenew() async throws -> Bool {
     do {
-      // The leader has a cached copy of the record, so a single request is enough.
+      // The leader has a cached copy of the Lease, so it can renew without reading the Lease first.
       if let record = state.withLock({ $0.election.deadline == nil ? nil : $0.record }) {
         return try await write(record)
       }

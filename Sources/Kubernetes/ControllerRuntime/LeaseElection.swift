@@ -1,7 +1,7 @@
 internal import KubernetesAPI
 internal import KubernetesClient
 
-/// The timing parameters of a lease. Each duration must be longer than the next.
+/// The timing parameters of a lease. They must satisfy `duration` > `renewDeadline` > `retryPeriod`.
 package struct LeaseTiming: Sendable, Hashable {
   /// The time after which another candidate may take a lease that is not renewed.
   package var duration: Duration

@@ -119,7 +119,7 @@ package final class Manager: Service {
     add(SingletonAdapter(base: reconciler), name: name)
   }
 
-  /// The latches that every reconciler waits for.
+  /// The sync latches of all reconcilers if the manager is serial, or an empty array otherwise.
   private var sharedSyncLatches: [Latch] { serialLock == nil ? [] : syncLatches.withLock { $0 } }
 
   /// Runs everything that was added until graceful shutdown or cancellation. Call this only once.

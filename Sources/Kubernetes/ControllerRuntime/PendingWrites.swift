@@ -6,8 +6,8 @@ package import KubernetesAPI
 /// Register each write before sending it, because the informer may deliver the result, or even a later deletion, before
 /// the response arrives. Call ``observe(_:_:)`` from the informer's handler.
 ///
-/// Read the informer's store while holding the lock that protects this value. Otherwise the informer can deliver a
-/// write between the two reads, and both miss it.
+/// Read the informer's store while holding the lock that protects this value. Otherwise, the informer could deliver a
+/// write after the store is read but before this value is read, and neither would contain the write.
 package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResource>: Sendable {
   private enum State: Sendable {
     /// The request is in flight. `seen` is the newest version that the informer has delivered since it began, or 0.

@@ -46,7 +46,7 @@ actor Reflector<R: KubernetesResource> {
     case unavailable(KubernetesError)
   }
 
-  /// The pause between reads of a watch that mostly echoes our own writes.
+  /// The pause between batches of watch events while this process has a backlog of writes.
   private static var batchInterval: Duration { .milliseconds(100) }
   /// The maximum label selector length, in bytes, that every proxy is assumed to accept.
   private static var safeSelectorLength: Int { 256 }
@@ -68,7 +68,7 @@ actor Reflector<R: KubernetesResource> {
   /// Whether the next list is compressed. A truncated or oversized response is indistinguishable from a lost connection,
   /// so compression is toggled after either error.
   private var acceptsGzip: Bool
-  /// The number of requests that were reset while the server was reachable, since the last watch was opened.
+  /// The number of connection resets since the last watch was opened. Only resets while the server is reachable count.
   private var resetCount = 0
   private var generator = SystemRandomNumberGenerator()
   private let representation = Representation(of: R.self)
@@ -218,8 +218,9 @@ actor Reflector<R: KubernetesResource> {
         selection.kind, namespace: selection.namespace, options: options)
       resetCount = 0
       perform(step(.watchOpened))
-      // Long lists of different kinds are decoded in parallel. Objects that our own writes will replace are decoded on
-      // the request thread instead, because malloc reuses freed memory only within a thread's arena.
+      // Decode on the global executor so that long lists of different kinds are decoded in parallel. If this process
+      // writes the objects, decode them on the event loop that later replaces them, because malloc reuses freed memory
+      // only within a thread's arena.
       let executor: any TaskExecutor =
         ownWrites == nil ? globalConcurrentExecutor : EventLoopTaskExecutor.shared
       let (operation, rest) = try await withTaskExecutorPreference(executor) {
@@ -303,7 +304,7 @@ actor Reflector<R: KubernetesResource> {
     if error.isNotFound || error.isForbidden { notify(.unavailable(error)) }
     var metadata: Logger.Metadata = ["error": "\(error.plainText)"]
     metadata["retryIn"] = retry.map { "\($0)" }
-    // Errors that are retried immediately are routine for a watch.
+    // Errors that are retried immediately are routine for a watch, so they are logged at debug level.
     let level: Logger.Level =
       retry == nil || error.isNotFound || error.isForbidden ? .debug : .warning
     logger.log(level: level, "watch failed", metadata: metadata)

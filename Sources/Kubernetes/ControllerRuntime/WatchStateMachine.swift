@@ -49,8 +49,8 @@ struct WatchStateMachine<R: KubernetesResource> {
     case waitFinished
   }
 
-  /// An instruction to the driver. Actions are performed in order, and the last action of a step is the next operation,
-  /// unless an open watch continues.
+  /// An instruction to the driver. Actions are performed in order. Unless the current watch continues, the last action
+  /// of a step is a list, watch or wait.
   enum Action: Sendable, Equatable {
     case list
     /// Open a watch, and report `watchTimedOut` if it is still open after `timeout`.
@@ -84,7 +84,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   /// A watch that closes sooner than this without an event is treated as failed. This avoids a busy loop when the
   /// server accepts watches and immediately closes them.
   static var minimumWatchDuration: Duration { .seconds(1) }
-  /// How long the server may exceed the requested timeout.
+  /// How long a watch may stay open past its requested timeout before the client closes it.
   static var timeoutMargin: Duration { .seconds(15) }
   /// The longest `Retry-After` that is honored.
   static var maximumRetryAfter: Duration { .seconds(300) }

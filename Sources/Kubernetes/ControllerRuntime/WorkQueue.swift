@@ -12,7 +12,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
     var nextWaiterID: UInt64 = 0
     /// The workers waiting for a key, in order of arrival.
     var waiters: [(id: UInt64, continuation: CheckedContinuation<Key?, Never>)] = []
-    /// Wakes ``run()`` when an earlier deadline appears.
+    /// Wakes ``run()`` when the due time of the next delayed key changes.
     var wakeUp: AsyncStream<Void>.Continuation?
     var nextDueTime: ContinuousClock.Instant?
   }

@@ -1,8 +1,8 @@
 internal import DequeModule
 internal import HeapModule
 
-/// A delayed addition. It stores a sequence number instead of the key, because a heap of a generic type is many times
-/// slower.
+/// A heap entry for a delayed key. It stores a sequence number instead of the key, because a heap with a generic
+/// element type is many times slower.
 private struct DelayedEntry: Comparable {
   var due: ContinuousClock.Instant
   var order: UInt64
@@ -113,7 +113,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   mutating func advance(to now: Instant) -> Instant? {
     while let first = delayHeap.min {
       guard let (key, priority) = delayedKeys[first.order] else {
-        delayHeap.removeMin()  // superseded by an earlier time
+        delayHeap.removeMin()  // The key was rescheduled for an earlier time.
         continue
       }
       guard first.due <= now else { return first.due }

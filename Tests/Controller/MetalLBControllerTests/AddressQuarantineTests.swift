@@ -74,7 +74,8 @@ struct AddressQuarantineTests {
     }
   }
 
-  /// Otherwise, an attacker with one speaker's token could change the address of every Service.
+  /// If conflict reports could replace an announced address, an attacker with one speaker's token could change the
+  /// address of every Service.
   @Test func `An announced address is kept regardless of later conflict reports`()
     async throws
   {
@@ -85,7 +86,7 @@ struct AddressQuarantineTests {
         try await harness.waitForService("first", toHave: ["203.0.113.1"])
         try await reportConflict("203.0.113.1", of: "first", announced: true, in: harness)
         try await reportConflict("203.0.113.1", of: "first", announced: false, in: harness)
-        // The controller reads reports in order.
+        // The controller handles reports in order, so once `second` has moved, the reports above have been handled.
         try await harness.createService("second")
         try await harness.waitForService("second", toHave: ["203.0.113.2"])
         try await reportConflict("203.0.113.2", of: "second", announced: false, in: harness)
@@ -105,7 +106,7 @@ struct AddressQuarantineTests {
   }
 
   @Test
-  func `An address that turns out to be configured on a node is replaced unless it is in use`()
+  func `An address found on a node is replaced unless it is announced or was requested`()
     async throws
   {
     try await withHarness { harness in

@@ -43,8 +43,8 @@ import Timekeeping
           return addresses.count == 1 && addresses != ["203.0.113.1"]
         }
         try await harness.waitForService("a-older", toHave: ["203.0.113.1"])
-        // An existing claim takes precedence over age, so an older Service that is given a duplicate address is also
-        // reassigned.
+        // The current holder keeps an address regardless of age, so an older Service that is given a duplicate address
+        // is also reassigned.
         let held = try #require(moved?.ingressIPs.first)
         try await assign("a-older", held, in: harness)
         try await harness.cluster.eventually(

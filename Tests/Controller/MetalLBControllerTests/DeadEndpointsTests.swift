@@ -35,7 +35,7 @@ import Testing
     var testDescription: String
   }
 
-  /// The node `w1` is dead.
+  /// The test cases. Node `w1` is dead in all of them.
   static let rows: [Row] = [
     .init(
       slices: [slice("web", "a@w1", "b@w2", "c@w1")], expectedRemovablePods: ["a", "c"],

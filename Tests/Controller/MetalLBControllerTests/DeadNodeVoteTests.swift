@@ -157,7 +157,7 @@ import Testing
   @Test func `Reports from before the controller started are ignored`() {
     var cluster = Cluster("abc", at: ["a": ["c"], "b": ["c"]])
     for seconds in [0, 1, 10] { #expect(cluster.decide(at: Double(seconds)) == .init()) }
-    // One speaker reports the node again, but the other speaker may have died long ago.
+    // Speaker `a` reports the node again, but the old report from `b` still does not count: `b` may have died long ago.
     cluster.report(at: 11, ["a": []])
     cluster.report(at: 12, ["a": ["c"]])
     #expect(cluster.deadNodes(at: 13).isEmpty)
@@ -206,8 +206,8 @@ import Testing
       #expect(first.deadNodes(at: seconds).isEmpty)
       #expect(second.deadNodes(at: seconds).isEmpty)
     }
-    // The first controller counts both claims, but the second treats the older claim as stale. One controller marking
-    // the Pods is enough.
+    // The first controller counts both claims, but the second treats the older claim as stale. It is enough for one
+    // controller to mark the Pods as not ready.
     first.report(at: 4, ["b": ["c"]])
     second.report(at: 4, ["b": ["c"]])
     #expect(first.deadNodes(at: 5) == ["c"])

@@ -25,7 +25,7 @@ private final class RecordingEndpoint: FloatingIPClient {
     }
   }
 
-  /// Waits for the next unconsumed call that matches `condition`. Only one caller may use this.
+  /// Waits for the next unconsumed call that matches `condition`. Concurrent callers are not supported.
   func next(where condition: (FloatingIPRequest) -> Bool = { _ in true }) async
     -> FloatingIPRequest?
   {

@@ -415,7 +415,7 @@ struct MetalLBControllerServiceTests {
         #expect(second.data != first.data)
         try await client.delete(deployment)
         try await harness.cluster.waitForDeletion(Secret.self, Self.secretName)
-        // Assigning a Service gives the controller time to see the deletion.
+        // Waiting for an address assignment gives the controller time to see the deletion.
         try await harness.createPool("gold", ["203.0.113.1"])
         try await harness.createService("web")
         try await harness.waitForService("web", toHave: ["203.0.113.1"])

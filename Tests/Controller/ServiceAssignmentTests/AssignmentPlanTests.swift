@@ -71,7 +71,7 @@ struct AssignmentPlanTests {
     #expect(plan.changes.first?.reason.contains("x.example/y") == true)
     #expect(plan.changes.first?.poolsBefore == ["gold"])
     #expect(plan.changes.first?.poolsAfter == [])
-    // Their addresses are not assigned to other Services.
+    // The addresses of Services that are no longer handled are not assigned to other Services.
     #expect(plan.changes.last?.after == ["10.0.0.2"])
     #expect(plan.changes.last?.poolsAfter == ["gold"])
     #expect(plan.isDisruptive)

@@ -42,7 +42,7 @@ struct NodeInterfaceAddressesTests {
     #expect(convergence.settle(service("third")).service.ingressIPs == ["203.0.113.0"])
   }
 
-  @Test func `A request is honored with a warning, and the annotation follows the address`() {
+  @Test func `A requested node address gets a warning, and the annotation tracks its node`() {
     var convergence = ServiceConvergence(gold)
     _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"], "b": []]))
     let decision = convergence.converge(requestingService)

@@ -38,7 +38,7 @@ import Testing
     #expect(!canReplace(in: addresses, after: .seconds(1)))
   }
 
-  @Test func `With recorded owners, an address can be replaced while its owner is probing it`() {
+  @Test func `An address with a reported owner can be replaced while it is being probed`() {
     var addresses = makeRecentAssignments()
     for second in 0..<3 {
       addresses.recordAnnouncement(

@@ -152,7 +152,7 @@ struct ServiceConvergenceLifecycleTests {
     #expect(web.ingressIPs == ["203.0.113.0", "192.0.2.7", "192.0.2.8"])
   }
 
-  @Test func `The deletion of a pool takes effect once another invalid pool is fixed`() {
+  @Test func `Deleting a pool takes effect only after all invalid pools are fixed`() {
     var convergence = ServiceConvergence(gold)
     var assembler = ConfigurationAssembler()
     let web = convergence.settle(service()).service
@@ -172,7 +172,7 @@ struct ServiceConvergenceLifecycleTests {
       (nil, nil, true), (nil, "x", false), ("x", nil, false), ("x", "x", true), ("x", "y", false),
       ("", nil, true), ("", "x", false),
     ] as [(String?, String?, Bool)])
-  func `Only Services of our class are handled`(ownClass: String?, class: String?, isHandled: Bool)
+  func `Only the configured class is handled`(ownClass: String?, class: String?, isHandled: Bool)
   {
     var convergence = ServiceConvergence(gold, loadBalancerClass: ownClass)
     let decision = convergence.converge(service { $0.spec?.loadBalancerClass = `class` })

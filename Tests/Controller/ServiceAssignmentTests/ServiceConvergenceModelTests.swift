@@ -41,7 +41,7 @@ private struct Model {
   var convergence = ServiceConvergence()
   var queue: Set<String> = []
   var lastCreationTime: Int64 = 0
-  /// The addresses that must survive the current step, keyed by the name of each Service that the step does not affect.
+  /// The addresses of the Services that the current step does not affect, keyed by Service name. They must not change.
   var unaffectedAddresses: [String: [String]] = [:]
 
   static let poolChoices = [

@@ -14,7 +14,7 @@ struct ServiceConvergenceTests {
 
   // MARK: Type, pools and cluster IPs
 
-  @Test func `Nothing is decided before the first configuration`() {
+  @Test func `Services are ignored until the first configuration is applied`() {
     var convergence = ServiceConvergence()
     let decision = convergence.converge(service(addresses: ["203.0.113.1"]))
     #expect(decision == ServiceDecision(outcome: .ignored))
@@ -181,7 +181,7 @@ struct ServiceConvergenceTests {
     #expect(single.ingressIPs == ["2001:db8::2"])
     #expect(decision.reasons == [])
     #expect(convergence.allocator.services(on: ip("203.0.113.3")) == [])
-    // The same applies if the address request is invalid.
+    // The remaining address is also kept if the address request is invalid.
     var restarted = ServiceConvergence(dualStackPool)
     restarted.adopt([pair])
     web.metadata.annotations["metallb.io/loadBalancerIPs"] = "nonsense"
@@ -320,7 +320,7 @@ struct ServiceConvergenceTests {
     #expect(web.ingressIPs == ["203.0.113.6"])
   }
 
-  @Test func `The second family is appended from the same pool`() {
+  @Test func `An address of the second family is appended from the same pool`() {
     var convergence = ServiceConvergence(dualStackPool)
     let (decision, web) = convergence.settle(
       dualStackService(addresses: ["203.0.113.3"], pool: "gold"))
@@ -404,7 +404,7 @@ struct ServiceConvergenceTests {
 
   // MARK: Status and annotations
 
-  @Test func `Deprecated annotations are reported in a pass that changes the Service`() {
+  @Test func `Deprecated annotations are reported only when the Service is updated`() {
     var convergence = ServiceConvergence(ipv4Pool)
     let (decision, web) = convergence.settle(
       service(annotations: [
@@ -414,7 +414,7 @@ struct ServiceConvergenceTests {
     #expect(convergence.settle(web).decision.events == [])
   }
 
-  @Test func `Ingress entries from other controllers are kept after ours`() {
+  @Test func `Ingress entries from other controllers are kept and listed last`() {
     var convergence = ServiceConvergence(ipv4Pool)
     var web = service()
     web.status = Service.Status(
@@ -438,7 +438,8 @@ struct ServiceConvergenceTests {
     #expect(released.status?.loadBalancer?.ingress?.count == 2)
   }
 
-  /// MetalLB before 0.13.9 wrote no pool annotation, and the pool was replaced while no controller was running.
+  /// Simulates an upgrade from MetalLB before 0.13.9, which wrote no pool annotation, during which the pool is
+  /// replaced.
   @Test(arguments: [["198.51.100.0"], ["198.51.100.0", "2001:db8:9::1"]])
   func `An unannotated address from a deleted pool is replaced`(addresses: [String]) {
     var convergence = ServiceConvergence(ipv4Pool)
@@ -470,7 +471,7 @@ struct ServiceConvergenceTests {
     #expect(first.decision.reasons == [.ipAllocated, .foreignIngress])
   }
 
-  @Test func `Fields that the API server adds to our entries are preserved`() {
+  @Test func `Fields that the API server adds to ingress entries are preserved`() {
     var convergence = ServiceConvergence(ipv4Pool)
     let web = service(addresses: ["203.0.113.1"], pool: "gold") {
       $0.status?.loadBalancer?.ingress?[0].ipMode = "VIP"

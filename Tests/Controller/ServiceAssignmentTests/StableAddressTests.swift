@@ -68,7 +68,7 @@ extension ServiceConvergence {
     "default/web=192.0.2.1",  // pool of another namespace
     "default/web=10.0.0.1",  // no pool
   ])
-  func `The annotation grants nothing that the Service could not get anyway`(text: String) {
+  func `The annotation cannot be used to bypass the allocation rules`(text: String) {
     var convergence = ServiceConvergence(
       gold, pool("manual", ["198.51.100.1"], autoAssign: false),
       pool("team", ["192.0.2.1"], allocation: .init(namespaces: ["team"])))
@@ -108,7 +108,7 @@ extension ServiceConvergence {
     #expect(assigned == ["203.0.113.3", "203.0.113.4", "203.0.113.2", "203.0.113.1"])
   }
 
-  @Test func `An explicit request comes first even if another load balancer left a status`() {
+  @Test func `An explicit request has priority even if another load balancer left a status`() {
     let migrated = service("migrated", created: 9, addresses: ["10.0.0.7"]) {
       $0.spec?.loadBalancerIP = "203.0.113.1"
     }

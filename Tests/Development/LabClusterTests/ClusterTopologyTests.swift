@@ -19,7 +19,7 @@ struct ClusterTopologyTests {
   }
 
   @Test(arguments: [(-1, 3), (64, 3), (0, 0), (0, 51)])
-  func `Invalid sizes are rejected`(_ number: Int, _ nodes: Int) {
+  func `An out-of-range topology number or node count is rejected`(_ number: Int, _ nodes: Int) {
     #expect(ClusterTopology(number: number, nodes: nodes) == nil)
   }
 

@@ -22,7 +22,7 @@ struct ControlGroupsTests {
     return ControlGroups(root: root.path).unmetRequirement()
   }
 
-  @Test func `One hierarchy per controller is accepted`() throws {
+  @Test func `cgroup v1 with one hierarchy per controller is accepted`() throws {
     #expect(try unmetRequirement(["cpu": nil, "cpuset": nil, "memory": nil, "pids": nil]) == nil)
   }
 
@@ -41,7 +41,7 @@ struct ControlGroupsTests {
     #expect(try unmetRequirement(files) == nil)
   }
 
-  @Test func `A hierarchy that delegates no controllers indicates a container`() throws {
+  @Test func `A hierarchy that cannot delegate controllers is reported as not writable`() throws {
     let files = ["cgroup.controllers": "cpuset cpu memory pids", "cgroup.subtree_control": nil]
     guard case .cgroupsNotWritable(let path) = try unmetRequirement(files) else {
       Issue.record("nothing was found")

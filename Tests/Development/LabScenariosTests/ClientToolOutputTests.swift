@@ -47,7 +47,7 @@ struct ClientToolOutputTests {
         + [0, 0, 0, 0, 0, 0, 172, 29, 0, target])
   }
 
-  @Test func `An exchange runs from the first request to the first reply after it`() {
+  @Test func `An ARP exchange is timed from the first request to the next reply`() {
     let frames = [
       Self.frame(1, operation: 2, sender: 200, target: 200),
       Self.frame(10, operation: 1, sender: 2, target: 200),

@@ -17,7 +17,7 @@ struct LabJournalTests {
     #expect(LabJournal.parseEntry(line[...]) == nil)
   }
 
-  @Test func `A lab has an owner only while the original process is running`() throws {
+  @Test func `A lab has an owner only while the process that created it is running`() throws {
     let path = "/tmp/lab-journal-\(getpid())-\(UInt32.random(in: 0...UInt32.max))"
     defer { unlink(path) }
     let journal = LabJournal(path: path)

@@ -160,7 +160,7 @@ struct LabNamespaceTests {
     }
   }
 
-  @Test func `An abandoned lab can be cleaned up by using its journal`() async throws {
+  @Test func `An abandoned lab can be cleaned up from its journal`() async throws {
     let directory = "/run/metallb-lab-test-\(getpid())"
     defer { rmdir(directory) }
     let lab = try Lab(name: "mlab-left-\(getpid())", baseDirectory: directory)

@@ -78,7 +78,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `events wait for more urgent work for a limited time`() async throws {
+  @Test func `events are deferred for a limited time while the process is busy`() async throws {
     try await withTestCluster { cluster in
       let clock = ManualClock()
       let recorder = EventRecorder(

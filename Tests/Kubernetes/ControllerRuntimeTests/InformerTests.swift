@@ -36,7 +36,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test(.faultInjection, arguments: [false, true])
-  func `our own write is not decoded, and an overwritten version is skipped`(hasBacklog: Bool)
+  func `a local write is not decoded, and an overwritten version is skipped`(hasBacklog: Bool)
     async throws
   {
     try await withTestCluster { cluster in

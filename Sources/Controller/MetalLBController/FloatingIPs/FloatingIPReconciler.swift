@@ -10,8 +10,8 @@ import ServiceAssignment
 import Synchronization
 import Timekeeping
 
-/// Notifies user-provided endpoints of the node that owns an address, for clouds where an address can be moved only
-/// through an API.
+/// Calls a user-provided endpoint (a floating IP hook) when an address moves to another node. This supports clouds
+/// where an address can be moved only through an API.
 ///
 /// ```
 ///  ServiceL2Status: the owner ──┐
@@ -39,7 +39,7 @@ final class FloatingIPReconciler: Reconciler {
     var hasHooks = false
     var assignments: [IPAddress: Assignment] = [:]
     var addressesByService: [NamespacedName: Set<IPAddress>] = [:]
-    /// The last status written for each address, which may be newer than the store.
+    /// The last status written for each address, which may be newer than the informer's cached copy.
     var lastWrittenStatuses: [IPAddress: L2Advertisement.FloatingIP] = [:]
     var failureCounts: [IPAddress: Int] = [:]
   }
@@ -222,7 +222,7 @@ final class FloatingIPReconciler: Reconciler {
         _ = try await client.updateStatus(object)
       }
     } catch let error as KubernetesError where error.isForbidden {
-      // The call can proceed anyway, because request numbers also increase with time.
+      // The hook can be called without a stored status, because request numbers are also derived from the clock.
       logger.debug("not permitted to update the L2Advertisement status")
     }
     state.withLock { $0.lastWrittenStatuses[address] = entry }

@@ -2,8 +2,9 @@ import MetalLBAPI
 
 /// The next step for an address that only a user-provided endpoint can move.
 ///
-/// The request number increases whenever the owner changes, even if the controller restarts or the address is reused,
-/// because it is at least the current Unix time in milliseconds. This lets an endpoint reject a stale call.
+/// The request number increases whenever the owner changes. It is at least the current Unix time in milliseconds, so it
+/// keeps increasing even if the controller restarts or the address is reused. This lets an endpoint reject a stale
+/// call.
 enum FloatingIPStep: Hashable {
   /// The endpoint has accepted the current owner, or the address has no owner.
   case done
@@ -36,7 +37,7 @@ enum FloatingIPStep: Hashable {
   }
 }
 
-/// The result of a call.
+/// The result of a call to a floating IP hook endpoint.
 enum FloatingIPResponse: Hashable, Sendable {
   case accepted
   /// The endpoint has already seen a higher request number. `last` is that number, if the endpoint reported it.

@@ -16,7 +16,7 @@ struct DeadEndpoints: Hashable {
 
   /// The endpoints to remove, sorted by Pod name.
   private(set) var removable: [Endpoint] = []
-  /// The number of Pods that are kept because one of their Services has no healthy alternative.
+  /// The number of Pods that are kept because one of their Services has no other healthy endpoint.
   private(set) var keptPodCount = 0
 
   /// Selects the Pods to remove.
@@ -85,7 +85,7 @@ struct KubeletLivenessTracker: Sendable {
   }
 }
 
-/// The endpoints among which kube-proxy chooses: those of one Service and one address family.
+/// Identifies the endpoints that kube-proxy balances across: those of one Service and one address family.
 private struct EndpointGroup: Hashable {
   var service: NamespacedName
   var family: String

@@ -5,18 +5,20 @@
 ///                                                    └▶ more than a third of all nodes? ─▶ exempt
 /// ```
 ///
-/// When in doubt, a node is treated as alive, because a false positive removes working Pods from their Services. If the
-/// vote does not declare a failed node dead, Kubernetes removes the Pods 40 to 50 s later anyway.
+/// If the reports are inconclusive, a node is treated as alive, because a false positive removes working Pods from
+/// their Services. If the vote does not declare a failed node dead, Kubernetes removes the Pods 40 to 50 s later
+/// anyway.
 ///
-/// Node clocks differ, so a report's age cannot be determined from its content. Only claims that this process received
-/// recently are counted, because a speaker that has died cannot retract its claims.
+/// Node clocks differ, so a report's age cannot be determined from its content. A claim is one speaker's report that
+/// one node is dead. Only claims that this process received recently are counted, because a speaker that has died
+/// cannot retract its claims.
 struct DeadNodeVote: Sendable {
   typealias Instant = ContinuousClock.Instant
 
   struct Decision: Sendable, Hashable {
     /// The nodes whose Pods are removed from their Services.
     var deadNodes: Set<String> = []
-    /// The nodes that at least one speaker reports as dead. Their Pods do not count as replacements for other Pods.
+    /// The nodes that at least one speaker reports as dead. Their Pods do not count as healthy endpoints.
     var suspectedNodes: Set<String> = []
     /// Whether so many nodes are reported as dead that a network failure is the more likely cause.
     var isWidespread = false
@@ -29,10 +31,10 @@ struct DeadNodeVote: Sendable {
     var node: String
   }
 
-  /// How long a claim is counted. After this time, Kubernetes detects the failure itself.
+  /// How long a claim counts as a vote. After this time, Kubernetes detects the failure itself.
   static let claimLifetime = Duration.seconds(30)
-  /// How long a majority must persist before a node is declared dead. Speakers detect simultaneous node failures one at
-  /// a time.
+  /// How long a majority must persist before a node is declared dead. The delay is needed because speakers detect
+  /// simultaneous node failures one at a time.
   static let confirmationDelay = Duration.milliseconds(800)
   /// How long a recovered node is exempt from being declared dead, so that a flapping link does not make endpoints
   /// flap.
@@ -48,7 +50,7 @@ struct DeadNodeVote: Sendable {
   /// The nodes that are exempt from being declared dead, each with the start time of its exemption period.
   private var exemptSince: [String: Instant] = [:]
 
-  /// - Parameter reports: The reports that exist at startup. Their age is unknown, so their claims are not counted.
+  /// Creates a vote from the reports that exist at startup. Their age is unknown, so their claims are not counted.
   init(_ reports: [String: Set<String>], now: Instant) {
     update(reports, now: now)
     for claim in claims.keys { claims[claim] = now - Self.claimLifetime }
@@ -57,7 +59,7 @@ struct DeadNodeVote: Sendable {
   /// Whether no speaker reports any node as dead.
   var hasNoClaims: Bool { claims.isEmpty }
 
-  /// Replaces the reports.
+  /// Replaces the speakers' reports of dead nodes.
   ///
   /// - Parameter reports: The nodes that each speaker considers dead, keyed by the speaker's node. Include speakers
   ///   with an empty set, because they count toward the total.

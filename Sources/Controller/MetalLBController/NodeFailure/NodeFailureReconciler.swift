@@ -37,7 +37,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   private let state = Mutex(State())
 
   private struct State {
-    /// The vote, or `nil` until the informers have synced.
+    /// The vote on which nodes are dead, or `nil` until the informers have synced.
     var vote: DeadNodeVote?
     var liveness = KubeletLivenessTracker()
     var decision = DeadNodeVote.Decision()

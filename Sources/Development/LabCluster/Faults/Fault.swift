@@ -49,7 +49,7 @@ package struct Fault: Sendable, Hashable {
     }
   }
 
-  /// Determines which matching requests are affected, counting from the first request after the injection.
+  /// Determines which matching requests are affected. Requests are counted from the time the fault is injected.
   package struct Schedule: Sendable, Hashable {
     /// The number of requests to let through first.
     package var after: Int

@@ -10,7 +10,7 @@ internal import NIOSSL
 internal import ServiceLifecycle
 private import Synchronization
 
-/// A loopback proxy in front of API servers that injects faults into requests for tests.
+/// A loopback proxy that lets tests inject faults into requests to API servers.
 ///
 /// The proxy handles TLS to the servers, so clients connect over plain HTTP and authenticate with a token. Each route
 /// forwards to one API server, and has its own path prefix on the shared port and its own faults. The proxy runs until
@@ -18,7 +18,7 @@ private import Synchronization
 package final class FaultProxy: Sendable {
   /// A route to one API server.
   package final class Route: Sendable {
-    /// The URL that clients use for the API server: `httpClient://127.0.0.1:PORT/NAME`.
+    /// The URL that clients use for the API server: `http://127.0.0.1:PORT/NAME`.
     package let url: String
     fileprivate let server: String
     fileprivate let faults = FaultInjector()
